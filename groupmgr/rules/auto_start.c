@@ -62,7 +62,9 @@ static void start_now(struct cluster *c, struct group_record *g, enum operation_
         return;
     }
     if (!node_meets_requirements(g->owner, g) && !group_runs(g)) {
-        if (!requirements_await_owner(c, g))
+        if (cluster_in_maintenance(c))
+            start_wait(c, g, cause);
+        else if (!requirements_await_owner(c, g))
             start_elsewhere(c, g, cause);
         return;
     }

@@ -279,6 +279,12 @@ static void drain_fail(struct cluster *c, struct node_record *n)
     drain_enter(c, n, DRAIN_FAILED, CAUSE_DRAIN_FAILED);
 }
 
+static bool member_is_needed(const struct group_record *m)
+{
+    return group_is_needed_here(m) ||
+           (!m->owner->node.leaving && group_is_needed_elsewhere(m) && !member_is_replaceable(m));
+}
+
 /* Stop the members of sets on `n`, from which all other groups that can leave have left. Returns
  * whether the drain must wait for a member. */
 static bool drain_members(struct cluster *c, struct node_record *n)
@@ -290,7 +296,7 @@ static bool drain_members(struct cluster *c, struct node_record *n)
 
         if (m == NULL)
             continue;
-        if (m->group.spare == CAUSE_NONE && !group_is_needed_here(m) &&
+        if (m->group.spare == CAUSE_NONE && !member_is_needed(m) &&
             !(drain_lets_remain(n) && (group_is_locked(m) || dependents_locked(m) != NULL)))
             seat_withdraw(c, m);
         waits |= !group_rests(m);

@@ -36,13 +36,13 @@ void elections_note_attribute(struct cluster *c, const char *name)
             role_change(p, 0, ROLE_RESCORED);
 }
 
-static bool finds_higher_score(struct cluster *c, const struct group_record *g,
-                               struct decision *ret)
+bool election_finds_better(struct cluster *c, const struct group_record *g,
+                           const struct node_record *n, struct decision *ret)
 {
     const struct question q = {.not_this = g->owner, .next = true};
 
-    return placement_choose(c, g, &q, ret) != NULL &&
-           group_score(g, ret->host) > group_score(g, g->owner);
+    return group_has_promotion(g) && placement_choose(c, g, &q, ret) != NULL &&
+           group_score(g, ret->host) > group_score(g, n);
 }
 
 bool election_prefers_another(struct cluster *c, const struct group_record *g)
@@ -50,7 +50,7 @@ bool election_prefers_another(struct cluster *c, const struct group_record *g)
     struct decision d;
 
     return group_has_promotion(g) && !group_runs(g) && !cluster_in_maintenance(c) &&
-           finds_higher_score(c, g, &d);
+           election_finds_better(c, g, g->owner, &d);
 }
 
 bool election_follow_agent(struct cluster *c, struct resource_record *p)
@@ -60,7 +60,7 @@ bool election_follow_agent(struct cluster *c, struct resource_record *p)
 
     /* Agents that keep naming each other run into FailoverThreshold in the end. */
     if (!role_has(&p->resource, ROLE_RESCORED) || p->role->elections >= hosts_count(c) ||
-        cluster_in_maintenance(c) || !finds_higher_score(c, g, &d))
+        cluster_in_maintenance(c) || !election_finds_better(c, g, g->owner, &d))
         return false;
     role_edit(&p->resource)->elections++;
     transfer_begin(c, g, OPERATION_FAILOVER, &d, CAUSE_ELECTION);

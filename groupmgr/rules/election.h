@@ -5,7 +5,7 @@
  * that was promoted before its start. The start demotes it, unless the promotion is wanted on that
  * node and has an instance to spare. In that case no promote begins until the start has finished.
  * From then on the copy counts as an instance, until the promotion has taken it over or it has
- * stopped. */
+ * stopped. A copy whose node is lost during such a start counts as found promoted. */
 #ifndef HOLDFAST_GROUPMGR_RULES_ELECTION_H
 #define HOLDFAST_GROUPMGR_RULES_ELECTION_H
 
@@ -23,6 +23,10 @@ bool election_follow_agent(struct cluster *c, struct resource_record *p);
 bool election_leave(struct cluster *c, struct group_record *g);
 /* Return whether a start of `g`, which does not run, should go to a node with a higher score. */
 bool election_prefers_another(struct cluster *c, const struct group_record *g);
+/* Return whether a node other than the owner could take `g` with a higher score than `n` has. `ret`
+ * then gets the decision for it. */
+bool election_finds_better(struct cluster *c, const struct group_record *g,
+                           const struct node_record *n, struct decision *ret);
 /* Return whether scores keep `g` from a node that is otherwise in question. */
 bool scores_exclude_a_node(const struct cluster *c, const struct group_record *g);
 /* Handle REPORT_FOUND_PROMOTED or REPORT_STOPPED_BY_DEMOTE. */

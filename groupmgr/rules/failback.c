@@ -1,6 +1,7 @@
 #include "groupmgr/rules/failback.h"
 
 #include "groupmgr/rules/drain.h"
+#include "groupmgr/rules/election.h"
 #include "groupmgr/rules/give_way.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/window.h"
@@ -116,6 +117,8 @@ static bool failback_group(struct cluster *c, struct node_record *n, struct grou
     if (!group_rests(g) || group_is_locked(g) || !placement_exists(c, g, &q))
         return false;
     if (would_give_way_on(g, n))
+        return false;
+    if (g->group.drained_from != n->node.id && election_finds_better(c, g, n, &d))
         return false;
     return placement_choose(c, g, &q, &d) != NULL && group_relocate(c, g, &d, CAUSE_FAILBACK);
 }

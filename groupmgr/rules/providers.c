@@ -30,6 +30,27 @@ static const struct group_dependency *dependency_at(const struct group_record *g
 
 /* -------------------------------------------------- the state of a provider */
 
+static bool only_promotions_need(const struct group *g)
+{
+    const struct group *dependent;
+
+    for (unsigned i = 0; (dependent = group_dependent_at(g, i)) != NULL; i++)
+        if (group_dependency_on(dependent, group_definition(g))->kind != GROUP_DEPENDENCY_NONE)
+            return false;
+    return group_dependent_at(g, 0) != NULL;
+}
+
+/* Return whether the group serves without `r`, which nothing is going to start. */
+static bool is_dispensable(const struct resource *r)
+{
+    if (r->state != RESOURCE_OFFLINE || resource_will_start(r) || resource_promotion(r) != NULL)
+        return false;
+    if (r->persistent == 0)
+        return only_promotions_need(r->group);
+    /* With providers, it may be the service itself, whose first start their failure prevented. */
+    return r->operation == 0 && r->provider_count == 0 && r->group->persistent_online;
+}
+
 static bool serves(const struct group_record *g)
 {
     bool served = (g->announced.flags & ANNOUNCED_SERVES) != 0, any = false;
@@ -40,6 +61,8 @@ static bool serves(const struct group_record *g)
         bool has_just_stopped = res->state == RESOURCE_OFFLINE && res->operation != 0 &&
                                 res->why.index == g->cluster->index;
 
+        if (is_dispensable(res))
+            continue;
         if (served ? resource_supports(r) : resource_stays_online(r))
             any = true;
         else if (!served || (r->plan & PLAN_STOP) != 0 || res->state == RESOURCE_FAILED ||
@@ -101,8 +124,8 @@ static bool is_available_or_coming(const struct group_record *g)
 static bool stops_for_recovery(const struct resource_record *r)
 {
     return r->plan_cause == CAUSE_FAILOVER || r->plan_cause == CAUSE_SCORE_LOST ||
-           r->plan_cause == CAUSE_PROVIDER_FAILED ||
-           r->plan_cause == CAUSE_PROVIDER_ENDED || r->plan_cause == CAUSE_PROVIDER_LOST;
+           r->plan_cause == CAUSE_PROVIDER_FAILED || r->plan_cause == CAUSE_PROVIDER_ENDED ||
+           r->plan_cause == CAUSE_PROVIDER_LOST;
 }
 
 static bool stops_gracefully(const struct group_record *g)
@@ -156,6 +179,10 @@ static bool any_provider(const struct group_dependency *d, uint32_t node,
 
 bool dependency_holds(const struct group_record *g, const struct group_dependency *d)
 {
+    /* In maintenance a Failed provider keeps its dependents, but not when it leaves. */
+    if (cluster_in_maintenance(g->cluster) && is_same_node(d) && d->group->copies == 0 &&
+        destination(group_record(d->group)) != g->group.owner)
+        return false;
     if (is_start_only(d) || any_provider(d, g->group.owner, serves))
         return true;
     return cluster_in_maintenance(g->cluster) && !d->implied &&
@@ -387,6 +414,17 @@ bool group_is_needed_here(const struct group_record *g)
 
     for (unsigned i = 1; i < s.found.count; i++)
         needed |= s.found.groups[i]->owner == g->owner && s.found.groups[i]->group.set == NULL;
+    group_search_release(&s);
+    return needed;
+}
+
+bool group_is_needed_elsewhere(const struct group_record *g)
+{
+    struct group_search s = search_stopped_with(g);
+    bool needed = false;
+
+    for (unsigned i = 1; i < s.found.count; i++)
+        needed |= s.found.groups[i]->owner != g->owner;
     group_search_release(&s);
     return needed;
 }

@@ -2,7 +2,9 @@
  * the answers.
  *
  * A provider *serves* from when all its resources are Online until one of them fails or is to stop.
- * So adding a resource to a provider disturbs no dependent. */
+ * So adding a resource to a provider disturbs no dependent. Two kinds of Offline resource do not
+ * count: one that was added and never started, and one that a client has stopped beside a copy that
+ * only promotions need. */
 #ifndef HOLDFAST_GROUPMGR_RULES_PROVIDERS_H
 #define HOLDFAST_GROUPMGR_RULES_PROVIDERS_H
 
@@ -57,6 +59,8 @@ const struct resource *dependents_locked(const struct group_record *g);
 const struct group *group_running_dependent(const struct group_record *g);
 /* Return whether a stop of `g` would stop a plain group on the same node. */
 bool group_is_needed_here(const struct group_record *g);
+/* Return whether a stop of `g` would stop a group on another node. */
+bool group_is_needed_elsewhere(const struct group_record *g);
 /* Return whether `victim` must not stop in favour of `g`: `g` needs it, or a running group does
  * that `g` could not preempt. */
 bool group_is_needed_against(const struct group_record *victim, const struct group_record *g);

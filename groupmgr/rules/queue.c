@@ -8,8 +8,10 @@
 #include "groupmgr/rules/dependents.h"
 #include "groupmgr/rules/displace.h"
 #include "groupmgr/rules/election.h"
+#include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/preempt.h"
 #include "groupmgr/rules/queue_sleep.h"
+#include "groupmgr/rules/seats.h"
 #include "groupmgr/rules/target.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/digest.h"
@@ -121,6 +123,23 @@ static bool queue_is_vain(const struct cluster *c, const struct operation *op, u
     return code == ERROR_CLUSTER_NODE_NOT_FOUND || code == ERROR_HOST_NODE_NOT_RESOURCE_OWNER;
 }
 
+/* Return whether a start that no client has asked for must wait until the owner has its attributes
+ * and copies again. A dependent still follows a provider that a client has moved. */
+static bool maintenance_holds(const struct cluster *c, const struct group_record *g)
+{
+    const struct operation *op = &g->group.operation;
+
+    if (!cluster_in_maintenance(c) || op->kind != OPERATION_ONLINE ||
+        op->cause == CAUSE_REQUESTED_ONLINE || op->cause == CAUSE_REQUESTED_MOVE ||
+        group_followed(g) != NULL || group_runs(g))
+        return false;
+    const struct question q = {.target = g->owner, .back = true, .ignore_refusals = true};
+    enum placement_rule rule = placement_exclusion(c, g, g->owner, &q);
+
+    return rule == PLACEMENT_REQUIRES || rule == PLACEMENT_PROVIDER_NOT_THERE ||
+           rule_is_about_scores(rule);
+}
+
 /* Find the node for a queued operation. Returns 0, or the code that says why it cannot begin. */
 static uint32_t queue_target(struct cluster *c, struct group_record *g, struct decision *ret)
 {
@@ -129,10 +148,12 @@ static uint32_t queue_target(struct cluster *c, struct group_record *g, struct d
     struct node_record *target = find_node(c, op->target);
     struct reply unread;
 
-    if (group_returns_in_place(c, g)) {
+    if (group_returns_in_place(c, g) && !election_prefers_another(c, g)) {
         decision_for_host(c, g->owner, ret);
         return 0;
     }
+    if (maintenance_holds(c, g))
+        return ERROR_NODE_CANT_HOST_RESOURCE;
     if (op->target != 0)
         return target == NULL ? ERROR_CLUSTER_NODE_NOT_FOUND
                               : target_check(c, g, target, op->kind, ignore, &unread, ret);
@@ -177,6 +198,8 @@ static enum cause queue_judge(struct cluster *c, struct group_record *g, struct 
         return CAUSE_WAITS_FOR_PENDING;
     if (op->kind != OPERATION_MOVE && group_awaited_provider(&g->group) != NULL)
         return CAUSE_WAITS_FOR_PROVIDER;
+    if (member_is_outscored(g))
+        return CAUSE_WAITS_FOR_SCORE;
     code = queue_target(c, g, ret);
     if (code != 0 && !queue_is_vain(c, op, code))
         return queue_wait(g, code);

@@ -14,6 +14,7 @@
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/role.h"
 #include "groupmgr/state/transition.h"
 
 void group_lose_lives(struct cluster *c, struct group_record *g, enum cause cause)
@@ -27,6 +28,9 @@ void group_lose_lives(struct cluster *c, struct group_record *g, enum cause caus
         timer_set(c, &r->restart, 0);
         plan_set(c, r, PLAN_NONE, CAUSE_NONE);
         r->retry_waited_ms = 0;
+        /* The start may have kept a primary, and the report of that will never come. */
+        if (cause == CAUSE_NODE_LEASE_EXPIRED && role_has(&r->resource, ROLE_MAY_STAY))
+            role_change(&r->resource, 0, ROLE_FOUND);
         /* If the owner only restarted, Failed resources stay Failed: the failure still matters on
          * that node. */
         if (resource_runs(r) ||

@@ -72,6 +72,16 @@ static uint64_t barred_nodes(const struct resource *original)
     return barred & ~found;
 }
 
+bool group_takes_over(const struct group_record *g)
+{
+    const struct resource *p;
+
+    for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;)
+        if (role_has(promotion_copy(p), ROLE_FOUND | ROLE_MAY_STAY))
+            return true;
+    return false;
+}
+
 bool copy_could_be_taken_over(const struct resource *copy)
 {
     const struct resource *p = copy_promotion(copy);
@@ -217,7 +227,8 @@ static bool needs_score(const struct resource *p)
     enum plan plan = resource_record(p)->plan;
 
     if (p->state == RESOURCE_ONLINE && plan == PLAN_NONE)
-        return !p->maintenance && (promotion_copy(p) == NULL || !promotion_copy(p)->maintenance);
+        return !p->maintenance && !cluster_in_maintenance(group_record(p->group)->cluster) &&
+               (promotion_copy(p) == NULL || !promotion_copy(p)->maintenance);
     if (p->state == RESOURCE_ONLINE_PENDING && (plan & PLAN_STOP) == 0)
         return role_has(p, ROLE_HELD);
     return (plan & PLAN_START) != 0 || p->restart_at_ms != 0;

@@ -29,6 +29,8 @@ enum placement_rule promotion_exclusion(const struct resource *p);
 
 /* Return whether `copy` starts again only because its last start has failed. */
 bool copy_repeats_start(const struct resource *copy);
+/* Return whether a copy on the owner of `g` was found promoted, or may yet be. */
+bool group_takes_over(const struct group_record *g);
 /* Return whether the promotion would take `copy` over if that were found promoted now. */
 bool copy_could_be_taken_over(const struct resource *copy);
 

@@ -7,6 +7,7 @@
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/providers.h"
+#include "groupmgr/rules/scores.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/set_state.h"
@@ -167,7 +168,7 @@ static bool keeps_seat(const struct cluster *c, const struct group_record *m)
 
 /* Ranks members for a choice: the lowest rank wins. */
 typedef unsigned rank_fn(const struct group_record *m);
-enum { RANK_ABLE, RANK_EXCLUDED, RANK_FAILED, RANK_NEVER = 100 };
+enum { RANK_ABLE, RANK_EXCLUDED, RANK_FAILED, RANK_PROMOTED = 10, RANK_NEVER = 100 };
 
 static unsigned rank_to_start(const struct group_record *m)
 {
@@ -182,7 +183,11 @@ static unsigned rank_to_stop(const struct group_record *m)
 {
     if (!has_seat(m))
         return RANK_NEVER;
-    return (unsigned)(group_runs(m) + (m->group.state == GROUP_ONLINE) + group_is_needed_here(m));
+    for (unsigned i = 0; i < m->group.resource_count; i++)
+        if (role_has(m->group.resources[i], ROLE_PROMOTED))
+            return RANK_PROMOTED + (unsigned)group_is_needed_here(m);
+    return (unsigned)(group_runs(m) + (m->group.state == GROUP_ONLINE) + group_is_needed_here(m) +
+                      (group_running_dependent(m) != NULL));
 }
 
 /* Choose a member of the lowest rank: the one on the best node, or on the `worst`. */
@@ -251,7 +256,29 @@ static bool is_able_spare(const struct group_record *m)
     return rank_to_start(m) == RANK_ABLE;
 }
 
-/* Free the seats of stuck members, as far as spares can use them. */
+bool member_is_replaceable(const struct group_record *member)
+{
+    return count_members(group_record(member->group.set), is_able_spare) > 0;
+}
+
+bool member_is_outscored(const struct group_record *g)
+{
+    if (g->group.set == NULL || !g->group.operation.queued || g->group.operation.target != 0 ||
+        !group_has_promotion(g) || group_runs(g) || !group_is_to_start(g) || group_takes_over(g) ||
+        cluster_in_maintenance(g->cluster))
+        return false;
+    const struct group_record *set = group_record(g->group.set);
+
+    for (unsigned i = 0; seats_are_scarce(set) && i < set->group.member_count; i++) {
+        const struct group_record *m = member_at(set, i);
+
+        if (group_score(m, m->owner) > group_score(g, g->owner) && is_able_spare(m))
+            return true;
+    }
+    return false;
+}
+
+/* Free the seats of stuck and outscored members, as far as spares can use them. */
 static void stuck_members_yield(struct cluster *c, struct group_record *set)
 {
     unsigned able = count_members(set, is_able_spare);
@@ -260,7 +287,7 @@ static void stuck_members_yield(struct cluster *c, struct group_record *set)
         struct group_record *m = member_at(set, i);
 
         if (is_in_trouble(m) && count_members(set, has_seat) + able > set->group.copies &&
-            is_stuck(m))
+            (is_stuck(m) || member_is_outscored(m)))
             seat_withdraw(c, m);
     }
 }

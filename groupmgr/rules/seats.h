@@ -30,6 +30,10 @@ void spare_set(struct cluster *c, struct group_record *member, enum cause spare)
 void seat_withdraw(struct cluster *c, struct group_record *member);
 /* Return whether a resource of the member may still run on its lost node. */
 bool member_may_still_run(const struct group_record *member);
+/* Return whether a spare could start in place of the member now. */
+bool member_is_replaceable(const struct group_record *member);
+/* Return whether `g` is a queued member that must leave its seat to a spare with a higher score. */
+bool member_is_outscored(const struct group_record *g);
 /* Forget the failure of a spare's resource, so that the spare can replace another member again. */
 void spare_retry_due(struct cluster *c, struct resource_record *r);
 /* Check the members and seats of all sets: returns what is wrong, or NULL. */

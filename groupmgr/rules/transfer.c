@@ -7,6 +7,7 @@
 #include "groupmgr/rules/auto_start.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/drain.h"
+#include "groupmgr/rules/election.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/queue.h"
@@ -259,10 +260,15 @@ static struct node_record *transfer_host(struct cluster *c, struct group_record 
     struct question q = {.not_this = g->owner, .why = why.index != 0 ? &why : NULL};
 
     q.ignore_affinity = operation_ignores_affinity(&g->group.operation);
-    if (target != NULL && transfer_may_take(c, g, target) && transfer_may_start_on(g, target))
-        return target;
-    if (placement_choose(c, g, &q, &d) == NULL)
+    if (target != NULL && transfer_may_take(c, g, target) && transfer_may_start_on(g, target)) {
+        /* Agents revise their scores during a demote. */
+        if (g->group.operation.kind != OPERATION_FAILOVER || target == g->owner ||
+            !election_finds_better(c, g, target, &d))
+            return target;
+        d.why = why.index != 0 ? why : d.why;
+    } else if (placement_choose(c, g, &q, &d) == NULL) {
         return g->owner;
+    }
     placement_plan(c, g, &d);
     return d.host;
 }
