@@ -157,6 +157,11 @@ static void read_node(struct import *im, struct xml *e)
 
 void nodes_read(struct import *im)
 {
+    XML_EACH(state, im->status, "node_state")
+        XML_EACH(set, xml_child(state, "transient_attributes"), "instance_attributes")
+            XML_EACH(pair, set, "nvpair")
+                if (!word_is(xml_value(pair, "name", ""), "fail-count-* last-failure-* standby"))
+                    texts_add(im, &im->transients, xml_value(pair, "name", ""));
     XML_EACH(e, xml_child(im->configuration, "nodes"), "node")
         read_node(im, e);
     if (im->nodes.count == 2)

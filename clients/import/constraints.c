@@ -310,7 +310,7 @@ static void read_order(struct import *im, struct xml *e)
         xml_value(e, "kind", word_is(xml_value(e, "score", ""), "0") ? "Optional" : "Mandatory");
 
     xml_value(e, "symmetrical", NULL);
-    xml_value(e, "require-all", NULL); /* One copy of a set always suffices. */
+    xml_value(e, "require-all", NULL); /* merge.c heeds it. */
     if (parties.count == 0) {
         struct party *first = party_named(im, e, "first"), *then = party_named(im, e, "then");
 

@@ -7,11 +7,16 @@
     "fence_ipmi* fence_ilo fence_ilo2 fence_ilo3* fence_ilo4* fence_ilo5* fence_ilo_ssh " \
     "fence_idrac fence_imm fence_redfish fence_amt* fence_rsa fence_rsb"
 
+/* Agents that select a machine by its name, and fail if there is none. */
+#define BY_NAME_AGENTS                                                                    \
+    "fence_virsh fence_virt fence_xvm fence_vbox fence_vmware* fence_rhevm fence_xenapi " \
+    "fence_kubevirt fence_azure_arm fence_gce"
+
 struct device {
     const char *name;
     uint64_t hosts;
     const char *outlets[NODES_MAX]; /* By pcmk_host_map. */
-    bool takes_outlet;
+    bool takes_outlet, is_in_topology;
 };
 
 static const struct ruling rulings[] = {
@@ -90,7 +95,8 @@ static void find_hosts(struct import *im, struct device *d, struct cib_resource 
     if (has_list || has_map)
         return;
     /* A guess could power off the wrong machine, and count the lost one as fenced. */
-    if (d->takes_outlet) {
+    if (d->takes_outlet && word_is(r->type, BY_NAME_AGENTS) &&
+        setting_take(im, parameters, "uuid domain") == NULL) {
         d->hosts = im->all_nodes;
         report(im, r->xml, FATE_CHANGED,
                "it lists no hosts, so each node's name is taken as its outlet");
@@ -138,9 +144,23 @@ static struct value device_table(struct import *im, struct cib_resource *r, stru
     return table;
 }
 
+/* The outlet `dynamic` stands for that of the target, like none. */
+static struct list device_parameters(struct import *im, struct cib_resource *r)
+{
+    struct list all = resource_settings(im, r, "instance_attributes"), kept = {0};
+
+    EACH(setting, p, all) {
+        if (word_is(p->name, "plug port") && word_is(p->value, "dynamic"))
+            report_carried(im, p->xml);
+        else
+            list_add(im, &kept, p);
+    }
+    return kept;
+}
+
 static void read_device(struct import *im, struct cib_resource *r, struct list *devices)
 {
-    struct list parameters = resource_settings(im, r, "instance_attributes");
+    struct list parameters = device_parameters(im, r);
     struct setting *role = setting_take(im, &r->meta, "target-role");
     const char *obstacle = agent_obstacle(im, r->type);
     struct device *d = arena_alloc(im->arena, sizeof *d);
@@ -202,10 +222,13 @@ static void read_level(struct import *im, struct xml *e, const struct list *devi
 
     import_spend(im, (uint64_t)names.count * devices->count);
     for (unsigned i = 0; i < names.count; i++)
-        EACH(device, d, *devices)
-            found += strcmp(d->name, names.items[i]) == 0 &&
-                     (d->hosts == 0 || (d->hosts & node->bit) != 0) &&
-                     level_add(im, &level, d, node);
+        EACH(device, d, *devices) {
+            if (strcmp(d->name, names.items[i]) != 0)
+                continue;
+            d->is_in_topology = true;
+            found +=
+                (d->hosts == 0 || (d->hosts & node->bit) != 0) && level_add(im, &level, d, node);
+        }
     report_carried(im, e);
     if (found == 0 || found < names.count)
         report(im, e, FATE_DROPPED, "one of its devices is left out, or cannot fence %s",
@@ -274,6 +297,12 @@ void fencing_read(struct import *im)
             tree_put(im->arena, &node->table, "fence", levels);
         }
     }
+    im->fenced_nodes = fenced;
+    EACH(device, d, devices)
+        if (d->hosts == 0 && !d->is_in_topology)
+            report(im, element_find(im, "primitive", d->name), FATE_DROPPED,
+                   "it lists no cluster node, so none uses it. Set pcmk_host_list or "
+                   "pcmk_host_map, and import again");
     if (fenced != 0)
         report_task(im, "check the fence devices with `holdfast fence test NODE`");
     if (fenced != 0 && fenced == im->all_nodes) {

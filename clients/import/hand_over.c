@@ -36,10 +36,14 @@ void hand_over_attribute(struct import *im, const struct setting *s, const struc
 
     if (scored != NULL && scored->resource != NULL)
         scored->resource->has_score = true;
-    add_command(im, TEXT(im, "holdfast attribute set %s%s%s",
-                         quoted(im, TEXT(im, "%s=%s", name, s->value)),
-                         node != NULL ? TEXT(im, " --node %s", quoted(im, node->name)) : "",
-                         is_temporary ? " --temporary" : ""));
+    const char *command =
+        TEXT(im, "holdfast attribute set %s%s%s", quoted(im, TEXT(im, "%s=%s", name, s->value)),
+             node != NULL ? TEXT(im, " --node %s", quoted(im, node->name)) : "",
+             is_temporary ? " --temporary" : "");
+
+    add_command(im, command);
+    if (!is_temporary) /* It may mark stale data. */
+        report_task(im, TEXT(im, "before any start, even without a hand-over: %s", command));
     report(im, s->xml, FATE_CARRIED, "an agent's state, which a command of the hand-over sets");
 }
 
@@ -83,8 +87,27 @@ static void read_history(struct import *im, struct xml *history, const struct ci
         s->running |= is_promoted ? node->bit : 0;
 }
 
+static void read_transient(struct import *im, struct xml *pair, struct cib_node *node)
+{
+    struct setting s = {
+        .name = xml_value(pair, "name", ""), .value = xml_value(pair, "value", ""), .xml = pair};
+
+    if (word_is(s.name, "standby") && is_true(s.value)) {
+        node->is_standby = true;
+        report_task(im, TEXT(im,
+                             "%s is in standby until it reboots, but the hand-over pauses it until "
+                             "`holdfast node resume`",
+                             node->name));
+    } else if (!word_is(
+                   s.name,
+                   "fail-count-* last-failure-* #* probe_complete shutdown terminate standby") &&
+               attribute_fits(&s)) {
+        hand_over_attribute(im, &s, node, true);
+    }
+}
+
 /* Return whether the node is online, or has left cleanly. */
-static bool read_node_state(struct import *im, struct xml *state, const struct cib_node *node)
+static bool read_node_state(struct import *im, struct xml *state, struct cib_node *node)
 {
     if (word_is(xml_value(state, "in_ccm", "true"), FALSE_WORDS) ||
         word_is(xml_value(state, "crmd", ""), "offline 0"))
@@ -93,17 +116,8 @@ static bool read_node_state(struct import *im, struct xml *state, const struct c
         read_history(im, history, node);
     /* An agent that finds its service running may not write its score again. */
     XML_EACH(set, xml_child(state, "transient_attributes"), "instance_attributes")
-        XML_EACH(pair, set, "nvpair") {
-            struct setting s = {.name = xml_value(pair, "name", ""),
-                                .value = xml_value(pair, "value", ""),
-                                .xml = pair};
-
-            if (!word_is(
-                    s.name,
-                    "fail-count-* last-failure-* #* probe_complete shutdown terminate standby") &&
-                attribute_fits(&s))
-                hand_over_attribute(im, &s, node, true);
-        }
+        XML_EACH(pair, set, "nvpair")
+            read_transient(im, pair, node);
     return true;
 }
 
@@ -137,6 +151,11 @@ static const char *adoption_obstacle(const struct new_group *g)
     EACH(service, s, g->services) {
         if (s->copy != NULL && s->running != 0 && !s->primitive->has_score)
             return "it is promoted without a score";
+        EACH(service, promotion, s->primitive->promotions)
+            if (promotion->is_left_out && promotion->running != 0)
+                return "its promotion is left out, so its primary would be demoted";
+        if ((s->running & (s->barred | ~g->allowed)) != 0)
+            return "it runs on a node where it is not allowed";
         if (s->failed != 0)
             return "an operation has failed or is pending";
         if (s->running != g->running && (s->running != 0 || g->copies != 0))
@@ -145,8 +164,9 @@ static const char *adoption_obstacle(const struct new_group *g)
     if (g->copies != ON_ALL_NODES &&
         __builtin_popcountll(g->running) > (g->copies > 0 ? g->copies : 1))
         return "it runs on too many nodes";
-    if ((g->running & ~g->allowed) != 0)
-        return "it runs on a node where it is not allowed";
+    EACH(link, l, g->dependencies)
+        if (l->is_same_node && (g->running & ~l->provider->group->running) != 0)
+            return "a group that it needs does not run on its node";
     return NULL;
 }
 
@@ -178,18 +198,10 @@ static void sort_group(struct import *im, struct new_group *g, struct list *orde
         g->runs_whole &= s->running != 0;
 }
 
-static bool has_promotion(const struct new_group *g)
-{
-    EACH(service, s, g->services)
-        if (s->copy != NULL)
-            return true;
-    return false;
-}
-
 /* A copy stays promoted only if its promotion is wanted on that node before the copy starts. */
 static void queue_promotions(struct import *im, const struct new_group *g)
 {
-    if (g->runs_whole && has_promotion(g))
+    if (g->runs_whole && group_has_promotion(g))
         add_command(im, TEXT(im, "holdfast group online %s", quoted(im, g->name)));
     EACH(service, s, g->services)
         if (!g->runs_whole && s->running != 0 && s->copy != NULL)
@@ -207,7 +219,7 @@ static void await(struct import *im, const char *noun, const char *name, bool is
 static void bring_online(struct import *im, const struct new_group *g)
 {
     if (g->runs_whole)
-        await(im, "group", g->name, has_promotion(g));
+        await(im, "group", g->name, group_has_promotion(g));
     for (int is_queued = 1; !g->runs_whole && is_queued >= 0; is_queued--)
         EACH(service, s, g->services)
             if (s->running != 0 && (s->copy != NULL) == is_queued)
@@ -225,6 +237,19 @@ static void check_scores(struct import *im)
                    "a location alone promotes nothing, and the agent has set "
                    "no score. Give nodes the attribute master-%s",
                    s->copy->name);
+}
+
+/* The short budget of a promotion relies on a kill, which misses what Pacemaker has started. */
+static void extend_budget(struct import *im, const struct service *s)
+{
+    const char *set = TEXT(im, "holdfast resource set %s TerminateBudget", quoted(im, s->name));
+    const char *budget = duration_text(im, s->stop_ms < BUDGET_MS_MAX ? s->stop_ms : BUDGET_MS_MAX);
+
+    add_command(im, TEXT(im, "%s=%s", set, budget));
+    report_task(im, TEXT(im,
+                         "adopted copies of %s can be neither killed nor fenced, so a failover "
+                         "waits up to %s. Restart each copy, and then run `%s=default`",
+                         s->copy->name, budget, set));
 }
 
 void hand_over_write(struct import *im)
@@ -249,6 +274,9 @@ void hand_over_write(struct import *im)
     EACH(cib_node, node, im->nodes)
         if (node->is_standby)
             add_command(im, TEXT(im, "holdfast node pause %s", quoted(im, node->name)));
+    EACH(service, s, im->services)
+        if (s->copy != NULL && !s->is_left_out && (s->copy->running & ~im->fenced_nodes) != 0)
+            extend_budget(im, s);
     EACH(new_group, g, order) {
         move_to_its_node(im, g);
         set_owners(im, g, g->running);

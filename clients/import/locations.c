@@ -104,13 +104,14 @@ static void add_conditions(const struct location *l, struct residue r, bool is_r
 /* Reduce the rule for each node. Returns the conditions, which must be the same for all nodes but
  * those where the rule is false. `ret_nodes` gets the others. */
 static struct residue reduce_everywhere(const struct location *l, struct xml *rule, bool negate,
-                                        uint64_t *ret_nodes)
+                                        struct subject subject, uint64_t *ret_nodes)
 {
     struct residue common = {.obstacle = l->im->nodes.count == 0 ? "a rule, but no nodes" : NULL};
 
     *ret_nodes = 0;
     EACH(cib_node, node, l->im->nodes) {
-        struct residue r = rule_reduce(l->im, rule, (struct subject){.node = node}, negate);
+        subject.node = node;
+        struct residue r = rule_reduce(l->im, rule, subject, negate);
 
         if (r.obstacle != NULL)
             return r;
@@ -124,6 +125,51 @@ static struct residue reduce_everywhere(const struct location *l, struct xml *ru
     return common;
 }
 
+/* A ban follows later changes of permanent attributes, if conditions can express it. Other rules
+ * keep their scores, which conditions do not have. */
+static struct residue reduce_location(const struct location *l, struct xml *rule, int score,
+                                      uint64_t *ret_nodes)
+{
+    const char *frozen = NULL, *still_frozen = NULL;
+    struct residue r =
+        reduce_everywhere(l, rule, score < 0, (struct subject){.ret_frozen = &frozen}, ret_nodes);
+
+    if (score == -SCORE_INFINITY && frozen != NULL && r.obstacle == NULL) {
+        struct subject subject = {.is_live = true, .ret_frozen = &still_frozen};
+        uint64_t nodes;
+        struct residue live = reduce_everywhere(l, rule, true, subject, &nodes);
+
+        if (live.obstacle == NULL) {
+            l->service->barred |= ~*ret_nodes;
+            *ret_nodes = nodes;
+            frozen = still_frozen;
+            r = live;
+        }
+    }
+    report_frozen(l->im, l->xml, frozen);
+    return r;
+}
+
+/* In an opt-in cluster any one location admits a node, but Requires has no alternatives. So the
+ * first sets the conditions. Returns whether this rule has the same; if not, it only ranks those of
+ * its `nodes` that are admitted. */
+static bool admit(const struct location *l, struct value conditions, uint64_t *nodes)
+{
+    struct new_group *g = l->group;
+
+    if (g->admitted == 0 || tree_equal(&conditions, &g->admission)) {
+        g->admitted |= *nodes;
+        g->admission = conditions;
+        return true;
+    }
+    if (g->admission.len > 0 || (*nodes & ~g->admitted) != 0)
+        report(l->im, l->xml, FATE_DROPPED,
+               "conditions have no alternatives. %s runs only where its other locations admit it",
+               l->service->name);
+    *nodes &= g->admitted;
+    return false;
+}
+
 static void apply_rule(const struct location *l, struct xml *rule)
 {
     struct import *im = l->im;
@@ -131,7 +177,8 @@ static void apply_rule(const struct location *l, struct xml *rule)
     int score = 0;
     bool has_score = score_parse(xml_value(rule, "score", ""), &score);
     uint64_t favored;
-    struct residue r = reduce_everywhere(l, rule, score < 0, &favored);
+    struct residue r = reduce_location(l, rule, score, &favored);
+    bool is_required = score == -SCORE_INFINITY;
 
     if (!has_score && !attribute_name_fits(attribute))
         r.obstacle = "a rule without a usable score";
@@ -142,6 +189,10 @@ static void apply_rule(const struct location *l, struct xml *rule)
     }
     if (!has_score && !attribute_is_fixed(im, attribute))
         texts_add(im, &r.conditions, TEXT(im, "%s>0", attribute));
+    else if (!has_score)
+        report_frozen(im, l->xml, attribute);
+    if (score >= 0 && im->is_opt_in && l->service->copy == NULL && favored != 0)
+        is_required = admit(l, r.conditions, &favored);
     EACH(cib_node, node, im->nodes) {
         int own = score > 0 && r.conditions.len > 0 ? 0 : score;
 
@@ -152,10 +203,7 @@ static void apply_rule(const struct location *l, struct xml *rule)
             add_score(l, node, own);
     }
     if (r.conditions.len > 0)
-        add_conditions(l, r,
-                       score == -SCORE_INFINITY ||
-                           (score >= 0 && im->is_opt_in && l->service->copy == NULL &&
-                            !l->group->is_offered_by_name));
+        add_conditions(l, r, is_required);
 }
 
 static void apply_node(const struct location *l)
@@ -170,7 +218,8 @@ static void apply_node(const struct location *l)
         report(l->im, l->xml, FATE_DROPPED, "`%s` is not a cluster node of the CIB", name);
     else
         add_score(l, node, score);
-    l->group->is_offered_by_name |= node != NULL && l->group->scores[node->index] >= 0;
+    if (node != NULL && l->group->scores[node->index] >= 0)
+        l->group->admitted |= node->bit;
 }
 
 /* `rule` NULL: the constraint names a node. */

@@ -246,6 +246,14 @@ static bool merge_pair(struct import *im, struct link *l, bool may_harm)
     return true;
 }
 
+bool group_has_promotion(const struct new_group *g)
+{
+    EACH(service, s, g->services)
+        if (s->copy != NULL)
+            return true;
+    return false;
+}
+
 /* A dependent follows its provider, so the provider must have its preferences. */
 static void pass_preferences_on(struct import *im)
 {
@@ -255,11 +263,41 @@ static void pass_preferences_on(struct import *im)
         before[g_at] = *g;
     EACH(new_group, g, im->groups) {
         struct list providers = closure(im, ONE(g), true);
+        bool has_promotion = group_has_promotion(g);
 
-        EACH(new_group, p, providers)
+        EACH(new_group, p, providers) {
+            p->moves_promotion |= has_promotion;
             if (p != g && p->copies == 0 && g->copies == 0 && g->allowed != 0)
                 add_preferences(im, p, &before[g_at]);
+        }
     }
+}
+
+/* Return whether `set` has a copy on each node where `g` can run. */
+static bool covers(struct import *im, struct new_group *set, struct new_group *g)
+{
+    struct restrictions own = restrictions_of(im, ONE(g)), both = restrictions_of(im, TWO(g, set));
+    struct list needed = closure(im, ONE(set), true);
+
+    EACH(new_group, p, needed)
+        if (group_has_promotion(p) || are_kept_apart(p, g) ||
+            (p->copies != ON_ALL_NODES && p->copies < __builtin_popcountll(p->allowed)))
+            return false;
+    return own.allowed == both.allowed && own.conditions == both.conditions;
+}
+
+/* Pacemaker waits for all copies that start, but a dependency for one. The local one matters most:
+ * it may be a mount, beneath which the dependent would write. */
+static void order_after_set(struct import *im, struct link *l)
+{
+    struct new_group *d = l->dependent->group, *p = l->provider->group;
+
+    if (!link_is_mandatory(l) || l->is_same_node || d == p || p->copies == 0 || p->copies == 1 ||
+        !is_true(xml_value(l->xml, "require-all", "true")))
+        return;
+    l->is_same_node = covers(im, p, d);
+    report(im, l->xml, FATE_CHANGED, "%s needs a copy of %s on %s node, and waits for no other",
+           d->name, p->name, l->is_same_node || needs(im, d, p, true) ? "its own" : "any");
 }
 
 void groups_merge(struct import *im)
@@ -277,6 +315,8 @@ void groups_merge(struct import *im)
                 joins_plain_groups(l) && (merge_pair(im, l, false) || merge_pair(im, l, true));
     }
     pass_preferences_on(im);
+    EACH(link, l, im->links)
+        order_after_set(im, l);
     EACH(cib_resource, r, im->resources) {
         const struct service *s = r->services.count > 0 ? r->services.items[0] : NULL;
 

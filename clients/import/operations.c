@@ -1,7 +1,7 @@
 /* Translates the operations of a primitive into timeouts, check intervals and failure policy. */
 #include "clients/import/private.h"
 
-enum { BUDGET_MS_MAX = 600000, INTERVAL_MS_MIN = 10, CHECK_LEVEL_MAX = 100 };
+enum { PACEMAKER_TIMEOUT_MS = 20000, INTERVAL_MS_MIN = 10, CHECK_LEVEL_MAX = 100 };
 
 static const struct ruling rulings[] = {
     {"record-pending description", "*", FATE_NOT_NEEDED, "affects only what Pacemaker displays"},
@@ -22,13 +22,13 @@ struct operations {
     struct import *im;
     struct service *service, *promotion;
     struct value defined; /* For each operation so far: its action, and 1 if promoted or else 0. */
-    struct choice start, stop, monitor, quick, promoted, thorough;
+    struct choice start, stop, demote, notify, monitor, quick, promoted, thorough;
     int check_level;
 };
 
 static void choose_longest(struct choice *c, uint32_t ms, struct xml *e)
 {
-    if (ms > c->ms)
+    if (c != NULL && ms > c->ms)
         *c = (struct choice){ms, e};
 }
 
@@ -65,6 +65,22 @@ static void translate_on_fail(struct operations *o, struct setting *s, const cha
     }
 }
 
+/* Get the timeout of an action, or NULL if the service does not have that action. */
+static struct choice *timeout_of(struct operations *o, const char *action)
+{
+    const struct cib_resource *r = o->service->primitive;
+
+    if (word_is(action, o->promotion != NULL ? "start promote" : "start"))
+        return &o->start;
+    if (word_is(action, "stop"))
+        return &o->stop;
+    if (word_is(action, "demote") && o->promotion != NULL)
+        return &o->demote;
+    if (word_is(action, "notify") && r->clone != NULL && name_equal(r->class, "ocf"))
+        return &o->notify;
+    return word_is(action, "monitor") ? &o->monitor : NULL;
+}
+
 /* `e` NULL: only defaults define the operation. */
 static void translate_action(struct operations *o, struct xml *e, const char *action,
                              struct list *settings)
@@ -95,11 +111,9 @@ static void translate_action(struct operations *o, struct xml *e, const char *ac
             o->check_level = level < CHECK_LEVEL_MAX ? level : CHECK_LEVEL_MAX;
     }
     if (timeout != NULL)
-        choose_longest(word_is(action, "monitor")       ? &o->monitor
-                       : word_is(action, "stop demote") ? &o->stop
-                                                        : &o->start,
-                       setting_duration(im, settings, "timeout"), timeout->xml);
-    if (on_fail != NULL)
+        choose_longest(timeout_of(o, action), setting_duration(im, settings, "timeout"),
+                       timeout->xml);
+    if (on_fail != NULL && !word_is(action, "notify")) /* Both ignore its failure. */
         translate_on_fail(o, on_fail, action, is_promoted ? o->promotion : o->service);
     settings_finish(im, settings, rulings);
 }
@@ -115,8 +129,7 @@ static void read_operation(struct operations *o, struct xml *e, const struct val
     import_spend(im, 100 + overriding->len);
     if (value_has_str(overriding, key))
         return;
-    if (!word_is(action, "start stop monitor") &&
-        (o->promotion == NULL || !word_is(action, "promote demote"))) {
+    if (timeout_of(o, action) == NULL) {
         report(im, e, FATE_NOT_NEEDED, "Holdfast has no settings for the action %s", action);
         report_unused(im, e, "its operation is not needed");
         return;
@@ -155,16 +168,33 @@ static void put_time(struct operations *o, struct service *s, const char *proper
         table_set(o->im, &s->table, property, duration_text(o->im, c.ms));
 }
 
+/* StopTimeout covers a demote and a stop, and the demote gets at most half of it. */
+static void add_demote_time(struct operations *o)
+{
+    uint64_t demote_ms = o->demote.ms > 0 ? o->demote.ms : PACEMAKER_TIMEOUT_MS;
+    uint64_t stop_ms = o->stop.ms > 0 ? o->stop.ms : PACEMAKER_TIMEOUT_MS;
+    uint64_t sum_ms = demote_ms + (stop_ms > demote_ms ? stop_ms : demote_ms);
+
+    o->promotion->stop_ms = sum_ms < UINT32_MAX ? (uint32_t)sum_ms : UINT32_MAX;
+    choose_longest(&o->stop, o->demote.ms, o->demote.xml);
+    if (o->stop.ms > 0)
+        o->stop.ms = o->promotion->stop_ms;
+}
+
 void operations_translate(struct import *im, struct service *s, struct service *promotion)
 {
-    static const char *const actions[] = {"start", "stop", "monitor"};
+    static const char *const actions[] = {"start",   "stop",   "monitor",
+                                          "promote", "demote", "notify"};
     struct operations o = {.im = im, .service = s, .promotion = promotion};
 
     read_operations(&o, s->primitive->xml);
     read_operations(&o, s->primitive->template);
     for (size_t i = 0; i < sizeof actions / sizeof actions[0]; i++)
-        if (!value_has_str(&o.defined, TEXT(im, "%s 0", actions[i])))
+        if (timeout_of(&o, actions[i]) != NULL &&
+            !value_has_str(&o.defined, TEXT(im, "%s 0", actions[i])))
             translate_action(&o, NULL, actions[i], &(struct list){0});
+    if (promotion != NULL)
+        add_demote_time(&o);
     put_time(&o, s, "StartTimeout", o.start);
     put_time(&o, s, "StopTimeout", o.stop);
     put_time(&o, s, "LooksAlivePollInterval", o.quick);
@@ -174,6 +204,7 @@ void operations_translate(struct import *im, struct service *s, struct service *
     if (!name_equal(s->primitive->class, "ocf"))
         return;
     put_time(&o, s, "MonitorTimeout", o.monitor);
+    put_time(&o, s, "NotifyTimeout", o.notify);
     if (o.check_level > 0)
         table_put(im, &s->table, "CheckLevel", tree_number(o.check_level));
     if (o.stop.ms > BUDGET_MS_MAX)

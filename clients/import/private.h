@@ -16,6 +16,7 @@
 #include "groupmgr/names.h"
 
 enum { SCORE_INFINITY = 1000000, ON_ALL_NODES = -1, PRIORITY_USUAL = 2000 };
+enum { BUDGET_MS_MAX = 600000 };
 
 /* Pointers, in the arena. */
 struct list {
@@ -75,6 +76,8 @@ struct service {
     struct list needs;       /* Services of its group. */
     unsigned visit;
     uint64_t running, failed; /* Nodes, by the CIB's status. */
+    uint64_t barred;          /* Nodes whose permanent attributes fail its conditions. */
+    uint32_t stop_ms;         /* For a promotion: the time to demote and stop its copy. */
 };
 
 /* A group of the definition. It is not written if it has no services. */
@@ -85,7 +88,10 @@ struct new_group {
     struct list services;
     uint64_t allowed;            /* Its possible owners. */
     uint64_t offered, exclusive; /* Nodes that locations name; those with exclusive discovery. */
-    bool is_offered_by_name, is_exclusive;
+    uint64_t admitted;           /* In an opt-in cluster: the nodes that locations open to it, */
+    struct value admission;      /* and on which conditions. */
+    bool is_exclusive;
+    bool moves_promotion; /* It has a promotion, or one follows it. */
     int scores[NODES_MAX];
     struct value required, preferred; /* Arrays of conditions. */
     struct value apart, together;     /* Arrays of class names. */
@@ -134,7 +140,8 @@ struct import {
     struct xml *configuration, *status;
     struct list ids; /* Elements, sorted by id. */
     struct list options, nodes, resources, devices, services, groups, links;
-    uint64_t all_nodes;
+    uint64_t all_nodes, fenced_nodes;
+    struct value transients; /* The names of the node attributes in the status. */
     bool is_opt_in, uses_capacity;
     struct value cluster, fences; /* Tables. */
     struct value tasks;
@@ -176,6 +183,8 @@ void report(struct import *im, struct xml *e, enum fate fate, const char *format
 void report_carried(struct import *im, struct xml *e);
 /* Report the settings and operations below `e` as not needed, unless a pass uses them. */
 void report_unused(struct import *im, struct xml *e, const char *why);
+/* Report that a rule of `e` was evaluated only once, unless `attribute` is NULL. */
+void report_frozen(struct import *im, struct xml *e, const char *attribute);
 void report_task(struct import *im, const char *text);
 void report_finish(struct import *im);
 
@@ -198,6 +207,8 @@ struct subject {
     const struct cib_resource *resource;
     const char *action;
     uint32_t interval_ms;
+    bool is_live;            /* Permanent attributes become conditions, too. */
+    const char **ret_frozen; /* Gets an attribute that was filled in, although it can change. */
 };
 
 /* Add a setting, unless `settings` has that name. */
@@ -290,6 +301,7 @@ void constraints_read(struct import *im);
 /* Return whether the extended regular expression matches. Reports `e` if it is unusable. */
 bool pattern_matches(struct import *im, struct xml *e, const char *pattern, const char *text);
 void locations_read(struct import *im);
+bool group_has_promotion(const struct new_group *g);
 void groups_merge(struct import *im);
 void dependencies_make(struct import *im);
 void affinities_make(struct import *im);

@@ -54,6 +54,13 @@ void report_unused(struct import *im, struct xml *e, const char *why)
     }
 }
 
+void report_frozen(struct import *im, struct xml *e, const char *attribute)
+{
+    if (attribute != NULL)
+        report(im, e, FATE_CHANGED,
+               "its rule is evaluated once: later changes of %s have no effect", attribute);
+}
+
 void report_task(struct import *im, const char *text)
 {
     texts_add(im, &im->tasks, text);
@@ -66,6 +73,8 @@ static void add_entry(struct import *im, struct xml *e, enum fate fate, const ch
     if (e != NULL) {
         const char *id = strcmp(e->name, "node") == 0 ? xml_value(e, "uname", e->id) : e->id;
 
+        if (e == im->status)
+            id = e->name;
         table_set(im, &entry, "id", id[0] != '\0' ? id : TEXT(im, "line %u", e->line));
         table_set(im, &entry, "element", e->name);
         tree_put(im->arena, &entry, "line", tree_uint(e->line));
@@ -108,6 +117,9 @@ void report_finish(struct import *im)
     for (struct xml *e = im->configuration->parent->first; e != NULL; e = e->next)
         if (e != im->status)
             account_for(im, e, NULL);
+    if (im->is_unsettled)
+        add_entry(im, im->status, FATE_DROPPED,
+                  "the running services cannot be handed over. Keep Pacemaker running");
     for (uint32_t i = 0; i < im->tasks.len; i++)
         add_entry(im, NULL, FATE_TO_DO, im->tasks.items[i].str);
 }

@@ -46,7 +46,8 @@ bool attribute_is_of_agent(const char *name)
 
 bool attribute_is_fixed(struct import *im, const char *name)
 {
-    if (attribute_is_of_agent(name))
+    import_spend(im, im->transients.len);
+    if (attribute_is_of_agent(name) || value_has_str(&im->transients, name))
         return false;
     EACH(cib_node, node, im->nodes)
         if (attribute_on(im, node, name) != NULL)
@@ -57,6 +58,17 @@ bool attribute_is_fixed(struct import *im, const char *name)
 bool attribute_name_fits(const char *name)
 {
     return name_is_valid(name) && strpbrk(name, " ,=!<>%\"") == NULL;
+}
+
+/* Return whether the attribute's present value decides, in place of a condition. */
+static bool fill_in(struct import *im, struct subject subject, const char *name)
+{
+    if (!attribute_is_fixed(im, name) ||
+        (subject.is_live && !word_is(name, "#* standby maintenance")))
+        return false;
+    if (subject.ret_frozen != NULL && !word_is(name, "#uname #id #kind"))
+        *subject.ret_frozen = name;
+    return true;
 }
 
 static struct residue known(bool truth)
@@ -97,24 +109,27 @@ static int compare(const char *a, const char *b, const char *type)
     return (x > y) - (x < y);
 }
 
-static struct residue reduce_comparison(struct import *im, struct xml *e,
-                                        const struct cib_node *node, const struct comparison *c,
-                                        bool negate)
+static struct residue reduce_comparison(struct import *im, struct xml *e, struct subject subject,
+                                        const struct comparison *c, bool negate)
 {
     const char *name = xml_value(e, "attribute", ""), *value = xml_value(e, "value", "");
     bool is_ordering = c->if_less != c->if_greater;
     const char *type = xml_value(e, "type", is_ordering ? "number" : "string");
     struct residue r = {0};
+    const char *present = attribute_on(im, subject.node, name);
     int64_t number;
 
-    if (attribute_is_fixed(im, name)) {
-        const char *present = attribute_on(im, node, name);
-
+    if (fill_in(im, subject, name)) {
         if (present == NULL)
             return known((c->if_less && c->if_greater) != negate);
         int order = compare(present, value, type);
         return known((order < 0 ? c->if_less : order > 0 ? c->if_greater : c->if_equal) != negate);
     }
+    if (attribute_is_fixed(im, name) &&
+        (is_ordering
+             ? name_equal(type, "string") || present == NULL || !attribute_number(present, &number)
+             : name_equal(type, "version")))
+        return obstacle("a comparison that a condition would decide differently");
     if (!attribute_name_fits(value) ||
         (is_ordering && (name_equal(type, "version") || !attribute_number(value, &number))))
         return obstacle("a comparison that conditions do not have");
@@ -123,30 +138,30 @@ static struct residue reduce_comparison(struct import *im, struct xml *e,
     return r;
 }
 
-static struct residue reduce_expression(struct import *im, struct xml *e,
-                                        const struct cib_node *node, bool negate)
+static struct residue reduce_expression(struct import *im, struct xml *e, struct subject subject,
+                                        bool negate)
 {
     const char *name = xml_value(e, "attribute", ""), *operation = xml_value(e, "operation", "");
     bool must_exist = name_equal(operation, "defined") != negate;
     struct residue r = {0};
 
-    if (node == NULL && word_is(name, "#cluster-name") && im->nodes.count > 0)
-        node = im->nodes.items[0];
-    if (node == NULL)
+    if (subject.node == NULL && word_is(name, "#cluster-name") && im->nodes.count > 0)
+        subject.node = im->nodes.items[0];
+    if (subject.node == NULL)
         return obstacle("a rule on nodes");
     if (!name_equal(xml_value(e, "value-source", "literal"), "literal"))
         return obstacle("a rule on a resource's parameters");
-    if (!attribute_is_fixed(im, name) &&
+    if (!fill_in(im, subject, name) &&
         (!attribute_name_fits(name) || word_is(name, "#is_dc #role #ra-version fail-count-*")))
         return obstacle(TEXT(im, "a rule on %s, which Holdfast does not have", name));
     for (size_t i = 0; i < sizeof comparisons / sizeof comparisons[0]; i++)
         if (name_equal(operation, comparisons[i].name))
-            return reduce_comparison(im, e, node, &comparisons[i], negate);
+            return reduce_comparison(im, e, subject, &comparisons[i], negate);
     if (!word_is(operation, "defined not_defined"))
         return obstacle("a rule with an unknown operation");
     xml_value(e, "type", xml_value(e, "value", NULL)); /* Without effect here. */
-    if (attribute_is_fixed(im, name))
-        return known((attribute_on(im, node, name) != NULL) == must_exist);
+    if (fill_in(im, subject, name))
+        return known((attribute_on(im, subject.node, name) != NULL) == must_exist);
     if (!must_exist)
         return (struct residue){.obstacle = "a rule that needs an attribute to be missing",
                                 .assumed = name};
@@ -210,7 +225,7 @@ static struct residue reduce(struct import *im, struct xml *e, struct subject su
     import_spend(im, 100);
     e->is_read = true;
     if (strcmp(e->name, "expression") == 0)
-        return reduce_expression(im, e, subject.node, negate);
+        return reduce_expression(im, e, subject, negate);
     if (strcmp(e->name, "rsc_expression") == 0)
         return known(matches_agent(e, subject.resource) != negate);
     if (strcmp(e->name, "op_expression") == 0)

@@ -39,7 +39,8 @@ static const struct {
     {"rabbitmq-cluster rabbitmq-server-ha", "the agent needs cibadmin", NULL},
     {"ClusterMon booth-site", "the agent needs Pacemaker itself", NULL},
     {"drbd", NULL,
-     "give DRBD `fencing resource-and-stonith` and Holdfast's fence-peer handler, or "
+     "before you stop Pacemaker, give DRBD `fencing resource-and-stonith` and Holdfast's "
+     "fence-peer handler, or "
      "a stale disk can be promoted (docs/how-to/nfs-on-drbd.md)"},
     {"SAPHana SAPHanaController", NULL,
      "test the SAP HANA agents and their hooks: they call tools that Holdfast may lack"},

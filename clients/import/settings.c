@@ -141,7 +141,9 @@ void setting_add_option(struct import *im, struct list *settings, const char *op
 static bool set_applies(struct import *im, struct xml *set, struct subject subject)
 {
     bool applies = xml_child(set, "rule") == NULL;
+    const char *frozen = NULL;
 
+    subject.ret_frozen = &frozen;
     XML_EACH(rule, set, "rule") {
         struct residue r = rule_reduce(im, rule, subject, false);
 
@@ -152,6 +154,7 @@ static bool set_applies(struct import *im, struct xml *set, struct subject subje
         else
             applies |= !r.is_false;
     }
+    report_frozen(im, set, frozen);
     return applies;
 }
 

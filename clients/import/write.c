@@ -91,8 +91,15 @@ static void put_preferred(struct import *im, struct value *table, const struct n
     put_filled(im, table, "preferred", names);
     EACH(service, s, g->services)
         stickiness = score_add(stickiness, s->stickiness);
-    if (count > 1 && names.len > 0 && g->copies == 0 &&
-        g->scores[ranked[0]->index] > score_add(g->scores[ranked[1]->index], stickiness))
+    if (count < 2 || names.len == 0 || g->copies != 0 ||
+        g->scores[ranked[0]->index] <= score_add(g->scores[ranked[1]->index], stickiness))
+        return;
+    /* Pacemaker weighs a location against the agent's scores, which are unknown here. */
+    if (g->moves_promotion)
+        report(im, g->xml, FATE_CHANGED,
+               "%s does not fail back to %s, because that would demote a healthy primary", g->name,
+               ranked[0]->name);
+    else
         table_set(im, table, "AutoFailbackType", "on");
 }
 

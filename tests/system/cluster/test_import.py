@@ -69,8 +69,9 @@ def resource_set(ids, **more):
     return xml("resource_set", "set-" + ids, *(xml("resource_ref", i) for i in ids), **more)
 
 
-def cib(resources, constraints="", options="", more="", status=""):
-    nodes = "".join(xml("node", i, pairs(f"floor={i}"), uname=f"n{i}") for i in (1, 2, 3))
+def cib(resources, constraints="", options="", more="", status="", lasting=""):
+    nodes = "".join(xml("node", i, pairs(f"floor={i} {lasting if i == 2 else ''}"), uname=f"n{i}")
+                    for i in (1, 2, 3))
     return (f"<cib><configuration><crm_config>{pairs(options, 'cluster_property_set')}</crm_config>"
             f"<nodes>{nodes}</nodes><resources>{resources}</resources><constraints>{constraints}"
             f"</constraints>{more}</configuration><status>{status}</status></cib>")
@@ -95,6 +96,9 @@ class Imported:
 
     def ids(self, result):
         return {e["id"] for e in self.all["report"] if e["result"] == result}
+
+    def said(self, result):
+        return "\n".join(e["text"] for e in self.all["report"] if e["result"] == result)
 
     def shape(self):
         """As in "group needs=x: a b<a", where b depends on a."""
@@ -156,10 +160,10 @@ def test_locations_become_owners_and_conditions():
         + ruled("b", "-INFINITY", "floor gt 2")
         + ruled("c", "-INFINITY", "up not_defined", "up lte 0", boolean_op="or")
         + ruled("d", 50, "warm eq yes") + ruled("e", "-INFINITY", "x eq 1", "y eq 1"))
-    a, _, c, d, _, f = result.groups.values()
+    a, b, c, d, _, f = result.groups.values()
     assert (a["preferred"], a["AutoFailbackType"]) == (["n3", "n2"], "on")
     assert f["preferred"] == ["n2"] and "AutoFailbackType" not in f
-    assert result.resources["b"]["possible"] == ["n1", "n2"]
+    assert b["Requires"] == ["floor<=2"] and "possible" not in result.resources["b"]
     assert (c["Requires"], d["Prefers"], result.lost) == (["up>0"], ["warm=yes"], {"e-rule"})
     opt_in = Imported(agents("ab"), on("a", "n2", 0), "symmetric-cluster=false")
     assert [r["possible"] for r in opt_in.resources.values()] == [["n2"], []]
@@ -218,7 +222,7 @@ def test_a_node_gets_only_fence_levels_that_power_it_off():
                  xml("fencing-level", "half", target="n2", index=1, devices="pdu,old")))
     assert [n.get("fence") for n in result.tree["node"].values()] == [
         {"1": ["bmc"], "2": ["pdu:1", "pdu:2"]}, None, None]
-    assert result.lost == {"old", "half"} and "cluster" not in result.tree
+    assert result.lost == {"old", "half", "whose"} and "cluster" not in result.tree
 
 
 def test_passwords_are_masked_unless_asked_for():
@@ -276,8 +280,103 @@ def test_an_unsettled_cluster_is_not_handed_over(code):
 
 def test_a_promotion_that_rests_on_a_location_alone_is_reported():
     parts = promotable("d"), ruled("ds", 100, "#uname eq n1", role="Promoted")
-    assert Imported(*parts, status=state("n1", d=8)).lost == {"ds-rule"}
+    assert Imported(*parts, status=state("n1", d=8)).lost == {"ds-rule", "status"}
     assert not Imported(*parts, status=state("n1", "master-d:0=5", d=8)).lost
+
+
+@pytest.mark.parametrize("type, text, level", [
+    ("fence_drac5", "ip=b", None), ("fence_virsh", "ip=b uuid=7", None),
+    ("fence_virsh", "ip=b", "f:n2"), ("fence_apc", "port=dynamic pcmk_host_map=n2:7", "f:7")])
+def test_an_outlet_is_mapped_or_the_name_of_a_guest(type, text, level):
+    result = Imported(device("f", type, text))
+    assert result.tree["node"]["n2"].get("fence") == (level and {"1": [level]})
+    assert result.lost == (set() if level else {"f"}) and "port" not in result.tree["fence"]["f"]
+
+
+@pytest.mark.parametrize("constraints", [
+    beside("a", "ds", role="Promoted") + on("ds", "n1", 50),
+    xml("rsc_colocation", "c", rsc="ds", rsc_role="Promoted", with_rsc="a", score="INFINITY")
+    + on("a", "n1", 50)], ids=["leads", "follows"])
+def test_a_promotion_does_not_fail_back(constraints):
+    result = Imported(promotable("d") + agent("a"), constraints)
+    assert "AutoFailbackType" not in str(result.tree)
+    assert "does not fail back to n1" in result.said("changed")
+
+
+def test_a_mark_of_stale_data_outlives_the_hand_over():
+    result = Imported(promotable("d") + agent("a"), lasting="d-data-status=DISCONNECT",
+                      status=state("n1", a=1))
+    assert result.lost == {"status"} and result.all["hand_over"] == []
+    assert "attribute set d-data-status=DISCONNECT --node n2" in result.said("to do")
+
+
+def test_drbd_needs_its_handler_before_pacemaker_stops():
+    assert "before you stop Pacemaker" in Imported(agent("d", type="drbd")).said("to do")
+
+
+@pytest.mark.parametrize("text, constraints, key", [
+    ("", "", "needs-here"), ("clone-max=2", "", "needs"),
+    ("", on("x", "n1", "-INFINITY"), "needs"), ("", ruled("x", "-INFINITY", "up ne 1"), "needs"),
+    ("clone-max=2", on("x", "n1", "-INFINITY") + on("a", "n1", "-INFINITY"), "needs-here"),
+], ids=["everywhere", "few", "banned", "conditional", "both banned"])
+def test_an_order_after_a_clone_needs_the_local_copy_if_there_is_one(text, constraints, key):
+    result = Imported(xml("clone", "x", meta(text), agent("c")) + agent("a"),
+                      order("x", "a") + constraints, status=state("n2", c=0) + state("n3", a=0))
+    assert result.groups["a"][key] == ["x"] and "x-then-a" in result.ids("changed")
+    assert bool(result.all["hand_over"]) == (key == "needs")
+
+
+def test_a_rule_follows_its_attribute_or_is_reported():
+    parts = agents("abcd"), (
+        ruled("a", "-INFINITY", "floor ne 1") + ruled("b", 5, "floor eq 2")
+        + ruled("c", "-INFINITY", "heat gt 5") + ruled("d", "-INFINITY", "#uname eq n1"))
+    result = Imported(*parts, lasting="heat=9")
+    assert result.groups["a"]["Requires"] == ["floor=1"]
+    assert result.resources["c"]["possible"] == ["n1", "n3"]
+    assert result.ids("changed") == {"b-rule", "c-rule"}
+    assert Imported(*parts, status=state("n1", "floor=2")).groups["b"]["Prefers"] == ["floor=2"]
+    assert "not allowed" in Imported(*parts, status=state("n2", a=0)).said("to do")
+
+
+def test_alternatives_of_an_opt_in_cluster_are_reported():
+    result = Imported(
+        agents("abc"), ruled("a", 9, "st eq sync") + ruled("a", 5, "st eq pri")
+        + on("b", "n1", 0) + ruled("b", 5, "st eq pri")
+        + on("c", "n1", 0) + ruled("c", 5, "#uname eq n2"), "symmetric-cluster=false")
+    assert result.groups["a"]["Requires"] == ["st=sync"] and result.lost == {"a-rule", "b-rule"}
+    assert [result.resources[r]["possible"] for r in "bc"] == [["n1"], ["n1", "n2"]]
+
+
+@pytest.mark.parametrize("timeouts, default, stop, notify", [
+    ({"demote": 30, "stop": 120, "notify": 900}, "", "150s", "900s"),
+    ({"demote": 120}, "", "240s", None), ({}, "timeout=70", "140s", "70s"), ({}, "", None, None)])
+def test_each_action_of_a_copy_keeps_its_time(timeouts, default, stop, notify):
+    operations = (xml("op", name, name=name, timeout=s) for name, s in timeouts.items())
+    d = Imported(xml("master", "m", agent("d", xml("operations", None, *operations))),
+                 more=xml("op_defaults", None, meta(default))).resources["d"]
+    assert (d.get("StopTimeout"), d.get("NotifyTimeout")) == (stop, notify)
+
+
+def test_a_primary_is_not_handed_over_without_its_promotion():
+    parts = promotable("d"), xml("rsc_ticket", "t", rsc="ds", rsc_role="Promoted", ticket="east")
+    result = Imported(*parts, status=state("n1", "master-d=5", d=8))
+    assert result.all["hand_over"] == [] and "would be demoted" in result.said("to do")
+    assert Imported(*parts, status=state("n1", d=0)).all["hand_over"]
+
+
+def test_an_adopted_primary_gets_time_to_stop_unless_it_is_fenced():
+    resources = promotable("d") + device("f", "fence_xvm", "")
+    status = state("n1", "master-d=5", d=8)
+    result = Imported(resources, options="stonith-enabled=false", status=status)
+    assert result.all["hand_over"][1] == "holdfast resource set d-promoted TerminateBudget=40s"
+    assert "TerminateBudget=default" in result.said("to do")
+    assert "TerminateBudget" not in str(Imported(resources, status=status).all)
+
+
+def test_a_standby_until_reboot_is_paused():
+    result = Imported(agent("a"), status=state("n2", "standby=off") + state("n3", "standby=on"))
+    assert result.all["hand_over"] == ["holdfast node pause n3"]
+    assert "n3 is in standby" in result.said("to do")
 
 
 AGENT = """#!/bin/sh
@@ -323,5 +422,6 @@ def test_the_hand_over_adopts_everything_where_it_runs(tmp_path, monkeypatch):
         assert online - {"c", "d"} == {"d@n1", "d@n2", "d@n3", "d-promoted", "a", "b", "c@n2",
                                        "c@n3", "x"}
         assert (tmp_path / "actions").read_text() == ""
+        site.run("resource", "set", "d-promoted", "TerminateBudget=default")
         assert site.run("plan", "-", text=definition) == ""
         site.client.close()
