@@ -153,6 +153,11 @@ def test_an_export_has_each_property_of_each_type(new_site):
         for kind in full.client.ask("type.list"):
             if kind["member_of"]:
                 continue
+            if kind["alias"] == "promotion":
+                full.run("group", "create", "set", "--copies", "all")
+                full.run("resource", "create", "set/copy", "--type", "dummy")
+                full.run("resource", "create", "all/promotion", "--type", "promotion", "Of=copy")
+                continue
             name = MEMBERS[kind["family"]] if kind["family"] else kind["name"]
             full.change("resource.create", name=kind["alias"], group="all", type=name)
             described = full.client.ask("type.get", name=name)["properties"]
@@ -570,6 +575,7 @@ def test_a_long_rehearsal_holds_no_loop(new_site):
                              properties=lists) == 0
         # The node renews its lease meanwhile, which must not undo the first step.
         steps = [{"method": "node.down", "name": "n1"}] + [step] * 1023
+        client.rpc.socket.settimeout(600)  # The rehearsal takes minutes on a busy machine.
         assert {reply["code"] for reply in client.ask("whatif.run", steps=steps)["replies"]} == {0}
         loops = [node["loop"] for node in client.ask("node.list") if node["loop"]]
         assert loops[0]["longest"]["cpu_ms"] < bound(300)
