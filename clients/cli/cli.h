@@ -177,23 +177,23 @@ struct cli;
 /* Operands that may follow the first one. */
 enum rest_kind {
     REST_NONE,
-    REST_SETTINGS,  /* PROP=VALUE, any number. */
-    REST_NAMES,     /* PROP, any number. */
-    REST_ADDRESSES, /* HOST:PORT, any number; or a token. */
-    REST_TOKEN,     /* A token, or `-`. */
-    REST_NEW_NAME,  /* A name that does not exist yet, or nothing. */
-    REST_ONE_NAME,  /* One name that does not exist yet. */
-    REST_NODES,     /* NODE, any number. */
-    REST_GROUPS,    /* GROUP, any number. */
-    REST_NODE,      /* NODE, or nothing. */
-    REST_SWITCH,    /* on or off. */
-    REST_OWNERS,    /* add, remove or set, and NODE, any number; or nothing. */
-    REST_STORY,     /* The number of a story, or nothing. */
-    REST_STATE,     /* A state to wait for, or nothing. */
-    REST_KEY,       /* A key of the registry, or nothing. */
-    REST_KEY_NAME,  /* A key, and maybe the name of a value. */
-    REST_KEY_VALUE, /* A key, the name of a value, and its text. */
-    REST_ATTRIBUTE, /* The name of an attribute. */
+    REST_SETTINGS,        /* PROP=VALUE, any number. */
+    REST_NAMES,           /* PROP, any number. */
+    REST_ADDRESSES,       /* HOST:PORT, any number; or a token. */
+    REST_TOKEN,           /* A token, or `-`. */
+    REST_NEW_NAME,        /* A name that does not exist yet, or nothing. */
+    REST_ONE_NAME,        /* One name that does not exist yet. */
+    REST_NODES,           /* NODE, any number. */
+    REST_GROUPS,          /* GROUP, any number. */
+    REST_NODE,            /* NODE, or nothing. */
+    REST_SWITCH,          /* on or off. */
+    REST_OWNERS,          /* add, remove or set, and NODE, any number; or nothing. */
+    REST_STORY,           /* The number of a story, or nothing. */
+    REST_STATE,           /* A state to wait for, or nothing. */
+    REST_KEY,             /* A key of the registry, or nothing. */
+    REST_KEY_NAME,        /* A key, and maybe the name of a value. */
+    REST_KEY_VALUE,       /* A key, the name of a value, and its text. */
+    REST_ATTRIBUTE,       /* The name of an attribute. */
     REST_ATTRIBUTE_VALUE, /* NAME=VALUE of an attribute. */
 };
 

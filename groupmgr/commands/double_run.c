@@ -35,6 +35,7 @@ static void blame(struct inquiry *q, const struct resource *r)
 /* Blame `r` or one of its copies, if that may still run. */
 static void ask_with_copies(struct inquiry *q, const struct resource *r)
 {
+    assert(r->group != NULL);
     if (resource_may_still_run(r))
         blame(q, r);
     for (unsigned i = 0; q->waiting == NULL && i < r->group->member_count; i++) {

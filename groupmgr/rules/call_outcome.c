@@ -481,8 +481,8 @@ static void look_settling(struct cluster *c, struct outcome_record *o, const str
 {
     const struct operation *other = &g->group.operation;
     const struct resource *r = cluster_resource(c, o->outcome.resource);
-    bool recovers = operation_runs(other) &&
-                    (other->cause == CAUSE_FAILOVER || other->cause == CAUSE_ELECTION);
+    bool recovers =
+        operation_runs(other) && (other->cause == CAUSE_FAILOVER || other->cause == CAUSE_ELECTION);
 
     if (o->outcome.resource != 0 && (r == NULL || r->group != &g->group)) {
         decide_early(c, o);

@@ -556,8 +556,9 @@ void failure_look_here(struct cluster *c, struct resource_record *r)
 {
     struct group_record *g = group_record(r->resource.group);
 
-    if (!resource_waits_for_another_node(r) || !node_can_host(g->owner) || resource_is_excluded_here(r) ||
-        !group_rests(g) || group_awaits_hold(c, g) || cluster_in_maintenance(c))
+    if (!resource_waits_for_another_node(r) || !node_can_host(g->owner) ||
+        resource_is_excluded_here(r) || !group_rests(g) || group_awaits_hold(c, g) ||
+        cluster_in_maintenance(c))
         return;
     timer_set(c, &r->retry, 0);
     retry(c, r);

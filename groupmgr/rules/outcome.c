@@ -20,7 +20,8 @@ static bool is_wish(enum cause cause)
 {
     return cause == CAUSE_REQUESTED_OFFLINE || cause == CAUSE_REQUESTED_MOVE ||
            cause == CAUSE_REQUESTED_ONLINE || cause == CAUSE_REQUESTED_RESTART ||
-           cause == CAUSE_DRAIN || cause == CAUSE_FAILBACK || cause == CAUSE_GIVES_WAY || cause == CAUSE_PROVIDER_STOPS;
+           cause == CAUSE_DRAIN || cause == CAUSE_FAILBACK || cause == CAUSE_GIVES_WAY ||
+           cause == CAUSE_PROVIDER_STOPS;
 }
 
 /* Return whether the stop of `r` is planned for the group's operation, and without force. */

@@ -72,8 +72,9 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
                       group_unmet_requirement(&g->group, &n->node), g->group.name);
     q.target = n;
     if (code != 0 && rule_is_about_scores(placement_exclusion(c, g, n, &q)))
-        return refuse(reply, code, "%s %s", n->node.name,
-                      placement_rule_text(placement_exclusion(c, g, n, &q), NULL, &(struct phrase){0}));
+        return refuse(
+            reply, code, "%s %s", n->node.name,
+            placement_rule_text(placement_exclusion(c, g, n, &q), NULL, &(struct phrase){0}));
     if (code != 0)
         return refuse(reply, code, "%s", n->node.name);
     /* The target is given, but the event must still list the other candidates. */
@@ -137,8 +138,10 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
         return refuse(reply, code, "no node that runs %s can take %s", provider->name,
                       g->group.name);
     if (placement_exclusion(c, g, g->owner, &q) == PLACEMENT_REQUIRES)
-        return refuse(reply, code, "%s requires %s, which %s does not meet, and no other node can take it",
-                      g->group.name, group_unmet_requirement(&g->group, &g->owner->node), g->owner->node.name);
+        return refuse(reply, code,
+                      "%s requires %s, which %s does not meet, and no other node can take it",
+                      g->group.name, group_unmet_requirement(&g->group, &g->owner->node),
+                      g->owner->node.name);
     if (code == ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED)
         return refuse(reply, code, "%s lacks the type %s, and there is no other node",
                       g->owner->node.name,

@@ -150,6 +150,7 @@ const char *group_unmet_requirement(const struct group *g, const struct node *n)
 
 static void store_remove(struct attribute_store *store, unsigned at)
 {
+    assert(store->items != NULL && at < store->count);
     struct attribute *a = &store->items[at];
 
     store->sum -= attribute_digest(a);

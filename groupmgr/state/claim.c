@@ -158,9 +158,8 @@ const char *copy_obstacle(const char *type, const struct property_list *properti
     case CLAIM_GUEST:
         return "a virtual machine that runs twice corrupts its disks";
     case CLAIM_DISK:
-        return disk_is_shareable(type, properties)
-                   ? NULL
-                   : "two nodes that write to one disk corrupt it";
+        return disk_is_shareable(type, properties) ? NULL
+                                                   : "two nodes that write to one disk corrupt it";
     case CLAIM_VOLUME_GROUP:
         return strcmp(text_of(properties, "activation_mode"), "shared") == 0
                    ? NULL

@@ -125,8 +125,8 @@ static bool subnets_are_valid(const char *text, size_t len)
 #define MINUS_ONE .property.or_minus_one = true
 #define HANDLER .for_handler = true
 #define CLASSES .is_valid = classes_are_valid, .wants = "at most 32 names"
-#define CONDITIONS \
-    .is_valid = conditions_are_valid, \
+#define CONDITIONS                                                                                 \
+    .is_valid = conditions_are_valid,                                                              \
     .wants = "at most 32 conditions: NAME, NAME=VALUE, NAME!=VALUE, or NAME with < <= > >= and a " \
              "number, without spaces around the operator"
 #define QUANTITIES \

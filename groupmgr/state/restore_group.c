@@ -106,8 +106,8 @@ bool group_read(struct cluster *c, const struct value *v)
     id = read_uint(&r, "id", UINT64_MAX);
     name = read_str(&r, "name");
     owner = find_node(c, read_u32(&r, "owner"));
-    if (id == 0 || (c->groups != NULL && c->groups->prev->group.id >= id) ||
-        !name_is_valid(name) || find_group_called(c, name) || c->group_count == GROUPS_MAX)
+    if (id == 0 || (c->groups != NULL && c->groups->prev->group.id >= id) || !name_is_valid(name) ||
+        find_group_called(c, name) || c->group_count == GROUPS_MAX)
         return false;
     g = group_insert(c, id, name, owner);
     group = &g->group;

@@ -161,11 +161,11 @@ static void describe_offline(const struct finder *f, const struct fold *fold,
 
     const char *unmet = group_unmet_requirement(g, cluster_node(v.cluster, g->owner));
     if (unmet != NULL && g->operation.wait == CAUSE_WAITS_FOR_NODE) {
-        item->detail = fold_with_names(
-            f, fold,
-            arena_printf(f->a, "%s requires %s, which %s does not meet%s", g->name, unmet,
-                         owner_name(f, fold),
-                         g->set == NULL ? ", and no other node can take it" : ""));
+        item->detail =
+            fold_with_names(f, fold,
+                            arena_printf(f->a, "%s requires %s, which %s does not meet%s", g->name,
+                                         unmet, owner_name(f, fold),
+                                         g->set == NULL ? ", and no other node can take it" : ""));
         item->advice = arena_printf(f->a, "check `holdfast node attributes`; %s", item->advice);
     }
 

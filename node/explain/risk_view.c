@@ -302,7 +302,8 @@ static const char *summary(struct risks *all, enum danger worst)
     else if (worst == DANGER_BY_HAND)
         effect = "its groups wait until you confirm that it is off";
     else if (worst == DANGER_PREEMPTS)
-        effect = count == 1 ? preempted_clause(a, f) : "some groups are stopped for a higher priority";
+        effect =
+            count == 1 ? preempted_clause(a, f) : "some groups are stopped for a higher priority";
     return arena_printf(a, "If %s fails now, %s", listed(a, names, count, "or"), effect);
 }
 

@@ -62,7 +62,8 @@ static const char *rival(const struct cluster *c, const struct command *cmd, con
     const struct group *g = NULL;
 
     while (claim.len > 0 && (g = cluster_next_group(c, g)) != NULL)
-        for (unsigned i = 0; g != own && (own == NULL || g->set != own) && i < g->resource_count; i++)
+        for (unsigned i = 0; g != own && (own == NULL || g->set != own) && i < g->resource_count;
+             i++)
             if (claims_too(g->resources[i], &claim) &&
                 !is_on_other_link(c, cmd, &claim, g->resources[i]))
                 return claim_warning(a, &claim, g->resources[i]->name, g->name);

@@ -271,11 +271,9 @@ static void on_resource_event(struct metrics *m, const struct event *e, bool liv
 void metrics_on_return(struct metrics *m, enum story_kind kind, uint64_t away_ms)
 {
     static const enum away causes[] = {
-        [STORY_DEPARTURE] = AWAY_NODE,  [STORY_LAPSE] = AWAY_NODE,
-        [STORY_RECOVERY] = AWAY_NODE,   [STORY_FAILURE] = AWAY_FAILURE,
-        [STORY_MOVE] = AWAY_MOVE,       [STORY_PAUSE] = AWAY_MOVE,
-        [STORY_RESUME] = AWAY_MOVE,     [STORY_FAILBACK] = AWAY_MOVE,
-        [STORY_GIVE_WAY] = AWAY_MOVE,
+        [STORY_DEPARTURE] = AWAY_NODE,  [STORY_LAPSE] = AWAY_NODE,    [STORY_RECOVERY] = AWAY_NODE,
+        [STORY_FAILURE] = AWAY_FAILURE, [STORY_MOVE] = AWAY_MOVE,     [STORY_PAUSE] = AWAY_MOVE,
+        [STORY_RESUME] = AWAY_MOVE,     [STORY_FAILBACK] = AWAY_MOVE, [STORY_GIVE_WAY] = AWAY_MOVE,
         [STORY_RESTART] = AWAY_RESTART, [STORY_OUTAGE] = AWAY_NODE};
 
     histogram_add(&m->away[kind < sizeof causes / sizeof causes[0] ? causes[kind] : AWAY_OTHER],

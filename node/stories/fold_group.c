@@ -228,7 +228,7 @@ void fold_group(const struct folding *f)
         }
         story_take(f, s);
     }
-    if (e->cause == CAUSE_DELETED && 
+    if (e->cause == CAUSE_DELETED &&
         (e->command == COMMAND_GROUP_DELETE ||
          (e->id >= COPY_ID_MIN && cluster_group(f->cluster, e->id) == NULL)))
         track_delete(f->story_log, t);

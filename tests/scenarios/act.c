@@ -605,10 +605,18 @@ static const struct {
     const char *word;
     void (*act)(struct stage *s, struct words *w);
 } acts[] = {
-    {"nodes", act_nodes},     {"node", act_node},       {"group", act_group},
-    {"pulse", act_pulse},     {"report", act_report},   {"handler", act_handler},
-    {"at", act_at},           {"mark", act_mark},       {"hold", act_hold},
-    {"release", act_release}, {"fencing", act_fencing}, {"level", act_level},
+    {"nodes", act_nodes},
+    {"node", act_node},
+    {"group", act_group},
+    {"pulse", act_pulse},
+    {"report", act_report},
+    {"handler", act_handler},
+    {"at", act_at},
+    {"mark", act_mark},
+    {"hold", act_hold},
+    {"release", act_release},
+    {"fencing", act_fencing},
+    {"level", act_level},
     {"attribute", act_attribute},
 };
 

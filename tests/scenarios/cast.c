@@ -129,10 +129,12 @@ static bool node_report(struct stage *s, const struct node *n)
         for (unsigned i = 0; g->owner == n->id && i < g->resource_count; i++) {
             struct report report = word_of_owner(s, g->resources[i]);
 
-            if (report.event == REPORT_ONLINE && strcmp(g->resources[i]->type, "ocf:t:notified") == 0 &&
+            if (report.event == REPORT_ONLINE &&
+                strcmp(g->resources[i]->type, "ocf:t:notified") == 0 &&
                 cmd.report.reports.count < REPORTS_MAX)
-                reports[cmd.report.reports.count++] = (struct report){
-                    .resource = report.resource, .operation = report.operation, .event = REPORT_LISTENS};
+                reports[cmd.report.reports.count++] = (struct report){.resource = report.resource,
+                                                                      .operation = report.operation,
+                                                                      .event = REPORT_LISTENS};
             if (report.event != 0 && cmd.report.reports.count < REPORTS_MAX)
                 reports[cmd.report.reports.count++] = report;
         }

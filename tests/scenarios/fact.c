@@ -270,8 +270,9 @@ static const struct {
     const char *word;
     bool (*holds)(struct stage *s, struct words *w, struct bytes *instead);
 } facts[] = {
-    {"reply", fact_reply}, {"unchanged", fact_unchanged}, {"due", fact_due},
-    {"no", fact_no},       {"order", fact_order},         {"may", fact_may},
+    {"reply", fact_reply},       {"unchanged", fact_unchanged},
+    {"due", fact_due},           {"no", fact_no},
+    {"order", fact_order},       {"may", fact_may},
     {"notified", fact_notified},
 };
 

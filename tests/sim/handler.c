@@ -524,7 +524,8 @@ static void handler_act(struct handler *h, enum copy_action action, const struct
         if (chance(300)) /* An election. */
             agent_score(original, 1 + (uint32_t)rng_below(script(), sim.profile.machines), 10);
     }
-    begin(h, dawdles ? rng_range(script(), 500, 5000) : rng_skewed(script(), 1, 300), false, on_acted);
+    begin(h, dawdles ? rng_range(script(), 500, 5000) : rng_skewed(script(), 1, 300), false,
+          on_acted);
 }
 
 static bool handler_is_promoted(const struct handler *h)

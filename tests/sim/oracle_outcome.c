@@ -157,7 +157,7 @@ static void judge_done(const struct cluster *c, const struct call *k, const stru
             continue;
         if (!asks_offline(k))
             judge_memory(k, p);
-        for (unsigned m = 0; m < g->member_count; m++)
+        for (unsigned m = 0; g != NULL && m < g->member_count; m++)
             if (asks_offline(k) && truth_is_active(resource_copy_in(r, g->members[m])->id))
                 refute(k, g->members[m]->name, "still runs");
         if (asks_offline(k) && truth_is_active(r->id))

@@ -360,12 +360,11 @@ static int end_decided(const struct wait *w, struct arena *a, const struct value
     if (object != w->outcome && outcome_shows_in_state(w->outcome) &&
         (stayed != NULL || !wait_is_as_asked(w, a, object)))
         return end_badly(w, a, object, stayed);
-    cli_report_outcome(w->cli, NULL, result, code,
-                       arena_printf(a, "%s It is %s on %s after %s",
-                                    text_field(a, w->outcome, "message"),
-                                    text_state(a, object, "state"), text_owner(a, object),
-                                    wait_elapsed(w, a)),
-                       text_look(w, a, object));
+    cli_report_outcome(
+        w->cli, NULL, result, code,
+        arena_printf(a, "%s It is %s on %s after %s", text_field(a, w->outcome, "message"),
+                     text_state(a, object, "state"), text_owner(a, object), wait_elapsed(w, a)),
+        text_look(w, a, object));
     return CLI_FAILED;
 }
 

@@ -112,8 +112,7 @@ static const char *how_it_is(const struct goal *g, struct arena *a, const struct
     if (v->type != VALUE_ARRAY)
         return value_get(v, "owner") == NULL
                    ? text_field(a, v, "state")
-                   : arena_printf(a, "%s on %s", text_state(a, v, "state"),
-                                  text_owner(a, v));
+                   : arena_printf(a, "%s on %s", text_state(a, v, "state"), text_owner(a, v));
     for (uint32_t i = 0; i < v->len; i++) {
         const char *state = text_field(a, &v->items[i], "state");
         if (!name_equal(state, g->state))

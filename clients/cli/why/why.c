@@ -36,8 +36,7 @@ static void tell_status(const struct story *s)
     } texts[] = {
         {"locked-mode",
          "A resource of the group is locked: operations on the group are refused or queued."},
-        {"preempted",
-         "The group was taken offline for a group of higher priority."},
+        {"preempted", "The group was taken offline for a group of higher priority."},
         {"physical-resources-lacking", "No node has enough free capacity for the group."},
         {"embedded-failure", "A resource of the group reports an internal failure."},
         {"offline-due-to-antiaffinity-conflict",

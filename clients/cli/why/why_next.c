@@ -83,8 +83,9 @@ static void plan_group(struct story *s)
     const struct value *unmet = value_get_array(s->group, "unmet");
     plan_add(s, s->group, "start_at_ms",
              delayed ? "GroupStartDelay expires, and the group starts"
-             : unmet != NULL && unmet->len > 0 ? "the group starts on a node that meets Requires"
-                     : "the group reaches the front of the start queue, and starts");
+             : unmet != NULL && unmet->len > 0
+                 ? "the group starts on a node that meets Requires"
+                 : "the group reaches the front of the start queue, and starts");
     plan_add(s, s->group, "unmet_at_ms",
              "if the owner still fails Requires, the group moves or stops, unless it is busy, "
              "locked or in maintenance");
