@@ -30,7 +30,8 @@ ReadyCommand = "test -e {log}.{name}"'''
 
 
 def test_a_dependent_waits_follows_and_is_explained(site):
-    site.apply(group("guest", state="offline") + group("store", 'preferred = ["n1"]', state="offline"))
+    site.apply(group("guest", state="offline") +
+               group("store", 'preferred = ["n1"]', state="offline"))
     site.run("group", "depend", "guest", "--on", "store", "--same-node")
     assert "1059" in site.run("group", "depend", "store", "--on", "guest", status=1)
     assert "waits for store" in site.run("group", "online", "guest")

@@ -9,7 +9,8 @@ def test_copies_start_stop_and_replace_each_other():
             return done.stdout + done.stderr
 
         def running():
-            return [n for n in ("n1", "n2", "n3") if c.json(n, "resource", "show", f"proxy@{n}")["pid"]]
+            return [n for n in ("n1", "n2", "n3")
+                    if c.json(n, "resource", "show", f"proxy@{n}")["pid"]]
 
         run("group", "create", "proxies", "--copies", "all", "--preferred", "n3,n2")
         run("resource", "create", "proxies/proxy", "--type", "process", "ReadyCommand=true",
@@ -20,7 +21,8 @@ def test_copies_start_stop_and_replace_each_other():
         assert running() == ["n1", "n2", "n3"]
         wait_for(lambda: "I am proxy@n2" in run("resource", "logs", "proxy", "--node", "n2"))
         assert "proxies " in run("group", "list")
-        assert "change its set" in run("resource", "set", "proxy@n1", "RestartDelay=1s", check=False)
+        assert "change its set" in run("resource", "set", "proxy@n1", "RestartDelay=1s",
+                                       check=False)
 
         run("group", "set", "proxies", "Copies=2")
         wait_for(lambda: running() == ["n2", "n3"])
