@@ -36,10 +36,13 @@ void hand_over_attribute(struct import *im, const struct setting *s, const struc
 
     if (scored != NULL && scored->resource != NULL)
         scored->resource->has_score = true;
-    const char *command =
-        TEXT(im, "holdfast attribute set %s%s%s", quoted(im, TEXT(im, "%s=%s", name, s->value)),
-             node != NULL ? TEXT(im, " --node %s", quoted(im, node->name)) : "",
+    const char *setting_word = quoted(im, TEXT(im, "%s=%s", name, s->value));
+    const char *options_word =
+        TEXT(im, "%s%s", node != NULL ? TEXT(im, " --node %s", quoted(im, node->name)) : "",
              is_temporary ? " --temporary" : "");
+    const char *command =
+        name[0] == '-' ? TEXT(im, "holdfast attribute set%s -- %s", options_word, setting_word)
+                       : TEXT(im, "holdfast attribute set %s%s", setting_word, options_word);
 
     add_command(im, command);
     if (!is_temporary) /* It may mark stale data. */
@@ -125,7 +128,7 @@ static bool read_node_state(struct import *im, struct xml *state, struct cib_nod
 static void set_owners(struct import *im, const struct new_group *g, uint64_t nodes)
 {
     const struct service *first = g->services.items[0];
-    const char *text = TEXT(im, "holdfast resource owners %s set", quoted(im, first->name));
+    const char *text = TEXT(im, "holdfast resource owners %s set", shell_operand(first->name).text);
 
     EACH(cib_node, node, im->nodes)
         if ((nodes & node->bit) != 0)
@@ -141,8 +144,11 @@ static void move_to_its_node(struct import *im, const struct new_group *g)
             return; /* It follows that provider. */
     EACH(cib_node, node, im->nodes)
         if (g->copies == 0 && g->running == node->bit)
-            add_command(im, TEXT(im, "holdfast group move %s --to %s --wait", quoted(im, g->name),
-                                 quoted(im, node->name)));
+            add_command(im,
+                        TEXT(im, "holdfast group move %s",
+                             shell_operand_with(
+                                 g->name, TEXT(im, "--to %s --wait", quoted(im, node->name)), NULL)
+                                 .text));
 }
 
 /* Get why the group cannot be adopted as it runs, or NULL. */
@@ -202,18 +208,17 @@ static void sort_group(struct import *im, struct new_group *g, struct list *orde
 static void queue_promotions(struct import *im, const struct new_group *g)
 {
     if (g->runs_whole && group_has_promotion(g))
-        add_command(im, TEXT(im, "holdfast group online %s", quoted(im, g->name)));
+        add_command(im, TEXT(im, "holdfast group online %s", shell_operand(g->name).text));
     EACH(service, s, g->services)
         if (!g->runs_whole && s->running != 0 && s->copy != NULL)
-            add_command(im, TEXT(im, "holdfast resource online %s", quoted(im, s->name)));
+            add_command(im, TEXT(im, "holdfast resource online %s", shell_operand(s->name).text));
 }
 
 static void await(struct import *im, const char *noun, const char *name, bool is_queued)
 {
-    add_command(
-        im,
-        TEXT(im, is_queued ? "holdfast wait %s %s --timeout 300" : "holdfast %s online %s --wait",
-             noun, quoted(im, name)));
+    add_command(im,
+                TEXT(im, is_queued ? "holdfast wait %s %s" : "holdfast %s online %s", noun,
+                     shell_operand_with(name, is_queued ? "--timeout 300" : "--wait", NULL).text));
 }
 
 static void bring_online(struct import *im, const struct new_group *g)
@@ -242,7 +247,8 @@ static void check_scores(struct import *im)
 /* The short budget of a promotion relies on a kill, which misses what Pacemaker has started. */
 static void extend_budget(struct import *im, const struct service *s)
 {
-    const char *set = TEXT(im, "holdfast resource set %s TerminateBudget", quoted(im, s->name));
+    const char *set =
+        TEXT(im, "holdfast resource set %s TerminateBudget", shell_operand(s->name).text);
     const char *budget = duration_text(im, s->stop_ms < BUDGET_MS_MAX ? s->stop_ms : BUDGET_MS_MAX);
 
     add_command(im, TEXT(im, "%s=%s", set, budget));
@@ -273,7 +279,7 @@ void hand_over_write(struct import *im)
     }
     EACH(cib_node, node, im->nodes)
         if (node->is_standby)
-            add_command(im, TEXT(im, "holdfast node pause %s", quoted(im, node->name)));
+            add_command(im, TEXT(im, "holdfast node pause %s", shell_operand(node->name).text));
     EACH(service, s, im->services)
         if (s->copy != NULL && !s->is_left_out && (s->copy->running & ~im->fenced_nodes) != 0)
             extend_budget(im, s);

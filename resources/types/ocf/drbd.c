@@ -8,6 +8,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/file.h"
+#include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "resources/driver/daemon_call.h"
 #include "resources/driver/program.h"
@@ -122,7 +123,7 @@ void drbd_check(const struct instance *in, bool thorough)
         driver_report_notice(TOPIC_OUTDATED, NOTICE_WARNING,
                              "the DRBD peer is outdated, and cannot take over before a resync: see "
                              "`drbdadm status %s`",
-                             action_parameter(in, "drbd_resource"));
+                             shell_word(action_parameter(in, "drbd_resource")).text);
 }
 
 /* Get the time after the lease by which every resource of this node is stopped or killed. */

@@ -9,6 +9,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/file.h"
+#include "base/format/shell_quote.h"
 #include "resources/schema/describe.h"
 #include "resources/types/ocf/cluster_view.h"
 #include "resources/types/ocf/files.h"
@@ -166,5 +167,5 @@ enum driver_outcome tools_heed_ban(struct driver *d, enum driver_outcome outcome
     return driver_say(DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,
                       "the agent has banned its copy from this node: `holdfast resource logs %s` "
                       "has its reason",
-                      d->resource);
+                      shell_operand(d->resource).text);
 }
