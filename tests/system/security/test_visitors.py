@@ -14,7 +14,7 @@ WEB_UID = 4100
 ADDRESS = "192.0.2.7:4711"
 OPERATING = {"node.pause", "node.resume", "group.online", "group.offline", "group.move",
              "group.cancel", "resource.logs", "resource.online", "resource.offline",
-             "resource.restart", "resource.maintenance"}
+             "resource.restart", "resource.maintenance", "cluster.maintenance"}
 
 
 class Visited(Secured):
@@ -132,7 +132,8 @@ def test_the_web_user_itself_reads_and_writes_only_the_registry(s):
 
 
 def test_the_visitor_is_the_author_also_through_a_follower(s):
-    node = s.follower()
+    # Other tests use up the refusals that n2 may log at once.
+    node = "n3" if s.leader() == "n1" else "n1"
     with s.visit(node, **account("operate", "olga")) as rpc:
         index = rpc.call("node.pause", name="n3")["index"]
         assert "holdfast-admin" in refusal(rpc, "group.delete", name="shop").message

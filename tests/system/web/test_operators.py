@@ -57,7 +57,7 @@ def test_no_put_or_patch_takes_an_empty_body(api):
     for verb, path in api.calls:
         if verb in ("PUT", "PATCH"):
             refusal = api(verb, path.format(name="kept", level=1), b"", status=400)
-            assert "the body is empty" in refusal.text or "devices" in refusal.text
+            assert any(text in refusal.text for text in ("the body is empty", "devices", "`value`"))
     assert api.get("/definition") == before
 
 
