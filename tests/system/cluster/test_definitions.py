@@ -132,6 +132,8 @@ def set_each_property(site, noun, described=(), **name):
     kinds = {"SZ": lambda p: "", "MULTI_SZ": lambda p: [], "DWORD": lambda p: int(p["default"])}
     before = shown()
     for key, default in {**{p["name"]: kinds[p["type"]](p) for p in described}, **before}.items():
+        if key == "Copies" and default == 0:
+            continue  # Only a new group can become a set.
         values = ([default + 500, default + 1, default - 1, 1, 0] if isinstance(default, int) else
                   TEXTS if isinstance(default, str) else LISTS)
         assert any(site.client.change(noun + ".set", properties={key: value}, **name) == 0 and
