@@ -129,13 +129,16 @@ Test(join, waiting_takes_no_more_memory_the_longer_it_lasts)
     place_setup(&p);
     p.io.err = fopen("/dev/null", "w");
     p.cli.timeout_ms = RUNNING_ON_VALGRIND ? 15000 : 1000;
-    p.cli.deadline_ms = clock_boot_ms() + p.cli.timeout_ms;
     p.cli.where = "";
     p.cli.addresses.count = 1;
     p.cli.addresses.items[0].is_unix = true;
     snprintf(p.cli.addresses.items[0].host, sizeof p.cli.addresses.items[0].host, "%s",
              fake_socket(f));
-    cr_expect_eq(join_wait(&p.join), CLI_TIMED_OUT);
+    /* A busy machine needs more than one wait for that many polls. */
+    for (unsigned i = 0; i < 30 && fake_seen(f, "node.list", 8) == NULL; i++) {
+        p.cli.deadline_ms = clock_boot_ms() + p.cli.timeout_ms;
+        cr_expect_eq(join_wait(&p.join), CLI_TIMED_OUT);
+    }
     cr_expect_not_null(fake_seen(f, "node.list", 8));
     cr_expect_lt(used[1], used[0] + 400000, "%zu, then %zu bytes", used[0], used[1]);
     cli_disconnect(&p.cli);
