@@ -101,7 +101,7 @@ def test_attributes_of_level_3_move_into_the_cluster():
         n1.sh("sed -i /functional_level/d /etc/holdfast/holdfast.conf; systemctl restart holdfastd")
         wait_for(lambda: n1.succeeds("holdfast cluster update-level; holdfast attribute list"),
                  "the level is raised", 60)
-        puppet.online()
+        n1.wait("resource", puppet.name, "Online")
         assert as_agent(n1, puppet.name,
                         "crm_attribute -N n1 -n a -q; crm_attribute -l reboot -qn b;"
                         "attrd_updater -n c -D; attrd_updater -n c -Q") == "1\n2\nstatus 105"
