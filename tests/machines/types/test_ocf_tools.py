@@ -99,7 +99,7 @@ def test_attributes_of_level_3_move_into_the_cluster():
                         "attrd_updater -n c -U 3; crm_attribute -n d -v 4") == "status 3"
         assert n1.path(f"{DATA}/ocf-attributes/a").read_text() == "1"
         n1.sh("sed -i /functional_level/d /etc/holdfast/holdfast.conf; systemctl restart holdfastd")
-        wait_for(lambda: n1.succeeds("holdfast cluster update-level; holdfast attribute list"),
+        wait_for(lambda: n1.succeeds("holdfast cluster update-level; holdfast attribute set x=1"),
                  "the level is raised", 60)
         n1.wait("resource", puppet.name, "Online")
         assert as_agent(n1, puppet.name,
