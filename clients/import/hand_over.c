@@ -45,7 +45,7 @@ void hand_over_attribute(struct import *im, const struct setting *s, const struc
                        : TEXT(im, "holdfast attribute set %s%s", setting_word, options_word);
 
     add_command(im, command);
-    if (!is_temporary) /* It may mark stale data. */
+    if (!is_temporary) /* The attribute may mark stale data. */
         report_task(im, TEXT(im, "before any start, even without a hand-over: %s", command));
     report(im, s->xml, FATE_CARRIED, "an agent's state, which a command of the hand-over sets");
 }
@@ -141,7 +141,7 @@ static void move_to_its_node(struct import *im, const struct new_group *g)
 {
     EACH(link, l, g->dependencies)
         if (l->is_same_node && l->provider->group->copies == 0)
-            return; /* It follows that provider. */
+            return; /* The group follows that provider. */
     EACH(cib_node, node, im->nodes)
         if (g->copies == 0 && g->running == node->bit)
             add_command(im,

@@ -113,7 +113,7 @@ static void translate_action(struct operations *o, struct xml *e, const char *ac
     if (timeout != NULL)
         choose_longest(timeout_of(o, action), setting_duration(im, settings, "timeout"),
                        timeout->xml);
-    if (on_fail != NULL && !word_is(action, "notify")) /* Both ignore its failure. */
+    if (on_fail != NULL && !word_is(action, "notify")) /* A failed notify is ignored. */
         translate_on_fail(o, on_fail, action, is_promoted ? o->promotion : o->service);
     settings_finish(im, settings, rulings);
 }

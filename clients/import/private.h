@@ -57,7 +57,7 @@ struct cib_resource {
     struct list meta;                    /* Settings, with the inherited ones. */
     struct list services, promotions;    /* Of all primitives in it, in order. */
     bool has_score;                      /* Some node has a promotion score for it. */
-    bool is_loose;                       /* Its services do not form one chain in one group. */
+    bool is_loose;                       /* The services do not form one chain in one group. */
 };
 
 /* A resource of the definition. */
@@ -72,7 +72,7 @@ struct service {
     unsigned depth; /* Of its dependencies. */
     int stickiness, priority;
     struct list utilization; /* Settings. */
-    struct list links;       /* Those in which it is the provider. */
+    struct list links;       /* Links in which this service is the provider. */
     struct list needs;       /* Services of its group. */
     unsigned visit;
     uint64_t running, failed; /* Nodes, by the CIB's status. */
@@ -83,7 +83,7 @@ struct service {
 /* A group of the definition. It is not written if it has no services. */
 struct new_group {
     const char *name;
-    struct xml *xml; /* What it is named after. */
+    struct xml *xml; /* The element that the group is named after. */
     int copies;      /* 0: not a set. */
     struct list services;
     uint64_t allowed;            /* Its possible owners. */
@@ -91,13 +91,13 @@ struct new_group {
     uint64_t admitted;           /* In an opt-in cluster: the nodes that locations open to it, */
     struct value admission;      /* and on which conditions. */
     bool is_exclusive;
-    bool moves_promotion; /* It has a promotion, or one follows it. */
+    bool moves_promotion; /* The group has a promotion, or one follows it. */
     int scores[NODES_MAX];
     struct value required, preferred; /* Arrays of conditions. */
     struct value apart, together;     /* Arrays of class names. */
     bool gives_way;
     int priority;
-    struct list links;        /* Those with an end in this group. */
+    struct list links;        /* Links with an end in this group. */
     struct list dependencies; /* The accepted links to other groups, one for each provider. */
     unsigned visit;
     bool is_candidate, has_component; /* For merge.c. */
