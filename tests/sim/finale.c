@@ -471,11 +471,24 @@ static void compare_copies(void)
     }
 }
 
+/* A delayed call may turn it on again, so this follows the first rest. */
+static void end_maintenance(void)
+{
+    if (leader() == NULL || !cluster_in_maintenance(copy_of(leader())))
+        return;
+    client_ask(1, "cluster-maintenance flags=0");
+    rest("after the maintenance");
+    if (!sim.failed && leader() != NULL && cluster_in_maintenance(copy_of(leader())))
+        fail("the maintenance of the cluster does not end");
+}
+
 void finale_run(void)
 {
     faults_end();
     resume_all();
     rest("after the faults");
+    if (!sim.failed)
+        end_maintenance();
     if (!sim.failed)
         judge_groups(false);
     if (!sim.failed)

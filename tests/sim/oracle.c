@@ -199,6 +199,22 @@ static void judge_owner(const struct cluster *c, const struct command *cmd, cons
              e->node);
 }
 
+static void judge_maintenance(const struct cluster *c, const struct command *cmd,
+                              const struct event *e)
+{
+    const struct resource *r = cluster_resource(c, e->id);
+
+    if (r == NULL || !cluster_maintenance(c)->on || cmd->kind == COMMAND_CLUSTER_MAINTENANCE)
+        return;
+    if (r->verdict.index == e->index && r->verdict.cause == e->cause && e->from == e->to &&
+        (e->cause == CAUSE_FAILOVER ||
+         (e->cause == CAUSE_RESTART && e->code != ERROR_CLUSTER_NODE_DOWN)))
+        fail("[%" PRIu64 "] %s is recovered in maintenance", e->index, e->name);
+    if (e->command == COMMAND_NODE_DOWN && e->cause == cmd->node_down.cause &&
+        e->to == RESOURCE_ONLINE_PENDING && r->group->operation.id == e->index)
+        fail("[%" PRIu64 "] %s fails over in maintenance", e->index, e->name);
+}
+
 static void judge_resource(const struct cluster *c, const struct event *e)
 {
     const struct resource *r = cluster_resource(c, e->id);
@@ -311,6 +327,7 @@ static void judge(const struct cluster *c, const struct command *cmd, const stru
             continue;
         if (e->object == OBJECT_RESOURCE) {
             judge_resource(c, e);
+            judge_maintenance(c, cmd, e);
             judge_owner(c, cmd, e);
         }
     }

@@ -52,6 +52,7 @@ static const struct call_kind {
     {"node-set", 3, "Ns", NULL},
     {"node-pause", 3, "NDM", "0"},
     {"node-resume", 5, "N", "0|1|2"},
+    {"cluster-maintenance", 2, "", "0|0|1"},
     {"cluster-set", 2, "u", NULL},
     {"read", 8, "", NULL},
 };
