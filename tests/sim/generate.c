@@ -77,7 +77,7 @@ static struct {
     [FEATURE_FIREWALLED] = {"firewalled", 250, true},
     [FEATURE_DUAL] = {"dual", 500, true},
     [FEATURE_ATTRIBUTES] = {"attributes", 250, true},
-    [FEATURE_DEPENDENCIES] = {"dependencies", 250, false},
+    [FEATURE_DEPENDENCIES] = {"dependencies", 250, true},
     [FEATURE_SETS] = {"sets", 250, true},
     [FEATURE_PROMOTED] = {"promoted", 400, true},
     [FEATURE_HICCUPS] = {"hiccups", 120, true},
