@@ -30,21 +30,44 @@ uint64_t digest_bytes(const void *data, size_t len)
     return XXH3_64bits(data, len);
 }
 
+static void digest_flush(struct digest_sink *d)
+{
+    if (d->state == NULL) {
+        /* Not xmalloc(): the state wants an alignment of 64. */
+        d->state = XXH3_createState();
+        if (d->state == NULL)
+            abort();
+        XXH3_64bits_reset(d->state);
+    }
+    XXH3_64bits_update(d->state, d->pending, d->pending_len);
+    d->pending_len = 0;
+}
+
 static void digest_add(struct sink *s, const void *data, size_t len)
 {
     struct digest_sink *d = (struct digest_sink *)s;
 
-    if (len > 0)
+    if (len > sizeof d->pending - d->pending_len) {
+        digest_flush(d);
         XXH3_64bits_update(d->state, data, len);
+    } else if (len > 0) {
+        memcpy(d->pending + d->pending_len, data, len);
+        d->pending_len += len;
+    }
 }
 
 static void digest_number(struct sink *s, enum digest_tag tag, uint64_t number)
 {
-    uint8_t out[9] = {(uint8_t)tag};
+    struct digest_sink *d = (struct digest_sink *)s;
 
+    if (1 + sizeof number > sizeof d->pending - d->pending_len)
+        digest_flush(d);
+    uint8_t *out = d->pending + d->pending_len;
+
+    d->pending_len += 1 + sizeof number;
     number = htobe64(number);
+    out[0] = (uint8_t)tag;
     memcpy(out + 1, &number, sizeof number);
-    digest_add(s, out, sizeof out);
 }
 
 static void digest_nil(struct sink *s)
@@ -111,18 +134,16 @@ static const struct sink_ops digest_ops = {
 
 void digest_sink_begin(struct digest_sink *d)
 {
-    /* Not xmalloc(): the state wants an alignment of 64. */
-    XXH3_state_t *state = XXH3_createState();
-
-    if (state == NULL)
-        abort();
-    XXH3_64bits_reset(state);
     d->sink.ops = &digest_ops;
-    d->state = state;
+    d->state = NULL;
+    d->pending_len = 0;
 }
 
 uint64_t digest_sink_end(struct digest_sink *d)
 {
+    if (d->state == NULL)
+        return digest_bytes(d->pending, d->pending_len);
+    digest_flush(d);
     uint64_t digest = XXH3_64bits_digest(d->state);
 
     XXH3_freeState(d->state);

@@ -15,7 +15,9 @@ uint64_t digest_bytes(const void *data, size_t len);
 /* A sink that digests what is written to it. Release with digest_sink_end(). */
 struct digest_sink {
     struct sink sink; /* First, so that a sink * is a digest_sink *. */
-    void *state;      /* Owned. */
+    void *state;      /* Owned; NULL while all input fits into `pending`. */
+    size_t pending_len;
+    uint8_t pending[1024]; /* Input that is not hashed yet: XXH3 is slow on small pieces. */
 };
 void digest_sink_begin(struct digest_sink *d);
 uint64_t digest_sink_end(struct digest_sink *d);

@@ -156,6 +156,26 @@ Test(digest, stream_is_the_one_documented)
     cr_assert_eq(digest_sink_end(&d), digest_bytes(stream, sizeof stream - 1));
 }
 
+Test(digest, stream_is_the_same_wherever_the_buffer_ends)
+{
+    enum { HEAD = 9, LEN_MAX = 2200, PIECES = 3 };
+    static uint8_t stream[PIECES * (HEAD + LEN_MAX)];
+
+    for (size_t len = 0; len <= LEN_MAX; len++) {
+        struct digest_sink d;
+        uint8_t *at = stream;
+
+        digest_sink_begin(&d);
+        for (unsigned piece = 0; piece < PIECES; piece++, at += HEAD + len) {
+            memcpy(at, (uint8_t[HEAD]){'b', [7] = (uint8_t)(len >> 8), (uint8_t)len}, HEAD);
+            for (size_t i = 0; i < len; i++)
+                at[HEAD + i] = (uint8_t)(i % 251 + piece);
+            sink_bin(&d.sink, at + HEAD, len);
+        }
+        cr_assert_eq(digest_sink_end(&d), digest_bytes(stream, (size_t)(at - stream)), "%zu", len);
+    }
+}
+
 static void write_by_kv(struct sink *s)
 {
     sink_map(s, 7);
