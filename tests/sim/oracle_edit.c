@@ -6,12 +6,11 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "groupmgr/state/common_property.h"
 #include "tests/sim/oracle.h"
 
 static void add_property(const struct property *p, struct sink *s)
 {
-    if (name_equal(p->name, "DefaultOwner")) /* Moves change it. */
-        return;
     sink_str(s, p->name);
     if (p->type == PROPERTY_DWORD)
         sink_uint(s, p->dword);
@@ -19,14 +18,27 @@ static void add_property(const struct property *p, struct sink *s)
         sink_bin(s, p->text, p->text_len);
 }
 
+/* This runs twice for most commands, so it does not look the properties up by their names. */
 static void add_commons(enum object_kind kind, const void *object, struct sink *s)
 {
-    const struct common_property *common;
-    struct property p;
+    size_t count;
+    const struct common *table = common_table(kind, &count);
 
-    for (unsigned i = 0; (common = common_property(kind, i)) != NULL; i++)
-        if (common_property_value(kind, object, common->name, &p))
-            add_property(&p, s);
+    for (const struct common *common = table; common < table + count; common++) {
+        const void *member = (const char *)object + common->offset;
+
+        if (kind == OBJECT_GROUP && common->offset == offsetof(struct group, default_owner))
+            continue; /* Moves change it. */
+        if (common->property.type == PROPERTY_DWORD) {
+            sink_uint(s, *(const uint32_t *)member);
+        } else if (common->property.type == PROPERTY_SZ) {
+            sink_str(s, *(char *const *)member);
+        } else {
+            const struct strings *list = member;
+
+            sink_bin(s, list->text, list->len);
+        }
+    }
 }
 
 static void add_resource(const struct cluster *c, const struct resource *r, struct sink *s)

@@ -14,6 +14,7 @@
 #undef free
 
 static struct rpc_server *servers;
+static struct rpc_server *former_servers; /* Of ended processes; connections still point to them. */
 static struct rpc_dial *dials; /* All ever begun. */
 
 /* ------------------------------------------------------------------ servers */
@@ -186,9 +187,26 @@ void rpc_dial_cancel(struct rpc_dial *d)
 
 void servers_of_process_close(struct process *p)
 {
-    for (struct rpc_server *s = servers; s != NULL; s = s->next)
-        if (s->owner == p)
-            s->closed = true;
+    for (struct rpc_server **at = &servers, *s; (s = *at) != NULL;) {
+        if (s->owner != p) {
+            at = &s->next;
+            continue;
+        }
+        s->closed = true;
+        *at = s->next;
+        s->next = former_servers;
+        former_servers = s;
+    }
+}
+
+static void release(struct rpc_server **list)
+{
+    while (*list != NULL) {
+        struct rpc_server *s = *list;
+
+        *list = s->next;
+        free(s);
+    }
 }
 
 void servers_release(void)
@@ -198,9 +216,6 @@ void servers_release(void)
         dials = d->next;
         free(d);
     }
-    while (servers != NULL) {
-        struct rpc_server *s = servers;
-        servers = s->next;
-        free(s);
-    }
+    release(&servers);
+    release(&former_servers);
 }

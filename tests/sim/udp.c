@@ -25,7 +25,7 @@ struct udp_origin {
     uint8_t bytes[];
 };
 
-static struct udp *listeners, *callers;
+static struct udp *listeners, *callers, *former_listeners;
 
 static void arrive(void *arg)
 {
@@ -62,10 +62,24 @@ static void transmit(struct udp *from, struct udp *to, const void *bytes, size_t
     }
 }
 
+static void listeners_prune(void)
+{
+    for (struct udp **at = &listeners, *l; (l = *at) != NULL;) {
+        if (!l->closed && l->owner->alive) {
+            at = &l->next;
+            continue;
+        }
+        *at = l->next;
+        l->next = former_listeners;
+        former_listeners = l;
+    }
+}
+
 bool udp_send(struct udp *u, const void *bytes, size_t len)
 {
+    listeners_prune();
     for (struct udp *l = listeners; l != NULL; l = l->next)
-        if (!l->closed && l->owner->alive && l->address.port == u->address.port &&
+        if (l->address.port == u->address.port &&
             strcmp(l->address.host, u->address.host) == 0 &&
             (sim.profile.firewalled >> l->owner->machine->id & 1) == 0)
             transmit(u, l, bytes, len);
@@ -125,5 +139,6 @@ static void release(struct udp **list)
 void udp_sockets_release(void)
 {
     release(&listeners);
+    release(&former_listeners);
     release(&callers);
 }
