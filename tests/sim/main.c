@@ -11,6 +11,7 @@
 
 #include "tests/sim/history.h"
 #include "tests/sim/oracle.h"
+#include "tests/sim/profile.h"
 
 static const char usage[] =
     "usage: sim --seed N [--trace[=LEVEL]] [--steps] [--shrink FILE]\n"

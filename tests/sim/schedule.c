@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "groupmgr/groupmgr.h"
+#include "tests/sim/profile.h"
 
 void schedule_add(struct schedule *s, uint64_t at_ms, const char *format, ...)
 {

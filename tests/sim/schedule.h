@@ -33,12 +33,6 @@ void schedule_write(const struct schedule *s, FILE *to);
 bool schedule_read(struct schedule *s, FILE *from);
 
 /* generate.c: what the seed decides. */
-/* Histories have it although the product does not stand it yet. False: there is no such. */
-bool feature_switch_on(const char *name);
-/* Get the number of a feature; -1: there is no such feature. */
-int feature_find(const char *name);
-bool feature_is_in(int feature, uint64_t seed);
-void profile_choose(struct profile *s, uint64_t seed);
 void schedule_generate(struct schedule *s, uint64_t seed, const struct profile *profile);
 
 /* workload.c: the commands of clients. */
