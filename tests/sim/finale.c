@@ -367,7 +367,7 @@ static void judge_group(const struct group *g, bool strictly)
             fail("at rest %s is wanted online and is %s", r->name, resource_state_name(r->state));
     }
     if (strictly && g->persistent_online && g->state != GROUP_ONLINE && g->resource_count > 0 &&
-        g->state == GROUP_FAILED && !waits_for_place(g))
+        g->state == GROUP_FAILED && !waits_for_place(g) && !dependencies_explain_wait(g))
         fail("group %s cannot be brought online with everything in order", g->name);
 }
 
