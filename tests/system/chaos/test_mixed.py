@@ -178,3 +178,13 @@ def test_one_container_on_two_machines_is_found(pair):
                  f"podman run -d --name box --network none -v /var/tmp:/seen {engines.IMAGE} "
                  f"/bin/sh -c '{services.BEATS}'", "podman rm -f -t 0 box")
     assert said.startswith("one container on two machines")
+
+
+@long
+def test_two_primaries_are_found(pair):
+    for host in pair:
+        services.install_agent(host)
+        host.sh(f"mkdir -p {services.SEEN}")
+    said = plant(pair, Things([], None, {f"{services.SEEN}/role": ("primary", "role")}),
+                 f"{services.AGENT} promote", f"{services.AGENT} demote")
+    assert said.startswith("two primaries")

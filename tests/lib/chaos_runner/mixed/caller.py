@@ -6,7 +6,7 @@ import subprocess
 import threading
 from collections.abc import Callable
 
-from .services import LOGINS, Site
+from .services import LOGINS, SET, Site
 
 USAGE = 2  # An exit status of holdfast.
 OFFLINE = {"vm": ("save", "save", "turn-off", "shut-down"), "podman": ("stop", "kill")}
@@ -52,7 +52,11 @@ class Caller(threading.Thread):
     def run(self) -> None:
         while not self.stopping.wait(self.rng.uniform(0.3, 2.5)):
             group = self.rng.choice(sorted(self.site.groups))
-            if self.rng.random() < 0.7:
+            if group == SET:
+                member = f"{SET}@{self.rng.choice(self.site.names)}"
+                self.call("offline", member if self.rng.random() < 0.8 else SET)
+                self.stopping.wait(self.rng.uniform(0, 1.5))
+            elif self.rng.random() < 0.7:
                 self.call("move", group, "--to", self.rng.choice(self.site.names),
                           *self.instruction(group, MOVE))
             else:

@@ -13,7 +13,7 @@ from typing import NamedTuple, Optional
 Span = tuple[float, float]
 WORDS = {"guest": "two guests of one disk", "address": "one address on two machines",
          "mount": "one disk mounted on two machines", "container": "one container on two machines",
-         "process": "one service on two machines"}
+         "process": "one service on two machines", "primary": "two primaries"}
 
 
 @dataclasses.dataclass

@@ -33,7 +33,7 @@ from .services import Site
 THAW_SECONDS = 0.5  # For guardians that wake up to end what they hold.
 RESTART_SECONDS = 3.0  # For a new monitor to start, and to end what the last one has left.
 LIFETIME_SECONDS = 4.5  # Of an address: 3 s, and the kernel looks about once a second.
-HELD = ("guest", "container", "mount", "process")
+HELD = ("guest", "container", "mount", "process", "primary")
 
 DAEMON = r"\S*/holdfastd "
 MONITOR = r"\S*/holdfast-monitor "

@@ -7,9 +7,9 @@ a machine that is frozen.
   namespace. One that was shut down writes nothing more, and does not count.
 - A suspended node keeps a reserved disk mounted. Once it has lost the reservation, that mount does
   not count while the disk refuses it. If the disk accepts it again, the same life goes on.
-- A guest, container or process runs while it writes to its file. So a frozen one does not count,
-  but if it writes again, the same life goes on. The observer opens the file and removes its name,
-  so that each life gets a file of its own.
+- A guest, container, process or primary runs while it writes to its file. So a frozen one does not
+  count, but if it writes again, the same life goes on. The observer opens the file and removes its
+  name, so that each life gets a file of its own.
 """
 
 import contextlib

@@ -144,6 +144,15 @@ class Mixed:
                 return
         yield f"there is {seen}, and the state says {wanted}"
 
+    def check_replicas(self, place: Site) -> Iterator[str]:
+        """Each node has a copy, and the dependent group is on the primary's node."""
+        for host in place.hosts:
+            if not host.path("/run/replica.started").exists():
+                yield f"the copy on {host.name} is not started"
+        owners = {g["name"]: g["owner"] for g in verdict.ask(place, place.names[0], "group.list")}
+        if owners["dependent"] != owners["primary"]:
+            yield f"the dependent is on {owners['dependent']}, its provider on {owners['primary']}"
+
     def check_disk(self, place: Site) -> Iterator[str]:
         assert place.disk is not None
         place.hosts[0].holdfast("group", "offline", "data", "--wait", "--timeout", "60")
@@ -164,6 +173,7 @@ class Mixed:
         self.wrong += unrest + list(verdict.digests(place, 30)) + verdict.keys(place, 30)
         if not unrest:
             self.wrong += self.running(place, observer)
+            self.wrong += self.check_replicas(place)
         if not observer.is_alive():
             self.wrong.append("the observer has not lasted")
         observer.close()

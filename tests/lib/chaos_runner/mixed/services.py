@@ -24,7 +24,13 @@ SEEN = "/var/tmp/seen"  # On each machine: the files that the observer follows.
 LOGINS = "/shared/logins"
 WRITER = "while :; do echo $HOLDFAST_TOKEN >>/mnt/data/rows; sync /mnt/data/rows; sleep 0.2; done"
 BEATS = "trap exit TERM; while :; do echo; sleep 0.05; done >>/seen/box"
-PROCESS = f"while :; do echo; sleep 0.05; done >>{SEEN}/beat"
+PROCESS = f"while :; do echo; sleep 0.05; done >>{SEEN}/"
+AGENT = "/usr/lib/ocf/resource.d/chaos/Replica"
+SET = "replicas"
+
+
+def install_agent(host: Host) -> None:
+    host.write(AGENT, pathlib.Path(__file__).with_name("replica.sh").read_text("ascii"), 0o755)
 
 
 def why_not() -> str:
@@ -92,7 +98,8 @@ class Site:
     def add(self, group: str, name: str, kind: str, *properties: str) -> None:
         n1 = self.hosts[0]
         if group not in self.groups:
-            n1.holdfast("group", "create", group, *(f"{k}={v}" for k, v in GROUP.items()))
+            n1.holdfast("group", "create", group, *(f"{k}={v}" for k, v in GROUP.items()),
+                        *(["--copies", "all"] if group == SET else []))
             self.groups[group] = []
         common = [f"{k}={v}" for k, v in RESOURCE.items() if k != "PendingTimeout"]
         n1.holdfast("resource", "create", f"{group}/{name}", "--type", kind, *common, *properties)
@@ -104,6 +111,25 @@ class Site:
         self.things.files[f"{SEEN}/{name}"] = ("guest", name)
         self.groups[name].append(name)
         self.guests.append(name)
+
+    def add_process(self, group: str, name: str) -> None:
+        self.add(group, name, "process", f"CommandLine={PROCESS}{name}")
+        self.things.files[f"{SEEN}/{name}"] = ("process", name)
+        self.groups[group].append(name)
+
+    def add_replicas(self) -> None:
+        """Adds a copy on each node, their promotion, and a group that follows the primary."""
+        n1 = self.hosts[0]
+        for host in self.hosts:
+            install_agent(host)
+        hosts.wait_for(lambda: len((n1.ask("type", "show", "ocf:chaos:Replica") or {}).get(
+            "nodes", [])) == len(self.hosts), "all nodes have the agent", 90)
+        self.add(SET, "replica", "ocf:chaos:Replica", "TerminateBudget=2s")
+        self.add("primary", "role", "promotion", "Of=replica", "TerminateBudget=1s")
+        self.things.files[f"{SEEN}/role"] = ("primary", "role")
+        self.groups["primary"].append("role")
+        self.add_process("dependent", "client")
+        n1.holdfast("group", "depend", "dependent", "--on", "primary", "--same-node")
 
     def make_groups(self) -> None:
         self.hosts[0].holdfast("cluster", "set", "QuarantineThreshold=0")
@@ -120,9 +146,8 @@ class Site:
             self.add("data", "writer", "process", f"CommandLine={WRITER}")
             self.hosts[0].holdfast("resource", "depend", "writer", "--on", "disk")
             self.groups["data"].append(self.disk.path)
-        self.add("plain", "beat", "process", f"CommandLine={PROCESS}")
-        self.things.files[f"{SEEN}/beat"] = ("process", "beat")
-        self.groups["plain"].append("beat")
+        self.add_process("plain", "beat")
+        self.add_replicas()
         self.add("web", "web-address", "address", f"Address={ADDRESS_6}/64")
         self.groups["web"].append(ADDRESS_6)
         if "containers" not in self.left_out:
