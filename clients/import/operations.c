@@ -168,17 +168,13 @@ static void put_time(struct operations *o, struct service *s, const char *proper
         table_set(o->im, &s->table, property, duration_text(o->im, c.ms));
 }
 
-/* StopTimeout covers a demote and a stop, and the demote gets at most half of it. */
-static void add_demote_time(struct operations *o)
+static void note_stop_time(struct operations *o)
 {
     uint64_t demote_ms = o->demote.ms > 0 ? o->demote.ms : PACEMAKER_TIMEOUT_MS;
     uint64_t stop_ms = o->stop.ms > 0 ? o->stop.ms : PACEMAKER_TIMEOUT_MS;
-    uint64_t sum_ms = demote_ms + (stop_ms > demote_ms ? stop_ms : demote_ms);
+    uint64_t sum_ms = demote_ms + stop_ms;
 
     o->promotion->stop_ms = sum_ms < UINT32_MAX ? (uint32_t)sum_ms : UINT32_MAX;
-    choose_longest(&o->stop, o->demote.ms, o->demote.xml);
-    if (o->stop.ms > 0)
-        o->stop.ms = o->promotion->stop_ms;
 }
 
 void operations_translate(struct import *im, struct service *s, struct service *promotion)
@@ -194,7 +190,7 @@ void operations_translate(struct import *im, struct service *s, struct service *
             !value_has_str(&o.defined, TEXT(im, "%s 0", actions[i])))
             translate_action(&o, NULL, actions[i], &(struct list){0});
     if (promotion != NULL)
-        add_demote_time(&o);
+        note_stop_time(&o);
     put_time(&o, s, "StartTimeout", o.start);
     put_time(&o, s, "StopTimeout", o.stop);
     put_time(&o, s, "LooksAlivePollInterval", o.quick);
@@ -204,6 +200,7 @@ void operations_translate(struct import *im, struct service *s, struct service *
     if (!name_equal(s->primitive->class, "ocf"))
         return;
     put_time(&o, s, "MonitorTimeout", o.monitor);
+    put_time(&o, s, "DemoteTimeout", o.demote);
     put_time(&o, s, "NotifyTimeout", o.notify);
     if (o.check_level > 0)
         table_put(im, &s->table, "CheckLevel", tree_number(o.check_level));

@@ -225,8 +225,10 @@ static const char *reason_in(const struct program_result *r, struct arena *a)
     return line;
 }
 
-static const char *limit_name(enum action action)
+static const char *limit_name(const struct instance *in, enum action action)
 {
+    if (action == ACTION_DEMOTE && in->d->copy.promotable)
+        return "DemoteTimeout";
     if (action == ACTION_NOTIFY)
         return "NotifyTimeout";
     if (action == ACTION_START || action == ACTION_PROMOTE)
@@ -265,7 +267,7 @@ struct ending action_run(const struct instance *in, struct request request)
     end = arena_printf(a, "%s %s", p.progress, program_describe(&r, a));
     if (r.timed_out && !r.overtaken)
         end = arena_printf(a, "%s (%" PRIu32 " ms; see %s)", end, p.limit_ms,
-                           limit_name(request.action));
+                           limit_name(in, request.action));
     else if (m.words != NULL)
         end = arena_printf(a, "%s (%s)", end, m.words);
     if (!request.recurring)

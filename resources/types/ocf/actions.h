@@ -28,10 +28,11 @@ struct instance {
     struct driver *d;
     struct agent agent;
     struct metadata metadata;
-    struct type type; /* The agent's description. */
-    enum role role;   /* The property Role; a copy has none. */
-    bool is_killed;   /* This is the clean-up: the guardian has killed all processes. */
-    const char *tools; /* Directory of the substitutes for Pacemaker's tools; NULL: none. */
+    struct type type;    /* The agent's description. */
+    enum role role;      /* The property Role; a copy has none. */
+    bool is_killed;      /* This is the clean-up: the guardian has killed all processes. */
+    bool expects_demote; /* The copy has had its own `pre demote`, and the demote is to come. */
+    const char *tools;   /* Directory of the substitutes for Pacemaker's tools; NULL: none. */
 };
 
 struct request {
@@ -40,9 +41,9 @@ struct request {
     uint32_t limit_ms;
     uint32_t agent_ms;  /* The timeout passed to the agent; 0: `limit_ms`. */
     bool within_budget; /* See program.h. */
-    bool recurring; /* A monitor of something that should run. Any other monitor is a probe. */
-    const char *lists; /* Not NULL: in place of the lists of the driver's call. */
-    uint32_t level; /* OCF_CHECK_LEVEL; 0: not set. */
+    bool recurring;     /* A monitor of something that should run. Any other monitor is a probe. */
+    const char *lists;  /* Not NULL: in place of the lists of the driver's call. */
+    uint32_t level;     /* OCF_CHECK_LEVEL; 0: not set. */
 };
 
 struct ending {

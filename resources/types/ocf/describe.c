@@ -16,6 +16,8 @@ static uint32_t advised_ms(const struct metadata *m, const char *property)
         return longer(m, ACTION_START, ACTION_PROMOTE);
     if (name_equal(property, "StopTimeout"))
         return m->timeout_ms[ACTION_STOP];
+    if (name_equal(property, "DemoteTimeout"))
+        return m->timeout_ms[ACTION_DEMOTE];
     if (name_equal(property, "NotifyTimeout"))
         return m->timeout_ms[ACTION_NOTIFY];
     if (name_equal(property, "MonitorTimeout"))

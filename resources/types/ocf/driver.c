@@ -192,8 +192,41 @@ static void demote_until(uint64_t end_ms)
     }
 }
 
-/* Demote and stop within one StopTimeout, which is the default TerminateBudget; then probe. The
- * stop follows a demote that has failed, too.
+/* A `pre demote` may restart a crashed primary, and the kill after lease expiry is not repeated. So
+ * after that kill only a primary that has survived it is notified. */
+static void demote_copy(uint32_t stop_limit_ms)
+{
+    struct driver *d = resource.d;
+    uint32_t limit_ms = driver_undo_ms(d, setting("DemoteTimeout"));
+
+    drbd_release_frozen(&resource);
+    if (!resource.is_killed || holds_lease_end_ms(d->holds) == 0 ||
+        (resource.metadata.has[ACTION_NOTIFY] &&
+         ending_runs_promoted(probe_role(role_time_left_ms(&resource) / 4 + 1))))
+        copy_announce_demote(&resource);
+    resource.expects_demote = false;
+    if (holds_lease_end_ms(d->holds) != 0)
+        limit_ms = MIN(limit_ms, driver_stop_ms(d, stop_limit_ms) / 2);
+    demote_until(clock_boot_ms() + limit_ms);
+}
+
+/* Demote before a stop that has `limit_ms`, and return the time that the stop then has. A Role
+ * shares that time, because it is the default TerminateBudget. */
+static uint32_t demote_for_stop(uint32_t limit_ms)
+{
+    if (resource.d->copy.promotable) {
+        demote_copy(limit_ms);
+        return limit_ms;
+    }
+    uint32_t half_ms = driver_stop_ms(resource.d, limit_ms) / 2;
+    uint64_t begin_ms = clock_boot_ms(), taken_ms;
+
+    demote_until(begin_ms + half_ms);
+    taken_ms = clock_boot_ms() - begin_ms;
+    return limit_ms - (uint32_t)MIN(taken_ms, half_ms);
+}
+
+/* Demote, stop and probe. The stop follows a demote that has failed, too.
  *
  * Invariant: a stop that finishes within the timeout that it is given finishes within the budget.
  * Agents plan with that time: VirtualDomain destroys its guest only 5 s before the timeout. So a
@@ -206,14 +239,8 @@ static struct stop stop(bool promoted, bool recovers)
 
     if (promoted && recovers)
         copy_announce_recovery(&resource, ACTION_DEMOTE);
-    if (promoted) {
-        uint32_t half_ms = driver_stop_ms(resource.d, limit_ms) / 2;
-        uint64_t begin_ms = clock_boot_ms(), taken_ms;
-
-        demote_until(begin_ms + half_ms);
-        taken_ms = clock_boot_ms() - begin_ms;
-        limit_ms -= taken_ms < half_ms ? (uint32_t)taken_ms : half_ms;
-    }
+    if (promoted)
+        limit_ms = demote_for_stop(limit_ms);
     if (recovers)
         copy_announce_recovery(&resource, ACTION_STOP);
     do {
@@ -428,6 +455,8 @@ static bool hold(struct driver *d)
 
     if (d->copy.instance != NULL)
         limit_ms += 2 * (uint64_t)setting("NotifyTimeout");
+    if (d->copy.promotable)
+        limit_ms += setting("DemoteTimeout");
     undo.undo.limit_ms = limit_ms < UINT32_MAX ? (uint32_t)limit_ms : UINT32_MAX;
     last_resort_prepare(&resource, &undo);
     return holds_take(d->holds, &undo);

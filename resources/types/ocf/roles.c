@@ -1,5 +1,6 @@
 #include "resources/types/ocf/roles.h"
 
+#include <sys/param.h>
 #include <sys/utsname.h>
 
 #include "base/clock.h"
@@ -16,7 +17,8 @@ bool role_is_held(const struct instance *in)
 
 void role_note(const struct instance *in, struct ending monitor)
 {
-    if (!in->d->copy.promotable)
+    /* A role that ends in `pre demote` is not lost, and the agent still needs its demote. */
+    if (!in->d->copy.promotable || (in->expects_demote && role_is_held(in)))
         return;
     if (ending_is_promoted(monitor)) {
         if (!role_is_held(in) && holds_find(in->d->holds, HOLD_UNDO, NULL))
@@ -75,6 +77,77 @@ void copy_warn(const struct instance *in, bool is_adopted)
                              in->d->node, machine.nodename);
 }
 
+/* ------------------------------------------------------- local notifications */
+
+/* An agent that finds itself in the list `promote` may start its server as a primary. So that list
+ * is empty unless the copy recovers, and the cluster has given this node the role. */
+static const char *own_lists(const struct instance *in, enum action action, bool recovers)
+{
+    struct driver *d = in->d;
+    struct hold hold;
+    bool demotes = action == ACTION_DEMOTE;
+    bool promotes =
+        recovers && demotes && holds_find(d->holds, HOLD_ROLE, &hold) && hold.role.is_granted != 0;
+    const struct {
+        const char *name;
+        bool has_copy;
+    } lists[] = {
+        {"active", true},    {"inactive", false},      {"stop", recovers},  {"start", recovers},
+        {"demote", demotes}, {"promote", promotes},    {"master", demotes}, {"promoted", demotes},
+        {"slave", !demotes}, {"unpromoted", !demotes},
+    };
+    const char *text =
+        arena_printf(&d->call, "notify_type=pre\nnotify_operation=%s\n", action_name(action));
+
+    for (unsigned i = 0; i < COUNT(lists); i++)
+        text = arena_printf(&d->call, "%snotify_%s_uname=%s\nnotify_%s_resource=%s\n", text,
+                            lists[i].name, lists[i].has_copy ? d->node : " ", lists[i].name,
+                            lists[i].has_copy ? d->copy.instance : " ");
+    return text;
+}
+
+/* The action itself gets no lists: pgsql would take an empty `slave` for the whole set's. */
+static void announce(struct instance *in, enum action action, bool recovers)
+{
+    struct driver *d = in->d;
+    struct request r = {.action = ACTION_NOTIFY,
+                        .limit_ms = type_get_dword(&in->type, d->newest, "NotifyTimeout"),
+                        .within_budget = holds_lease_end_ms(d->holds) == 0};
+
+    if (d->copy.instance == NULL || !in->metadata.has[ACTION_NOTIFY])
+        return;
+    if (!r.within_budget)
+        r.limit_ms = MIN(driver_stop_ms(d, r.limit_ms), role_time_left_ms(in)) / 2 + 1;
+    r.lists = own_lists(in, action, recovers);
+    in->expects_demote = !action_run(in, r).overtaken && action == ACTION_DEMOTE;
+}
+
+void copy_announce_recovery(struct instance *in, enum action action)
+{
+    if (holds_lease_end_ms(in->d->holds) == 0)
+        announce(in, action, true);
+}
+
+void copy_announce_demote(struct instance *in)
+{
+    if (!in->expects_demote)
+        announce(in, ACTION_DEMOTE, false);
+}
+
+/* Return whether the cluster's notification is a `pre demote` that names this node. */
+static bool announces_own_demote(struct driver *d)
+{
+    static const char head[] = "notify_type=pre\nnotify_operation=demote\n";
+    static const char key[] = "\nnotify_demote_uname=";
+    const char *nodes = d->copy.lists != NULL ? strstr(d->copy.lists, key) : NULL;
+
+    if (nodes == NULL || strncmp(d->copy.lists, head, strlen(head)) != 0)
+        return false;
+    nodes += strlen(key);
+    return strstr(arena_printf(&d->call, " %.*s ", (int)strcspn(nodes, "\n"), nodes),
+                  arena_printf(&d->call, " %s ", d->node)) != NULL;
+}
+
 /* ------------------------------------------------------------------- actions */
 
 static struct ending run(const struct instance *in, enum action action, const char *timeout)
@@ -104,9 +177,11 @@ static enum driver_outcome promote(const struct instance *in)
                       "the service is not promoted after a successful promote: %s", e.text);
 }
 
-static enum driver_outcome demote(const struct instance *in)
+static enum driver_outcome demote(struct instance *in)
 {
-    struct ending e = run(in, ACTION_DEMOTE, "StopTimeout"), probe;
+    copy_announce_demote(in);
+    in->expects_demote = false;
+    struct ending e = run(in, ACTION_DEMOTE, "DemoteTimeout"), probe;
 
     if (e.status < 0)
         return driver_fail(e.code, "%s", e.text);
@@ -131,55 +206,12 @@ static enum driver_outcome notify(const struct instance *in)
     return e.status == OCF_SUCCESS ? DRIVER_DONE : driver_fail(e.code, "%s", e.text);
 }
 
-enum driver_outcome copy_act(const struct instance *in, enum copy_action action)
+enum driver_outcome copy_act(struct instance *in, enum copy_action action)
 {
     if (action == COPY_DEMOTE)
         return demote(in);
     if (holds_lease_end_ms(in->d->holds) != 0)
         return driver_fail(ERROR_CLUSTER_NODE_DOWN, "lease expired");
+    in->expects_demote = action == COPY_NOTIFY && announces_own_demote(in->d);
     return action == COPY_PROMOTE ? promote(in) : notify(in);
-}
-
-/* ------------------------------------------------------------------ recovery */
-
-/* An agent that finds itself in the list `promote` may start its server as a primary. So that list
- * is empty unless the cluster has given this node the role. */
-static const char *recovery_lists(const struct instance *in, enum action action)
-{
-    struct driver *d = in->d;
-    struct hold hold;
-    bool demotes = action == ACTION_DEMOTE;
-    bool promotes = demotes && holds_find(d->holds, HOLD_ROLE, &hold) && hold.role.is_granted != 0;
-    const struct {
-        const char *name;
-        bool has_copy;
-    } lists[] = {
-        {"active", true},    {"inactive", false},      {"stop", true},      {"start", true},
-        {"demote", demotes}, {"promote", promotes},    {"master", demotes}, {"promoted", demotes},
-        {"slave", !demotes}, {"unpromoted", !demotes},
-    };
-    const char *text =
-        arena_printf(&d->call, "notify_type=pre\nnotify_operation=%s\n", action_name(action));
-
-    for (unsigned i = 0; i < COUNT(lists); i++)
-        text = arena_printf(&d->call, "%snotify_%s_uname=%s\nnotify_%s_resource=%s\n", text,
-                            lists[i].name, lists[i].has_copy ? d->node : " ", lists[i].name,
-                            lists[i].has_copy ? d->copy.instance : " ");
-    return text;
-}
-
-/* The action itself gets no lists: pgsql would take an empty `slave` for the whole set's. */
-void copy_announce_recovery(const struct instance *in, enum action action)
-{
-    struct driver *d = in->d;
-
-    if (d->copy.instance == NULL || !in->metadata.has[ACTION_NOTIFY] ||
-        holds_lease_end_ms(d->holds) != 0)
-        return;
-    action_run(in, (struct request){
-                       .action = ACTION_NOTIFY,
-                       .limit_ms = type_get_dword(&in->type, d->newest, "NotifyTimeout"),
-                       .lists = recovery_lists(in, action),
-                       .within_budget = true,
-                   });
 }

@@ -20,10 +20,14 @@ enum driver_outcome copy_check_properties(const struct instance *in);
 /* Warn of an adopted promotable copy, or else of a node that is not named like its machine. */
 void copy_warn(const struct instance *in, bool is_adopted);
 /* Do what act() of struct driver_ops does. */
-enum driver_outcome copy_act(const struct instance *in, enum copy_action action);
+enum driver_outcome copy_act(struct instance *in, enum copy_action action);
 /* Give a failed copy its own notification before `action`, a demote or a stop. The cluster hears of
  * a failure only after the stop, and some agents cannot stop a crashed server without this. Does
  * nothing after lease expiry. */
-void copy_announce_recovery(const struct instance *in, enum action action);
+void copy_announce_recovery(struct instance *in, enum action action);
+/* Call this before a demote. It gives a copy its own `pre demote`, unless that was the copy's last
+ * notification: mysql and mariadb become read-only there, and not in their demote. After lease
+ * expiry it takes at most half of the time that is left to demote. */
+void copy_announce_demote(struct instance *in);
 
 #endif

@@ -58,7 +58,7 @@ class Service:
         self.client.sh(f"""
             holdfast group create {self.set} --copies all
             holdfast resource create {self.set}/{name} --type ocf:{agent} StopTimeout=5min \
-                StartTimeout=5min NotifyTimeout=5min
+                StartTimeout=5min DemoteTimeout=5min NotifyTimeout=5min
             holdfast group create {self.group} --preferred n1,n2
             holdfast resource create {self.group}/{self.promotion} --type promotion Of={name} \
                 TerminateBudget={budget} LooksAlivePollInterval=500ms""")
@@ -204,6 +204,37 @@ def test_a_copy_that_is_found_promoted(nodes, is_wanted):
     assert [call for call in s.calls() if "-" not in call] == ([] if is_wanted else ["demote"])
 
 
+def test_an_agent_may_give_up_the_role_in_its_notification(nodes):
+    """As mysql does."""
+    s = Service(nodes)
+    s.shared("kernel").touch()
+    s.shared("role").mkdir()
+    s.before("up primary", "").before("monitor", "crm_master -l reboot -v 10")
+    s.before("pre-demote", "resign").before("demote", "exit 0").start()
+    assert s.calls()[:2] == ["pre-demote", "demote"] and "stop" not in s.calls()
+    s.forget_calls()
+    s.client.holdfast("resource", "set", s.name, "LooksAlivePollInterval=100ms")
+    s.before("monitor", "[ -e $me.primary ] || echo n1 check >>/shared/$me.calls")
+    s.file("pre-demote", 2).write_text("until [ -e $me.go ]; do sleep 0.1; done")
+    s.client.holdfast("group", "move", s.group, "--to", "n2")
+    s.wait_for_call("check", 2)
+    s.file("go", 2).touch()
+    s.wait_on("n2")
+    assert [call for call in s.calls() if call != "check"][:3] == [
+        "pre-demote", "demote", "post-demote"]
+
+
+def test_demote_and_stop_have_their_own_timeouts(nodes):
+    s = Service(nodes)
+    s.client.holdfast("resource", "set", s.name, "DemoteTimeout=20min")
+    s.start().client.holdfast("group", "move", s.group, "--to", "n2", "--wait")
+    assert s.meta("demote")["timeout"] == "1200000"
+    s.client.holdfast("resource", "fail", f"{s.name}@n2")
+    s.wait_for_call("start", 2, "n2")
+    assert int(s.meta("demote", 1)["timeout"]) > 1100000
+    assert s.meta("stop", 1)["timeout"] == "300000"
+
+
 def test_a_primary_that_is_found_crashed_is_not_asked_to_recover(nodes):
     s = Service(nodes).before("up primary", "")
     s.client.holdfast("group", "online", s.group)
@@ -311,7 +342,10 @@ def test_a_primary_that_is_cut_off_is_gone_before_the_next_one(fault):
         for s in services:
             s.wait_on("n2")
         if fault not in ("killed monitor", "KILL guardian"):  # These fail under the lease.
-            assert set(busy.calls()) <= {"demote", "stop"}
+            assert set(busy.calls()) <= {"pre-demote", "demote", "stop"}
+        if fault in ("nothing", "monitor frozen later"):
+            assert busy.calls()[0] == "pre-demote"
+            assert busy.meta("pre-demote")["notify_promote_uname"] == " "
         assert busy.calls("n2").index("post-stop") < busy.calls("n2").index("promote")
         if fault == "killed monitor":  # The node rejoins only after the budget of its copies.
             return

@@ -347,14 +347,15 @@ def test_alternatives_of_an_opt_in_cluster_are_reported():
     assert [result.resources[r]["possible"] for r in "bc"] == [["n1"], ["n1", "n2"]]
 
 
-@pytest.mark.parametrize("timeouts, default, stop, notify", [
-    ({"demote": 30, "stop": 120, "notify": 900}, "", "150s", "900s"),
-    ({"demote": 120}, "", "240s", None), ({}, "timeout=70", "140s", "70s"), ({}, "", None, None)])
-def test_each_action_of_a_copy_keeps_its_time(timeouts, default, stop, notify):
+@pytest.mark.parametrize("timeouts, default, expected", [
+    ({"demote": 30, "stop": 120, "notify": 900}, "", ["30s", "120s", "900s"]),
+    ({"demote": 120}, "", ["120s", None, None]),
+    ({}, "timeout=70", ["70s"] * 3), ({}, "", [None] * 3)])
+def test_each_action_of_a_copy_keeps_its_time(timeouts, default, expected):
     operations = (xml("op", name, name=name, timeout=s) for name, s in timeouts.items())
     d = Imported(xml("master", "m", agent("d", xml("operations", None, *operations))),
                  more=xml("op_defaults", None, meta(default))).resources["d"]
-    assert (d.get("StopTimeout"), d.get("NotifyTimeout")) == (stop, notify)
+    assert [d.get(f"{action}Timeout") for action in ("Demote", "Stop", "Notify")] == expected
 
 
 def test_a_primary_is_not_handed_over_without_its_promotion():
