@@ -43,6 +43,8 @@ struct direct {
     uint64_t report_ms;    /* When a report that is under way becomes overdue; 0: none is. */
     struct tally grants;   /* Sending times, by configuration. */
     struct tally replies;  /* Sending times, whether granted or refused. */
+    unsigned retries;      /* In this round. */
+    struct pacing pacing;
     struct contact contact;
     struct voter_history voters;
 };

@@ -5,10 +5,16 @@
 #include "node/peers/datagrams.h"
 
 enum {
-    RETRIES_A_PULSE = 8,
     RETRY_MS_MIN = 10,
     HURRY_MS = 60000, /* A node that is cut off for longer asks only once a pulse. */
 };
+
+static unsigned retry_ms(const struct pulse *p)
+{
+    unsigned ms = lease_length_pulse_ms(p) / RETRIES_A_PULSE;
+
+    return ms < RETRY_MS_MIN ? RETRY_MS_MIN : ms;
+}
 
 /* A gap is longer than any round trip with which Raft works, unless leases would expire in it. */
 static uint64_t gap_ms(const struct pulse *p)
@@ -95,6 +101,7 @@ static void take_answer(struct pulse *p, uint32_t voter, const struct direct_ans
         count_grant(p, voter, a);
     if (direct_is_voter(p, voter))
         tally_note(&d->replies, voter, 0, a->sent_ms);
+    pacing_note(&d->pacing, voter, a->sent_ms, (now - a->sent_ms) / retry_ms(p));
     contact_note(&d->contact, tally_majority(&d->replies, 0, direct_newest_voters(p).count), now,
                  gap_ms(p));
     if (round_is_done(p))
@@ -129,6 +136,7 @@ static void send_requests(struct pulse *p, uint64_t now)
     direct_encode(&r, sizeof r, payload);
     for (unsigned i = 0; consensus_server_at(p->consensus, i, &s); i++)
         if (s.role == CONSENSUS_VOTER && s.id != p->self &&
+            pacing_allows(&d->pacing, s.id, d->retries) &&
             (now == d->round_ms || tally_of(&d->replies, s.id) < d->round_ms))
             datagrams_send(peers_datagrams(p->peers), s.id, DATAGRAM_RENEWAL, payload, sizeof r);
     if (!direct_is_voter(p, p->self))
@@ -141,6 +149,7 @@ static void on_retry(uv_timer_t *timer)
 {
     struct pulse *p = timer->data;
 
+    p->direct.retries++;
     if (round_is_done(p) || p->direct.incarnation != pulse_life_to_renew(p))
         uv_timer_stop(timer);
     else
@@ -159,7 +168,6 @@ static bool may_ask(const struct pulse *p)
 void direct_ask(struct pulse *p, uint64_t incarnation, uint64_t now)
 {
     struct direct *d = &p->direct;
-    unsigned retry_ms = lease_length_pulse_ms(p) / RETRIES_A_PULSE;
 
     if (p->closing)
         return;
@@ -175,15 +183,14 @@ void direct_ask(struct pulse *p, uint64_t incarnation, uint64_t now)
     if (!may_ask(p) || (incarnation == 0 && !direct_is_voter(p, p->self)))
         return;
     d->round_ms = now;
+    d->retries = 0;
     watch_reports(p, now);
     if (incarnation != 0 && d->ungranted_ms == 0)
         d->ungranted_ms = now;
     if (incarnation != 0 && d->unleased_ms == 0)
         d->unleased_ms = now;
-    if (retry_ms < RETRY_MS_MIN)
-        retry_ms = RETRY_MS_MIN;
     if (now - (d->contact.last_ms != 0 ? d->contact.last_ms : p->started_ms) < HURRY_MS)
-        uv_timer_start(&d->retry, on_retry, retry_ms, retry_ms);
+        uv_timer_start(&d->retry, on_retry, retry_ms(p), retry_ms(p));
     send_requests(p, now);
 }
 

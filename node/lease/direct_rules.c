@@ -2,6 +2,7 @@
 
 #include <endian.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* ARP asks once a second, so the paths through one switch come back up to a second apart. */
 enum { HEALING_MS_MAX = 1500 };
@@ -46,12 +47,17 @@ void tally_note(struct tally *t, uint32_t voter, uint64_t key, uint64_t value)
     t->entries[at] = (struct tally_entry){voter, key, value};
 }
 
-uint64_t tally_of(const struct tally *t, uint32_t voter)
+static struct tally_entry entry_of(const struct tally *t, uint32_t voter)
 {
     for (unsigned i = 0; i < t->count; i++)
         if (t->entries[i].voter == voter)
-            return t->entries[i].value;
-    return 0;
+            return t->entries[i];
+    return (struct tally_entry){0};
+}
+
+uint64_t tally_of(const struct tally *t, uint32_t voter)
+{
+    return entry_of(t, voter).value;
 }
 
 uint64_t tally_majority(const struct tally *t, uint64_t key, uint64_t voters)
@@ -68,6 +74,20 @@ uint64_t tally_majority(const struct tally *t, uint64_t key, uint64_t voters)
             best = value;
     }
     return best;
+}
+
+void pacing_note(struct pacing *p, uint32_t voter, uint64_t sent_ms, uint64_t retries)
+{
+    struct tally_entry last = entry_of(&p->answers, voter);
+    uint64_t most = MIN(last.key + 1, RETRIES_A_PULSE / 2);
+
+    if (sent_ms > last.value) /* A copy that took a slower path says nothing about the voter. */
+        tally_note(&p->answers, voter, MIN(retries, most), sent_ms);
+}
+
+bool pacing_allows(const struct pacing *p, uint32_t voter, unsigned number)
+{
+    return number % (entry_of(&p->answers, voter).key + 1) == 0;
 }
 
 void voter_history_note(struct voter_history *h, const struct voter_set *set, uint64_t now_ms)

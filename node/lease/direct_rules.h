@@ -56,6 +56,22 @@ uint64_t tally_of(const struct tally *t, uint32_t voter); /* 0: none. */
 /* Get the highest value that more than half of `voters` have reached with `key`; 0: none. */
 uint64_t tally_majority(const struct tally *t, uint64_t key, uint64_t voters);
 
+/* --------------------------------------------------------------------- pacing */
+
+/* Which retries of a round go to which voter. A retry helps against loss, but only adds to the work
+ * of a voter that answers late. So each late answer makes that voter's retries rarer, down to one a
+ * round, and one prompt answer restores them all. A zeroed struct skips none. */
+struct pacing {
+    struct tally answers; /* Value: the sending time. Key: retries skipped before each one sent. */
+};
+
+enum { RETRIES_A_PULSE = 8 };
+
+/* Note that a request of `sent_ms` was answered after the time of so many `retries`. */
+void pacing_note(struct pacing *p, uint32_t voter, uint64_t sent_ms, uint64_t retries);
+/* Return whether `voter` gets retry `number` of a round. All get the first request, number 0. */
+bool pacing_allows(const struct pacing *p, uint32_t voter, unsigned number);
+
 /* --------------------------------------------------------------------- voters */
 
 /* A Raft configuration, as one node sees it at one moment. */

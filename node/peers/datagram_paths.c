@@ -156,7 +156,7 @@ static bool on_answer(const struct udp_arrival *arrival, void *data)
     if (p.number == path->awaited)
         path->awaited = 0;
     path->has_worked = true;
-    path->answered_ms = datagrams_now_ms(d);
+    path->answered_ms = c->answered_ms = datagrams_now_ms(d);
     path->reopen_ms = UINT64_MAX;
     path->unanswered = c->tcp_only = (struct streak){0};
     datagrams_deliver(d, p.kind, &(struct datagram){c->peer->id, p.payload, p.len, NULL});

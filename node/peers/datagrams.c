@@ -12,6 +12,9 @@
 enum {
     /* Further messages are dropped, so that stale ones do not pile up in a stalled connection. */
     UNANSWERED_MAX = 16,
+    /* While UDP has brought an answer this recently, the connection carries one copy at a time:
+     * the node may just be busy, and a call costs it several times as much as a packet. */
+    BUSY_MS = 1000,
     BLOCKED_REPORT_MS = 5000,
 };
 
@@ -146,7 +149,8 @@ void datagrams_send(struct datagrams *d, uint32_t to, enum datagram_kind kind, c
     if (l == NULL)
         return;
     contact_ask_key(l, works);
-    if (!works || !l->datagrams.has_key) /* A new link may lead to a new process. */
+    bool is_busy = l->datagrams.unanswered > 0 && datagrams_now_ms(d) - c->answered_ms < BUSY_MS;
+    if ((!works && !is_busy) || !l->datagrams.has_key) /* A new link may lead to a new process. */
         link_send(l, kind, payload, len);
 }
 

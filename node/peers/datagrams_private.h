@@ -60,6 +60,7 @@ struct contact {
     struct path *paths[DATAGRAM_PATHS_MAX]; /* Owned; NULL: a free place. */
     struct address resolved;                /* The last IP address of a node that has only one. */
     uint64_t relist_ms;                     /* The node's addresses are read again then. */
+    uint64_t answered_ms;                   /* Of the last answer on any path. */
     struct streak tcp_only; /* Answers over the connection since the last one by UDP. */
 
     /* For the messages that the other node sends. The answer that offers a key may be lost with

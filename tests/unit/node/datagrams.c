@@ -462,6 +462,23 @@ Test(datagrams, a_restarted_node_gets_a_new_key_and_refuses_packets_for_its_form
     peers_free(former);
 }
 
+Test(datagrams, a_node_that_answers_late_gets_one_copy_at_a_time_over_the_connection)
+{
+    setup();
+    settle();
+    RUN_UNTIL(connection()->datagrams.unanswered == 0);
+    struct contact *c = contact_find(t.d[1], 2);
+    c->answered_ms = datagrams_now_ms(t.d[1]);
+    for (unsigned i = 0; i < DATAGRAM_PATHS_MAX && c->paths[i] != NULL; i++) {
+        c->paths[i]->awaited = c->number;
+        c->paths[i]->awaited_ms = c->answered_ms - 100;
+    }
+    for (int i = 0; i < 8; i++)
+        send_one();
+    cr_assert_eq(connection()->datagrams.unanswered, 1);
+    teardown();
+}
+
 Test(datagrams, a_stalled_connection_holds_few_messages)
 {
     setup();

@@ -260,3 +260,29 @@ Test(direct, a_disk_witness_brings_back_the_longer_lease)
     cr_assert_eq(pulse_next_lease_ms(w.pulse), LEASE_MS);
     world_teardown(&w);
 }
+
+static unsigned retries_to(const struct pacing *p, uint32_t voter)
+{
+    unsigned count = 0;
+
+    cr_assert(pacing_allows(p, voter, 0));
+    for (unsigned number = 1; number <= RETRIES_A_PULSE; number++)
+        count += pacing_allows(p, voter, number);
+    return count;
+}
+
+Test(direct, a_slow_voter_gets_fewer_retries_until_it_answers_promptly)
+{
+    struct pacing p = {0};
+
+    pacing_note(&p, 2, 1000, 50);
+    cr_assert_eq(retries_to(&p, 2), RETRIES_A_PULSE / 2, "one late answer may be a resent one");
+    for (uint64_t sent_ms = 1001; sent_ms < 1020; sent_ms++)
+        pacing_note(&p, 2, sent_ms, 50);
+    cr_assert_eq(retries_to(&p, 2), 1);
+    cr_assert_eq(retries_to(&p, 3), RETRIES_A_PULSE);
+    pacing_note(&p, 2, 2000, 0);
+    pacing_note(&p, 2, 2000, 50);
+    pacing_note(&p, 2, 1990, 50);
+    cr_assert_eq(retries_to(&p, 2), RETRIES_A_PULSE);
+}
