@@ -85,7 +85,8 @@ static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
     }
     c->conn = conn;
     handshake_write_call(config, c->id, &params);
-    rpc_call(conn, "raft.connect", &params, config->connect_timeout_ms, on_answer, c);
+    rpc_call(conn, "raft.connect", &params, RPC_HANDSHAKE_PATIENCE * config->connect_timeout_ms,
+             on_answer, c);
     bytes_release(&params);
 }
 
@@ -108,6 +109,7 @@ struct channel *channel_open(struct transport *t, uint32_t id, const char *known
         .data = c,
         .connect_timeout_ms = config->connect_timeout_ms,
         .lookup_timeout_ms = RPC_LOOKUP_PATIENT_MS,
+        .handshake_timeout_ms = RPC_HANDSHAKE_PATIENCE * config->connect_timeout_ms,
         .user_timeout_ms = config->user_timeout_ms,
         .key = config->key_for != NULL ? config->key_for(id, config->data) : NULL,
     };

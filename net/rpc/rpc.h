@@ -88,6 +88,10 @@ void rpc_server_close(struct rpc_server *s);
 
 /* ------------------------------------------------------------- connection */
 
+/* Between nodes, a handshake may take this many times as long as a connect. The other machine is
+ * alive by then, and if it is busy, each handshake that is begun again only makes it busier. */
+enum { RPC_HANDSHAKE_PATIENCE = 5 };
+
 /* Connect to `address`: host names are resolved (IPv4 and IPv6, each address
  * in turn) without blocking the loop. `done` is called exactly once, later:
  * with the connection and 0, or NULL and why not. TCP gets NODELAY, keepalive
@@ -100,6 +104,8 @@ struct rpc_dial_options {
     /* Limit for looking a name up; the time to connect begins after the look-up. If 0, the look-up
      * and the connect share `connect_timeout_ms`. */
     unsigned lookup_timeout_ms;
+    /* Limit for TLS, from the connect. If 0, it gets what is left of `connect_timeout_ms`. */
+    unsigned handshake_timeout_ms;
     unsigned user_timeout_ms;
     /* Speak TLS and show this key; NULL: plain. The dial holds the key. `done` is called after the
      * handshake. The caller judges rpc_conn_tls() before it sends anything secret.

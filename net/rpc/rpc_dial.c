@@ -121,6 +121,8 @@ static void dial_connected(struct rpc_dial *d, uv_stream_t *stream)
         return;
     }
     d->shaking = c;
+    if (d->options.handshake_timeout_ms != 0)
+        d->deadline_ms = now + d->options.handshake_timeout_ms;
     uv_timer_start(&d->timer, on_timer, d->deadline_ms > now ? d->deadline_ms - now : 0, 0);
     rpc_tls_begin(c, d->options.key, dial_succeed);
 }

@@ -221,6 +221,7 @@ static void dial(struct founder *o)
     struct rpc_dial_options options = {.handlers = &handlers,
                                        .data = o,
                                        .lookup_timeout_ms = RPC_LOOKUP_PATIENT_MS,
+                                       .handshake_timeout_ms = RPC_HANDSHAKE_PATIENCE * CALL_MS,
                                        .key = keyring_own(c->keyring)};
     struct address address;
 

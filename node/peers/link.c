@@ -312,6 +312,7 @@ void peer_dial(struct peer *p)
         .data = l,
         .connect_timeout_ms = c->connect_timeout_ms,
         .lookup_timeout_ms = RPC_LOOKUP_PATIENT_MS,
+        .handshake_timeout_ms = RPC_HANDSHAKE_PATIENCE * c->connect_timeout_ms,
         .user_timeout_ms = c->user_timeout_ms,
         .key = keyring_key_for(c->keyring, p->id),
     };

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "net/socket.h"
+#include "net/tls/tls.h"
 #include "tests/unit/net/name_server.h"
 #include "tests/unit/net/world.h"
 
@@ -253,4 +254,32 @@ Test(rpc_dial, a_slow_look_up_with_a_limit_of_its_own_leaves_the_time_to_connect
     cr_assert_eq(patient.code, ERROR_CONNECTION_REFUSED);
     world_teardown(&w);
     cr_assert_eq(hasty.count, 1);
+}
+
+Test(rpc_dial, a_handshake_may_have_a_limit_of_its_own)
+{
+    struct sockaddr_in name = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    socklen_t len = sizeof name;
+    int silent = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    struct outcome o = {0};
+    struct rpc_dial_options options = {.handlers = &no_handlers,
+                                       .data = &o,
+                                       .connect_timeout_ms = 3600000,
+                                       .handshake_timeout_ms = 50};
+    struct tls_key *key;
+    struct world w;
+
+    cr_assert_eq(bind(silent, (struct sockaddr *)&name, sizeof name), 0);
+    cr_assert_eq(listen(silent, 1), 0);
+    cr_assert_eq(getsockname(silent, (struct sockaddr *)&name, &len), 0);
+    cr_assert_eq(tls_key_make("n", "test", &key), 0);
+    options.key = key;
+    world_setup(&w);
+    rpc_dial(&w.loop, &(struct address){.host = "127.0.0.1", .port = ntohs(name.sin_port)},
+             &options, on_dialled);
+    RUN_UNTIL(&w, o.count == 1);
+    cr_assert_eq(o.code, ERROR_TIMEOUT);
+    world_teardown(&w);
+    tls_key_drop(key);
+    close(silent);
 }
