@@ -14,6 +14,7 @@
 #include "base/os/dir_watch.h"
 #include "consensus/storage/epoch.h"
 #include "consensus/storage/kept_files.h"
+#include "net/housekeeping.h"
 #include "node/host/data_dir.h"
 #include "node/host/small_file.h"
 #include "node/identity/keyring.h"
@@ -189,6 +190,7 @@ static void on_timer(uv_timer_t *timer)
 {
     struct dir_keeper *k = timer->data;
 
+    housekeeping_schedule(timer, on_timer, LOOK_MS);
     if (k->working || (!k->failed && !lacks_keyring(k) && dir_watch_is_quiet(&k->watch)))
         return;
     note_epoch(k);
@@ -210,7 +212,7 @@ struct dir_keeper *dir_keeper_open(uv_loop_t *loop, const char *dir, struct data
     look(&k->work);
     uv_timer_init(loop, &k->timer);
     k->timer.data = k;
-    uv_timer_start(&k->timer, on_timer, LOOK_MS, LOOK_MS);
+    housekeeping_schedule(&k->timer, on_timer, LOOK_MS);
     return k;
 }
 

@@ -15,6 +15,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "base/os/path_watch.h"
+#include "net/housekeeping.h"
 #include "net/rpc/rpc_private.h"
 #include "net/rpc/server_address.h"
 
@@ -153,6 +154,7 @@ static void on_file_check(uv_timer_t *timer)
     struct address address = {.is_unix = true};
     struct rpc_listening again;
 
+    housekeeping_schedule(timer, on_file_check, FILE_CHECK_MS);
     if (!path_watch_has_vanished(&s->file))
         return;
     snprintf(address.host, sizeof address.host, "%s", s->listening.path);
@@ -181,7 +183,7 @@ static void keep_file(struct rpc_server *s, mode_t mode)
     if (s->listening.path == NULL)
         return;
     path_watch_set(&s->file, s->listening.path);
-    uv_timer_start(&s->file_check, on_file_check, FILE_CHECK_MS, FILE_CHECK_MS);
+    housekeeping_schedule(&s->file_check, on_file_check, FILE_CHECK_MS);
 }
 
 uint32_t rpc_server_open(uv_loop_t *loop, const struct address *address, mode_t mode,

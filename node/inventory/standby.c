@@ -9,6 +9,7 @@
 
 #include "base/log/log.h"
 #include "base/memory.h"
+#include "net/housekeeping.h"
 #include "node/inventory/standby_private.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
@@ -309,6 +310,7 @@ static void on_tick(uv_timer_t *timer)
     const struct cluster *c = replica_cluster(s->config.replica);
     const struct node *self = cluster_node(c, s->config.self);
 
+    housekeeping_schedule(timer, on_tick, TICK_MS);
     if (self == NULL || cluster_level(c) < EARLY_RETRY_LEVEL)
         return;
     if (self->state != NODE_DOWN && !self->witness && !self->leaving)
@@ -355,7 +357,7 @@ struct standby *standby_open(const struct standby_config *config)
     s->config = *config;
     uv_timer_init(config->loop, &s->timer);
     s->timer.data = s;
-    uv_timer_start(&s->timer, on_tick, TICK_MS, TICK_MS);
+    housekeeping_schedule(&s->timer, on_tick, TICK_MS);
     return s;
 }
 

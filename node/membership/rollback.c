@@ -14,6 +14,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
+#include "net/housekeeping.h"
 #include "net/msgpack.h"
 #include "net/rpc/rpc.h"
 #include "node/peers/dial_queue.h"
@@ -658,7 +659,7 @@ static void on_timer(uv_timer_t *timer)
             reach_out(m);
         }
     }
-    uv_timer_start(timer, on_timer, m->phase < PHASE_RELEASED ? step_ms(m, now) : TELL_MS, 0);
+    housekeeping_schedule(timer, on_timer, m->phase < PHASE_RELEASED ? step_ms(m, now) : TELL_MS);
 }
 
 struct rollback *rollback_open(const struct rollback_config *config)

@@ -7,6 +7,7 @@
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "net/housekeeping.h"
 #include "net/msgpack.h"
 #include "net/rpc/rpc.h"
 #include "node/peers/dial_queue.h"
@@ -154,6 +155,7 @@ static void notify_all(struct self_report *e)
 
 static void self_report_on_timer(uv_timer_t *timer)
 {
+    housekeeping_schedule(timer, self_report_on_timer, TELL_MS);
     look_for_missed(timer->data);
     notify_all(timer->data);
 }
@@ -168,14 +170,14 @@ struct self_report *self_report_open(uv_loop_t *loop, struct replica *replica, s
     e->self = self;
     uv_timer_init(loop, &e->timer);
     e->timer.data = e;
-    uv_timer_start(&e->timer, self_report_on_timer, TELL_MS, TELL_MS);
+    housekeeping_schedule(&e->timer, self_report_on_timer, TELL_MS);
     return e;
 }
 
 static void notify_all_soon(struct self_report *e)
 {
     note_change(e);
-    uv_timer_start(&e->timer, self_report_on_timer, 0, TELL_MS);
+    uv_timer_start(&e->timer, self_report_on_timer, 0, 0);
 }
 
 void self_report_set(struct self_report *e, const char *text, bool old_monitor)

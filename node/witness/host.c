@@ -7,6 +7,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "base/version.h"
+#include "net/housekeeping.h"
 #include "net/msgpack.h"
 #include "net/rpc/rpc.h"
 #include "node/config/config.h"
@@ -276,6 +277,7 @@ static void on_timer(uv_timer_t *timer)
 {
     struct witness_host *h = timer->data;
 
+    housekeeping_schedule(timer, on_timer, TICK_MS);
     if (h->config.config->witness_host != 0)
         pass_leadership(h, clock_boot_ms());
     else if (!config_self(h->config.config)->witness)
@@ -299,7 +301,7 @@ void witness_host_start(struct witness_host *h, struct consensus *consensus)
 {
     h->consensus = consensus;
     h->polled_ms = clock_boot_ms();
-    uv_timer_start(&h->timer, on_timer, 0, TICK_MS);
+    uv_timer_start(&h->timer, on_timer, 0, 0);
 }
 
 void witness_host_close(struct witness_host *h)

@@ -1,0 +1,18 @@
+/* Lets periodic work of one loop share its wakeups.
+ *
+ * An idle process pays far more for waking up than for the checks that it then makes. Repeating
+ * timers of libuv drift apart, whereas these are due at the multiples of their period. So the first
+ * call, and the one after a late call, comes in less than a period. Loop thread only. */
+#ifndef HOLDFAST_NET_HOUSEKEEPING_H
+#define HOLDFAST_NET_HOUSEKEEPING_H
+
+#include <stdint.h>
+#include <uv.h>
+
+/* Call `due` once. It repeats the work by calling this function again. */
+static inline void housekeeping_schedule(uv_timer_t *timer, uv_timer_cb due, uint64_t period_ms)
+{
+    uv_timer_start(timer, due, period_ms - uv_now(timer->loop) % period_ms, 0);
+}
+
+#endif
