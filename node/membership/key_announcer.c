@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/log/log.h"
 #include "base/memory.h"
+#include "net/housekeeping.h"
 #include "node/config/config.h"
 #include "node/identity/key_list.h"
 #include "node/identity/keyring.h"
@@ -94,12 +95,15 @@ static void announce_own(struct key_announcer *a, const struct cluster *c, uint6
         propose_keys(a, a->self, own, NULL);
 }
 
+/* Many nodes know the same keys, and the leader knows most. So only the leader proposes all at
+ * once. Another node proposes one at a time, and with each answer sees which are still missing. */
 static void announce_founders(struct key_announcer *a, const struct cluster *c)
 {
     const struct key_list *l = keyring_status(a->keyring).list;
+    bool leads = consensus_is_leader(a->consensus);
 
     for (const struct key_entry *e = l->entries; e < l->entries + l->count; e++)
-        if (e->standing == KEY_FOUNDER && e->node != a->self &&
+        if ((leads || a->proposed == 0) && e->standing == KEY_FOUNDER && e->node != a->self &&
             cluster_node_keys(c, e->node) == NULL && !key_holder_has_left(c, e->node))
             propose_keys(a, e->node, &e->keys[0], NULL);
 }
@@ -215,6 +219,7 @@ static void on_timer(uv_timer_t *timer)
 {
     struct key_announcer *a = timer->data;
 
+    housekeeping_schedule(timer, on_timer, LOOK_MS);
     keyring_flush(a->keyring);
     key_announcer_on_applied(a);
     notify_laggards(a);
@@ -240,7 +245,7 @@ void key_announcer_start(struct key_announcer *a, struct consensus *consensus, s
 {
     a->consensus = consensus;
     a->peers = peers;
-    uv_timer_start(&a->timer, on_timer, LOOK_MS, LOOK_MS);
+    housekeeping_schedule(&a->timer, on_timer, LOOK_MS);
 }
 
 void key_announcer_close(struct key_announcer *a)

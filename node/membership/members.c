@@ -47,6 +47,7 @@ struct members {
         uint64_t began_ms, index;   /* When the change was chosen, and where the log ended then. */
     } roll_call;
     uint64_t probed_ms;
+    unsigned probes;
     uint32_t detained; /* Evicted voter that must stay, as last logged; 0: none. */
     bool removed_under_way;
     bool closing;
@@ -464,15 +465,27 @@ bool members_hear_majority(const struct members *m)
 
 /* Ask all servers of the configuration whether this node is a member. Take the servers from the
  * log: after a restart the state is empty until a leader says how much of the log is committed, and
- * if this node has a new address, the leader does not find it at once. */
+ * if this node has a new address, the leader does not find it at once.
+ *
+ * A non-voter asks one voter and one non-voter at a time, and a voter asks one non-voter. All nodes
+ * are without a leader together, and thousands of their calls would delay the election. */
 static void probe(struct members *m, uint64_t now)
 {
+    enum consensus_role role;
+    bool votes = !consensus_role_of(m->consensus, m->self, &role) || role == CONSENSUS_VOTER;
+    unsigned turn = m->self + m->probes++, counts[2] = {0}, places[2] = {0}; /* [1]: voters. */
     struct consensus_server s;
 
     m->probed_ms = now;
     for (unsigned i = 0; consensus_server_at(m->consensus, i, &s); i++)
-        if (s.id != m->self)
+        counts[s.role == CONSENSUS_VOTER] += s.id != m->self;
+    for (unsigned i = 0; consensus_server_at(m->consensus, i, &s); i++) {
+        bool is_voter = s.role == CONSENSUS_VOTER;
+
+        if (s.id != m->self && counts[is_voter] > 0 &&
+            ((votes && is_voter) || places[is_voter]++ == turn % counts[is_voter]))
             peers_probe(m->peers, s.id);
+    }
 }
 
 static void on_timer(uv_timer_t *timer)

@@ -5,7 +5,7 @@
 #include "node/identity/keyring.h"
 #include "node/peers/private.h"
 
-enum { PAUSE_TIMES = 8, TURN_MS_MAX = 1000, SPREAD_MS = 500 };
+enum { PAUSE_TIMES = 8, PAUSE_MS_PER_NODE = 100, TURN_MS_MAX = 1000, SPREAD_MS = 500 };
 
 /* Each node begins with the id after its own, so that not all dial the same node at once. */
 static struct peer *next_queued(const struct peers *ps)
@@ -53,6 +53,19 @@ static void on_turn(void *data)
     }
 }
 
+/* Get the pause after a handshake of `took_ms`. The other nodes have queues, too, and with this
+ * pause they all together make about one handshake at a time. */
+static uint64_t pause_ms(const struct peers *ps, uint64_t took_ms)
+{
+    uint64_t nodes = 0;
+
+    for (const struct peer *p = ps->list; p != NULL; p = p->next)
+        nodes++;
+    uint64_t times = MAX(PAUSE_TIMES, nodes), turn_ms = MAX(TURN_MS_MAX, nodes * PAUSE_MS_PER_NODE);
+
+    return MIN(times * took_ms, turn_ms - took_ms);
+}
+
 void dial_queue_on_dialled(const struct peer *p)
 {
     struct dial_queue *q = &p->peers->queue;
@@ -61,7 +74,7 @@ void dial_queue_on_dialled(const struct peer *p)
     if (q->dialling != p)
         return;
     q->dialling = NULL;
-    loop_timer_start(&q->timer, on_turn, MIN(PAUSE_TIMES * took_ms, TURN_MS_MAX - took_ms), 0);
+    loop_timer_start(&q->timer, on_turn, pause_ms(p->peers, took_ms), 0);
 }
 
 struct rpc_conn *peers_get_in_turn(struct peers *ps, uint32_t id)

@@ -10,7 +10,7 @@ import time
 from contenders import Failed
 
 SETTLE_S = 10  # A new cluster writes for some seconds, until its log comes to rest.
-SETTLE_S_PER_NODE = 0.25  # Its non-voters connect to each other, one at a time.
+SETTLE_S_PER_NODE = 1  # Its non-voters connect to each other, one at a time.
 
 
 @dataclasses.dataclass
