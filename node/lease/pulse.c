@@ -61,7 +61,11 @@ static uint32_t clamp_ms(uint64_t ms)
 static void look_at_monitor(struct pulse *p)
 {
     uint64_t silent_ms = p->config.monitor_silent_ms(p->config.data);
-    bool hangs = silent_ms > pulse_lease_ms(p);
+    uint64_t most_ms = p->watched_ms + 2 * (uint64_t)p->period_ms;
+
+    /* If this process has stood still, the monitor's answer may only be unread. */
+    p->watched_ms = silent_ms < most_ms ? silent_ms : most_ms;
+    bool hangs = p->watched_ms > pulse_lease_ms(p);
 
     if (hangs && !p->monitor_hangs)
         log_error("pulse",

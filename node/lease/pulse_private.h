@@ -79,6 +79,7 @@ struct pulse {
     bool crashed;        /* pulse_on_crash() was called, and this node has not come up since. */
     uint64_t crashed_ms; /* When that call ended an incarnation of this daemon; 0: it did not. */
     bool monitor_hangs;  /* See look_at_monitor(). */
+    uint64_t watched_ms; /* The part of the monitor's silence in which this process ran. */
     unsigned period_ms;  /* Period of `timer`. */
     uint64_t refusal;    /* Digest of the last logged reason why this node could not join. */
     bool life_under_way; /* A COMMAND_NODE_LIFE is under way. */

@@ -188,12 +188,12 @@ void lease_set(struct lease *l, uint64_t incarnation, uint64_t asked_ms, uint64_
         deadline_ms += missed_by(l, asked_ms);
     if (incarnation == l->incarnation && deadline_ms != 0 && deadline_ms <= l->deadline_ms)
         return;
-    if (incarnation != l->incarnation || l->over)
+    now_ms = lease_now_ms(l);
+    if ((incarnation != l->incarnation || l->over) && (deadline_ms == 0 || deadline_ms > now_ms))
         log_info("lease", "this node acquired a lease to run resources (incarnation %" PRIu64 ")%s",
                  incarnation, deadline_ms == 0 ? ", not enforced" : "");
     if (incarnation != l->incarnation)
         l->length_ms = 0;
-    now_ms = lease_now_ms(l);
     if (deadline_ms > now_ms && deadline_ms - now_ms > l->length_ms)
         l->length_ms = deadline_ms - now_ms;
     l->incarnation = incarnation;

@@ -139,6 +139,29 @@ static void suspect(struct world *w, uint32_t id)
                                 .node_suspect = {id, node(w, id)->incarnation, UINT64_MAX}});
 }
 
+static unsigned monitor_looks;
+
+static uint64_t silent_for_an_hour(void *data)
+{
+    const struct world *w = data;
+
+    if (++monitor_looks == 2)
+        cr_assert_not(w->pulse->monitor_hangs, "one look cannot tell who has stood still");
+    return 3600000;
+}
+
+Test(direct, the_monitor_is_not_blamed_for_a_standstill_of_the_daemon)
+{
+    struct world w;
+
+    begin(&w, LEVEL_MAX);
+    w.pulse->config.monitor_silent_ms = silent_for_an_hour;
+    RUN_UNTIL(&w, monitor_looks >= 2);
+    w.pulse->watched_ms = pulse_lease_ms(w.pulse);
+    RUN_UNTIL(&w, w.pulse->monitor_hangs);
+    world_teardown(&w);
+}
+
 Test(direct, a_node_uses_the_log_only_to_clear_a_suspicion)
 {
     struct world w;
