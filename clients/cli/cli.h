@@ -151,22 +151,25 @@ enum option_id {
     OPTION_WITH_SECRETS,
     OPTION_COUNT
 };
-typedef unsigned __int128 option_set;
-/* The options before OPTION_STALE are allowed with every command, and have no bit. */
-_Static_assert(OPTION_COUNT - OPTION_STALE <= 128,
-               "a command's options are the bits of an option_set");
-#define OPTION_BIT(id) ((option_set)1 << (OPTION_##id - OPTION_STALE))
-static inline option_set option_bit(unsigned id)
+
+/* A list of options, which ends with OPTION_COUNT. NULL is the empty list. */
+#define OPTIONS(...) ((const enum option_id[]){__VA_ARGS__, OPTION_COUNT})
+
+static inline bool options_have(const enum option_id *list, unsigned id)
 {
-    return id < OPTION_STALE ? 0 : (option_set)1 << (id - OPTION_STALE);
+    for (; list != NULL && *list != OPTION_COUNT; list++) {
+        if (*list == id)
+            return true;
+    }
+    return false;
 }
 
 struct option_spec {
     const char *name;     /* Without the dashes. */
     const char *argument; /* NULL: a switch. */
     const char *help;     /* NULL: each command has its own; see option_help(). */
-    enum word_kind kind; /* Kind of the argument. */
-    bool everywhere;     /* Allowed with every command. */
+    enum word_kind kind;  /* Kind of the argument. */
+    bool everywhere;      /* Allowed with every command. */
 };
 extern const struct option_spec option_specs[OPTION_COUNT];
 
@@ -203,10 +206,10 @@ struct command {
     const char *summary;
     enum word_kind operand; /* WORD_NONE: takes none; otherwise exactly one. */
     enum rest_kind rest;
-    option_set options;          /* OPTION_BITs besides those allowed everywhere. */
-    option_set needed;           /* Options that must be given. */
-    const char *notes;           /* More lines for --help; may be NULL. */
-    int (*run)(struct cli *cli); /* Returns an enum cli_exit. */
+    const enum option_id *options; /* OPTIONS() besides those allowed everywhere. */
+    const enum option_id *needed;  /* Options that must be given. */
+    const char *notes;             /* More lines for --help; may be NULL. */
+    int (*run)(struct cli *cli);   /* Returns an enum cli_exit. */
 };
 extern const struct command commands[];
 extern const unsigned command_count;

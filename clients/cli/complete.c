@@ -88,10 +88,10 @@ static void offer_argument(struct completion *c, enum option_id id)
 
 static void offer_options(const struct completion *c)
 {
-    option_set own = c->cli->command == NULL ? 0 : c->cli->command->options;
+    const enum option_id *own = c->cli->command == NULL ? NULL : c->cli->command->options;
 
     for (unsigned id = 0; id < OPTION_COUNT; id++) {
-        if (option_specs[id].everywhere || (own & option_bit(id)))
+        if (option_specs[id].everywhere || options_have(own, id))
             offer(c, arena_printf(&c->cli->arena, "--%s", option_specs[id].name));
     }
 }

@@ -128,8 +128,8 @@ static void print_usage(FILE *to, const struct command *c)
     for (unsigned id = 0; id < OPTION_COUNT; id++) {
         const struct option_spec *o = &option_specs[id];
         const char *argument = argument_text(c, id);
-        bool needed = c->needed & option_bit(id);
-        if (!(c->options & option_bit(id)))
+        bool needed = options_have(c->needed, id);
+        if (!options_have(c->options, id))
             continue;
         fprintf(to, " %s--%s%s%s%s%s", needed ? "" : "[", o->name, argument == NULL ? "" : " ",
                 argument == NULL ? "" : argument, needed ? "" : "]", id == OPTION_SET ? "..." : "");
@@ -179,12 +179,12 @@ static void help_command(const struct command *c, FILE *to)
 {
     print_usage(to, c);
     fprintf(to, "%c%s.\n", toupper((unsigned char)c->summary[0]), c->summary + 1);
-    if (c->options != 0)
+    if (c->options != NULL)
         fputs("\nOptions:\n", to);
     for (unsigned id = 0; id < OPTION_COUNT; id++) {
         bool redefined = option_help(c, (enum option_id)id) != option_specs[id].help;
 
-        if ((c->options & option_bit(id)) || (option_specs[id].everywhere && redefined))
+        if (options_have(c->options, id) || (option_specs[id].everywhere && redefined))
             print_option(to, c, (enum option_id)id);
     }
     if (c->notes != NULL)

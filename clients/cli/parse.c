@@ -67,7 +67,7 @@ static int refuse_option(struct cli *cli, const char *word)
 
     for (unsigned id = 0; id < OPTION_COUNT; id++) {
         const struct option_spec *o = &option_specs[id];
-        if (cli->command == NULL || o->everywhere || (cli->command->options & option_bit(id)) != 0)
+        if (cli->command == NULL || o->everywhere || options_have(cli->command->options, id))
             nearest_take(arena_printf(&cli->arena, "--%s", o->name), &n);
     }
     return cli_usage(cli, "unknown option %s%s", word, nearest_text(&cli->arena, &n));
@@ -174,7 +174,7 @@ static const char *option_meant(struct cli *cli, const char *name)
     static const enum option_id named[] = {OPTION_TO, OPTION_NODE, OPTION_TARGET};
 
     for (size_t i = 0; i < sizeof named / sizeof named[0]; i++)
-        if (cli->options[named[i]] == NULL && (cli->command->options & option_bit(named[i])) != 0)
+        if (cli->options[named[i]] == NULL && options_have(cli->command->options, named[i]))
             return arena_printf(&cli->arena, "; did you mean --%s %s?", option_specs[named[i]].name,
                                 name);
     return "";
@@ -186,7 +186,7 @@ static int check_options(struct cli *cli)
 
     for (unsigned id = 0; id < OPTION_COUNT; id++) {
         const struct option_spec *o = &option_specs[id];
-        if (cli->options[id] != NULL && !o->everywhere && !(cli->command->options & option_bit(id)))
+        if (cli->options[id] != NULL && !o->everywhere && !options_have(cli->command->options, id))
             return cli_usage(cli, "`%s` has no option --%s%s", words, o->name,
                              id == OPTION_TO || id == OPTION_NODE || id == OPTION_TARGET
                                  ? option_meant(cli, cli->options[id])
@@ -196,7 +196,7 @@ static int check_options(struct cli *cli)
                              "`resource move` needs --to GROUP: it puts a resource into another "
                              "group; `holdfast group move GROUP --to NODE` moves a group "
                              "to another node");
-        if (cli->options[id] == NULL && (cli->command->needed & option_bit(id)))
+        if (cli->options[id] == NULL && options_have(cli->command->needed, id))
             return cli_usage(cli, "`%s` needs --%s %s", words, o->name, o->argument);
         if (cli->options[id] != NULL && cli->options[id][0] == '\0' && o->argument != NULL &&
             id != OPTION_PREFERRED)

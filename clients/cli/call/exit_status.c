@@ -93,7 +93,7 @@ static const char *advice_for_command(struct cli *cli, const struct call_outcome
         return arena_printf(a,
                             "start nodes or fix the network to restore quorum; `holdfast cluster "
                             "status --stale` names the missing nodes%s",
-                            (c->options & OPTION_BIT(STALE)) != 0
+                            options_have(c->options, OPTION_STALE)
                                 ? "; `--stale` shows this node's last known state"
                                 : "");
     case ERROR_INVALID_PARAMETER:

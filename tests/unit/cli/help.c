@@ -19,7 +19,7 @@ Test(help, every_command_has_help_that_names_its_options)
         for (unsigned id = 0; id < OPTION_COUNT; id++) {
             char option[64];
             snprintf(option, sizeof option, "--%s", option_specs[id].name);
-            if (option_specs[id].everywhere || (c->options & option_bit(id)))
+            if (option_specs[id].everywhere || options_have(c->options, id))
                 cr_expect(strstr(r.out, option), "%s %s: %s", c->noun, c->verb, option);
         }
         run_release(&r);
@@ -32,7 +32,7 @@ Test(help, every_option_of_every_command_is_explained_in_sentences)
         for (unsigned id = 0; id < OPTION_COUNT; id++) {
             const char *help = option_help(c, (enum option_id)id);
 
-            if (!option_specs[id].everywhere && !(c->options & option_bit(id)))
+            if (!option_specs[id].everywhere && !options_have(c->options, id))
                 continue;
             cr_assert_not_null(help, "%s: --%s", c->summary, option_specs[id].name);
             cr_expect(help[0] >= 'A' && help[0] <= 'Z' && help[strlen(help) - 1] == '.', "%s",
