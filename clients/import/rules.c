@@ -109,6 +109,16 @@ static int compare(const char *a, const char *b, const char *type)
     return (x > y) - (x < y);
 }
 
+/* A condition has no type: unlike a rule, it neither rounds numbers nor compares them as strings.
+ */
+static bool condition_compares_alike(const char *a, const char *b, const char *type)
+{
+    int64_t x, y;
+    bool are_equal = attribute_number(a, &x) && attribute_number(b, &y) ? x == y : name_equal(a, b);
+
+    return are_equal == (compare(a, b, type) == 0);
+}
+
 static struct residue reduce_comparison(struct import *im, struct xml *e, struct subject subject,
                                         const struct comparison *c, bool negate)
 {
@@ -125,10 +135,12 @@ static struct residue reduce_comparison(struct import *im, struct xml *e, struct
         int order = compare(present, value, type);
         return known((order < 0 ? c->if_less : order > 0 ? c->if_greater : c->if_equal) != negate);
     }
+    bool may_differ = is_ordering ? name_equal(type, "string") || present == NULL ||
+                                        !attribute_number(present, &number)
+                                  : name_equal(type, "version");
+
     if (attribute_is_fixed(im, name) &&
-        (is_ordering
-             ? name_equal(type, "string") || present == NULL || !attribute_number(present, &number)
-             : name_equal(type, "version")))
+        (may_differ || (present != NULL && !condition_compares_alike(present, value, type))))
         return obstacle("a comparison that a condition would decide differently");
     if (!attribute_name_fits(value) ||
         (is_ordering && (name_equal(type, "version") || !attribute_number(value, &number))))
