@@ -103,7 +103,9 @@ static void translate_attributes(struct import *im, struct cib_node *node)
         if (word_is(s->name, "standby maintenance") && !is_true(s->value))
             continue;
         if (word_is(s->name, "standby")) {
-            report(im, s->xml, FATE_CHANGED, "a definition has no standby: the hand-over pauses %s",
+            report(im, s->xml, FATE_CHANGED,
+                   "a definition has no standby: the hand-over pauses %s. Unlike standby, a drain "
+                   "stops no group that has nowhere to go",
                    node->name);
             node->is_standby = true;
         } else if (word_is(s->name, "maintenance")) {

@@ -1,10 +1,7 @@
-/* Reads from the CIB's status where services run, and writes the commands that adopt them there.
+/* Writes the commands that adopt services on the nodes where they run.
  *
  * Holdfast probes only the node of a start, so a start elsewhere would run a service twice. Each
  * group is therefore pinned to its nodes until it is Online. */
-#include <limits.h>
-#include <stdlib.h>
-
 #include "base/format/shell_quote.h"
 #include "clients/import/private.h"
 
@@ -50,80 +47,6 @@ void hand_over_attribute(struct import *im, const struct setting *s, const struc
     report(im, s->xml, FATE_CARRIED, "an agent's state, which a command of the hand-over sets");
 }
 
-static long call_id(struct xml *e)
-{
-    long id = strtol(xml_value(e, "call-id", "0"), NULL, 10);
-
-    return id < 0 ? LONG_MAX : id; /* The operation is pending. */
-}
-
-static struct xml *last_operation(struct xml *history)
-{
-    struct xml *last = NULL;
-
-    XML_EACH(e, history, "lrm_rsc_op")
-        if (!word_is(xml_value(e, "operation", ""), "notify reload*") &&
-            (last == NULL || call_id(e) > call_id(last)))
-            last = e;
-    return last;
-}
-
-static void read_history(struct import *im, struct xml *history, const struct cib_node *node)
-{
-    struct xml *e = element_find(im, "primitive",
-                                 arena_strndup(im->arena, history->id, strcspn(history->id, ":")));
-    struct xml *last = last_operation(history);
-
-    if (e == NULL || e->resource == NULL || last == NULL)
-        return;
-    const char *action = xml_value(last, "operation", ""), *code = xml_value(last, "rc-code", "");
-    bool is_monitor = word_is(action, "monitor");
-    bool is_promoted = is_monitor ? word_is(code, "8 191") : word_is(action, "promote");
-    bool is_known = call_id(last) != LONG_MAX && !word_is(action, "migrate_to") &&
-                    word_is(code, is_monitor ? "0 5 7 8 190 191" : "0");
-
-    if (is_known && (word_is(action, "stop") || word_is(code, "5 7")))
-        return;
-    EACH(service, s, e->resource->services)
-        *(is_known ? &s->running : &s->failed) |= node->bit;
-    EACH(service, s, e->resource->promotions)
-        s->running |= is_promoted ? node->bit : 0;
-}
-
-static void read_transient(struct import *im, struct xml *pair, struct cib_node *node)
-{
-    struct setting s = {
-        .name = xml_value(pair, "name", ""), .value = xml_value(pair, "value", ""), .xml = pair};
-
-    if (word_is(s.name, "standby") && is_true(s.value)) {
-        node->is_standby = true;
-        report_task(im, TEXT(im,
-                             "%s is in standby until it reboots, but the hand-over pauses it until "
-                             "`holdfast node resume`",
-                             node->name));
-    } else if (!word_is(
-                   s.name,
-                   "fail-count-* last-failure-* #* probe_complete shutdown terminate standby") &&
-               attribute_fits(&s)) {
-        hand_over_attribute(im, &s, node, true);
-    }
-}
-
-/* Return whether the node is online, or has left cleanly. */
-static bool read_node_state(struct import *im, struct xml *state, struct cib_node *node)
-{
-    if (word_is(xml_value(state, "in_ccm", "true"), FALSE_WORDS) ||
-        word_is(xml_value(state, "crmd", ""), "offline 0"))
-        return !word_is(xml_value(state, "expected", ""), "member");
-    XML_EACH(history, xml_child(xml_child(state, "lrm"), "lrm_resources"), "lrm_resource")
-        read_history(im, history, node);
-    /* An agent that finds its service running may not write its score again. */
-    XML_EACH(set, xml_child(state, "transient_attributes"), "instance_attributes")
-        XML_EACH(pair, set, "nvpair")
-            read_transient(im, pair, node);
-    return true;
-}
-
 /* `nodes` 0 allows all. A set that runs wherever it may needs no pin. */
 static void set_owners(struct import *im, const struct new_group *g, uint64_t nodes)
 {
@@ -152,7 +75,7 @@ static void move_to_its_node(struct import *im, const struct new_group *g)
 }
 
 /* Get why the group cannot be adopted as it runs, or NULL. */
-static const char *adoption_obstacle(const struct new_group *g)
+static const char *adoption_obstacle(const struct import *im, const struct new_group *g)
 {
     EACH(service, s, g->services) {
         if (s->copy != NULL && s->running != 0 && !s->primitive->has_score)
@@ -167,6 +90,9 @@ static const char *adoption_obstacle(const struct new_group *g)
         if (s->running != g->running && (s->running != 0 || g->copies != 0))
             return "its resources run on different nodes";
     }
+    EACH(cib_node, node, im->nodes)
+        if (node->is_standby && (g->running & node->bit) != 0)
+            return "it still runs on a node in standby";
     if (g->copies != ON_ALL_NODES &&
         __builtin_popcountll(g->running) > (g->copies > 0 ? g->copies : 1))
         return "it runs on too many nodes";
@@ -186,7 +112,7 @@ static void sort_group(struct import *im, struct new_group *g, struct list *orde
         sort_group(im, l->provider->group, order);
     EACH(service, s, g->services)
         g->running |= s->running;
-    const char *obstacle = adoption_obstacle(g);
+    const char *obstacle = adoption_obstacle(im, g);
 
     EACH(link, l, g->dependencies)
         if (g->running != 0 && link_is_mandatory(l) && !l->provider->group->runs_whole)
@@ -262,13 +188,6 @@ void hand_over_write(struct import *im)
 {
     struct list order = {0};
 
-    XML_EACH(state, im->status, "node_state") {
-        struct cib_node *node = node_named(im, xml_value(state, "uname", ""));
-
-        if (node != NULL && !read_node_state(im, state, node))
-            report_task(
-                im, TEXT(im, "%s is lost but not fenced: make sure that it is off", node->name));
-    }
     check_scores(im);
     im->visit++;
     EACH(new_group, g, im->groups)

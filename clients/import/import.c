@@ -150,6 +150,7 @@ static bool translate(struct import *im, struct xml *root)
     affinities_make(im);
     options_finish(im);
     definition_write(im);
+    status_read(im);
     hand_over_write(im);
     report_finish(im);
     return true;

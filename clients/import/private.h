@@ -311,6 +311,7 @@ void definition_write(struct import *im);
  * it. `node` NULL: it is the cluster's. */
 void hand_over_attribute(struct import *im, const struct setting *s, const struct cib_node *node,
                          bool is_temporary);
+void status_read(struct import *im);
 void hand_over_write(struct import *im);
 
 #endif

@@ -59,7 +59,8 @@ def on(rsc, node, score):
 
 
 def ruled(rsc, score, *tests, **more):
-    parts = (xml("expression", None, **dict(zip(("attribute", "operation", "value"), t.split())))
+    parts = (xml("expression", None, **dict(zip(("attribute", "operation", "value", "type"),
+                                                t.split())))
              for t in tests)
     return xml("rsc_location", f"{rsc}-rule", xml("rule", None, *parts, score=score, **more),
                rsc=rsc)
@@ -276,6 +277,37 @@ def state(node, attributes="", **codes):
 def test_an_unsettled_cluster_is_not_handed_over(code):
     result = Imported(agents("ab"), status=state("n1", a=0, b=0) + state("n2", a=code))
     assert result.all["hand_over"] == [] and "no hand-over" in result.all["report"][-1]["text"]
+
+
+def test_the_report_names_the_state_that_holds_pacemaker_back():
+    result = Imported(agents("abc"), status=state("n1", "fail-count-b:0#start_0=INFINITY", a=1)
+                      + state("n2", "fail-count-c=0 fail-count-gone=1"))
+    said = result.said("to do")
+    assert "the monitor of a failed on n1" in said and "b has failed on n1" in said
+    assert "failed on n2" not in said and "no quorum" not in said
+    assert b"has no quorum" in run(result.text.replace("<cib>", '<cib have-quorum="0">')).stderr
+
+
+@pytest.mark.parametrize("succeeded_at, is_handed_over", [(10, False), (20, False), (30, True)])
+def test_the_last_result_of_a_recurring_monitor_counts(succeeded_at, is_handed_over):
+    results = "".join(
+        xml("lrm_rsc_op", id, operation="monitor", call_id=11, rc_code=code, last_rc_change=at)
+        for id, code, at in [("a_monitor_5000", 0, succeeded_at), ("a_last_failure_0", 1, 20)])
+    status = state("n1", a=7).replace("</lrm_resource>", results + "</lrm_resource>")
+    assert bool(Imported(agent("a"), status=status).all["hand_over"]) == is_handed_over
+
+
+def test_a_service_on_a_node_in_standby_is_not_handed_over():
+    result = Imported(agent("a"), lasting="standby=on", status=state("n2", a=0))
+    assert result.all["hand_over"] == [] and "on a node in standby" in result.said("to do")
+
+
+@pytest.mark.parametrize("test, possible", [("rack eq 7.5 integer", ["n1", "n3"]),
+                                            ("rack eq 07 string", None)])
+def test_a_ban_keeps_the_type_of_its_comparison(test, possible):
+    result = Imported(agent("a"), ruled("a", "-INFINITY", test), lasting="rack=7")
+    assert "Requires" not in result.groups["a"] and result.ids("changed") == {"a-rule"}
+    assert result.resources["a"].get("possible") == possible
 
 
 def test_a_promotion_that_rests_on_a_location_alone_is_reported():

@@ -1,0 +1,132 @@
+/* Reads from the CIB's status where services run, and reports the state that holds Pacemaker back.
+ * A definition has no such state, so Holdfast would start what Pacemaker does not. */
+#include <limits.h>
+#include <stdlib.h>
+
+#include "clients/import/private.h"
+
+static long call_id(struct xml *e)
+{
+    long id = strtol(xml_value(e, "call-id", "0"), NULL, 10);
+
+    return id < 0 ? LONG_MAX : id; /* The operation is pending. */
+}
+
+/* The success and the failure of a recurring monitor are two entries with one call id. */
+static bool is_later(struct xml *e, struct xml *other)
+{
+    long long changed = strtoll(xml_value(e, "last-rc-change", "0"), NULL, 10),
+              other_changed = strtoll(xml_value(other, "last-rc-change", "0"), NULL, 10);
+
+    if (call_id(e) != call_id(other))
+        return call_id(e) > call_id(other);
+    return changed != other_changed ? changed > other_changed : word_is(e->id, "*_last_failure_0");
+}
+
+static struct xml *last_operation(struct xml *history)
+{
+    struct xml *last = NULL;
+
+    XML_EACH(e, history, "lrm_rsc_op")
+        if (!word_is(xml_value(e, "operation", ""), "notify reload*") &&
+            (last == NULL || is_later(e, last)))
+            last = e;
+    return last;
+}
+
+/* Get the primitive of a name in the status, which may go on with :COPY or #OPERATION; or NULL. */
+static struct xml *primitive_named(struct import *im, const char *name)
+{
+    struct xml *e =
+        element_find(im, "primitive", arena_strndup(im->arena, name, strcspn(name, ":#")));
+
+    return e != NULL && e->resource != NULL && e->resource->services.count > 0 ? e : NULL;
+}
+
+static void read_history(struct import *im, struct xml *history, const struct cib_node *node)
+{
+    struct xml *e = primitive_named(im, history->id);
+    struct xml *last = last_operation(history);
+
+    if (e == NULL || last == NULL)
+        return;
+    const char *action = xml_value(last, "operation", ""), *code = xml_value(last, "rc-code", "");
+    bool is_monitor = word_is(action, "monitor");
+    bool is_promoted = is_monitor ? word_is(code, "8 191") : word_is(action, "promote");
+    bool is_known = call_id(last) != LONG_MAX && !word_is(action, "migrate_to") &&
+                    word_is(code, is_monitor ? "0 5 7 8 190 191" : "0");
+
+    if (!is_known && call_id(last) != LONG_MAX && !word_is(code, "0"))
+        report_task(im, TEXT(im,
+                             "the %s of %s failed on %s. Make sure that it is stopped there before "
+                             "Holdfast starts it on another node",
+                             action, e->id, node->name));
+    if (is_known && (word_is(action, "stop") || word_is(code, "5 7")))
+        return;
+    EACH(service, s, e->resource->services)
+        *(is_known ? &s->running : &s->failed) |= node->bit;
+    EACH(service, s, e->resource->promotions)
+        s->running |= is_promoted ? node->bit : 0;
+}
+
+static void report_fail_count(struct import *im, const struct setting *s,
+                              const struct cib_node *node)
+{
+    const struct xml *e = primitive_named(im, s->name + strlen("fail-count-"));
+    int count;
+
+    if (e != NULL && score_parse(s->value, &count) && count > 0)
+        report_task(im, TEXT(im,
+                             "%s has failed on %s. Fail counts are not imported, so Holdfast may "
+                             "start it there even if Pacemaker does not. Fix the cause first",
+                             e->id, node->name));
+}
+
+static void read_transient(struct import *im, struct xml *pair, struct cib_node *node)
+{
+    struct setting s = {
+        .name = xml_value(pair, "name", ""), .value = xml_value(pair, "value", ""), .xml = pair};
+
+    if (word_is(s.name, "standby") && is_true(s.value)) {
+        node->is_standby = true;
+        report_task(im, TEXT(im,
+                             "%s is in standby until it reboots, but the hand-over pauses it until "
+                             "`holdfast node resume`",
+                             node->name));
+    } else if (word_is(s.name, "fail-count-*")) {
+        report_fail_count(im, &s, node);
+    } else if (!word_is(s.name, "last-failure-* #* probe_complete shutdown terminate standby") &&
+               attribute_fits(&s)) {
+        hand_over_attribute(im, &s, node, true);
+    }
+}
+
+/* Return whether the node is online, or has left cleanly. */
+static bool read_node_state(struct import *im, struct xml *state, struct cib_node *node)
+{
+    if (word_is(xml_value(state, "in_ccm", "true"), FALSE_WORDS) ||
+        word_is(xml_value(state, "crmd", ""), "offline 0"))
+        return !word_is(xml_value(state, "expected", ""), "member");
+    XML_EACH(history, xml_child(xml_child(state, "lrm"), "lrm_resources"), "lrm_resource")
+        read_history(im, history, node);
+    /* An agent that finds its service running may not write its score again. */
+    XML_EACH(set, xml_child(state, "transient_attributes"), "instance_attributes")
+        XML_EACH(pair, set, "nvpair")
+            read_transient(im, pair, node);
+    return true;
+}
+
+void status_read(struct import *im)
+{
+    if (xml_child(im->status, "node_state") != NULL &&
+        word_is(xml_value(im->status->parent, "have-quorum", ""), FALSE_WORDS))
+        report_task(im, "Pacemaker has no quorum, so services may run on nodes that it cannot see. "
+                        "Check those nodes. Holdfast runs nothing without quorum");
+    XML_EACH(state, im->status, "node_state") {
+        struct cib_node *node = node_named(im, xml_value(state, "uname", ""));
+
+        if (node != NULL && !read_node_state(im, state, node))
+            report_task(
+                im, TEXT(im, "%s is lost but not fenced: make sure that it is off", node->name));
+    }
+}
