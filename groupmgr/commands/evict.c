@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/commands/outdated.h"
 #include "groupmgr/commands/replace.h"
 #include "groupmgr/liveness/fencing.h"
 #include "groupmgr/liveness/hosting.h"
@@ -290,6 +291,9 @@ uint32_t apply_node_evict(struct cluster *c, const struct command *cmd, struct r
         return code;
     if ((cmd->evict.flags & NODE_EVICT_REPLACE) != 0)
         return node_vacate(c, n, reply);
+    code = outdated_keep(c, n, reply);
+    if (code != 0)
+        return code;
     /* If the node is up, evict_check() has found that its groups do not run. So they need not wait
      * for fencing, even if an earlier fencing failed. If it is down and its groups still wait, the
      * client has accepted the risk. */

@@ -8,6 +8,7 @@
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/invitation.h"
+#include "groupmgr/commands/outdated.h"
 #include "groupmgr/commands/replace.h"
 #include "groupmgr/state/changed.h"
 #include "groupmgr/state/departed.h"
@@ -91,6 +92,7 @@ static struct node_record *member_new(struct cluster *c, uint32_t id, const char
 {
     node_id_note(c, id);
     struct node_record *n = node_insert(c, id, name);
+    outdated_inherit(c, n);
     changed_node(c, n);
     return n;
 }

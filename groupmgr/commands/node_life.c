@@ -5,6 +5,7 @@
 
 #include "groupmgr/commands/former_life.h"
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/commands/outdated.h"
 #include "groupmgr/liveness/fencing.h"
 #include "groupmgr/liveness/hosting.h"
 #include "groupmgr/liveness/log_lag.h"
@@ -113,8 +114,10 @@ uint32_t apply_node_up(struct cluster *c, const struct command *cmd, struct repl
     if (code != 0)
         return code;
     n = find_node(c, cmd->node_up.node);
-    if (n == NULL)
+    if (n == NULL) {
         n = node_insert(c, cmd->node_up.node, cmd->name);
+        outdated_inherit(c, n);
+    }
     node_id_note(c, cmd->node_up.node);
     if (node_is_up(n)) {
         node_leave(c, n, CAUSE_NODE_RESTARTED);
