@@ -2,8 +2,10 @@
 
 #include <string.h>
 
+#include "groupmgr/outcomes.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/dependents.h"
+#include "groupmgr/rules/failback.h"
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/steps.h"
@@ -43,6 +45,53 @@ bool election_finds_better(struct cluster *c, const struct group_record *g,
 
     return group_has_promotion(g) && placement_choose(c, g, &q, ret) != NULL &&
            group_score(g, ret->host) > group_score(g, n);
+}
+
+/* Return whether the cluster has chosen the target of the running move, and not a client. */
+static bool move_may_choose(const struct cluster *c, const struct operation *op)
+{
+    const struct node_record *source = find_node(c, op->source);
+    const struct outcome *call = cluster_outcome(c, op->id);
+
+    if (op->kind != OPERATION_MOVE || op->code != 0 || source == NULL || op->target == op->source)
+        return false;
+    if (op->cause == CAUSE_REQUESTED_MOVE)
+        return call != NULL && call->target == 0;
+    return source->node.drain_target != op->target;
+}
+
+bool election_redirects_move(struct cluster *c, struct group_record *g, struct decision *ret)
+{
+    const struct operation *op = &g->group.operation;
+
+    if (!group_has_promotion(g) || !move_may_choose(c, op))
+        return false;
+    const struct node_record *target = find_node(c, op->target);
+    const struct question q = {.not_this = find_node(c, op->source),
+                               .next = true,
+                               .ignore_affinity = operation_ignores_affinity(op)};
+
+    if (target == NULL || placement_choose(c, g, &q, ret) == NULL ||
+        group_score(g, ret->host) <= group_score(g, target))
+        return false;
+    if (op->cause == CAUSE_FAILBACK) /* Each further try would interrupt the service again. */
+        failback_forget(c, g);
+    return true;
+}
+
+/* Send a move on that has arrived, but whose promote `p` has not begun. It keeps its id. */
+static void move_follow_agent(struct cluster *c, struct resource_record *p)
+{
+    struct group_record *g = group_record(p->resource.group);
+    struct decision d;
+
+    if (!role_has(&p->resource, ROLE_RESCORED) || p->role->elections >= hosts_count(c) ||
+        !election_redirects_move(c, g, &d))
+        return;
+    role_edit(&p->resource)->elections++;
+    placement_plan(c, g, &d);
+    operation_target(c, g, d.host);
+    plan_stop_all(c, g, g->group.operation.cause);
 }
 
 bool election_prefers_another(struct cluster *c, const struct group_record *g)
@@ -166,9 +215,13 @@ static void promotions_review(struct cluster *c, const struct resource *original
         struct group_record *g = group_record(p->group);
 
         /* Agents revise their scores when they hear that the primary is gone. */
-        if (g->group.operation.kind == OPERATION_FAILOVER && role_has(p, ROLE_HELD) &&
-            resource_record(p)->plan == PLAN_START && !c->effort.cut_off)
-            election_follow_agent(c, resource_record(p));
+        if (role_has(p, ROLE_HELD) && resource_record(p)->plan == PLAN_START &&
+            !c->effort.cut_off) {
+            if (g->group.operation.kind == OPERATION_FAILOVER)
+                election_follow_agent(c, resource_record(p));
+            else if (operation_runs(&g->group.operation))
+                move_follow_agent(c, resource_record(p));
+        }
         dependent_review(c, g);
     }
 }

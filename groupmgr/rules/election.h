@@ -27,6 +27,10 @@ bool election_prefers_another(struct cluster *c, const struct group_record *g);
  * then gets the decision for it. */
 bool election_finds_better(struct cluster *c, const struct group_record *g,
                            const struct node_record *n, struct decision *ret);
+/* Return whether the running move of `g` must go to a node that now has a higher score than its
+ * target; never to its source, or past a target that a client has named. `ret` then gets the
+ * decision, and a failback is given up. */
+bool election_redirects_move(struct cluster *c, struct group_record *g, struct decision *ret);
 /* Return whether scores keep `g` from a node that is otherwise in question. */
 bool scores_exclude_a_node(const struct cluster *c, const struct group_record *g);
 /* Handle REPORT_FOUND_PROMOTED or REPORT_STOPPED_BY_DEMOTE. */

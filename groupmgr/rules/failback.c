@@ -116,9 +116,7 @@ static bool failback_group(struct cluster *c, struct node_record *n, struct grou
         q.why = &n->node.why; /* The node was resumed. */
     if (!group_rests(g) || group_is_locked(g) || !placement_exists(c, g, &q))
         return false;
-    if (would_give_way_on(g, n))
-        return false;
-    if (g->group.drained_from != n->node.id && election_finds_better(c, g, n, &d))
+    if (would_give_way_on(g, n) || election_finds_better(c, g, n, &d))
         return false;
     return placement_choose(c, g, &q, &d) != NULL && group_relocate(c, g, &d, CAUSE_FAILBACK);
 }

@@ -262,8 +262,10 @@ static struct node_record *transfer_host(struct cluster *c, struct group_record 
     q.ignore_affinity = operation_ignores_affinity(&g->group.operation);
     if (target != NULL && transfer_may_take(c, g, target) && transfer_may_start_on(g, target)) {
         /* Agents revise their scores during a demote. */
-        if (g->group.operation.kind != OPERATION_FAILOVER || target == g->owner ||
-            !election_finds_better(c, g, target, &d))
+        bool is_outscored = g->group.operation.kind == OPERATION_FAILOVER
+                                ? target != g->owner && election_finds_better(c, g, target, &d)
+                                : election_redirects_move(c, g, &d);
+        if (!is_outscored)
             return target;
         d.why = why.index != 0 ? why : d.why;
     } else if (placement_choose(c, g, &q, &d) == NULL) {
