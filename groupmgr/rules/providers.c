@@ -45,6 +45,9 @@ static bool is_dispensable(const struct resource *r)
 {
     if (r->state != RESOURCE_OFFLINE || resource_will_start(r) || resource_promotion(r) != NULL)
         return false;
+    if (r->operation == 0 && !resource_record(r)->waits && r->group->persistent_online &&
+        (group_record(r->group)->announced.flags & ANNOUNCED_HAS_SERVED) != 0)
+        return true;
     if (r->persistent == 0)
         return only_promotions_need(r->group);
     /* With providers, it may be the service itself, whose first start their failure prevented. */
@@ -149,9 +152,10 @@ struct announcement group_announcement(const struct group_record *g)
     if (!group_is_linked(g))
         return (struct announcement){0};
     bool coming = comes_with_providers(g) ? group_providers_are_coming(&g->group) : is_coming(g);
+    uint32_t service = serves(g) ? ANNOUNCED_SERVES | ANNOUNCED_HAS_SERVED
+                                 : g->announced.flags & ANNOUNCED_HAS_SERVED;
 
-    return (struct announcement){.flags = (serves(g) ? ANNOUNCED_SERVES : 0u) |
-                                          (coming ? ANNOUNCED_COMING : 0u) |
+    return (struct announcement){.flags = service | (coming ? ANNOUNCED_COMING : 0u) |
                                           (group_runs(g) ? ANNOUNCED_RUNS : 0u) |
                                           (group_locked(g) != NULL ? ANNOUNCED_LOCKED : 0u) |
                                           (stops_gracefully(g) ? ANNOUNCED_STOPS : 0u),
@@ -525,7 +529,7 @@ uint32_t group_follows_check(const struct group_record *g, const struct node_rec
 {
     const struct group *p = n != NULL ? provider_not_on(g, n) : group_followed(g);
 
-    if (p == NULL || n == g->owner)
+    if (p == NULL || (n == g->owner && p->copies == 0))
         return 0;
     if (p->copies == 0)
         return refuse(reply, ERROR_NODE_CANT_HOST_RESOURCE,
@@ -533,8 +537,11 @@ uint32_t group_follows_check(const struct group_record *g, const struct node_rec
                       p->name, p->name, g->group.name);
     if (n == NULL || !group_will_run(g->cluster, g))
         return 0;
-    return refuse(reply, ERROR_NODE_CANT_HOST_RESOURCE, "%s needs %s, which is not Online on %s",
-                  g->group.name, p->name, n->node.name);
+    return refuse(reply, ERROR_NODE_CANT_HOST_RESOURCE,
+                  "%s needs %s, which is not Online on %s. Bring %s online there first%s",
+                  g->group.name, p->name, n->node.name, p->name,
+                  g->cluster->command == COMMAND_GROUP_ONLINE ? ", or name no node to wait for it"
+                                                              : "");
 }
 
 uint32_t group_provided_check(const struct group_record *g, const struct node_record *n,

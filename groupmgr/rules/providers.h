@@ -17,6 +17,8 @@ enum {
     ANNOUNCED_RUNS = 0x4,
     ANNOUNCED_LOCKED = 0x8,
     ANNOUNCED_STOPS = 0x10, /* The group is to stop although nothing has failed. */
+    /* The group has served, so its dependents need no resource that has never run. */
+    ANNOUNCED_HAS_SERVED = 0x20,
 };
 
 /* Get all that the providers and dependents of `g` read of it now. */
