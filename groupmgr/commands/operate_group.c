@@ -165,13 +165,36 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
 
 /* ---------------------------------------------------------------- offline */
 
+static bool is_tried_again(const struct resource_record *r)
+{
+    return r->resource.restart_at_ms != 0 ||
+           (r->plan == PLAN_START &&
+            (r->plan_cause == CAUSE_RESTART || r->plan_cause == CAUSE_RETRY ||
+             r->plan_cause == CAUSE_EARLY_RETRY));
+}
+
+/* Return whether an offline replaces what `g` is busy with. A group that keeps failing is nearly
+ * always busy, and an operator must be able to stop it. A member stops as it does with its set. */
+static bool offline_interrupts(const struct cluster *c, const struct group_record *g)
+{
+    const struct operation *op = &g->group.operation;
+
+    if (c->level < EARLY_RETRY_LEVEL || op->cause == CAUSE_REQUESTED_OFFLINE ||
+        (operation_runs(op) && op->kind == OPERATION_MOVE))
+        return false;
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        if (is_tried_again(resource_record(g->group.resources[i])))
+            return true;
+    return g->group.set != NULL;
+}
+
 uint32_t apply_group_offline(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct group_record *g = NULL;
     uint32_t code = call_check(c, cmd, OFFLINE_FLAGS, reply, &g);
     bool was_online;
 
-    if (code == 0)
+    if (code == 0 && !offline_interrupts(c, g))
         code = group_operable_check(g, reply);
     if (code == 0)
         code = lock_check(g, cmd, reply);
