@@ -101,6 +101,8 @@ bool fold_access(const struct folding *f);
 bool fold_node(const struct folding *f);
 bool fold_resource(const struct folding *f);
 void fold_group(const struct folding *f);
+/* Close the effects on a group or set that was Offline already: such a call leaves no event. */
+void fold_offline_call(struct story_log *ch, const struct cluster *c, const char *name);
 void fold_note(const struct folding *f);
 
 /* Get the story of what `node` did to a group that changes for `cause`, which is one that

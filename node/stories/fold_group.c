@@ -200,6 +200,25 @@ static uint32_t former_owner(const struct folding *f, const struct track *t)
     return n != NULL ? n->id : f->event->node;
 }
 
+static void settle_if_unwanted(struct story_log *ch, const struct cluster *c, const struct group *g)
+{
+    if (g->state != GROUP_OFFLINE || g->persistent_online || g->operation.kind != OPERATION_NONE)
+        return;
+    struct track *t = track_of(ch, g->id);
+    if (open_effect(t) != NULL)
+        effects_settle(t, GROUP_OFFLINE, cluster_now_ms(c));
+}
+
+void fold_offline_call(struct story_log *ch, const struct cluster *c, const char *name)
+{
+    const struct group *g = name != NULL ? cluster_group_by_name(c, name) : NULL;
+
+    if (g != NULL && !group_is_set(g))
+        settle_if_unwanted(ch, c, g);
+    for (unsigned i = 0; g != NULL && i < g->member_count; i++)
+        settle_if_unwanted(ch, c, g->members[i]);
+}
+
 void fold_group(const struct folding *f)
 {
     const struct event *e = f->event;

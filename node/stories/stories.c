@@ -182,6 +182,8 @@ void story_log_on_command(struct story_log *ch, const struct cluster *c, const s
         if (count - i <= ARCHIVE_EVENTS_MAX) /* Earlier ones would be dropped at once. */
             archive_add(&ch->archive, e, ch->seen);
     }
+    if (cmd->kind == COMMAND_GROUP_OFFLINE)
+        fold_offline_call(ch, c, cmd->name);
     renewal_gaps_end_command(&ch->silences, c, cmd);
     outage_end_command(ch, c);
     keep_within_limits(ch);
