@@ -224,13 +224,18 @@ static bool follow_up(struct cluster *c, struct group_record *g)
 
 void group_settle(struct cluster *c, struct group_record *g)
 {
+    /* A group may have just lost its last dependency, or still be stopping for it. */
+    bool is_linked = c->linked.count > 0 || g->announced.owner != 0 || group_stops_for_provider(g);
+
     do {
         effort_step(c, g);
-        dependencies_follow(c, g);
+        if (is_linked)
+            dependencies_follow(c, g);
         walk(c, g);
-    } while (dependencies_follow(c, g) || follow_up(c, g));
+    } while ((is_linked && dependencies_follow(c, g)) || follow_up(c, g));
     group_update_state(c, g);
-    requirements_follow(c, g);
+    if (g->group.requirements.len > 0 || g->group.unmet_at_ms != 0)
+        requirements_follow(c, g);
     rivals_wake(c, g);
     roles_wake_group(g);
     drain_progress(c, g);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/election.h"
@@ -252,13 +253,31 @@ bool dependencies_follow(struct cluster *c, struct group_record *g)
     return true;
 }
 
+/* Return whether `g` needs no review: it has no providers, and it serves or is an idle spare. Only
+ * a change of its own resources alters that, which touches it. Most members are so, and reading all
+ * their resources would take most of the time of a node's loss. */
+static bool is_steady(const struct cluster *c, const struct group_record *g)
+{
+    const struct group *group = &g->group;
+    uint32_t flags = g->announced.flags;
+
+    if (group_definition(group)->provider_count > 0 || group->operation.kind != OPERATION_NONE ||
+        group->start_at_ms != 0 || g->announced.owner != group->owner || group_awaits_hold(c, g))
+        return false;
+    if (group->state == GROUP_ONLINE)
+        return flags == (ANNOUNCED_SERVES | ANNOUNCED_HAS_SERVED | ANNOUNCED_RUNS);
+    return group->state == GROUP_OFFLINE && group->spare != CAUSE_NONE &&
+           (flags == 0 || flags == ANNOUNCED_HAS_SERVED);
+}
+
 void dependencies_review(struct cluster *c)
 {
     struct group_record *g;
 
     for (unsigned i = 0; c->review_due && i < c->linked.count; i++)
         for (unsigned k = 0; (g = group_instance(&c->linked.groups[i]->group, k)) != NULL; k++) {
-            review(c, g);
+            if (!is_steady(c, g))
+                review(c, g);
             if (g->group.set == NULL || k == 0)
                 roles_wake_group(g);
         }

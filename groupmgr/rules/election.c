@@ -235,6 +235,8 @@ static void copies_review(struct cluster *c, const struct resource *original)
 
 bool elections_run(struct cluster *c)
 {
+    if (c->roles == NULL)
+        return false;
     if (!roles_work(c, ROLE_WORK_ELECTION, promotions_review) &&
         !roles_work(c, ROLE_WORK_STEPS, copies_review))
         return false;

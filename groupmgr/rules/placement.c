@@ -122,7 +122,8 @@ static void judge_exclusion(struct judging *j, struct judged *one)
     else if (!node_meets_requirements(one->n, j->g) &&
              (j->will_run || group_is_wanted(j->g) || group_runs(j->g)))
         one->rule = PLACEMENT_REQUIRES;
-    else if (j->will_run && !j->q->ignore_providers && provider_not_on(j->g, one->n) != NULL)
+    else if (j->will_run && j->c->linked.count > 0 && !j->q->ignore_providers &&
+             provider_not_on(j->g, one->n) != NULL)
         one->rule = PLACEMENT_PROVIDER_NOT_THERE;
     else if (j->will_run && j->electorate.votes)
         one->rule = score_exclusion(j->g, one->n, &j->electorate);
@@ -166,7 +167,7 @@ static void judge_points(struct judging *j, struct judged *one)
     points[PLACEMENT_NOT_TARGET] = j->q->target != NULL && j->q->target != n;
     points[PLACEMENT_LOWER_SCORE] = j->electorate.votes ? group_score(j->g, n) : 0;
     points[PLACEMENT_FAILED_THERE] = tried_rank(j->c, g, n->node.id);
-    points[PLACEMENT_DEPENDENTS] = dependents_unable_on(j->g, n);
+    points[PLACEMENT_DEPENDENTS] = j->c->linked.count > 0 ? dependents_unable_on(j->g, n) : 0;
     points[PLACEMENT_PREFERS] = g->preferences.len > 0 && conditions_unmet(&g->preferences, n);
     points[PLACEMENT_AVOIDED] = n->node.avoid_placement;
     points[PLACEMENT_LESS_PREFERRED] = preferred_rank(j, n);
@@ -210,8 +211,9 @@ static enum placement_rule first_difference(const struct judged *a, const struct
     enum placement_rule point = PLACEMENT_NOT_TARGET;
     int by_active = point_compare(a, b, PLACEMENT_MORE_ACTIVE);
 
+#pragma GCC unroll 8
     for (size_t i = 0; i < sizeof first / sizeof first[0]; i++)
-        if (point_compare(a, b, first[i]) != 0)
+        if (a->points[first[i]] != b->points[first[i]])
             return first[i];
     while (a->points[point] == b->points[point])
         point++;
@@ -226,7 +228,7 @@ static enum placement_rule first_difference(const struct judged *a, const struct
 void judge_begin(struct judging *j, const struct cluster *c, const struct group_record *g,
                  const struct question *q)
 {
-    memset(j, 0, sizeof *j);
+    memset(j, 0, offsetof(struct judging, nodes) + c->node_count * sizeof j->nodes[0]);
     j->c = c;
     j->g = g;
     j->q = q;

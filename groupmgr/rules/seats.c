@@ -313,12 +313,15 @@ bool seat_find(const struct group_record *member, struct group_record **ret_hold
 static void members_follow_owners(struct cluster *c, struct group_record *set)
 {
     uint64_t covered = 0;
+    bool is_anywhere = true;
 
+    for (unsigned i = 0; i < set->group.resource_count; i++)
+        is_anywhere &= set->group.resources[i]->possible == NULL;
     for (unsigned i = set->group.member_count; i-- > 0;) {
         struct group_record *m = member_at(set, i);
 
         covered |= node_bit(m->owner);
-        if (set_belongs_on(&set->group, m->owner))
+        if (is_anywhere ? !m->owner->node.witness : set_belongs_on(&set->group, m->owner))
             continue;
         if (has_seat(m))
             seat_withdraw(c, m);

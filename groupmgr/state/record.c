@@ -589,7 +589,7 @@ struct node_record *find_node(const struct cluster *c, uint32_t id)
     /* The nodes are sorted by id, and most clusters have no gap in their ids. */
     if (id - 1 < c->node_count && c->nodes[id - 1]->node.id == id)
         return c->nodes[id - 1];
-    for (unsigned i = 0; i < c->node_count; i++)
+    for (unsigned i = 0; id != 0 && i < c->node_count; i++)
         if (c->nodes[i]->node.id == id)
             return c->nodes[i];
     return NULL;
