@@ -130,6 +130,15 @@ static unsigned print_pending(const struct story *s)
     return count;
 }
 
+/* Get the resource whose TerminateBudget is awaited. A copy's is set on its original. */
+static const char *budget_holder(const struct story *s)
+{
+    const char *name = text_field(s->a, s->group, "ending_resource");
+
+    return value_get(s->group, "set") != NULL ? arena_strndup(s->a, name, strcspn(name, "@"))
+                                              : name;
+}
+
 /* Report that a group waits until its owner, which is down, is known to be off. */
 static unsigned print_fencing(const struct story *s)
 {
@@ -153,7 +162,7 @@ static unsigned print_fencing(const struct story *s)
                 "--help`), or lower the budget: `holdfast resource set %s TerminateBudget=TIME`\n"
                 "    (never below the time that the resource needs to stop; for an agent or a "
                 "script, lower StopTimeout instead)\n",
-                owner, shell_operand(text_field(s->a, s->group, "ending_resource")).text);
+                owner, shell_operand(budget_holder(s)).text);
     return waits;
 }
 
