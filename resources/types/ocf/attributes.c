@@ -114,6 +114,45 @@ static bool may_write_unsent(struct attribute_key key, struct arena *a)
     return strcmp(action, "demote") == 0 || strcmp(action, "stop") == 0;
 }
 
+/* The file lists the temporary attributes of this node that the resource has changed after its
+ * lease, one name on each line. */
+static const char *stale_path(struct arena *a)
+{
+    const char *dir = files_node_dir("ocf-stale", a), *id = tool_variable("OCF_RESOURCE_INSTANCE");
+
+    return dir != NULL ? arena_printf(a, "%s/%016" PRIx64, dir, digest_bytes(id, strlen(id)))
+                       : NULL;
+}
+
+static void note_stale(const char *name, struct arena *a)
+{
+    const char *path = stale_path(a);
+    const char *names = either(path != NULL ? file_read(path, a) : NULL, "\n");
+
+    if (strstr(names, arena_printf(a, "\n%s\n", name)) == NULL)
+        store(path, arena_printf(a, "%s%s\n", names, name));
+}
+
+struct cluster_view attributes_get_view(struct arena *a)
+{
+    const struct cluster_view v = cluster_view_get(VIEW_ATTRIBUTES, a);
+    const char *path = v.kind == VIEW_CURRENT ? stale_path(a) : NULL, *why;
+    const char *names = path != NULL ? file_read(path, a) : NULL;
+    struct attribute_change deletion = {.key.node = tool_node()};
+
+    if (names == NULL)
+        return v;
+    for (char *rest = arena_strndup(a, names, strlen(names)); rest != NULL;) {
+        deletion.key.name = strsep(&rest, "\n");
+        if (cluster_view_attribute(&v, deletion.key) != NULL)
+            cluster_view_commit(&deletion, a, &why);
+    }
+    /* Under a lease the list must go, or a later call would delete what this one writes. */
+    if (cluster_view_lease_end_ms() == 0)
+        unlink(path);
+    return cluster_view_get(VIEW_ATTRIBUTES, a);
+}
+
 static const char *write_unsent(struct attribute_key key, const char *value, struct arena *a)
 {
     const char *text = arena_printf(a, "%" PRIu64 "%s%s", cluster_view_lease_end_ms(),
@@ -121,6 +160,8 @@ static const char *write_unsent(struct attribute_key key, const char *value, str
 
     if (!may_write_unsent(key, a))
         return "this node has lost its lease";
+    if (is_own(key) && !key.lasting)
+        note_stale(key.name, a);
     return store(unsent_path(key, a), text);
 }
 

@@ -118,7 +118,7 @@ int tool_crm_attribute(struct tool_call *c)
         x.key.name = arena_printf(c->a, "utilization %s", x.key.name);
         return access_attribute(c, &files_only, &x);
     }
-    v = cluster_view_get(VIEW_ATTRIBUTES, c->a);
+    v = attributes_get_view(c->a);
     return access_attribute(c, &v, &x);
 }
 
@@ -170,7 +170,7 @@ int tool_attrd_updater(struct tool_call *c)
     bool writes = x.deletes || x.value != NULL;
     if (!writes && (o['R'] != NULL || o['Y'] != NULL))
         return 0;
-    v = cluster_view_get(VIEW_ATTRIBUTES, c->a);
+    v = attributes_get_view(c->a);
     if (!writes && o['A'] != NULL && x.key.name != NULL)
         return query_all_nodes(c, &v, x.key);
     return access_attribute(c, &v, &x);
