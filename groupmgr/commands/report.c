@@ -10,6 +10,7 @@
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/call_outcome.h"
+#include "groupmgr/rules/cluster_maintenance.h"
 #include "groupmgr/rules/election.h"
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/rules/outcome.h"
@@ -205,8 +206,7 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
         report_suspension(c, r, report);
         break;
     case REPORT_PROBED:
-        r->resource.owes_probe = false;
-        digest_touch(c, &r->tracked);
+        cluster_maintenance_note_probe(c, r);
         break;
     case REPORT_LISTENS:
     case REPORT_NOTIFIED:
@@ -214,7 +214,10 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
         break;
     case REPORT_FOUND_PROMOTED:
     case REPORT_STOPPED_BY_DEMOTE:
-        election_report(c, r, report->event);
+        if (report->event == REPORT_FOUND_PROMOTED && r->resource.owes_probe)
+            cluster_maintenance_note_primary(c, r);
+        else
+            election_report(c, r, report->event);
         break;
     case REPORT_STARTABLE:
     case REPORT_EVENT_END:

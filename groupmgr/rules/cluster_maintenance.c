@@ -7,6 +7,7 @@
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/role.h"
 #include "groupmgr/state/transition.h"
 #include "groupmgr/state/waiting.h"
 
@@ -62,6 +63,30 @@ void cluster_maintenance_probe(struct cluster *c)
     note(c, CAUSE_MAINTENANCE_PROBES, NULL);
 }
 
+void cluster_maintenance_note_probe(struct cluster *c, struct resource_record *r)
+{
+    if (r->resource.owes_probe && role_has(&r->resource, ROLE_MANUAL)) {
+        role_change(&r->resource, ROLE_MANUAL, 0);
+        role_wake(r->resource.original);
+    }
+    r->resource.owes_probe = false;
+    digest_touch(c, &r->tracked);
+}
+
+void cluster_maintenance_note_primary(struct cluster *c, struct resource_record *copy)
+{
+    const struct resource *r = &copy->resource;
+
+    if (r->original == NULL || resource_promotion(r) == NULL || copy_is_promoted(r))
+        return;
+    role_change(r, 0, ROLE_MANUAL);
+    role_wake(r->original);
+    timer_set(c, &c->probes, 0);
+    c->maintenance.on = true;
+    for_resources(c, cover);
+    note(c, CAUSE_FOUND_PROMOTED, r->name);
+}
+
 static const struct resource *first_unprobed(const struct cluster *c)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next)
@@ -86,7 +111,7 @@ static void group_recover(struct cluster *c, struct group_record *g)
         struct resource *r = g->group.resources[i];
         bool was_covered = r->with_cluster && r->state == RESOURCE_FAILED;
 
-        r->owes_probe = false;
+        cluster_maintenance_note_probe(c, resource_record(r));
         if (was_covered)
             r->maintenance = r->with_cluster = false;
         digest_touch(c, &resource_record(r)->tracked);

@@ -10,6 +10,8 @@
  * - Recovery begins when every Online resource has been checked. Otherwise a service could restart
  *   on a disk that was unmounted meanwhile. A node that does not answer delays it for a limited
  *   time.
+ * - A copy that was promoted by hand may have the only current data. If the check finds one, the
+ *   maintenance goes on, and no other copy is promoted in its place, until the operator decides.
  * - No recovery is forgotten: each one that was left out has the verdict CAUSE_IN_MAINTENANCE. */
 #ifndef HOLDFAST_GROUPMGR_RULES_CLUSTER_MAINTENANCE_H
 #define HOLDFAST_GROUPMGR_RULES_CLUSTER_MAINTENANCE_H
@@ -20,6 +22,10 @@
 void cluster_maintenance_begin(struct cluster *c);
 /* Have all resources checked. The maintenance must be on. */
 void cluster_maintenance_probe(struct cluster *c);
+/* Note that the owner has checked `r`. */
+void cluster_maintenance_note_probe(struct cluster *c, struct resource_record *r);
+/* Go back to the maintenance, because the check has found `copy` promoted by hand. */
+void cluster_maintenance_note_primary(struct cluster *c, struct resource_record *copy);
 /* End the maintenance if it has only waited for probes, and none is left. Returns whether it has
  * ended. Call it when a command has settled. */
 bool cluster_maintenance_follow(struct cluster *c);

@@ -61,11 +61,11 @@ static uint64_t barred_nodes(const struct resource *original)
     uint64_t found = 0, barred = 0;
 
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++)
-        if (role_has(copy, ROLE_FOUND) && may_run(copy))
+        if (role_has(copy, ROLE_FOUND | ROLE_MANUAL) && may_run(copy))
             found |= node_bit(group_record(copy->group)->owner);
     if (found == 0)
         return 0;
-    uint64_t claiming = claiming_nodes(original, ROLE_FOUND);
+    uint64_t claiming = claiming_nodes(original, ROLE_FOUND | ROLE_MANUAL);
     for (uint64_t bit = 1; bit != 0; bit <<= 1)
         if (is_full(original, claiming & ~bit))
             barred |= bit;

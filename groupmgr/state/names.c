@@ -180,7 +180,7 @@ static const struct {
                                "the agent has given no available copy a promotion score"},
     [CAUSE_SCORE_LOST] = {"score-lost", "the agent has withdrawn the owner's promotion score"},
     [CAUSE_ELECTION] = {"election", "the agent has given another copy a higher promotion score"},
-    [CAUSE_FOUND_PROMOTED] = {"found-promoted", "the copy was already promoted when it started"},
+    [CAUSE_FOUND_PROMOTED] = {"found-promoted", "a copy was found promoted without an order"},
     [CAUSE_STOPPED_BY_DEMOTE] = {"stopped-by-demote", "the agent stopped the copy to demote it"},
     [CAUSE_ENOUGH_COPIES] = {"enough-copies", "other nodes were chosen for the set's copies"},
     [CAUSE_COPY_DRAINED] = {"copy-drained", "the copy's node is drained"},

@@ -50,6 +50,20 @@ bool copy_is_promoted(const struct resource *copy)
     return role_has(copy, ROLE_PROMOTED);
 }
 
+const struct resource *cluster_manual_primary(const struct cluster *c)
+{
+    for (const struct group_record *g = c->groups; g != NULL; g = g->next) {
+        for (unsigned i = 0; i < g->group.resource_count; i++) {
+            const struct resource *r = g->group.resources[i];
+
+            if (role_has(r, ROLE_MANUAL) && r->state == RESOURCE_ONLINE &&
+                resource_promotion(r) != NULL)
+                return r;
+        }
+    }
+    return NULL;
+}
+
 static const char *attribute_of(const char *prefix, const struct resource *original, uint32_t node)
 {
     char name[sizeof OUTDATED_PREFIX + NAME_BYTES_MAX];

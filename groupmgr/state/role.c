@@ -137,7 +137,7 @@ static void copy_follow(const struct resource *copy, enum resource_state from)
     if (copy->state != RESOURCE_OFFLINE_PENDING) /* An interrupted start has reported nothing. */
         role_change(copy, ROLE_MAY_STAY, 0);
     if (copy->state == RESOURCE_ONLINE_PENDING)
-        role_change(copy, ROLE_FOUND, 0);
+        role_change(copy, ROLE_FOUND | ROLE_MANUAL, 0);
     if (copy->state == RESOURCE_ONLINE && !role_has(copy, ROLE_STARTED))
         role_change(copy, 0, ROLE_STARTED | ROLE_UNTOLD(STEP_START));
     if (resource_runs(resource_record(copy)) || from == RESOURCE_FAILED)
@@ -160,8 +160,15 @@ static void promotion_follow(const struct resource *p)
         role_edit(p)->elections = 0;
     if (!role_has(copy, ROLE_STARTED))
         return;
+    /* The watchdog of a copy resets its node only at the end of the copy's budget. */
+    if (p->state == RESOURCE_ONLINE_PENDING && copy->fenced_by_self &&
+        copy->budget_ms > p->budget_ms)
+        resource_record(p)->resource.budget_ms = copy->budget_ms;
+    if (copy->owes_probe) /* Its node holds the report back while the role is in doubt. */
+        role_note_change(copy);
     if (p->state == RESOURCE_ONLINE)
-        role_change(copy, ROLE_FOUND | ROLE_DEMOTING, ROLE_PROMOTED | ROLE_UNTOLD(STEP_PROMOTE));
+        role_change(copy, ROLE_FOUND | ROLE_MANUAL | ROLE_DEMOTING,
+                    ROLE_PROMOTED | ROLE_UNTOLD(STEP_PROMOTE));
     else if (resource_is_pending(resource_record(p)))
         role_change(copy, ROLE_DEMOTING, p->state == RESOURCE_OFFLINE_PENDING ? ROLE_DEMOTING : 0);
     else if (!role_has(copy, ROLE_FOUND)) /* Else the node may never have got an order. */

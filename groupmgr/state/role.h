@@ -29,7 +29,9 @@ enum {
     ROLE_ACTS = 0x400000, /* The present step is about this start or stop. */
     /* Of a promotion: a score has changed during its last start. */
     ROLE_RESCORED = 0x800000,
-    ROLE_FLAGS_ALL = 0xFFFFFF,
+    /* Of a copy: the last check after the cluster's maintenance found it promoted by hand. */
+    ROLE_MANUAL = 0x1000000,
+    ROLE_FLAGS_ALL = 0x1FFFFFF,
 };
 
 /* A resource without a role behaves like one whose role is all zero. */

@@ -107,6 +107,15 @@ void executor_notify(struct executor *x, struct local *l, const struct resource 
     arena_release(&a);
 }
 
+bool executor_is_stray_primary(const struct local *l, const struct resource *r)
+{
+    if (!l->promoted || copy_is_promoted(r))
+        return false;
+    const struct resource *p = copy_promotion(r);
+
+    return p == NULL || p->state == RESOURCE_OFFLINE || p->state == RESOURCE_FAILED;
+}
+
 void executor_follow_maintenance(const struct executor *x, const struct resource *r)
 {
     const struct resource *promotion = r->original != NULL ? copy_promotion(r) : NULL;

@@ -626,13 +626,16 @@ static void while_online(struct executor *x, struct local *l, const struct resou
     }
     executor_free_failed_disk(x, l, r);
     executor_follow_maintenance(x, r);
+    bool is_stray = executor_is_stray_primary(l, r);
+    if (is_stray && !r->maintenance && !r->owes_probe)
+        monitor_demote(x->monitor, r->id);
     if (r->fail_requested)
         monitor_fail(x->monitor, r->id, r->operation);
     else if (l->locked != r->locked)
         report(x, l, l->locked ? REPORT_LOCKED : REPORT_UNLOCKED, 0, NULL, r->operation);
     else if (r->owes_probe && l->state == MONITOR_ONLINE && !l->unwatched && !l->probing &&
-             !l->ailing)
-        report(x, l, REPORT_PROBED, 0, NULL, r->operation);
+             !l->ailing && (l->promoted || !copy_is_promoted(r)))
+        report(x, l, is_stray ? REPORT_FOUND_PROMOTED : REPORT_PROBED, 0, NULL, r->operation);
     else
         report_embedded(x, l, r);
     report_notice(x, l, r);

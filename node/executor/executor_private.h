@@ -40,9 +40,9 @@ struct local {
     uint64_t refused;               /* The last life that was refused for an ailing provider. */
     bool startable_told;            /* The repair of its provider was reported. */
     uint64_t walk, ailing_provider; /* The last result of executor_ailing_provider(). */
-    bool ended;     /* The resource has stopped by itself. */
-    char *obstacle; /* Reason why the resource cannot end yet; NULL: none. */
-    char *notice;   /* As in struct monitor_resource. */
+    bool ended;                     /* The resource has stopped by itself. */
+    char *obstacle;                 /* Reason why the resource cannot end yet; NULL: none. */
+    char *notice;                   /* As in struct monitor_resource. */
     bool notice_warns;
     bool promoted, listens; /* Likewise. */
     uint64_t notified;
@@ -118,11 +118,11 @@ struct executor {
     unsigned obstacles;             /* Number of locals whose end waits for something. */
     uint64_t running;               /* A resource that ran at the last executor_is_idle(); 0:
                                      * none. */
-    uint64_t stopping; /* The group that executor_serves_a_stop() found last; 0: none. */
-    uint64_t last_end_ms;           /* See executor_last_end_ms(). */
+    uint64_t stopping;    /* The group that executor_serves_a_stop() found last; 0: none. */
+    uint64_t last_end_ms; /* See executor_last_end_ms(). */
     struct queued_report queue[REPORTS_PER_COMMAND_MAX];
     unsigned queued;
-    struct looks looks; /* Looks that are not made yet. */
+    struct looks looks;      /* Looks that are not made yet. */
     struct loop_timer later; /* Sends the queue and goes on looking at the end of the turn. */
     struct control_dedup controls;
     unsigned controls_running;
@@ -169,6 +169,8 @@ bool executor_needs_copy_terms(const struct resource *r);
 const char *executor_lists(const struct executor *x, const struct resource *r, struct arena *a);
 /* Order or report the notification that `copy` owes. */
 void executor_notify(struct executor *x, struct local *l, const struct resource *copy);
+/* Return whether a check has found `r` promoted, although no promotion runs here. */
+bool executor_is_stray_primary(const struct local *l, const struct resource *r);
 /* Pause or resume the checks of `r`. Those of a copy are also its promotion's. */
 void executor_follow_maintenance(const struct executor *x, const struct resource *r);
 /* Return whether `r` is a promotion whose copy is stopping, and the state does not know that. */

@@ -131,7 +131,8 @@ void executor_on_command(struct executor *x)
      * order of the resources' events, in which the groups of the highest priority come first. */
     for (unsigned i = 0; i < cluster_change_count(c); i++) {
         const struct event *e = cluster_change(c, i);
-        if (e->object == OBJECT_CLUSTER && e->command == COMMAND_CLUSTER_MAINTENANCE)
+        if (e->object == OBJECT_CLUSTER &&
+            (e->command == COMMAND_CLUSTER_MAINTENANCE || e->cause == CAUSE_FOUND_PROMOTED))
             look_at_own_later(x);
         if (e->object == OBJECT_RESOURCE)
             look_later(x, e->id, kind_of_resource(x, e->node));

@@ -1,5 +1,7 @@
 /* Attention items for the cluster as a whole: its quorum, its votes, its settings. */
 #include "base/format/scan.h"
+#include "base/format/shell_quote.h"
+#include "groupmgr/promotion.h"
 #include "node/explain/attention_private.h"
 #include "node/membership/disk_witness.h"
 
@@ -152,6 +154,25 @@ static void find_level(const struct finder *f)
     item->advice = "once you no longer need to downgrade, run `holdfast cluster update-level`";
 }
 
+static void explain_manual_primary(const struct finder *f, const struct resource *copy,
+                                   struct attention_item *item)
+{
+    const struct resource *here = copy_promotion(copy);
+    const struct group *g = (here != NULL ? here : resource_promotion(copy))->group;
+    const char *node = cluster_node_name(f->facts->cluster, copy->group->owner);
+    const char *keep =
+        here != NULL ? arena_printf(f->a, "`holdfast group online %s`", shell_operand(g->name).text)
+                     : arena_printf(f->a, "`holdfast group move %s --to %s`",
+                                    shell_operand(g->name).text, shell_operand(node).text);
+
+    item->text = arena_printf(
+        f->a, "the cluster stays in maintenance, because %s was promoted by hand", copy->name);
+    item->advice = arena_printf(f->a,
+                                "keep that primary with %s, or demote it by hand; then "
+                                "`holdfast cluster maintenance off --wait`",
+                                keep);
+}
+
 static void find_maintenance(const struct finder *f)
 {
     const struct maintenance *m = cluster_maintenance(f->facts->cluster);
@@ -163,7 +184,10 @@ static void find_maintenance(const struct finder *f)
     item->text = arena_printf(
         f->a, "the cluster was put into maintenance %s ago by %s: nothing is restarted or moved",
         attention_time_since(f, m->since_ms), m->by != NULL ? m->by->name : "a client");
-    if (m->on)
+    const struct resource *primary = cluster_manual_primary(f->facts->cluster);
+    if (m->on && primary != NULL)
+        explain_manual_primary(f, primary, item);
+    else if (m->on)
         item->advice = "when the work is done, `holdfast cluster maintenance off --wait`";
     else
         item->does = arena_printf(f->a, "checks all resources, and ends the maintenance within %s",

@@ -14,6 +14,8 @@ static const struct note {
     {OBJECT_CLUSTER, CAUSE_MAINTENANCE_BEGUN, SIGN_OFF, "The cluster was put into maintenance"},
     {OBJECT_CLUSTER, CAUSE_MAINTENANCE_PROBES, SIGN_OK,
      "The maintenance of the cluster was turned off"},
+    {OBJECT_CLUSTER, CAUSE_FOUND_PROMOTED, SIGN_WARNING,
+     "The cluster stays in maintenance, because a copy was promoted by hand"},
     {OBJECT_CLUSTER, CAUSE_MAINTENANCE_ENDED, SIGN_OK,
      "The cluster resumed recovery after its maintenance"},
     {OBJECT_NODE, CAUSE_JOINED, SIGN_OK, "@ was added"},

@@ -25,12 +25,17 @@ void driven_act(struct handler *h, enum copy_action action, const struct copy_te
                                              [COPY_DEMOTE] = DRIVER_DEMOTE,
                                              [COPY_NOTIFY] = DRIVER_NOTIFY};
     int fd = h->driver.holds_fd;
+    struct copy_terms own = *terms;
+    struct hold hold;
 
     if (driven_is_over(h))
         return;
+    /* After a promotion by hand the agent has yet to record its new primary. */
+    if (holds_find(fd, HOLD_ROLE, &hold) && hold.role.is_granted == 0)
+        own.keeps_role = false;
     h->action = verbs[action];
     /* Without its order the driver refuses the action, but still demotes. */
-    h->order = driver_order_act(fd, h->stop_order, terms) ? h->stop_order : 0;
+    h->order = driver_order_act(fd, h->stop_order, &own) ? h->stop_order : 0;
     if (action == COPY_PROMOTE && h->context->copy.promotable)
         holds_take_role(fd, terms->budget_ms, true);
     driven_call_next(h);

@@ -122,8 +122,12 @@ void unit_notify(struct unit *u, uint64_t number, const char *lists)
 
 void unit_demote(struct unit *u)
 {
-    if (u->copy.promotion == NULL && unit_is_promoted(u))
-        unit_want_action(u, COPY_DEMOTE);
+    if (u->copy.promotion != NULL || !unit_is_promoted(u))
+        return;
+    if (u->state == MONITOR_ONLINE && u->copy.running != COPY_DEMOTE && u->copy.wanted == COPY_IDLE)
+        log_warn("resource", "%s: promoted, but its promotion does not run here; demoting it",
+                 u->name);
+    unit_want_action(u, COPY_DEMOTE);
 }
 
 void unit_end_actions(struct unit *u)

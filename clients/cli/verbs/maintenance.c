@@ -14,9 +14,12 @@ static bool is_in(const struct value *group, const char *state)
 
 static bool is_down(struct cli *cli, const struct value *group)
 {
+    const char *spare;
+
     (void)cli;
     return value_is_str(value_get(group, "persistent"), "Online") &&
-           value_get(group, "spare") == NULL && (is_in(group, "Failed") || is_in(group, "Offline"));
+           !value_get_str(group, "spare", SIZE_MAX, &spare) &&
+           (is_in(group, "Failed") || is_in(group, "Offline"));
 }
 
 static bool is_recovering(struct cli *cli, const struct value *group)
@@ -55,6 +58,24 @@ static void report_group(const struct wait *w, const struct value *group, uint32
                arena_printf(a, "holdfast why %s", shell_operand(name).text));
 }
 
+/* Another client has turned the maintenance on again, or the cluster has refused to leave it. */
+static void report_continuation(const struct wait *w)
+{
+    const char *text = "the maintenance is on again", *advice = "holdfast cluster status";
+    struct call call;
+
+    call_init(&call, "cluster.overview", false);
+    const struct value *items = value_get_array(cli_call_quietly(w->cli, &call), "attention");
+
+    for (uint32_t i = 0; items != NULL && i < items->len; i++) {
+        if (value_is_str(value_get(&items->items[i], "kind"), "cluster-maintenance")) {
+            value_get_str(&items->items[i], "text", SIZE_MAX, &text);
+            value_get_str(&items->items[i], "advice", SIZE_MAX, &advice);
+        }
+    }
+    cli_report(w->cli, w->about, ERROR_OPERATION_ABORTED, text, advice);
+}
+
 static int report_end(const struct wait *w, const struct value *status)
 {
     const struct value *maintenance = value_get_map(status, "cluster_maintenance"), *group;
@@ -66,8 +87,7 @@ static int report_end(const struct wait *w, const struct value *status)
         return CLI_TIMED_OUT;
     }
     if (maintenance != NULL) {
-        cli_report(w->cli, w->about, ERROR_OPERATION_ABORTED,
-                   "another client has turned the maintenance on again", "holdfast cluster status");
+        report_continuation(w);
         return CLI_FAILED;
     }
     if ((group = find_group(w->cli, status, is_recovering)) != NULL) {

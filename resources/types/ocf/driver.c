@@ -364,7 +364,9 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
         say(DRIVER_FAILED, e);
         return is_certain ? driver_no_recheck(thorough) : DRIVER_FAILED;
     }
-    if (d->copy.promotable) {
+    if (d->copy.promotable && has_started) {
+        role_note(&resource, e); /* The daemon knows whether an operator may have promoted it. */
+    } else if (d->copy.promotable) {
         enum driver_outcome outcome = correct_role(e);
 
         if (outcome != DRIVER_DONE)

@@ -31,3 +31,14 @@ def test_failures_wait_for_the_end_and_are_found_then():
         (c.dir / "sick").unlink()
         done = c.cli("n1", "cluster", "maintenance", "off", "--wait", check=False)
         assert done.returncode != 0 and "g-sick is Failed" in done.stderr
+
+
+def test_the_wait_fails_for_one_failed_copy():
+    with Cluster(2, profile="fast", lease_ms=ROOMY_LEASE_MS) as c:
+        c.cli("n1", "group", "create", "all", "--copies", "all")
+        c.cli("n1", "resource", "create", "all/one", "--type", "dummy", "RestartAction=0")
+        c.cli("n1", "group", "online", "all", "--wait")
+        c.cli("n1", "cluster", "maintenance", "on")
+        c.cli("n1", "resource", "fail", "one@n2")
+        done = c.cli("n1", "cluster", "maintenance", "off", "--wait", check=False)
+        assert done.returncode != 0 and "all@n2 is Failed" in done.stderr
