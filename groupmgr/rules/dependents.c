@@ -278,8 +278,8 @@ void dependencies_review(struct cluster *c)
         for (unsigned k = 0; (g = group_instance(&c->linked.groups[i]->group, k)) != NULL; k++) {
             if (!is_steady(c, g))
                 review(c, g);
-            if (g->group.set == NULL || k == 0)
-                roles_wake_group(g);
+            if (k == 0)
+                roles_wake_group(c->linked.groups[i]);
         }
     c->review_due = false;
 }

@@ -25,7 +25,8 @@ static void lost_add(struct cluster *c, struct resource_record *r, uint32_t node
 
 void disks_lose_tester(struct cluster *c, const struct node_record *n)
 {
-    for (struct group_record *g = c->groups; g != NULL; g = g->next) {
+    /* Members come last, and their disks cannot be tested. */
+    for (struct group_record *g = c->groups; g != NULL && g->group.set == NULL; g = g->next) {
         for (unsigned i = 0; g->group.disk_tag != 0 && i < g->group.resource_count; i++) {
             const struct resource *r = g->group.resources[i];
 

@@ -40,9 +40,15 @@ bool member_may_still_run(const struct group_record *member)
     return false;
 }
 
+/* Return whether the state of `m` shows that it is idle, which saves reading its resources. */
+static bool is_idle_spare(const struct group_record *m)
+{
+    return !has_seat(m) && m->group.state == GROUP_OFFLINE && !m->touched;
+}
+
 static bool counts_as_copy(const struct group_record *m)
 {
-    return has_seat(m) || group_runs(m) || member_may_still_run(m);
+    return has_seat(m) || (!is_idle_spare(m) && group_runs(m)) || member_may_still_run(m);
 }
 
 static unsigned count_members(const struct group_record *set,
@@ -179,6 +185,11 @@ static unsigned rank_to_start(const struct group_record *m)
     return placement_member_exclusion(m) == PLACEMENT_CHOSEN ? RANK_ABLE : RANK_EXCLUDED;
 }
 
+static unsigned rank_to_start_at_best(const struct group_record *m)
+{
+    return m->group.spare == CAUSE_ENOUGH_COPIES && is_idle_spare(m) ? RANK_ABLE : rank_to_start(m);
+}
+
 static unsigned rank_to_stop(const struct group_record *m)
 {
     if (!has_seat(m))
@@ -209,6 +220,14 @@ static struct group_record *choose(const struct group_record *set, rank_fn *rank
     return count > 0 ? placement_choose_member(equals, count, worst) : NULL;
 }
 
+/* Usually the spare on the best node can start, and the others need no check. */
+static struct group_record *choose_to_start(const struct group_record *set)
+{
+    struct group_record *m = choose(set, rank_to_start_at_best, false);
+
+    return m == NULL || rank_to_start(m) == RANK_ABLE ? m : choose(set, rank_to_start, false);
+}
+
 static void seat_give(struct cluster *c, struct group_record *m, bool start)
 {
     spare_set(c, m, CAUSE_NONE);
@@ -226,7 +245,7 @@ static void seats_give(struct cluster *c, struct group_record *set, bool start)
     struct group_record *m;
 
     if (seats_are_scarce(set)) {
-        while (seat_is_free(set) && (m = choose(set, rank_to_start, false)) != NULL)
+        while (seat_is_free(set) && (m = choose_to_start(set)) != NULL)
             seat_give(c, m, start);
         return;
     }
