@@ -111,6 +111,9 @@ static void find_by_rehearsal(struct cli *cli, const struct value *group, struct
         o->text = "could not be checked";
     else if (code == ERROR_CLUSTER_RESOURCE_VETOED_MOVE_NOT_ENOUGH_RESOURCES_ON_DESTINATION)
         o->text = "lacks capacity";
+    else if (code == ERROR_NODE_CANT_HOST_RESOURCE &&
+             strcmp(text_field(a, reply, "detail"), o->node) != 0)
+        o->text = arena_printf(a, "is refused: %s", text_field(a, reply, "detail"));
     else if (code == ERROR_NODE_CANT_HOST_RESOURCE)
         o->text = "hosts a group that conflicts by anti-affinity";
     else if (code == ERROR_HOST_NODE_NOT_AVAILABLE && value_is_true(group, "may_still_run"))
