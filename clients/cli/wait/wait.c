@@ -58,6 +58,17 @@ bool wait_is_late(const struct wait *w)
     return w->cli->deadline_ms != 0 && clock_boot_ms() + WAIT_POLL_MS >= w->cli->deadline_ms;
 }
 
+/* Each poll makes the leader contact the other voters, so a long operation is polled less often. */
+static unsigned poll_pause_ms(const struct wait *w)
+{
+    enum { PAUSE_MS_MAX = 1000 };
+    uint64_t ms = (clock_boot_ms() - w->begun_ms) / 20;
+
+    if (ms < WAIT_POLL_MS || w->stage != STAGE_UNDER_WAY || w->cli->deadline_ms != 0)
+        return WAIT_POLL_MS;
+    return ms < PAUSE_MS_MAX ? (unsigned)ms : PAUSE_MS_MAX;
+}
+
 static const char *wait_elapsed(const struct wait *w, struct arena *a)
 {
     return text_duration(a, clock_boot_ms() - w->begun_ms);
@@ -425,7 +436,7 @@ int cli_wait(struct cli *cli, const struct change *change, uint64_t operation, u
         .begun_ms = begun_ms,
     };
 
-    for (;; sleep_ms(WAIT_POLL_MS)) {
+    for (;; sleep_ms(poll_pause_ms(&w))) {
         struct arena a = {0}; /* For this poll only: a wait may be long. */
         int status;
         bool over = wait_step(&w, &a, &status);
