@@ -4,6 +4,7 @@
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/node_life.h"
+#include "groupmgr/promotion.h"
 #include "groupmgr/rules/election.h"
 #include "groupmgr/rules/requirements.h"
 #include "groupmgr/state/attribute_store.h"
@@ -36,6 +37,17 @@ static const struct attribute *stored(const struct cluster *c, const struct comm
                           cmd->attribute.lifetime);
 }
 
+/* Of two nodes that outdate each other, only the first succeeds. So one stays promotable. */
+static bool writer_is_outdated(const struct cluster *c, const struct node_record *n,
+                               const struct command *cmd)
+{
+    const struct node_record *writer = find_node(c, cmd->attribute.writer);
+
+    return writer != NULL && n != NULL && writer != n &&
+           strncmp(cmd->name, OUTDATED_PREFIX, strlen(OUTDATED_PREFIX)) == 0 &&
+           attribute_find(c, writer, cmd->name, ATTRIBUTE_FOREVER) != NULL;
+}
+
 static uint32_t set_check(const struct cluster *c, const struct node_record *n,
                           const struct command *cmd, struct reply *reply)
 {
@@ -46,6 +58,9 @@ static uint32_t set_check(const struct cluster *c, const struct node_record *n,
     if (n != NULL && cmd->attribute.lifetime == ATTRIBUTE_REBOOT && !node_is_up(n))
         return refuse(reply, ERROR_CLUSTER_NODE_DOWN,
                       "%s is down, and can have only permanent attributes", n->node.name);
+    if (writer_is_outdated(c, n, cmd))
+        return refuse(reply, ERROR_INVALID_DATA, "a node that has %s cannot set it for %s",
+                      cmd->name, n->node.name);
     if (stored(c, cmd) == NULL &&
         (n != NULL ? n->attributes : c->attributes).count == ATTRIBUTES_MAX)
         return refuse(reply, ERROR_NOT_ENOUGH_QUOTA,

@@ -57,6 +57,8 @@ int commands_run(int argc, char **argv)
         return drbd_fence_peer();
     if (argc == 2 && strcmp(argv[1], "drbd-unfence-peer") == 0)
         return drbd_unfence_peer();
+    if (argc == 2 && strcmp(argv[1], "drbd-resume") == 0)
+        return drbd_resume();
     fprintf(stderr, "usage: %s list | describe ocf:PROVIDER:AGENT\n", argv[0]);
     return 2;
 }

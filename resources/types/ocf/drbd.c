@@ -21,8 +21,6 @@
 enum { TOPIC_FENCING, TOPIC_OUTDATED };
 enum { PROGRAM_MS = 20000, KILL_MS = 2000 };
 
-#define DRBDADM "drbdadm ${DRBDCONF:+-c \"$DRBDCONF\"} "
-
 static bool is_drbd_copy(const struct instance *in)
 {
     return getenv(COPY_VARIABLE) != NULL && strcmp(in->agent.name, "drbd") == 0;
@@ -62,8 +60,7 @@ enum driver_outcome drbd_register(const struct instance *in)
                        strerror(errno));
 }
 
-/* Returns the exit status, or -1. */
-static int run(const struct instance *in, const char *const *argv)
+static struct program_result run(const struct instance *in, const char *const *argv)
 {
     struct arena *a = &in->d->call;
     const char *const environment[] = {
@@ -76,12 +73,43 @@ static int run(const struct instance *in, const char *const *argv)
                                   .limit_ms = PROGRAM_MS,
                                   .progress = "DRBD's fencing"},
                 &r);
-    return r.status;
+    return r;
 }
 
 static int run_script(const struct instance *in, const char *script)
 {
-    return run(in, (const char *const[]){"/bin/sh", "-c", script, NULL});
+    return run(in, (const char *const[]){"/bin/sh", "-c", script, NULL}).status;
+}
+
+static struct program_result run_command(const struct instance *in, const char *command)
+{
+    return run(in, (const char *const[]){"/proc/self/exe", command, NULL});
+}
+
+static bool is_frozen(const struct instance *in)
+{
+    return run_script(in, "drbdsetup events2 --now \"$DRBD_RESOURCE\" | "
+                          "grep -q 'suspended:[a-z,-]*fencing'") == 0;
+}
+
+static enum driver_outcome check_writes(const struct instance *in)
+{
+    struct arena *a = &in->d->call;
+
+    if (!is_frozen(in))
+        return DRIVER_DONE;
+    const struct program_result r = run_command(in, "drbd-resume");
+    const char *name = action_parameter(in, "drbd_resource");
+
+    /* A timeout means that there is no quorum. Then the lease decides. */
+    if (r.status == 0 || r.timed_out || holds_lease_end_ms(in->d->holds) != 0 || !is_frozen(in))
+        return DRIVER_DONE;
+    const char *why = program_last_line(&r, arena_printf(a, DRBD_LOG_NAME ": %s: ", name), a);
+
+    return driver_fail(ERROR_RESOURCE_FAILED,
+                       "DRBD has lost its peer, and its writes stay frozen: %s. See `drbdadm "
+                       "status %s`, and reconnect the peer",
+                       *why != '\0' ? why : program_describe(&r, a), shell_word(name).text);
 }
 
 static void check_configuration(const struct instance *in)
@@ -106,17 +134,19 @@ static void check_configuration(const struct instance *in)
                              action_parameter(in, "drbd_resource"), lacks[lack]);
 }
 
-void drbd_check(const struct instance *in, bool thorough)
+enum driver_outcome drbd_check(const struct instance *in, bool thorough)
 {
     static bool is_checked; /* A process is the driver of one resource. */
     int status;
 
     if (!is_drbd_copy(in))
-        return;
+        return DRIVER_DONE;
+    if (check_writes(in) != DRIVER_DONE)
+        return DRIVER_FAILED;
     if (thorough || !is_checked)
         check_configuration(in);
     is_checked = true;
-    status = run(in, (const char *const[]){"/proc/self/exe", "drbd-unfence-peer", NULL});
+    status = run_command(in, "drbd-unfence-peer").status;
     if (status == 0)
         driver_drop_notice(TOPIC_OUTDATED);
     else if (status == DRBD_STILL_OUTDATED)
@@ -124,6 +154,7 @@ void drbd_check(const struct instance *in, bool thorough)
                              "the DRBD peer is outdated, and cannot take over before a resync: see "
                              "`drbdadm status %s`",
                              shell_word(action_parameter(in, "drbd_resource")).text);
+    return DRIVER_DONE;
 }
 
 /* Get the time after the lease by which every resource of this node is stopped or killed. */
@@ -148,14 +179,15 @@ static uint64_t longest_budget_ms(struct driver *d)
 void drbd_release_frozen(const struct instance *in)
 {
     static const char script[] =
-        "drbdsetup events2 --now \"$DRBD_RESOURCE\" | grep -q 'suspended:[a-z,-]*fencing' || "
-        "exit\n" DRBDADM "disconnect --force \"$DRBD_RESOURCE\"\n" DRBDADM
-        "detach --force \"$DRBD_RESOURCE\" && " DRBDADM "resume-io \"$DRBD_RESOURCE\"";
+        DRBDADM "disconnect --force \"$DRBD_RESOURCE\"\n" DRBDADM
+                "detach --force \"$DRBD_RESOURCE\" && " DRBDADM "resume-io \"$DRBD_RESOURCE\"";
     uint64_t end_ms = holds_lease_end_ms(in->d->holds);
 
-    if (!is_drbd_copy(in) || end_ms == 0 ||
-        clock_boot_ms() < end_ms + longest_budget_ms(in->d) + KILL_MS)
+    if (!is_drbd_copy(in) || !is_frozen(in))
         return;
-    if (run_script(in, script) == 0)
+    if (end_ms == 0)
+        run_command(in, "drbd-resume");
+    else if (clock_boot_ms() >= end_ms + longest_budget_ms(in->d) + KILL_MS &&
+             run_script(in, script) == 0)
         driver_log("detached DRBD's disk to fail its frozen writes: the lease has expired");
 }

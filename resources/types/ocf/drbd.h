@@ -7,10 +7,12 @@
  *
  * Invariant: DRBD completes a write without its peer only while the peer has that attribute.
  * - The handler succeeds only after its write is committed, which a deposed node cannot achieve.
- * - It then checks that its own node is not outdated. Of two racing nodes, the later one fails.
+ * - The state machine refuses that write from an outdated node. Of two racing nodes, one wins.
  * - The attribute is removed only by a node that is not outdated, that has read the value and then
  *   found the peer up to date, and only if the value is still the same. Each fencing writes a new
  *   value, so a late removal cannot undo it.
+ * - DRBD never repeats a handler that has failed. The driver then fences and resumes the writes
+ *   itself. A lock keeps this node from removing the attribute between those two steps.
  *
  * The functions for the driver do nothing unless the resource is a copy of the agent drbd. */
 #ifndef HOLDFAST_RESOURCES_OCF_DRBD_H
@@ -20,16 +22,21 @@
 
 /* Leave this run's environment for the handlers, which the kernel starts. */
 enum driver_outcome drbd_register(const struct instance *in);
-/* After a successful check: unfence peers that are up to date, in case the handler for that has
- * failed. Warn of outdated peers, and of a configuration that does not fence. */
-void drbd_check(const struct instance *in, bool thorough);
-/* Before a demote or stop: fail the frozen writes of a primary that has lost its lease. Without
- * this the device could never be closed, and the node could not rejoin. */
+/* After the agent's check: do the work of handlers that have failed. Warn of outdated peers, and
+ * of a configuration that does not fence. Fails if the writes stay frozen. */
+enum driver_outcome drbd_check(const struct instance *in, bool thorough);
+/* Before a demote or stop: try to resume frozen writes, or fail them if the lease has expired.
+ * Without this the device could never be closed, and the node could not rejoin. */
 void drbd_release_frozen(const struct instance *in);
 
 /* The handlers, for $DRBD_RESOURCE. They return their exit statuses. */
 int drbd_fence_peer(void);
 int drbd_unfence_peer(void);
+/* Fence the peer, then resume the frozen writes. Returns 0, or 1 after printing the cause. */
+int drbd_resume(void);
+
+#define DRBDADM "drbdadm ${DRBDCONF:+-c \"$DRBDCONF\"} "
+#define DRBD_LOG_NAME "holdfast-drbd"
 
 enum { DRBD_STILL_OUTDATED = 2 }; /* An exit status of drbd_unfence_peer(). */
 

@@ -1,6 +1,8 @@
 /* DRBD's handlers fence-peer and unfence-peer. drbd.h has their invariant. */
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <syslog.h>
 #include <unistd.h>
 
@@ -41,7 +43,7 @@ static const char *begin(struct handler *h)
     const char *path = drbd_registration(tool_variable("DRBD_RESOURCE"), &h->arena);
     const char *text = path != NULL ? file_read(path, &h->arena) : NULL;
 
-    openlog("holdfast-drbd", LOG_PERROR, LOG_DAEMON);
+    openlog(DRBD_LOG_NAME, LOG_PERROR, LOG_DAEMON);
     if (text == NULL)
         return "Holdfast runs no copy of this DRBD resource on this node";
     for (char *rest = arena_printf(&h->arena, "%s", text); rest != NULL;) {
@@ -87,33 +89,20 @@ static const char *commit(struct handler *h, const char *node, struct attribute_
     return cluster_view_commit(&change, &h->arena, &why) == 0 ? NULL : why;
 }
 
-static const char *commit_for_peers(struct handler *h, struct attribute_change change)
-{
-    const char *peer, *why = NULL;
-
-    for (uint32_t at = 0; why == NULL && (peer = next_peer(h, &at)) != NULL;)
-        why = commit(h, peer, change);
-    return why;
-}
-
 static const char *fence(struct handler *h)
 {
     const char *value = arena_printf(&h->arena, VALUE_PREFIX "%s (%" PRIu64 ".%d)", tool_node(),
                                      h->view.index, (int)getpid());
-    const char *why;
+    const char *peer, *why = NULL;
 
     if (outdated(h, tool_node()) != NULL)
         return "this node's own data is outdated";
     if (next_peer(h, &(uint32_t){0}) == NULL)
         return "no other node is a possible owner. Add the peer with `holdfast resource owners`, "
                "or disable DRBD's fencing";
-    why = commit_for_peers(h, (struct attribute_change){.value = value});
-    if (why == NULL)
-        why = refresh(h);
-    if (why != NULL || outdated(h, tool_node()) == NULL)
-        return why;
-    commit_for_peers(h, (struct attribute_change){.if_value = value});
-    return "the peer has fenced this node meanwhile";
+    for (uint32_t at = 0; why == NULL && (peer = next_peer(h, &at)) != NULL;)
+        why = commit(h, peer, (struct attribute_change){.value = value});
+    return why;
 }
 
 int drbd_fence_peer(void)
@@ -128,6 +117,31 @@ int drbd_fence_peer(void)
         say(LOG_WARNING, "the peer is outdated, and will not be promoted before a resync");
     else
         say(LOG_ERR, arena_printf(&h.arena, "cannot fence the peer: %s", why));
+    arena_release(&h.arena);
+    return status;
+}
+
+/* The lock lasts until this process and its children have exited. */
+static bool lock(struct handler *h, int how)
+{
+    const char *path = drbd_registration(tool_variable("DRBD_RESOURCE"), &h->arena);
+    int fd = path != NULL ? open(path, O_RDONLY) : -1;
+
+    return fd >= 0 && flock(fd, how) == 0;
+}
+
+int drbd_resume(void)
+{
+    struct handler h = {0};
+    const char *why = begin(&h);
+
+    if (why == NULL)
+        why = lock(&h, LOCK_EX) ? fence(&h) : "cannot lock the file for DRBD's handlers";
+    /* NOLINTNEXTLINE(cert-env33-c): a constant. */
+    if (why == NULL && system(DRBDADM "resume-io \"$DRBD_RESOURCE\"") != 0)
+        why = "`drbdadm resume-io` has failed";
+    int status = why != NULL;
+    say(LOG_WARNING, either(why, "fenced the peer, and resumed the frozen writes"));
     arena_release(&h.arena);
     return status;
 }
@@ -154,7 +168,7 @@ static int unfence(struct handler *h)
 
         if (value == NULL || strncmp(value, VALUE_PREFIX, strlen(VALUE_PREFIX)) != 0)
             continue;
-        if (!peers_are_up_to_date() ||
+        if (!lock(h, LOCK_SH | LOCK_NB) || !peers_are_up_to_date() ||
             commit(h, peer, (struct attribute_change){.if_value = value}) != NULL)
             return DRBD_STILL_OUTDATED;
         say(LOG_NOTICE, arena_printf(&h->arena, "%s is up to date again", peer));

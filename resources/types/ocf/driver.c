@@ -376,7 +376,8 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
                     ending_runs_promoted(e) ? "not " : "", e.text);
         return driver_no_recheck(thorough);
     }
-    drbd_check(&resource, thorough);
+    if (drbd_check(&resource, thorough) != DRIVER_DONE)
+        return DRIVER_FAILED;
     if (is_degraded != (e.status >= OCF_DEGRADED)) {
         is_degraded = !is_degraded;
         driver_log("%s", e.text);

@@ -13,6 +13,13 @@ stop) rm -f /tmp/role ;;
 monitor) test -e /tmp/role || exit 7; exit $(cat /tmp/role) ;;
 esac
 """
+DRBDADM = """#!/bin/sh
+case $* in
+*resume-io*) sed -i /suspended/d /tmp/events2 ;;
+*) cat /shared/handler ;;
+esac
+"""
+FREEZE = "echo exists resource name:r0 role:Primary suspended:fencing >>/tmp/events2"
 HANDLERS = "/usr/local/lib/holdfast"
 
 
@@ -35,7 +42,7 @@ def test_a_fenced_peer_is_promoted_only_after_its_resync():
         for node in (n1, n2):
             node.write("/usr/lib/ocf/resource.d/linbit/drbd", AGENT, 0o755)
             node.write("/usr/local/sbin/drbdsetup", "#!/bin/sh\ncat /tmp/$1", 0o755)
-            node.write("/usr/local/sbin/drbdadm", "#!/bin/sh\ncat /shared/handler", 0o755)
+            node.write("/usr/local/sbin/drbdadm", DRBDADM, 0o755)
             node.write("/tmp/show", "fencing resource-and-stonith;")
             set_peer(node, "Connected", "UpToDate")
             for verb in ("fence", "unfence"):
@@ -65,6 +72,15 @@ def test_a_fenced_peer_is_promoted_only_after_its_resync():
         set_peer(n1, "Connected", "UpToDate")
         wait_for(lambda: "outdated-disk" not in n1.holdfast("attribute", "list"), "it is unfenced")
         n1.holdfast("group", "move", "nfs", "--to", "n2", "--wait")
+
+        set_peer(n2, "Connecting", "DUnknown")
+        n2.sh(FREEZE)
+        wait_for(lambda: not n2.succeeds("grep suspended /tmp/events2"), "a check resumes writes")
+        assert "fenced by n2" in n2.holdfast("attribute", "list")
+        n1.sh(FREEZE)
+        wait_for(lambda: "stay frozen: this node's own data is outdated" in n1.holdfast("events"),
+                 "a copy that cannot fence fails")
+        assert n1.succeeds("grep suspended /tmp/events2")
 
         n1.freeze()
         assert handler(n2, "fence") == 1, "n2 has no quorum"
