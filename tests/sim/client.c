@@ -27,7 +27,7 @@
 #undef free
 
 enum {
-    CLIENTS_MAX = 8,
+    CLIENTS_MAX = AGENT,
     CALL_TIMEOUT_MS = 3000,
     PATIENCE_MS = 4000,
     HELD_MS_MAX = 60000,

@@ -738,6 +738,7 @@ static uint64_t plan_hiccups(struct schedule *to, uint64_t seed, const struct pr
 
 void schedule_generate(struct schedule *to, uint64_t seed, const struct profile *s)
 {
+    enum { HEAD_START_MS = 25000 };
     struct rng calls, trouble;
     uint64_t at;
 
@@ -746,6 +747,8 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
     *to = (struct schedule){.seed = seed, .profile = *s};
     struct model *m = model_new(&calls, s);
     uint64_t ready = workload_begin(m, to, rng_range(&calls, 500, 3000));
+    /* Under all faults at once, copies seldom get as far as a promote. */
+    uint64_t faults_at = feature_is_in(FEATURE_HEAD_START, seed) ? HEAD_START_MS : ready;
     uint64_t call_gap = rng_range(&calls, 100, 1500);
     uint64_t fault_gap = rng_chance(&trouble, 250) ? rng_range(&trouble, 200, 1000)
                                                    : rng_range(&trouble, 1000, 8000);
@@ -755,7 +758,7 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
         fault_gap *= 3;
     for (at = ready; at < DURATION_MS; at += rng_range(&calls, 1, 2 * call_gap))
         workload_call(m, to, at);
-    for (at = plan_hiccups(to, seed, s, ready); at < DURATION_MS;
+    for (at = plan_hiccups(to, seed, s, faults_at); at < DURATION_MS;
          at += rng_range(&trouble, 1, 2 * fault_gap))
         plan_fault(to, &trouble, s, at);
     for (at = ready; at < DURATION_MS; at += rng_range(&trouble, 1, 2 * mishap_gap))
@@ -765,25 +768,25 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
     plan_edits(to, seed, s, m, ready);
     plan_wanted(to, seed, s, m, ready);
     model_free(m);
-    plan_fencing(to, seed, s, ready);
+    plan_fencing(to, seed, s, faults_at);
     plan_upgrade(to, seed, s, ready);
     plan_clocks(to, seed, s);
-    plan_last_words(to, seed, s, ready);
+    plan_last_words(to, seed, s, faults_at);
     plan_crowds(to, seed, s, ready);
-    plan_timing(to, seed, s, ready);
-    plan_members(to, seed, s, ready);
-    plan_restores(to, seed, s, ready);
-    plan_images(to, seed, s, ready);
-    plan_kills(to, seed, s, ready);
+    plan_timing(to, seed, s, faults_at);
+    plan_members(to, seed, s, faults_at);
+    plan_restores(to, seed, s, faults_at);
+    plan_images(to, seed, s, faults_at);
+    plan_kills(to, seed, s, faults_at);
     plan_types(to, seed, s, ready);
     plan_links(to, seed, s, ready);
     plan_switches(to, seed, s, ready);
-    plan_lacks(to, seed, s, ready);
+    plan_lacks(to, seed, s, faults_at);
     plan_counting(to, seed, s, ready);
-    plan_backlogs(to, seed, s, ready);
-    plan_moments(to, seed, s, ready);
+    plan_backlogs(to, seed, s, faults_at);
+    plan_moments(to, seed, s, faults_at);
     plan_silent_leaders(to, seed, s);
-    plan_recovery(to, seed, s, ready);
+    plan_recovery(to, seed, s, faults_at);
     plan_keys(to, seed, s, ready);
     if (s->level == LEVEL_MAX && feature_is_in(FEATURE_ATTRIBUTES, seed))
         attributes_plan(to, ready);

@@ -480,7 +480,7 @@ static void unlock_now(void *arg)
 /* Often the server was a primary already. Unless it may stay one, the start has demoted it. */
 static void copy_on_online(struct handler *h)
 {
-    h->running->promoted = h->context->copy.keeps_role && chance(400);
+    h->running->promoted = h->context->copy.keeps_role && chance(500);
     if (h->running->promoted)
         trace(1, "%s is found promoted", h->running->name);
     oracle_count_copies();
@@ -523,6 +523,8 @@ static void handler_act(struct handler *h, enum copy_action action, const struct
         oracle_count_copies();
         if (chance(300)) /* An election. */
             agent_score(original, 1 + (uint32_t)rng_below(script(), sim.profile.machines), 10);
+        else if (chance(400))
+            promoted_restart_primary(h->running->name, script());
     }
     begin(h, dawdles ? rng_range(script(), 500, 5000) : rng_skewed(script(), 1, 300), false,
           on_acted);
@@ -613,6 +615,11 @@ static void handler_online(struct handler *h, const uint8_t *instructions, size_
     truth_begin(h);
     if (strcmp(h->context->type_name, DISK_TYPE) == 0 && sim.profile.level >= DISK_FENCING_LEVEL) {
         uv_timer_start(&h->step, on_mount, 1, 20);
+        return;
+    }
+    if (h->context->copy.keeps_role && chance(500)) {
+        promoted_disturb_take_over(h->context->copy.instance, script());
+        begin(h, rng_range(script(), 100, 1800), false, on_online);
         return;
     }
     begin(h, rng_skewed(script(), 2, sim.profile.slow_ms_max), chance(sim.profile.online_hangs),

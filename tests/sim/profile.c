@@ -40,6 +40,7 @@ static struct {
     [FEATURE_DEPENDENCIES] = {"dependencies", 250, true},
     [FEATURE_SETS] = {"sets", 250, true},
     [FEATURE_PROMOTED] = {"promoted", 400, true},
+    [FEATURE_HEAD_START] = {"head-start", 500, true},
     [FEATURE_HICCUPS] = {"hiccups", 120, true},
 };
 
@@ -73,6 +74,8 @@ bool feature_is_in(int feature, uint64_t seed)
 {
     struct profile s;
 
+    if (feature == FEATURE_HEAD_START)
+        return has_feature(seed, FEATURE_HEAD_START) && feature_is_in(FEATURE_PROMOTED, seed);
     if (feature != FEATURE_DUAL && feature != FEATURE_PROMOTED)
         return has_feature(seed, (enum feature)feature);
     profile_choose(&s, seed); /* It depends on other features. */

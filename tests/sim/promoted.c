@@ -1,6 +1,7 @@
 #include "tests/sim/promoted.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,13 +21,13 @@ static const struct database {
     {"pa", COPIES_ALL, 1, true},
     {"pb", 2, 1, false},
     {"pc", COPIES_ALL, 2, true},
+    {"pd", COPIES_ALL, 1, false},
 };
 enum { DATABASES = sizeof databases / sizeof databases[0] };
 
 /* ---------------------------------------------------------------- workload */
 
-#define CALL(format, ...) \
-    schedule_add(to, at_ms, "call c%u " format, 1 + (unsigned)(d - databases), __VA_ARGS__)
+#define CALL(format, ...) schedule_add(to, at_ms, "call c%u " format, DBA, __VA_ARGS__)
 
 static void create(struct schedule *to, struct rng *r, uint64_t at_ms, const struct database *d)
 {
@@ -57,7 +58,7 @@ static void meddle(struct schedule *to, struct rng *r, uint64_t at_ms, const str
     const char *n = d->name;
     char part = rng_chance(r, 500) ? 's' : 'g';
 
-    switch (rng_below(r, 12)) {
+    switch (rng_below(r, 13)) {
     case 0:
         CALL("group-offline name=%s.%c flags=1", n, part);
         at_ms = later_ms;
@@ -93,10 +94,22 @@ static void meddle(struct schedule *to, struct rng *r, uint64_t at_ms, const str
     case 8:
         CALL("group-online name=%s.%c flags=1", n, part);
         break;
+    case 9:
+        schedule_add(to, at_ms, "%s n%u", part == 's' ? "off" : "kill-daemon", node);
+        schedule_add(to, later_ms, "on n%u", node);
+        break;
     default:
         CALL("attribute-set name=master-%s other=n%u node=%u flags=%d expression=%d", n, node, node,
              ATTRIBUTE_REBOOT, (int)rng_below(r, 20) - 5);
     }
+}
+
+/* Undo what would keep `d` down for the rest of the history. */
+static void revive(struct schedule *to, struct rng *r, uint64_t at_ms, const struct database *d)
+{
+    CALL("node-resume name=n%u", 1 + (unsigned)rng_below(r, to->profile.machines));
+    CALL("group-online name=%s.s flags=1", d->name);
+    CALL("group-online name=%s.g flags=1", d->name);
 }
 
 void promoted_plan(struct schedule *to, uint64_t at_ms)
@@ -105,10 +118,51 @@ void promoted_plan(struct schedule *to, uint64_t at_ms)
 
     rng_seed(&r, to->seed, 197);
     unsigned first = (unsigned)rng_below(&r, DATABASES);
-    for (unsigned i = 0; i < 2; i++)
-        create(to, &r, at_ms, &databases[(first + i) % DATABASES]);
+    for (unsigned i = 0; i < 2; i++) {
+        const struct database *d = &databases[(first + i) % DATABASES];
+        struct rng same = r;
+
+        create(to, &r, at_ms, d);
+        create(to, &same, at_ms + 3000, d); /* A new cluster may not have had its level yet. */
+        for (uint64_t ms = at_ms; (ms += rng_range(&r, 3000, 9000)) < DURATION_MS;)
+            revive(to, &r, ms, d);
+    }
     while ((at_ms += rng_range(&r, 10, 2500)) < DURATION_MS)
         meddle(to, &r, at_ms, &databases[(first + rng_below(&r, 2)) % DATABASES]);
+}
+
+static void ask(void *text)
+{
+    client_ask(AGENT, text);
+}
+
+/* Make a call from inside a process. */
+__attribute__((format(printf, 2, 3))) static void ask_after(uint64_t ms, const char *format, ...)
+{
+    char *text = malloc(STEP_BYTES);
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(text, STEP_BYTES, format, args);
+    va_end(args);
+    event_at(sim.now_ns + ms * MS, NULL, ask, text, free);
+}
+
+void promoted_restart_primary(const char *copy, struct rng *r)
+{
+    ask_after(rng_range(r, 300, 3000), "resource-restart name=%s flags=1", copy);
+}
+
+void promoted_disturb_take_over(const char *original, struct rng *r)
+{
+    uint64_t ms = rng_below(r, 300);
+
+    ask_after(ms, "group-offline name=%s.g flags=1", original);
+    ms += rng_skewed(r, 1, 1500);
+    for (unsigned machine = 1; machine <= sim.profile.machines; machine++)
+        if (machine != sim.current->machine->id)
+            ask_after(ms, "group-online name=%s.g other=n%u flags=1", original, machine);
+    ask_after(ms, "group-online name=%s.g flags=1", original);
 }
 
 /* ------------------------------------------------------------------- agent */
@@ -121,23 +175,14 @@ bool agent_listens(const char *original)
     return false;
 }
 
-static void write_score(void *text)
-{
-    client_ask(5, text);
-}
-
 void agent_score(const char *original, uint32_t machine, int score)
 {
     const struct process *daemon = sim.current->machine->daemon;
 
     if (daemon == NULL || !daemon->started)
         return;
-    char *text = malloc(STEP_BYTES);
-
-    snprintf(text, STEP_BYTES,
-             "attribute-set name=master-%s other=n%u node=%u flags=%d expression=%d", original,
-             machine, daemon->daemon->self, ATTRIBUTE_REBOOT, score);
-    event_at(sim.now_ns, NULL, write_score, text, free);
+    ask_after(0, "attribute-set name=master-%s other=n%u node=%u flags=%d expression=%d", original,
+              machine, daemon->daemon->self, ATTRIBUTE_REBOOT, score);
 }
 
 /* ------------------------------------------------------------------ oracle */
@@ -177,6 +222,13 @@ static bool has_just_been_released(const struct cluster *c, const struct resourc
     return false;
 }
 
+/* `p` is the promotion on the node of a copy, or NULL. */
+static bool may_take_over(const struct resource *p)
+{
+    return p != NULL && (resource_visible_state(p) == RESOURCE_ONLINE_PENDING ||
+                         p->group->persistent_online || p->persistent == 1);
+}
+
 static void judge_copy(const struct cluster *c, const struct resource *copy, bool due)
 {
     const struct resource *p = copy_promotion(copy);
@@ -187,6 +239,10 @@ static void judge_copy(const struct cluster *c, const struct resource *copy, boo
     if (copy->state == RESOURCE_ONLINE && truth_is_promoted(copy->id) && !runs(p) &&
         !copy_is_promoted(copy))
         fail("[%" PRIu64 "] %s is promoted, and the cluster does not know", cluster_index(c),
+             copy->name);
+    if (resource_visible_state(copy) == RESOURCE_ONLINE && copy->group->state == GROUP_ONLINE &&
+        truth_is_promoted(copy->id) && !runs(p) && !may_take_over(p))
+        fail("[%" PRIu64 "] %s stays promoted, and no promotion is wanted there", cluster_index(c),
              copy->name);
 }
 

@@ -64,6 +64,7 @@ void faults_end(void); /* Everything is switched on and mended. */
 /* client.c: callers 1 to 5 are clients, one more looks after the machines. */
 enum { OPERATOR = 6 };
 enum { GRANTOR = 7, GRANTEE = 8 }; /* The clients that change rights, and that depend on them. */
+enum { DBA = 9, AGENT = 10 };      /* Those of promoted.c, which must not queue behind others. */
 void clients_init(void);
 void clients_release(void);
 void client_ask(unsigned client, const char *text); /* Waits for its turn. */

@@ -46,8 +46,10 @@ void sets_plan(struct schedule *to, uint64_t at_ms)
     struct rng r;
 
     rng_seed(&r, to->seed, 191);
-    for (size_t i = 0; i < sizeof limits / sizeof limits[0]; i++)
+    for (size_t i = 0; i < sizeof limits / sizeof limits[0]; i++) {
         plan_set(to, &r, at_ms, limits[i]);
+        plan_set(to, &r, at_ms + 3000, limits[i]); /* A new cluster may not have had its level. */
+    }
     for (; at_ms < DURATION_MS; at_ms += rng_range(&r, 10, 1500))
         plan_call(to, &r, at_ms);
 }
