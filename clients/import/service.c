@@ -147,6 +147,14 @@ static void shorten_address_budget(struct import *im, struct service *s)
         table_set(im, &s->table, "TerminateBudget", "1s");
 }
 
+/* Each failover waits for this budget. A cut-off PostgreSQL has no use for more: its shutdown waits
+ * for the standbys until it is killed. */
+static void shorten_demote_budget(struct import *im, struct service *s, struct service *promotion)
+{
+    if (strcmp(tree_text_at(&s->table, "type"), "ocf:heartbeat:pgsqlms") == 0)
+        table_set(im, &promotion->table, "TerminateBudget", "1s");
+}
+
 static void translate_meta(struct import *im, struct service *s)
 {
     struct cib_resource *r = s->primitive;
@@ -196,6 +204,7 @@ void service_translate(struct import *im, struct service *s, struct service *pro
     if (promotion != NULL) {
         table_set(im, &promotion->table, "type", "promotion");
         table_set(im, &promotion->table, "Of", s->name);
+        shorten_demote_budget(im, s, promotion);
         translate_meta(im, promotion);
     }
     settings_finish(im, &r->meta, meta_rulings);

@@ -390,6 +390,13 @@ def test_each_action_of_a_copy_keeps_its_time(timeouts, default, expected):
     assert [d.get(f"{action}Timeout") for action in ("Demote", "Stop", "Notify")] == expected
 
 
+@pytest.mark.parametrize("name, budget", [("pgsqlms", "1s"), ("redis", None)])
+def test_a_failover_does_not_wait_for_a_demote_that_cannot_finish(name, budget):
+    server = xml("primitive", "d", class_="ocf", provider="heartbeat", type=name)
+    promotion = Imported(xml("master", "m", server)).resources["d-promoted"]
+    assert promotion.get("TerminateBudget") == budget
+
+
 def test_a_primary_is_not_handed_over_without_its_promotion():
     parts = promotable("d"), xml("rsc_ticket", "t", rsc="ds", rsc_role="Promoted", ticket="east")
     result = Imported(*parts, status=state("n1", "master-d=5", d=8))
