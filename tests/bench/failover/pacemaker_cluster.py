@@ -176,3 +176,19 @@ class Pacemaker(Cluster):
         program = {"member": "corosync", "controller": "pacemaker-controld",
                    "executor": "pacemaker-execd"}[part]
         self.hosts[node].sh(f"kill -{name} $(pidof {program})")
+
+
+class PacemakerWithoutRealTime(Pacemaker):
+    """Three Corosyncs with the highest real-time priority can starve a machine with few CPUs."""
+
+    def corosync_conf(self) -> str:
+        return super().corosync_conf() + "system {\nsched_rr: no\nmove_to_root_cgroup: no\n}\n"
+
+    def install(self, host: Host) -> None:
+        super().install(host)
+        for unit in self.units:
+            host.write(f"/etc/systemd/system/{unit}.service.d/priority.conf",
+                       "[Service]\nRestrictRealtime=yes\n")
+        host.sh("systemctl daemon-reload")
+        assert not host.succeeds("systemd-run --wait -p RestrictRealtime=yes chrt --rr 1 true"), \
+            "systemd cannot deny real-time priority here"
