@@ -276,6 +276,19 @@ int run_resource_move(struct cli *cli)
                          .done = arena_printf(&cli->arena, "moved to group %s", to)});
 }
 
+static void warn_of_manual_roles(struct cli *cli)
+{
+    struct call call;
+
+    call_init(&call, "resource.get", false);
+    call_str(&call, "name", cli->operand);
+    if (value_get(cli_call_quietly(cli, &call), "role_text") != NULL)
+        fputs(
+            "! Switch primaries only with `holdfast group move`. A copy that you promote by hand\n"
+            "  is demoted again, and may lose its writes.\n",
+            cli->io->err);
+}
+
 int run_resource_maintenance(struct cli *cli)
 {
     bool on = strcmp(cli->rest[0], "on") == 0;
@@ -283,10 +296,14 @@ int run_resource_maintenance(struct cli *cli)
 
     call_init(&call, "resource.maintenance", true);
     sink_bool(call_value(&call, "on"), on);
-    return finish_checked(
+    int status = finish_checked(
         cli, &call, CLI_DONE,
         &(struct change){.doing = "being changed",
                          .done = on ? "in maintenance" : "no longer in maintenance"});
+
+    if (status == CLI_DONE && on)
+        warn_of_manual_roles(cli);
+    return status;
 }
 
 /* ------------------------------------------------------------- possible owners */

@@ -43,6 +43,13 @@ def test_a_switchover_by_hand_is_not_undone(nodes):
     assert "promote" not in s.calls("n1")
 
 
+def test_maintenance_of_a_resource_warns_of_a_switchover_by_hand(nodes):
+    s = service(nodes)
+    for name in s.name, s.promotion:
+        assert "promote by hand" in s.client.sh(f"holdfast resource maintenance {name} on 2>&1")
+        s.client.holdfast("resource", "maintenance", name, "off")
+
+
 @long
 def test_a_second_primary_is_demoted_outside_maintenance(nodes):
     s = service(nodes)
