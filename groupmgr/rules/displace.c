@@ -127,6 +127,22 @@ bool queued_start_displaces(const struct cluster *c, const struct group_record *
            !group_runs(g) && group_is_incomplete(g);
 }
 
+bool displacement_is_deferred(const struct cluster *c, const struct group_record *g)
+{
+    if (g->group.operation.wait != CAUSE_WAITS_FOR_CAPACITY)
+        return false;
+    for (unsigned i = 0; i < c->node_count; i++) {
+        const struct node_record *n = c->nodes[i];
+
+        if (n->giving_way == 0 || !preemption_suffices(g->needs, g->need_count, n, 0))
+            continue;
+        enum placement_rule rule = placement_exclusion(c, g, n, &(struct question){0});
+        if (rule == PLACEMENT_CAPACITY || rule == PLACEMENT_CHOSEN)
+            return true;
+    }
+    return c->promised.count >= QUEUED_PROMISES_MAX;
+}
+
 bool displacement_holds(const struct cluster *c, const struct group_record *g)
 {
     return must_keep_apart(c, g) && g->owner->giving_way > 0 &&

@@ -20,6 +20,9 @@ struct node_record *displace_for(struct cluster *c, const struct group_record *g
                                  const struct question *q);
 /* Return whether the queued operation of `g` is a start that may displace groups. */
 bool queued_start_displaces(const struct cluster *c, const struct group_record *g);
+/* Return whether that start leaves its rivals alone for now, because it lacks capacity and a
+ * preemption that is under way may free enough. */
+bool displacement_is_deferred(const struct cluster *c, const struct group_record *g);
 /* Return whether the queued operation of `g` must wait until all displaced groups on its owner have
  * stopped. Otherwise the first of them would start again, or their successor would leave. */
 bool displacement_holds(const struct cluster *c, const struct group_record *g);

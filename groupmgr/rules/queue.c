@@ -233,7 +233,7 @@ bool queue_try(struct cluster *c, struct group_record *g)
     bool preempts = wait == CAUSE_WAITS_FOR_CAPACITY && g->group.operation.kind != OPERATION_MOVE &&
                     preempt_for_queued(c, g);
     queue_keep(c, g, wait);
-    if (!preempts && queued_start_displaces(c, g))
+    if (!preempts && queued_start_displaces(c, g) && !displacement_is_deferred(c, g))
         displace_for(c, g, &(struct question){0});
     return false;
 }

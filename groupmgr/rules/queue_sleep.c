@@ -118,11 +118,24 @@ static bool sleeper_meets_rival(const struct sleeper *s, const struct node_recor
     return class_list_others(&s->group->apart, s->group, n) > 0;
 }
 
+/* Return whether `g` has a rival on `n` that is not being preempted already. */
+static bool rival_stays(const struct group_record *g, const struct node_record *n)
+{
+    for (unsigned i = 0; i < n->group_count; i++) {
+        const struct group_record *other = n->groups[i];
+
+        if (other->share.at != NULL && !other->share.gives_way && groups_are_rivals(g, other))
+            return true;
+    }
+    return false;
+}
+
 static bool sleeper_outranks_rivals(const struct sleeper *s, const struct node_record *n)
 {
     if (s->class != NULL && s->class->tops[n->slot] > s->displaces_below)
         return false;
-    return s->displaces_below > 0 && class_list_top(&s->group->apart, n) < s->displaces_below;
+    return s->displaces_below > 0 && class_list_top(&s->group->apart, n) < s->displaces_below &&
+           rival_stays(s->group, n);
 }
 
 /* Get an amount of `quantity` that no changed node has more capacity for. */
@@ -158,9 +171,8 @@ static uint64_t nodes_with_room(struct survey *v, const struct sleeper *s, uint6
     return fit;
 }
 
-/* Find out again which of the changed nodes have no capacity for the group, or keep it away.
- * Returns true if the group may be able to displace its rivals on one of them. */
-static bool sleeper_update(struct survey *v, struct sleeper *s)
+/* Find out again which of the changed nodes have no capacity for the group, or keep it away. */
+static void sleeper_update(struct survey *v, struct sleeper *s)
 {
     uint64_t changed = s->able & v->changed, recount = 0;
 
@@ -169,14 +181,9 @@ static bool sleeper_update(struct survey *v, struct sleeper *s)
     for (uint64_t bits = s->classes; bits != 0; bits &= bits - 1)
         recount |= v->changed_by_class[__builtin_ctzll(bits)] & changed;
     s->apart &= ~recount;
-    for (; recount != 0; recount &= recount - 1) {
-        if (!sleeper_meets_rival(s, first_of(v, recount)))
-            continue;
-        if (sleeper_outranks_rivals(s, first_of(v, recount)))
-            return true;
-        s->apart |= node_bit(first_of(v, recount));
-    }
-    return false;
+    for (; recount != 0; recount &= recount - 1)
+        if (sleeper_meets_rival(s, first_of(v, recount)))
+            s->apart |= node_bit(first_of(v, recount));
 }
 
 /* All that the accounts decide about a try, apart from preemption. */
@@ -218,6 +225,27 @@ static bool sleeper_may_preempt(const struct survey *v, struct sleeper *s)
             return true;
     }
     s->unchecked = 0;
+    return false;
+}
+
+/* Return whether a try may preempt or displace groups. This follows displacement_is_deferred(). */
+static bool sleeper_may_stop_others(const struct survey *v, struct sleeper *s)
+{
+    uint64_t rivals = s->displaces_below > 0 ? s->apart & s->unchecked : 0;
+
+    if (sleeper_may_preempt(v, s))
+        return true;
+    if (rivals == 0 || s->unchecked != 0) /* In the latter case preemption is deferred, too. */
+        return false;
+    if (s->preempts_below > 0 &&
+        (v->c->promised.count >= QUEUED_PROMISES_MAX ||
+         room_comes(v, s, s->preempts_on & ~s->apart & v->giving_way, 0))) {
+        s->unchecked |= rivals;
+        return false;
+    }
+    for (; rivals != 0; rivals &= rivals - 1)
+        if (sleeper_outranks_rivals(s, first_of(v, rivals)))
+            return true;
     return false;
 }
 
@@ -271,7 +299,8 @@ static bool sleeper_make(struct cluster *c, struct survey *v, struct group_recor
         s->preempts_on = placement_able_nodes(c, g, &(struct question){0});
     }
     s->displaces_below = queued_start_displaces(c, g) ? displaces_below(c, g) : 0;
-    return !sleeper_update(v, s) && !sleeper_may_preempt(v, s);
+    sleeper_update(v, s);
+    return !sleeper_may_stop_others(v, s);
 }
 
 /* ------------------------------------------------------------ all sleepers */
@@ -310,7 +339,8 @@ static struct group_record *sleepers_check(struct cluster *c, struct sleeper_wal
             continue;
         q->checks++;
         enum prospect was = sleeper_prospect(s);
-        if (sleeper_update(&v, s) || sleeper_prospect(s) != was || sleeper_may_preempt(&v, s))
+        sleeper_update(&v, s);
+        if (sleeper_prospect(s) != was || sleeper_may_stop_others(&v, s))
             return s->group;
     }
     return NULL;
@@ -395,8 +425,9 @@ const char *queue_sleep_fault(const struct cluster *c)
             continue;
         const struct operation *op = &g->group.operation;
         MUST(queue_obstacle(asked, g) == op->wait);
-        MUST(!queued_start_displaces(c, g) ||
-             displacement_node(c, g, &(struct question){0}) == NULL);
+        const struct node_record *n =
+            queued_start_displaces(c, g) ? displacement_node(c, g, &(struct question){0}) : NULL;
+        MUST(n == NULL || !rival_stays(g, n) || displacement_is_deferred(c, g));
         MUST(op->wait != CAUSE_WAITS_FOR_CAPACITY || op->kind == OPERATION_MOVE ||
              !preemption_is_due(c, g));
     }

@@ -191,7 +191,8 @@ void group_configured(struct cluster *c, struct group_record *g)
          * groups are still tried, since the new Priority may allow preemption. */
         if (g->share.at != NULL && (g->need_count > 0 || g->apart.count > 0))
             room_freed(c);
-        if (g->share.at != NULL && g->apart.count > 0) {
+        bool keeps_priority = g->victim.on != NULL && g->victim.priority == g->group.priority;
+        if (g->share.at != NULL && g->apart.count > 0 && !keeps_priority) {
             class_list_count(&g->apart, g->share.at, 0); /* Clears the cache of priorities. */
             if (c->settings.enforced_anti_affinity != 0)
                 queue_note_place(c, g, g->share.at);
