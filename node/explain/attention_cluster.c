@@ -162,8 +162,8 @@ static void explain_manual_primary(const struct finder *f, const struct resource
     const char *node = cluster_node_name(f->facts->cluster, copy->group->owner);
     const char *keep =
         here != NULL ? arena_printf(f->a, "`holdfast group online %s`", shell_operand(g->name).text)
-                     : arena_printf(f->a, "`holdfast group move %s --to %s`",
-                                    shell_operand(g->name).text, shell_operand(node).text);
+                     : arena_printf(f->a, "`holdfast group move %s`",
+                                    shell_operand_with(g->name, "--to", node).text);
 
     item->text = arena_printf(
         f->a, "the cluster stays in maintenance, because %s was promoted by hand", copy->name);
