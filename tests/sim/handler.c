@@ -33,9 +33,9 @@ struct running {
     struct handler *handler;
     struct run *run;
     struct mount *mount; /* NULL: it is no disk. */
-    bool ending;   /* Terminated; its processes are on their way out. */
-    bool suspended; /* Frozen; it stays so if it is killed. */
-    bool outlives; /* Them, until its machine is off (SelfFencing). */
+    bool ending;         /* Terminated; its processes are on their way out. */
+    bool suspended;      /* Frozen; it stays so if it is killed. */
+    bool outlives;       /* Them, until its machine is off (SelfFencing). */
     bool promoted;
     struct running *prev, *next;
 };

@@ -15,7 +15,7 @@
 
 static struct rpc_server *servers;
 static struct rpc_server *former_servers; /* Of ended processes; connections still point to them. */
-static struct rpc_dial *dials; /* All ever begun. */
+static struct rpc_dial *dials;            /* All ever begun. */
 
 /* ------------------------------------------------------------------ servers */
 
