@@ -58,6 +58,7 @@ def import_and_start(servers: Servers) -> str:
     host.write("/root/cib.xml", '<cib validate-with="pacemaker-3.7" admin_epoch="0" epoch="1" '
                f'num_updates="0">{configuration(servers)}<status/></cib>')
     host.sh("""holdfast import pacemaker /root/cib.xml >/root/cluster.toml
+               sed -i 's/[*]\\{8\\}/secret/' /root/cluster.toml  # The import redacts passwords.
                holdfast apply /root/cluster.toml --yes""")
     group, = {str(r["group"]).partition("@")[0] for r in host.ask("resource", "list")
               if r["type"] == "Promotion"}

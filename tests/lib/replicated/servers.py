@@ -171,38 +171,65 @@ class Pgsql(Pgsqlms):
             "\nmv ", f"\nrm -f {self.parameters['tmpdir']}/PGSQL.lock\nmv "))
 
 
-class Galera(Sql):
+def install_mariadb(host: Host, settings: str) -> None:
+    host.write("/etc/mysql/mariadb.conf.d/99-replication.cnf", textwrap.dedent("""\
+        [mysqld]
+        bind_address = 0.0.0.0
+        skip_name_resolve
+        binlog_format = row
+        innodb_log_file_size = 8M
+        innodb_use_native_aio = 0
+        """) + settings)
+    host.sh("""rm -rf /var/lib/mysql; install -d -o mysql /var/log/mysql /run/mysqld
+               mariadb-install-db --user=mysql --skip-test-db""")
+
+
+def create_table(host: Host, option: str, more_sql: str = "") -> None:
+    host.sh(f"""
+        mariadbd --user=mysql {option} &
+        until mariadb -e 'CREATE DATABASE d'; do kill -0 $!; sleep 0.2; done
+        mariadb d -e 'CREATE TABLE t (n int PRIMARY KEY); CREATE USER client;
+                      GRANT ALL ON t TO client; {more_sql} SHUTDOWN'
+        wait""")
+
+
+class Mysql(Sql):
+    """Its agent makes the server read-only in `pre demote`, and not in `demote`."""
+    agent = "heartbeat:mysql"
+    parameters = {"binary": "/usr/sbin/mariadbd", "replication_user": "replicator",
+                  "replication_passwd": "secret"}
+    is_synchronous = False
+
+    def prepare(self) -> None:
+        for number, host in enumerate(self.hosts, 1):
+            install_mariadb(host, f"server_id = {number}\nlog_bin\nread_only\n")
+            create_table(host, "--skip-log-bin",
+                         'GRANT ALL ON *.* TO replicator IDENTIFIED BY "secret";')
+
+    def connect(self, host: Host) -> Any:
+        return pymysql.connect(host=host.address, user="client", database="d", autocommit=True,
+                               connect_timeout=2, read_timeout=5)
+
+    def is_primary(self, link: Any) -> bool:
+        return self.query(link, "SELECT @@read_only") == [0]
+
+
+class Galera(Mysql):
     agent = "heartbeat:galera"
     parameters = {"wsrep_cluster_address": "gcomm://n1,n2,n3", "check_user": "root"}
     primaries = 3
+    is_synchronous = True
 
     def prepare(self) -> None:
         for host in self.hosts:
-            host.write("/etc/mysql/mariadb.conf.d/99-galera.cnf", textwrap.dedent(f"""\
-                [mysqld]
-                bind_address = 0.0.0.0
-                skip_name_resolve
-                binlog_format = row
-                innodb_log_file_size = 8M
-                innodb_use_native_aio = 0
+            install_mariadb(host, textwrap.dedent(f"""\
                 wsrep_on = on
                 wsrep_provider = /usr/lib/galera/libgalera_smm.so
                 wsrep_provider_options = gcache.size=16M
                 wsrep_cluster_address = gcomm://n1,n2,n3
                 wsrep_node_address = {host.address}
                 """))
-            host.sh("""rm -rf /var/lib/mysql; install -d -o mysql /var/log/mysql /run/mysqld
-                       mariadb-install-db --user=mysql --skip-test-db""")
-        self.hosts[0].sh("""
-            mariadbd --user=mysql --wsrep-new-cluster &
-            until mariadb -e 'CREATE DATABASE d'; do kill -0 $!; sleep 0.2; done
-            mariadb d -e 'CREATE TABLE t (n int PRIMARY KEY); CREATE USER client;
-                          GRANT ALL ON t TO client; SHUTDOWN'
-            wait""")
-
-    def connect(self, host: Host) -> Any:
-        return pymysql.connect(host=host.address, user="client", database="d", autocommit=True,
-                               connect_timeout=2, read_timeout=5)
+        create_table(self.hosts[0], "--wsrep-new-cluster")
 
     def is_primary(self, link: Any) -> bool:
         return self.query(link, "SHOW STATUS LIKE 'wsrep_cluster_status'") == ["Primary"]

@@ -10,7 +10,7 @@ from hosts import cluster, wait_for
 from paths import TOP
 from replicated import cib
 from replicated.client import PATIENCE_S, Client
-from replicated.servers import Galera, Pgsql, Pgsqlms, Redis, Stateful, how_to
+from replicated.servers import Galera, Mysql, Pgsql, Pgsqlms, Redis, Stateful, how_to
 
 LEASE_MS = int(os.environ.get("LEASE_MS") or 5000)
 LOGS = {"events": "holdfast events --since -1h; holdfast node attributes; holdfast export",
@@ -136,7 +136,7 @@ def trial_of(kind):
                 keep_logs(hosts)
 
 
-@pytest.mark.parametrize("kind", [Stateful, Redis, Pgsqlms, Pgsql, Galera])
+@pytest.mark.parametrize("kind", [Stateful, Redis, Pgsqlms, Pgsql, Mysql, Galera])
 def test_imported_servers_survive(kind):
     with trial_of(kind) as trial:
         with trial.step("start"):
