@@ -175,7 +175,8 @@ static uint64_t longest_budget_ms(struct driver *d)
 
 /* With the disk detached first, DRBD treats this node as a crashed primary, and not as one half of
  * a split brain. A frozen write that has reached the local disk still completes with success. So
- * this waits until no service is left that could acknowledge it. */
+ * this waits until no process or floating IP is left that could acknowledge it. A server in the
+ * kernel still can, at the node's own address. */
 void drbd_release_frozen(const struct instance *in)
 {
     static const char script[] =

@@ -5,18 +5,37 @@ import contextlib
 import itertools
 import secrets
 import socket
+import sys
 import textwrap
 import time
 
 from database import repeating_beside
-from machines import at_once
+from machines import at_once, wait_for
 from nfs_client import Server
 from paths import TOP
 from storage_guest import BOOT, CLIENTS, SHELL_PORT, LeanGuest, address, socket_in
-from storage_lab import API_PORT, PATIENCE_S, Lab, Node, storage_lab, timing, until
+from storage_lab import API_PORT, PATIENCE_S, Lab, Node, storage_lab, timing
 
 FLOATING = address(CLIENTS, 80)
+
+# systemd gets only the units of NFS. The agent lists all units, which is slow in an emulation.
+SYSTEMD = """
+cd usr/lib/systemd
+mkdir /changes/system /changes/system-generators
+cp -P system/*nfs* system/rpc* system/n[es]*.target /own/opt/shell.service /changes/system
+cp system-generators/rpc-pipefs-generator /changes/system-generators
+for directory in system system-generators; do mount --bind /changes/$directory $directory; done
+mount -t tmpfs tmpfs /root/etc/systemd/system
+mkdir -m 1777 /root/run/rpcbind
+exec switch_root /root /lib/systemd/systemd --unit=shell.service --show-status=0
+"""
+
 Write = collections.namedtuple("Write", "number host sent acknowledged")
+
+
+def until(condition, what):
+    """Polls slowly, because each question makes the leader contact both guests."""
+    return wait_for(lambda: condition() or time.sleep(2), what, 2 * PATIENCE_S)
 
 
 def manual(containing):
@@ -34,12 +53,9 @@ class DrbdNode(Node):
         super().__init__(lab, number)
         self.options = f"-drive file=../lun{number},format=raw,if=none,id=lun " \
             "-device virtio-blk-pci,drive=lun"
-        self.mask_units()
-        for unit in ("nfs-server.service", "rpcbind.service", "rpcbind.socket"):
-            (self.own / "etc/systemd/system" / unit).unlink(missing_ok=True)
-        self.write("/opt/boot", BOOT.replace(
-            "/bin/busybox init", "/lib/systemd/systemd --unit=shell.service --show-status=0"))
-        self.write("/etc/systemd/system/shell.service",
+        self.write("/opt/boot", BOOT[:BOOT.index("exec switch_root")] + SYSTEMD)
+        self.write("/opt/shell.service",
+                   "[Unit]\nDefaultDependencies=no\nWants=rpcbind.socket\n"
                    "[Service]\nDelegate=yes\n"
                    f"ExecStart=busybox nc -ll -p {SHELL_PORT} -e /bin/dash")
         self.write("/etc/resolv.conf", "")
@@ -127,4 +143,4 @@ class Clients(contextlib.ExitStack):
         assert not [one for one in writes if data[one.number:one.number + 1] != b"x"]
         times = [one.acknowledged for one in writes if one.host == FLOATING]
         gap = max(later - earlier for earlier, later in zip(times, times[1:]))
-        print(f"{len(writes)} writes, none lost; the longest pause was {gap:.0f} s")
+        print(f"{len(writes)} writes, none lost; longest pause {gap:.0f} s", file=sys.stderr)

@@ -1,24 +1,19 @@
 """NFS on DRBD under faults: as the how-to sets it up, and as imported from Pacemaker."""
 
 import contextlib
-import os
 import pathlib
 
 import pytest
-from drbd_lab import Clients, drbd_lab, manual
+from drbd_lab import Clients, drbd_lab, manual, until
 from rounds import in_lab
 from storage_guest import CLUSTER, PATH_1
-from storage_lab import until
-
-pytestmark = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_DRBD"),
-                                reason="needs a core for each guest: HOLDFAST_TEST_DRBD=1")
 
 CIB = pathlib.Path(__file__).with_name("drbd_nfs.xml")
 WARNING = "can lose acknowledged writes"
 
 
 def set_up(lab, origin):
-    n1, n2 = lab.nodes
+    n1 = lab.nodes[0]
     until(lambda: {"n1", "n2"}
           <= set((lab.ask("type show ocf:linbit:drbd") or {}).get("nodes", [])),
           "both nodes have reported the agent")
@@ -27,15 +22,16 @@ def set_up(lab, origin):
     else:
         lab.holdfast(f"import pacemaker {CIB} >cluster.toml")
         lab.holdfast("apply --yes cluster.toml")
-    for name in ("disk", "server", "export"):  # For emulated CPUs.
-        lab.holdfast(f"resource set {name} StartTimeout=4min MonitorTimeout=2min "
-                     "LooksAlivePollInterval=30s")
+    # On emulated CPUs each action of an agent takes many seconds. The budget stays the how-to's.
+    for name in ["disk", "server", "export"] + ["files", "address"] * (origin == "cib"):
+        lab.holdfast(f"resource set {name} StartTimeout=4min StopTimeout=3min MonitorTimeout=2min "
+                     + "TerminateBudget=30s" * (name != "address"))
+        time = "2min" if name == "disk" else "10min"
+        lab.holdfast(f"resource set {name} LooksAlivePollInterval={time} "
+                     f"IsAlivePollInterval={time}")
     lab.holdfast("cluster set QuarantineThreshold=0")
     n1.sh(manual("group online"))
     lab.wait_until_in_sync()
-    if origin == "how-to":
-        n1.sh(manual("group move"))
-        assert lab.is_online("nfs", n2)
 
 
 @contextlib.contextmanager
@@ -45,9 +41,8 @@ def served(logs, origin):
         yield lab
 
 
-@pytest.fixture(scope="module", params=[in_lab(f"drbd-{one}", one) for one in ("cib", "how-to")])
-def origin(request):
-    return request.param
+def set_up_by(*origins):
+    return pytest.mark.parametrize("origin", [in_lab(f"drbd-{one}", one) for one in origins])
 
 
 @contextlib.contextmanager
@@ -66,14 +61,16 @@ def scene(shared, origin):
         yield made
 
 
+@set_up_by("cib", "how-to")
 def test_hand_over(scene):
     lab, clients, old, new = scene
     status = lab.try_holdfast("cluster status").stdout
     assert "disks" in status and WARNING not in status and "fencing" not in status
-    lab.holdfast(f"group move nfs --to {new.name} --wait")
+    old.sh(manual("group move").replace("n2", new.name))
     clients.check(old, new)
 
 
+@set_up_by("cib", "how-to")
 def test_killed_primary(scene):
     lab, clients, old, new = scene
     old.kill()
@@ -84,8 +81,7 @@ def test_killed_primary(scene):
     clients.check(old, new)
 
 
-@pytest.mark.parametrize("networks", [[CLUSTER], [CLUSTER, PATH_1]], ids=["cluster", "both"])
-def test_cut_off_primary(scene, networks):
+def cut_off(scene, networks):
     lab, clients, old, new = scene
     for network in networks:
         old.cut(network)
@@ -96,6 +92,17 @@ def test_cut_off_primary(scene, networks):
     clients.check(old, new)
 
 
+@set_up_by("cib", "how-to")
+def test_cut_off_primary(scene):
+    cut_off(scene, [CLUSTER, PATH_1])
+
+
+@set_up_by("cib")
+def test_cut_off_primary_that_still_replicates(scene):
+    cut_off(scene, [CLUSTER])
+
+
+@set_up_by("how-to")
 def test_a_stale_replica_is_not_promoted(scene):
     lab, clients, primary, stale = scene
     stale.cut(PATH_1)
@@ -115,6 +122,20 @@ def test_a_stale_replica_is_not_promoted(scene):
     clients.check(primary, stale)
 
 
+@set_up_by("how-to")
+def test_writes_resume_after_a_failed_handler(scene):
+    lab, clients, primary, stale = scene
+    primary.sh("sed -i.good 's, fence-peer .*, fence-peer /bin/false;,' /etc/drbd.d/nfs.res")
+    stale.cut(PATH_1)
+    until(lambda: lab.attributes("outdated-disk") == {stale.name}, "a check fences the peer")
+    clients.wait_for_writes(primary)
+    primary.sh("dmesg | grep 'fence-peer helper broken'; cd /etc/drbd.d; mv nfs.res.good nfs.res")
+    stale.reconnect(PATH_1)
+    lab.wait_until_in_sync()
+    clients.check(primary)
+
+
+@set_up_by("how-to")
 def test_missing_fencing_needs_attention(scene):
     lab, _, _, node = scene
     for edit, advice in (("/ fence-peer/d", "drbd-fence-peer"), ("s/and-stonith/only/", "stonith")):
