@@ -43,6 +43,11 @@ class Client:
         return names - {value["name"] for value in key["values"]}
 
 
+def detach_logs(node):
+    """Beside a writable network file system, no process is suspended. Open logs keep working."""
+    node.sh("umount --lazy /var/log/lab")
+
+
 @contextlib.contextmanager
 def two_nodes(logs, target):
     with storage_lab(logs, target, third_voter=False) as lab, contextlib.ExitStack() as stack:
@@ -50,6 +55,7 @@ def two_nodes(logs, target):
         lab.nodes[0].sh(f"holdfast cluster witness --disk {lab.nodes[0].device()}")
         clients = {node: Client(node) for node in lab.nodes}
         for node, client in clients.items():
+            detach_logs(node)
             lab.holdfast(f"registry set {node.name} created yes")
             lab.holdfast(f"group create of-{node.name}")
             lab.holdfast(f"resource create of-{node.name}/sleep-{node.name} --type process "
@@ -80,8 +86,8 @@ def sleepers(node):
 
 
 def is_frozen_or_gone(node, pid):
-    return node.try_sh(f"grep do_freezer_trap /proc/{pid}/wchan || test ! -e /proc/{pid}"
-                       ).returncode == 0
+    events = f"/sys/fs/cgroup$(sed -n s/^0:://p /proc/{pid}/cgroup)/cgroup.events"
+    return node.try_sh(f'grep -x "frozen 1" "{events}" || test ! -e /proc/{pid}').returncode == 0
 
 
 def survive(lab, clients, victim, fault):
@@ -107,6 +113,8 @@ def survive(lab, clients, victim, fault):
     assert writers() == [winner], "both sides continued"
     (victim.boot if fault == "killed" else victim.reconnect)()
     lab.wait_for_return(loser)
+    if fault == "killed":
+        detach_logs(victim)
     seconds = clients[winner].acknowledged(begun)[0].ended - begun
     return f"{winner.name} continued after {seconds:.1f} s"
 
