@@ -671,6 +671,16 @@ static void note_settling(struct cluster *c, bool all)
     }
 }
 
+/* A call for a set also waits for the delayed starts of members. Such a delay ends without an event
+ * if nothing is left to start. */
+static void note_sets(struct cluster *c)
+{
+    for (const struct group_record *set = c->sets; set != NULL; set = set->next)
+        for (struct outcome_record *o = outcomes_of_group(c, set->group.id); o != NULL;
+             o = o->next_of_group)
+            note(c, o);
+}
+
 void outcomes_follow(struct cluster *c, unsigned first)
 {
     struct outcome_store *store = c->outcomes;
@@ -685,6 +695,8 @@ void outcomes_follow(struct cluster *c, unsigned first)
     }
     if (all || proofs)
         note_settling(c, all);
+    if (store->open != NULL && c->command == COMMAND_PULSE)
+        note_sets(c);
     while (store->noted != NULL) {
         struct outcome_record *o = store->noted;
 
