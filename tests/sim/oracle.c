@@ -325,6 +325,9 @@ static void judge(const struct cluster *c, const struct command *cmd, const stru
         /* What fell due just before the call was still wanted then. */
         if (takes_back(cmd->kind) && e->command == COMMAND_TICK)
             continue;
+        /* A provider's offline fails, too, if a dependent refuses to stop. */
+        if (e->object == OBJECT_GROUP && e->cause == CAUSE_STAYED_ONLINE && e->code != 0)
+            forget_told(e->id);
         if (e->object == OBJECT_RESOURCE) {
             judge_resource(c, e);
             judge_maintenance(c, cmd, e);
