@@ -51,7 +51,9 @@ static void ask_for_probe(struct resource *r)
     if (r->state != RESOURCE_ONLINE || !r->with_cluster)
         return;
     r->maintenance = r->with_cluster = false;
-    r->owes_probe = true;
+    /* A copy is not checked while its promotion has a maintenance of its own. */
+    const struct resource *p = r->original != NULL ? copy_promotion(r) : NULL;
+    r->owes_probe = p == NULL || !p->maintenance || p->with_cluster || role_has(r, ROLE_MANUAL);
 }
 
 void cluster_maintenance_probe(struct cluster *c)

@@ -164,7 +164,7 @@ static void promotion_follow(const struct resource *p)
     if (p->state == RESOURCE_ONLINE_PENDING && copy->fenced_by_self &&
         copy->budget_ms > p->budget_ms)
         resource_record(p)->resource.budget_ms = copy->budget_ms;
-    if (copy->owes_probe) /* Its node holds the report back while the role is in doubt. */
+    if (copy->owes_probe) /* The owner holds the report back while the role is in doubt. */
         role_note_change(copy);
     if (p->state == RESOURCE_ONLINE)
         role_change(copy, ROLE_FOUND | ROLE_MANUAL | ROLE_DEMOTING,

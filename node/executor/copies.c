@@ -118,9 +118,10 @@ bool executor_is_stray_primary(const struct local *l, const struct resource *r)
 
 void executor_follow_maintenance(const struct executor *x, const struct resource *r)
 {
-    const struct resource *promotion = r->original != NULL ? copy_promotion(r) : NULL;
+    const struct resource *p = r->original != NULL ? copy_promotion(r) : NULL;
     const struct local *l = executor_local(x, r->id);
-    bool unwatched = r->maintenance || (promotion != NULL && promotion->maintenance);
+    /* The cluster's maintenance covers a failed promotion until its copy has been checked. */
+    bool unwatched = r->maintenance || (p != NULL && p->maintenance && !p->with_cluster);
 
     if (l != NULL && l->state == MONITOR_ONLINE && l->unwatched != unwatched)
         monitor_watch(x->monitor, r->id, r->operation, !unwatched);

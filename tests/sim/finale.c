@@ -478,8 +478,13 @@ static void end_maintenance(void)
         return;
     client_ask(1, "cluster-maintenance flags=0");
     rest("after the maintenance");
-    if (!sim.failed && leader() != NULL && cluster_in_maintenance(copy_of(leader())))
-        fail("the maintenance of the cluster does not end");
+    if (sim.failed || leader() == NULL || !cluster_in_maintenance(copy_of(leader())))
+        return;
+    for (const struct group *g = NULL; (g = cluster_next_group(copy_of(leader()), g)) != NULL;)
+        for (unsigned i = 0; i < g->resource_count; i++)
+            if (g->resources[i]->owes_probe)
+                fail("%s is not checked after the maintenance", g->resources[i]->name);
+    fail("the maintenance of the cluster does not end");
 }
 
 void finale_run(void)
