@@ -317,8 +317,10 @@ static bool report(struct executor *x, struct local *l, enum report_event event,
     if (l->reporting > 0)
         return false;
     l->told_outcome = is_outcome(event);
-    /* The facts about a copy go into the command of its start, so that none is lost alone. */
-    bool has_facts = event == REPORT_ONLINE && (l->listens || l->promoted);
+    /* The facts about a copy go into the command of its start, so that none is lost alone. If
+     * that start was interrupted, a refused stop is the first report that the copy runs. */
+    bool has_facts =
+        (event == REPORT_ONLINE || event == REPORT_STAYS_ONLINE) && (l->listens || l->promoted);
     if (x->queued + (has_facts ? 2 : 0) >= REPORTS_PER_COMMAND_MAX)
         send_reports(x);
     if (has_facts && l->listens)
