@@ -194,6 +194,7 @@ uint32_t apply_group_offline(struct cluster *c, const struct command *cmd, struc
     uint32_t code = call_check(c, cmd, OFFLINE_FLAGS, reply, &g);
     bool was_online;
 
+    assert(code != 0 || g != NULL);
     if (code == 0 && !offline_interrupts(c, g))
         code = group_operable_check(g, reply);
     if (code == 0)
