@@ -188,3 +188,26 @@ def test_two_primaries_are_found(pair):
     said = plant(pair, Things([], None, {f"{services.SEEN}/role": ("primary", "role")}),
                  f"{services.AGENT} promote", f"{services.AGENT} demote")
     assert said.startswith("two primaries")
+
+
+@pytest.mark.parametrize("goes_on", [False, True])
+def test_what_was_written_during_a_power_cut_is_not_dated_after_the_boot(tmp_path, goes_on):
+    nodes = [types.SimpleNamespace(name=name, path=lambda _, name=name: tmp_path / name)
+             for name in ("n1", "n2")]
+    things, off = Things([], None, {"box": ("container", "box")}), set()
+
+    def beat(*files):
+        for _ in range(4):
+            for file in files:
+                file.write(b"\n")
+            observer.look()
+
+    with contextlib.closing(Observer(nodes, things, itertools.count().__next__, off)) as observer:
+        observer.look()
+        off.add("n1")
+        with open(tmp_path / "n1", "wb", 0) as first, open(tmp_path / "n2", "wb", 0) as second:
+            beat(first)
+            beat(second)
+            off.clear()
+            beat(second, *[first] * goes_on)
+    assert bool(found(observer.lives)) == goes_on

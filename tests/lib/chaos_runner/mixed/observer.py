@@ -73,6 +73,9 @@ class Observer(threading.Thread):
         self.reserved: set[str] = set()  # Nodes whose present mount has had the reservation.
         self.tails: dict[tuple[str, str], Tail] = {}
         self.looked_at = now()
+        # When each file was last looked for. One that is made during a power cut is found only
+        # after the boot.
+        self.sought_at: dict[tuple[str, str], float] = {}
         self.longest_break = 0.0
         self.stopping = threading.Event()
 
@@ -134,7 +137,8 @@ class Observer(threading.Thread):
         key, new = (host.name, path), None
         with contextlib.suppress(OSError):
             if host.name not in self.off:
-                new = Tail(os.open(host.path(path), os.O_RDONLY), self.looked_at)
+                since, self.sought_at[key] = self.sought_at.get(key, self.looked_at), self.now()
+                new = Tail(os.open(host.path(path), os.O_RDONLY), since)
                 host.path(path).unlink()
         if key in self.tails:
             self.read(host, path, self.tails[key])
