@@ -1,7 +1,11 @@
 """Promoted agents after an operator or a lost lease has changed them without the cluster."""
+import os
+
 import pytest
 from hosts import cluster, wait_for
-from test_promoted_agents import PATIENCE, Service, install, long
+from replica_agent import PATIENCE, Service, install
+
+long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
 
 
 @pytest.fixture(scope="module")
