@@ -87,7 +87,7 @@ def test_a_copy_that_is_found_promoted(nodes, is_wanted):
 
 def test_an_agent_may_give_up_the_role_in_its_notification(nodes):
     """As mysql does."""
-    s = Service(nodes)
+    s = Service(nodes, budget="30s")
     s.shared("kernel").touch()
     s.shared("role").mkdir()
     s.before("up primary", "").before("monitor", "crm_master -l reboot -v 10")
@@ -106,7 +106,7 @@ def test_an_agent_may_give_up_the_role_in_its_notification(nodes):
 
 
 def test_demote_and_stop_have_their_own_timeouts(nodes):
-    s = Service(nodes)
+    s = Service(nodes, budget="30s")
     s.client.holdfast("resource", "set", s.name, "DemoteTimeout=20min")
     s.start().client.holdfast("group", "move", s.group, "--to", "n2", "--wait")
     assert s.meta("demote")["timeout"] == "1200000"
