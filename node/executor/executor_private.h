@@ -40,7 +40,7 @@ struct local {
     uint64_t refused;               /* The last life that was refused for an ailing provider. */
     bool startable_told;            /* The repair of its provider was reported. */
     uint64_t walk, ailing_provider; /* The last result of executor_ailing_provider(). */
-    bool ended;                     /* The resource has stopped by itself. */
+    bool ended;                     /* The resource has stopped without a request. */
     char *obstacle;                 /* Reason why the resource cannot end yet; NULL: none. */
     char *notice;                   /* As in struct monitor_resource. */
     bool notice_warns;

@@ -467,8 +467,8 @@ bool members_hear_majority(const struct members *m)
  * log: after a restart the state is empty until a leader says how much of the log is committed, and
  * if this node has a new address, the leader does not find it at once.
  *
- * A non-voter asks one voter and one non-voter at a time, and a voter asks one non-voter. All nodes
- * are without a leader together, and thousands of their calls would delay the election. */
+ * In each round a voter asks all voters, and a non-voter asks one of them; both ask one non-voter.
+ * All nodes lose the leader together, and thousands of their calls would delay the election. */
 static void probe(struct members *m, uint64_t now)
 {
     enum consensus_role role;

@@ -1,7 +1,8 @@
 /* Small authenticated messages between nodes, which wait for no retransmission by TCP.
  *
  * A message goes by UDP to each address of the other node; each address is one path. While no path
- * is known to work, the message also goes over the connection (peers.h). The receiver answers or
+ * is known to work, the message also goes over the connection (peers.h); in the first second after
+ * an answer by UDP, only if no earlier message is still unanswered there. The receiver answers or
  * acknowledges each copy on the way by which it came, so the traffic itself probes the paths.
  *
  * Messages and answers may be lost, late, out of order or repeated: a handler runs once for each
