@@ -83,8 +83,8 @@ static void answered(uint32_t code, const char *message, const struct value *res
     value_get_bool(result, "waiting", &m->waiting);
 }
 
-/* Ask all members that are connected. Returns true if every member was asked and no answer is
- * pending. */
+/* Ask all members that are connected. Returns true if every member has answered. A connection that
+ * breaks says nothing about the member, which needs the whole time to answer by UDP. */
 static bool ask(struct survey *s)
 {
     bool all = true;
@@ -102,9 +102,11 @@ static bool ask(struct survey *s)
             s->out++;
             rpc_call(conn, "peer.log", NULL, ANSWER_MS, answered, m);
         }
-        all &= m->asked;
+        if (!m->reached)
+            datagrams_send(peers_datagrams(s->config.peers), m->id, DATAGRAM_PROBE, NULL, 0);
+        all &= m->reached;
     }
-    return all && s->out == 0;
+    return all;
 }
 
 static void on_timer(uv_timer_t *timer)

@@ -4,6 +4,7 @@ start a second instance."""
 import os
 import signal
 import subprocess
+import time
 
 import pytest
 from fault_clusters import SETTINGS, ask, cluster_of
@@ -83,6 +84,9 @@ def test_recovery_is_refused_while_a_majority_answers_by_udp():
         wait_for(lambda: ask(c, "n1", "node.metrics")["datagrams"]["udp"] > 50)
         for node in c.names:
             block_tcp(c, node)
+        began = time.monotonic()
+        ask(c, "n1", "cluster.survey")
+        assert time.monotonic() - began > 1.4, "a failed call must not cut the wait for UDP short"
         wait_for(lambda: ask(c, "n1", "cluster.status", stale=True)["leader"] is None)
         survey = ask(c, "n1", "cluster.survey")
         with pytest.raises(Refused, match="UDP"):
