@@ -11,7 +11,7 @@
 #include "resources/link/monitor_link.h"
 #include "tests/sim/oracle.h"
 
-enum { LOOK_MS = 50, BEFORE_MS = 500, LATE_MS = 300 };
+enum { LOOK_MS = 50, BEFORE_MS = 500, LATE_MS = 300, HEALING_MS = 1500 };
 
 static struct {
     uint64_t network_ns; /* Nothing is wrong with it since then. */
@@ -210,6 +210,11 @@ void oracle_judge_death(const struct cluster *c, const struct command *cmd, uint
         since.lead_ns + 2 * (uint64_t)leader->machine->config->timing.election_ms * MS;
     if (due < listened)
         due = listened;
+    /* After it was without a majority, it waits for the other paths (struct contact). */
+    uint64_t joined = sim.now_ns - (HEALING_MS + LATE_MS) * MS;
+    if (since.network_ns > joined || !oracle_is_majority(well_before(joined)) ||
+        !is_well_since(leader->machine, joined))
+        return;
     /* A leader takes up what it has heard, and looks, with each pulse. */
     due += leader->machine->config->timing.pulse_ms * MS;
     if (sim.now_ns > due + LATE_MS * MS)
