@@ -16,6 +16,8 @@ export class Problem extends Error {
         super(details.detail ?? details.title ?? 'The request has failed.');
         /** The HTTP status; 0: no answer came. */
         this.status = details.status ?? 0;
+        this.reason = details.reason ?? '';
+        this.subject = details.subject ?? '';
         this.daemonGone = details.code === DAEMON_GONE;
         this.elsewhere = details.code === SESSION_ELSEWHERE;
         this.notReady = details.code === NOT_READY;
@@ -52,17 +54,20 @@ export const path = (parts, ...values) => String.raw(parts, ...values.map((value
 /**
  * Sends a request, and returns the response with its body unread. A browser repeats a request by
  * itself when its connection breaks, so each has a key by which the cluster applies it once.
- * @type {(method: string, target: string, body: object|null, signal: AbortSignal) =>
- *     Promise<Response>}
+ * A body that is a string is sent as TOML.
+ * @type {(method: string, target: string, body: object|string|null, signal: AbortSignal,
+ *     more?: Record<string, string>) => Promise<Response>}
  */
-export async function open(method, target, body, signal) {
+export async function open(method, target, body, signal, more = {}) {
+    const isToml = typeof body === 'string';
     const headers = {
-        'Content-Type': 'application/json',
+        'Content-Type': isToml ? 'application/toml' : 'application/json',
         'Idempotency-Key': crypto.getRandomValues(new Uint32Array(4)).join('-'),
         // A browser logs each status from 400 on as an error, also one that the page expects.
         'Prefer': 'status=200',
+        ...more,
     };
-    const options = { method, headers, signal, body: body && JSON.stringify(body) };
+    const options = { method, headers, signal, body: isToml ? body : body && JSON.stringify(body) };
     const response = await fetch(`api/v1${target}`, options).catch(unanswered);
 
     if (response.ok && !response.headers.get('Content-Type')?.includes('problem+json'))
@@ -88,6 +93,17 @@ export const request = (method, target, body = null, ms = PATIENCE_MS) =>
     within(ms, async signal => {
         const response = await open(method, target, body, signal);
         return response.status === 204 ? null : response.json().catch(unanswered);
+    });
+
+/**
+ * A request with further headers. Returns the body as text, and the headers of the response.
+ * @type {(method: string, target: string, body?: object|string|null,
+ *     headers?: Record<string, string>) => Promise<{text: string, headers: Headers}>}
+ */
+export const exchange = (method, target, body = null, headers = {}) =>
+    within(PATIENCE_MS, async signal => {
+        const response = await open(method, target, body, signal, headers);
+        return { text: await response.text().catch(unanswered), headers: response.headers };
     });
 
 /**

@@ -19,6 +19,9 @@ import { isLive, on, redraw } from './state.js';
  * @property {() => View} [top] Stands above the body, also while there is no answer.
  * @property {() => View} [bottom]
  * @property {string} [leave] The label of the button that closes; it has the focus at first.
+ * @property {boolean} [once] The first answer stays, whatever happens in the cluster: for forms.
+ * @property {() => void} [drawn] Called when an answer has been drawn.
+ * @property {() => boolean} [hasInput] While this holds, Escape does not close the dialog.
  */
 
 /**
@@ -77,7 +80,7 @@ function frame(content, answer, failure, id, close) {
  * Opens a dialog. `reload` drops its answer and asks again; `closed` tells of its end.
  * @template T
  * @param {Content<T>} content
- * @returns {{reload: () => void, refresh: () => void, closed: AbortSignal}}
+ * @returns {{reload: () => void, refresh: () => void, close: () => void, closed: AbortSignal}}
  */
 export function openDialog(content) {
     const element = document.createElement('dialog'),
@@ -91,6 +94,8 @@ export function openDialog(content) {
         wasLive = true;
 
     const refresh = oneAtATime(async () => {
+        if (content.once && answer)
+            return;
         const asked = question;
         const [got, said] = await content.load().then(
             loaded => /** @type {const} */ ([loaded, '']),
@@ -98,6 +103,8 @@ export function openDialog(content) {
         if (asked === question)
             [answer, failure] = [got, said];
         redraw();
+        if (answer)
+            content.drawn?.();
     }, 1);
 
     function reload() {
@@ -112,7 +119,7 @@ export function openDialog(content) {
         const hasLapsed = wasLive && !isLive();
 
         wasLive = isLive();
-        return hasLapsed ? reload() : refresh();
+        return hasLapsed && !content.once ? reload() : refresh();
     }
 
     function drop() {
@@ -134,9 +141,16 @@ export function openDialog(content) {
     element.setAttribute('aria-labelledby', id);
     element.setAttribute('aria-describedby', `${id}-body`);
     element.addEventListener('close', close, { signal: life.signal });
+    element.addEventListener('keydown', event => {
+        if (event.key !== 'Escape' || !content.hasInput?.())
+            return;
+        event.preventDefault();
+        /** @type {HTMLElement} */
+        (element.querySelector('.leave')).focus();
+    });
     byId('dialogs').append(element);
     reload();
     element.showModal();
     on('changed', follow, life.signal);
-    return { reload, refresh, closed: life.signal };
+    return { reload, refresh, close, closed: life.signal };
 }
