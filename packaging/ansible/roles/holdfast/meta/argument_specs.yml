@@ -1,0 +1,61 @@
+---
+argument_specs:
+  main:
+    short_description: Set up a Holdfast high-availability cluster
+    description:
+      - Installs Holdfast, creates a secured cluster or joins the existing one, and applies a definition.
+      - Never upgrades, restarts or removes a node. Needs root and systemd on the hosts.
+    options:
+      holdfast_group:
+        type: str
+        default: holdfast
+        description:
+          - The inventory group with all hosts of the cluster. Use one play for each cluster.
+          - The role inspects every host of the group, even with C(--limit).
+      holdfast_cluster_name:
+        type: str
+        description: The cluster's name; by default the group's. The role refuses a cluster with another name.
+      holdfast_package:
+        type: str
+        description:
+          - A C(.deb) or C(.rpm) file on the controller, for hosts that lack Holdfast. Its signature is not checked.
+          - By default, the package C(holdfast) comes from the host's repositories.
+      holdfast_backports:
+        type: str
+        default: deb http://deb.debian.org/debian bookworm-backports main
+        description: The apt source to add on Debian 12 if apt knows no C(libraft0). An empty string adds none.
+      holdfast_node_name:
+        type: str
+        description: This host's node name. By default, a new node gets its inventory name.
+      holdfast_address:
+        type: str
+        description:
+          - The HOST or HOST:PORT at which other nodes reach this host. Set it if the hosts have several networks.
+          - By default, the first node uses the interface with the default route, and the others the one that reaches it.
+      holdfast_witness:
+        type: str
+        description: The inventory name of the host that votes but runs no groups. Set it for the whole group.
+      holdfast_replace:
+        type: str
+        description:
+          - The inventory name of a host that was reinstalled or evicted, or whose data is unusable. Pass it with C(-e).
+          - The host rejoins empty, in the old node's place. Any old data is moved aside. A healthy member is left alone.
+      holdfast_console:
+        type: dict
+        description:
+          - Settings for the C([web]) section of C(holdfast.conf). Set C(listen) to C(0.0.0.0:7443) for remote access.
+          - A change restarts the console, which does not affect services.
+      holdfast_definition:
+        type: str
+        description:
+          - The text of a definition file, usually from the C(file) or C(template) lookup.
+          - It is applied once, after the play's last host has joined. The run fails if a resource does not reach its state.
+          - Write secrets as C(file:/PATH), because a plaintext secret counts as a change in every run.
+      holdfast_delete:
+        type: bool
+        default: false
+        description: Delete objects that the definition calls absent, and unlisted resources of its groups.
+      holdfast_timeout:
+        type: int
+        default: 300
+        description: Seconds to wait for a node to come up, and for the definition to take effect.
