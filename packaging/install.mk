@@ -10,6 +10,7 @@ SHAREDIR   = $(patsubst %/,%,$(dir $(SAMPLE)))
 PRIVATEDIR = $(PREFIX)/lib/holdfast
 PAMFILE    = $(if $(wildcard /etc/pam.d/password-auth),packaging/pam/rhel,$(if \
     $(wildcard /etc/zypp),packaging/pam/suse,packaging/pam/debian))
+ROLESDIR   = $(PREFIX)/share/ansible/roles
 DOCDIR     = $(PREFIX)/share/doc/holdfast
 # The directory below PREFIX in which Python looks for packages, or else the customary one.
 PYTHONDIR  = $(eval PYTHONDIR := $(shell /usr/bin/python3 -c 'import site, sys; \
@@ -65,7 +66,8 @@ FILES_examples = \
     $(call as,644,$(BUILD)/manuals/holdfast.conf,$(SAMPLE)) \
     $(call into,755,$(wildcard packaging/examples/*),$(SHAREDIR)) \
     $(call into,644,$(wildcard packaging/monitoring/*),$(SHAREDIR))
-SETS := programs faults python docs headers services manuals examples
+FILES_ansible = $(call below,packaging/ansible/roles,$(wildcard packaging/ansible/roles/*/*/*),$(ROLESDIR))
+SETS := programs faults python docs headers services manuals examples ansible
 
 # ----------------------------------------------------------------- targets
 field = $(word $(1),$(subst |, ,$(2)))
@@ -100,9 +102,12 @@ uninstall:
 	$(Q)rm -f $(DESTDIR)$(LIBDIR)/libclusapi.so \
 	    $(foreach set,$(SETS),$(foreach file,$(FILES_$(set)),$(DESTDIR)$(call field,3,$(file))))
 	$(Q)rm -rf $(addprefix $(DESTDIR)$(PYTHONDIR)/holdfast,/__pycache__ /windll/__pycache__)
+	$(Q)link=$(DESTDIR)/etc/ansible/roles/holdfast; [ ! -L $$link ] || \
+	    [ ! $$link -ef $(DESTDIR)$(ROLESDIR)/holdfast ] || rm $$link
 	@rmdir $(DESTDIR)$(PREFIX)/include/clusapi $(DESTDIR)$(SHAREDIR) $(DESTDIR)$(UNITDIR)/libpod-.scope.d \
 	    $(addprefix $(DESTDIR)$(PYTHONDIR)/holdfast,/windll /) \
 	    $(addprefix $(DESTDIR)$(DOCDIR)/,$(shell find docs -depth -type d)) $(DESTDIR)$(DOCDIR) \
+	    $(addprefix $(DESTDIR)$(ROLESDIR)/holdfast,/* /) \
 	    $(addprefix $(DESTDIR)$(PRIVATEDIR),/faults /chaos /drivers /alerts /) 2>/dev/null || true
 
 # `make deb`: five Debian packages in build/deb.

@@ -133,6 +133,13 @@ test-agents:
 	@+$(SUBMAKE) MODE=release build
 	@$(PYTEST) --capture=no --tb=short -k '$(ONLY)' tests/machines/agents
 
+# `make test-ansible [ONLY=expression]`: the Ansible role against machines in namespaces.
+.PHONY: test-ansible
+test-ansible:
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build faults-build manuals
+	@HOLDFAST_TEST_LONG=1 $(PYTEST) -k '$(ONLY)' tests/machines/test_ansible.py
+
 # `make test-types`: the resource types on machines in namespaces, including slow tests.
 .PHONY: test-types
 test-types:

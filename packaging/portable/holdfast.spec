@@ -83,6 +83,7 @@ fi
 /usr/lib/sysusers.d/*
 /usr/lib64/libclusapi.*
 /usr/lib64/pkgconfig/*
+/usr/share/ansible/roles/holdfast
 /usr/share/bash-completion/completions/*
 /usr/share/holdfast
 %doc /usr/share/doc/holdfast

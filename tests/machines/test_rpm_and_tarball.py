@@ -54,7 +54,10 @@ def run_upgrade_and_remove(n1: Machine, upgrade: Callable[[], object],
     wait_for(lambda: daemon_of(n1) not in (0, daemon) and are_up(n1, 1), "a new daemon is up")
     assert service and service_on(n1) == service and not n1.path("/srv/stopped").exists()
 
+    role = ["sh", "-c", "find /usr/share/ansible/roles /etc/ansible/roles -follow -name inspect.sh"]
+    assert n1.try_run(*role).stdout
     remove()
+    assert not n1.try_run(*role).stdout
     assert not service_on(n1) and n1.path("/srv/stopped").exists()
     assert unit(n1, "LoadState") == {"LoadState": "not-found"}
     assert n1.run("find", "/etc/systemd", "/usr/local/bin", "-name", "holdfast*",
