@@ -148,6 +148,13 @@ enum option_id {
     OPTION_DISK,
     OPTION_PORT,
     OPTION_REMOVE,
+    OPTION_UNTIL,
+    OPTION_NODES,
+    OPTION_SETTLE,
+    OPTION_IGNORE,
+    OPTION_DRY_RUN,
+    OPTION_CONTINUE,
+    OPTION_ABORT,
     OPTION_WITH_SECRETS,
     OPTION_COUNT
 };
@@ -192,6 +199,7 @@ enum rest_kind {
     REST_SWITCH,          /* on or off. */
     REST_OWNERS,          /* add, remove or set, and NODE, any number; or nothing. */
     REST_STORY,           /* The number of a story, or nothing. */
+    REST_COMMAND,         /* A program and its arguments, or nothing. */
     REST_STATE,           /* A state to wait for, or nothing. */
     REST_KEY,             /* A key of the registry, or nothing. */
     REST_KEY_NAME,        /* A key, and maybe the name of a value. */

@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "clients/cli/cli.h"
+#include "clients/cli/roll/roll.h"
 #include "clients/cli/verbs/attribute.h"
 #include "clients/cli/verbs/disk.h"
 
@@ -130,6 +131,16 @@ static const char replay_notes[] =
     "far as this node's Raft log.\n"
     "  holdfast replay --at -10m\n";
 
+static const char roll_notes[] =
+    "Drains a node, runs COMMAND on this machine, waits until the node has rebooted and the\n"
+    "cluster is healthy, resumes the node, and takes the next. {node} and {address} in COMMAND\n"
+    "name the node, as do $HOLDFAST_ROLL_NODE and $HOLDFAST_ROLL_ADDRESS.\n"
+    "  holdfast cluster roll -- ssh {address} 'apt-get -y upgrade && reboot'\n"
+    "Exit status 99 of COMMAND means that this node needs no reboot. 255, from a cut ssh, counts\n"
+    "as success if the node reboots. Any other failure stops the roll. Repeat the roll on any\n"
+    "machine to continue; a failed or interrupted COMMAND then runs again. Without COMMAND, shows\n"
+    "the progress. --timeout applies to each step, and defaults to 1h.\n";
+
 static const char level_up_notes[] =
     "The functional level is the cluster's feature set, and cannot be lowered. `holdfast\n"
     "cluster get` shows the current and highest level; `holdfast node show` what a node\n"
@@ -209,6 +220,10 @@ const struct command commands[] = {
     {"cluster", "recover", "force quorum after most voters are permanently lost", WORD_NONE,
      REST_NONE, OPTIONS(OPTION_YES, OPTION_FORCE), NULL, recover_notes, run_cluster_recover},
 
+    {"cluster", "roll", "upgrade or reboot the nodes one at a time", WORD_NONE, REST_COMMAND,
+     OPTIONS(OPTION_UNTIL, OPTION_NODES, OPTION_SETTLE, OPTION_IGNORE, OPTION_FAILBACK,
+             OPTION_DRY_RUN, OPTION_CONTINUE, OPTION_ABORT, OPTION_FORCE),
+     NULL, roll_notes, run_cluster_roll},
     {"cluster", "update-level", "raise the functional level after upgrading all nodes", WORD_NONE,
      REST_NONE, OPTIONS(OPTION_LEVEL), NULL, level_up_notes, run_cluster_update_level},
 

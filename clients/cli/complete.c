@@ -185,6 +185,7 @@ static void offer_rest(struct completion *c)
     case REST_ADDRESSES:
     case REST_ATTRIBUTE:
     case REST_ATTRIBUTE_VALUE:
+    case REST_COMMAND:
     case REST_TOKEN:
     case REST_STORY:
     case REST_NEW_NAME:

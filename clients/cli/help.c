@@ -65,6 +65,8 @@ static const char *rest_text(const struct command *c)
         return " [NODE]";
     case REST_SWITCH:
         return " on|off";
+    case REST_COMMAND:
+        return " [-- COMMAND...]";
     case REST_STATE:
         return " [STATE]";
     case REST_OWNERS:

@@ -1,0 +1,141 @@
+/* Runs the operator's command. It shares the terminal, so that ssh and sudo can ask questions. */
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/format/shell_quote.h"
+#include "clients/cli/roll/private.h"
+
+enum { STOP_MS = 5000, STOP_POLL_MS = 20, STATUS_NOT_RUN = 127, STATUS_SIGNALLED = 128 };
+
+static bool program_exists(struct arena *a, const char *name)
+{
+    const char *path = getenv("PATH");
+
+    if (strchr(name, '/') != NULL)
+        return access(name, X_OK) == 0;
+    for (path = path != NULL ? path : "/bin:/usr/bin"; *path != '\0';) {
+        int len = (int)strcspn(path, ":");
+
+        if (access(arena_printf(a, "%.*s/%s", len, path, name), X_OK) == 0)
+            return true;
+        path += len + (path[len] == ':');
+    }
+    return false;
+}
+
+static bool mentions(const struct cli *cli, const char *text)
+{
+    for (unsigned i = 0; i < cli->rest_count; i++)
+        if (strstr(cli->rest[i], text) != NULL)
+            return true;
+    return false;
+}
+
+int roll_check_command(struct cli *cli)
+{
+    /* `roll -- reboot` would reboot this machine while another one is drained. */
+    if (!mentions(cli, "{node}") && !mentions(cli, "{address}") && !mentions(cli, "HOLDFAST_ROLL_"))
+        return cli_usage(cli, "the command runs on this machine, so it must name the node with "
+                              "{node} or {address}, as in `ssh {address} reboot`");
+    if (!program_exists(&cli->arena, cli->rest[0]))
+        return cli_usage(cli, "there is no program `%s`; for a line of shell, use sh -c '...'",
+                         cli->rest[0]);
+    return CLI_DONE;
+}
+
+static const char *host_of(struct arena *a, const struct value *node)
+{
+    struct address address = {0};
+
+    address_parse(tree_text_at(node, "address"), 0, &address);
+    return arena_printf(a, "%s", address.host);
+}
+
+static char *replace(struct arena *a, const char *text, const char *placeholder, const char *by)
+{
+    const char *head = "";
+
+    for (const char *at; (at = strstr(text, placeholder)) != NULL; text = at + strlen(placeholder))
+        head = arena_printf(a, "%s%.*s%s", head, (int)(at - text), text, by);
+    return arena_printf(a, "%s%s", head, text);
+}
+
+/* A placeholder may be inside a line of shell, here or behind ssh, where no quoting is right. */
+static bool can_insert(struct roll *r, const char *placeholder, const char *text)
+{
+    if (!mentions(r->cli, placeholder) || strcmp(shell_operand(text).text, text) == 0)
+        return true;
+    return roll_find(
+        r, (struct roll_finding){
+               FINDING_STOPS, "name-unsafe", text,
+               arena_printf(&r->poll, "a shell could misread \"%s\" as %s", text, placeholder),
+               "use \"$HOLDFAST_ROLL_NODE\" or \"$HOLDFAST_ROLL_ADDRESS\" within sh -c '...'"});
+}
+
+char **roll_command_for(struct roll *r, const struct value *node)
+{
+    struct arena *a = &r->poll;
+    const char *name = tree_text_at(node, "name"), *host = host_of(a, node);
+    char **words = arena_alloc(a, (r->cli->rest_count + 1) * sizeof *words);
+
+    if (!can_insert(r, "{node}", name) || !can_insert(r, "{address}", host))
+        return NULL;
+    for (unsigned i = 0; i < r->cli->rest_count; i++)
+        words[i] = replace(a, replace(a, r->cli->rest[i], "{node}", name), "{address}", host);
+    return words;
+}
+
+bool roll_child_start(struct roll *r, const struct value *node)
+{
+    char **words = roll_command_for(r, node);
+    pid_t parent = getpid();
+
+    if (words == NULL)
+        return false;
+    signal(SIGCHLD, SIG_DFL); /* If it is ignored, the exit status is lost. */
+    pid_t pid = fork();
+    if (pid < 0)
+        return roll_find(
+            r, (struct roll_finding){
+                   FINDING_STOPS, "command-failed", r->record.node.name,
+                   arena_printf(&r->poll, "the command cannot start: %s", strerror(errno)), NULL});
+    r->child = pid;
+    if (pid > 0)
+        return true;
+    /* A script that outlived a killed roll could reboot its node after the roll has moved on. */
+    if (prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent)
+        _exit(STATUS_NOT_RUN);
+    sigprocmask(SIG_UNBLOCK, &r->signals, NULL);
+    if (cli_has(r->cli, OPTION_JSON))
+        dup2(STDERR_FILENO, STDOUT_FILENO);
+    setenv("HOLDFAST_ROLL_NODE", tree_text_at(node, "name"), 1);
+    setenv("HOLDFAST_ROLL_ADDRESS", host_of(&r->poll, node), 1);
+    execvp(r->cli->rest[0], words);
+    perror(r->cli->rest[0]);
+    _exit(STATUS_NOT_RUN);
+}
+
+int roll_child_poll(struct roll *r)
+{
+    int status;
+
+    if (waitpid(r->child, &status, WNOHANG) != r->child)
+        return -1;
+    r->child = 0;
+    return WIFEXITED(status) ? WEXITSTATUS(status) : STATUS_SIGNALLED + WTERMSIG(status);
+}
+
+void roll_child_stop(struct roll *r)
+{
+    static const int signals[] = {SIGTERM, SIGKILL};
+
+    for (unsigned i = 0; i < 2 && r->child != 0; i++) {
+        kill(r->child, signals[i]);
+        for (unsigned ms = 0; ms < STOP_MS && roll_child_poll(r) < 0; ms += STOP_POLL_MS)
+            sleep_ms(STOP_POLL_MS);
+    }
+}

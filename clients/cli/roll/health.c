@@ -1,0 +1,244 @@
+/* Decides whether the cluster is fit to lose a node. */
+#include "base/format/shell_quote.h"
+#include "clients/cli/roll/private.h"
+
+/* The attention items that hold a roll up, besides the critical ones. */
+static const char blocking_kinds[] =
+    "group-late,group-incomplete,group-unstartable,copies-missing,standby-unfit,maintenance,"
+    "cluster-maintenance,refused-by,node-deviant,node-trouble,nodes-apart,network-lost,node-disk,"
+    "node-quarantined";
+
+bool roll_lists(const char *list, const char *name)
+{
+    while (list != NULL && *list != '\0') {
+        size_t len = strcspn(list, ",");
+
+        if (len == strlen(name) && strncasecmp(list, name, len) == 0)
+            return true;
+        list += len + (list[len] == ',');
+    }
+    return false;
+}
+
+/* Return true if --ignore names the finding's reason. Otherwise set the finding. */
+static bool is_ignored(struct roll *r, struct roll_finding f)
+{
+    if (roll_lists(r->cli->options[OPTION_IGNORE], f.reason))
+        return true;
+    f.advice = arena_printf(&r->poll, "%s%sto accept this, add --ignore %s", f.advice,
+                            f.advice[0] != '\0' ? "; " : "", f.reason);
+    return roll_find(r, f);
+}
+
+/* Get a finding whose text is "KIND NAME REST", with the advice to ask `why`. */
+static struct roll_finding about(struct roll *r, const char *reason, const char *kind,
+                                 const struct value *object, const char *rest)
+{
+    const char *name = tree_text_at(object, "name");
+
+    return (struct roll_finding){
+        FINDING_WAITS, reason, name, arena_printf(&r->poll, "%s %s %s", kind, name, rest),
+        arena_printf(&r->poll, "`holdfast why %s`", shell_operand(name).text)};
+}
+
+static bool has(const struct value *object, const char *key, const char *text)
+{
+    return value_is_str(value_get(object, key), text);
+}
+
+/* ----------------------------------------------------------------- health */
+
+static bool node_is_healthy(struct roll *r, const struct value *node)
+{
+    const char *name = tree_text_at(node, "name");
+
+    if (roll_node_is_up(node))
+        return !has(node, "drain", "in-progress") ||
+               roll_find(r, about(r, "node-draining", "node", node, "is being drained"));
+    struct roll_finding f = about(r, "node-down", "node", node, "is not up");
+    /* A disk witness is down while it moves away from a drained node. */
+    if (node == roll_current(r) || has(value_get(r->status, "witness"), "node", name))
+        return roll_find(r, f);
+    f.weight = FINDING_LASTS;
+    if (!value_has_str(&r->record.pending, name))
+        return is_ignored(r, f);
+    f.advice = "start holdfastd there, or leave the node out with --nodes";
+    return roll_find(r, f);
+}
+
+static bool item_is_harmless(struct roll *r, const struct value *item)
+{
+    const char *kind = tree_text_at(item, "kind");
+    struct value names = tree_array_at(item, "names");
+    /* A set may need the drained node to reach its number of copies. */
+    bool is_expected = has(item, "kind", "copies-missing") && r->record.step != ROLL_RESUME &&
+                       value_is_true(roll_current(r), "paused");
+
+    if (!has(item, "severity", "critical") && (is_expected || !roll_lists(blocking_kinds, kind)))
+        return true;
+    const char *subject = names.len > 0 ? text_value(&r->poll, &names.items[0]) : NULL;
+    return is_ignored(r, (struct roll_finding){FINDING_LASTS, kind, subject,
+                                               tree_text_at(item, "text"),
+                                               tree_text_at(item, "advice")});
+}
+
+static bool group_is_at_rest(struct roll *r, const struct value *group)
+{
+    return !has(group, "state", "Pending") ||
+           is_ignored(r, about(r, "group-pending", "group", group, "is starting or stopping"));
+}
+
+/* A copy is Online long before its data is current. Only its score shows that. */
+static bool copy_is_current(struct roll *r, const struct value *copy)
+{
+    const char *score = tree_text_at(copy, "score");
+
+    if (!has(copy, "role", "unpromoted") || (score[0] >= '0' && score[0] <= '9'))
+        return true;
+    const char *rest = arena_printf(&r->poll, "could not be promoted: its score is %s", score);
+    return is_ignored(r, about(r, "copy-behind", "copy", copy, rest));
+}
+
+static bool all(struct roll *r, const struct value *list,
+                bool (*check)(struct roll *, const struct value *))
+{
+    for (uint32_t i = 0; i < list->len; i++)
+        if (!check(r, &list->items[i]))
+            return false;
+    return true;
+}
+
+bool roll_is_healthy(struct roll *r)
+{
+    return all(r, &r->nodes, node_is_healthy) && all(r, &r->groups, group_is_at_rest) &&
+           all(r, &r->attention, item_is_harmless) && all(r, &r->resources, copy_is_current);
+}
+
+/* A group that fails on the changed node is soon Online on another, and the cluster looks healthy.
+ * The same change would then break it on every node. */
+bool roll_had_no_failure(struct roll *r)
+{
+    const struct value *events =
+        roll_call(r, "events.list", false,
+                  TREE_OF(TREE_PAIR("since", tree_uint(r->record.node.index)),
+                          TREE_PAIR("limit", tree_uint(EVENTS_LIMIT_MAX))));
+
+    for (uint32_t i = 0; events != NULL && events->type == VALUE_ARRAY && i < events->len; i++) {
+        const struct value *e = &events->items[i];
+        const char *node = tree_text_at(e, "node");
+        bool is_changed = value_has_str(&r->record.done, node) ||
+                          (r->record.step == ROLL_RESUME && has(e, "node", r->record.node.name));
+
+        if (!has(e, "object", "resource") || !is_changed ||
+            !has(e, "to", "Failed") || has(e, "from", "Failed"))
+            continue;
+        struct roll_finding f = about(
+            r, "resource-failed", "resource", e,
+            arena_printf(&r->poll, "has failed on %s after the command", node));
+        f.weight = FINDING_STOPS;
+        return is_ignored(r, f);
+    }
+    return events != NULL;
+}
+
+/* ----------------------------------------------------------------- quorum */
+
+bool roll_can_spare(struct roll *r, const struct value *node)
+{
+    unsigned voters = (unsigned)value_number(r->status, "voters"), left = 0, standbys = 0;
+
+    for (uint32_t i = 0; i < r->nodes.len; i++) {
+        const struct value *n = &r->nodes.items[i];
+
+        if (n == node || !roll_node_is_up(n) || !has(n, "log", "current") ||
+            value_is_true(n, "disk_low") || value_is_true(n, "deviant"))
+            continue;
+        left += has(n, "role", "voter");
+        standbys += has(n, "role", "standby");
+    }
+    if (left > voters / 2)
+        return true;
+    struct roll_finding f =
+        about(r, "quorum-at-risk", "node", node,
+              arena_printf(&r->poll, "is needed for quorum: %u of %u voters would be left", left,
+                           voters));
+    f.weight = FINDING_LASTS;
+    f.advice = "bring the other voters back, or add a node or a witness";
+    if (voters > 1 || standbys == 0 ||
+        !has(roll_call(r, "cluster.get", false, NULL), "voters", "automatic"))
+        return roll_find(r, f);
+    f.reason = "sole-voter";
+    f.text = arena_printf(&r->poll,
+                          "node %s is the only voter: all services stop unless the command begins "
+                          "with `systemctl stop holdfastd`, which hands the vote over",
+                          f.subject);
+    f.advice = "add a witness";
+    return is_ignored(r, f);
+}
+
+/* ------------------------------------------------------------------ drain */
+
+static bool runs_on(const struct value *group, const struct value *node)
+{
+    return has(group, "owner", tree_text_at(node, "name")) && !has(group, "state", "Offline");
+}
+
+static bool find_staying(struct roll *r, const struct value *group, const struct value *node)
+{
+    const char *why = tree_text_at(group, "stays");
+    struct roll_finding f =
+        about(r, "group-stays", "group", group,
+              arena_printf(&r->poll, "cannot leave %s%s%s", tree_text_at(node, "name"),
+                           why[0] != '\0' ? ": " : "", why));
+
+    f.weight = FINDING_LASTS;
+    f.advice = arena_printf(
+        &r->poll, "%s; take the group offline, or leave the node out with --nodes", f.advice);
+    return roll_find(r, f);
+}
+
+bool roll_can_drain(struct roll *r, const struct value *node)
+{
+    const struct value *step =
+        TREE_OF(TREE_PAIR("method", tree_text("node.pause")),
+                TREE_PAIR("name", tree_text(tree_text_at(node, "name"))),
+                TREE_PAIR("drain", tree_bool(true)),
+                TREE_PAIR("flags", tree_uint(PAUSE_REMAIN)));
+    const struct value steps = {.type = VALUE_ARRAY, .len = 1, .items = step};
+
+    if (value_number(node, "groups") == 0 || has(node, "drain", "in-progress"))
+        return true;
+    const struct value *answer =
+        roll_call(r, "whatif.run", false, TREE_OF(TREE_PAIR("steps", steps)));
+    struct value effects = tree_array_at(answer, "groups");
+    /* A dry run that was cut short proves nothing. The real drain is checked in any case. */
+    for (uint32_t i = 0; answer != NULL && !has(answer, "end", "limit") && i < r->groups.len; i++) {
+        const struct value *group = &r->groups.items[i];
+
+        if (!runs_on(group, node))
+            continue;
+        const struct value *after = tree_find_named(&effects, tree_text_at(group, "name"));
+        if (after == NULL || runs_on(after, node))
+            return find_staying(r, after != NULL ? after : group, node);
+    }
+    return answer != NULL;
+}
+
+/* An offline group that cannot move fails the drain, but loses nothing in a reboot. */
+bool roll_is_drained(struct roll *r, const struct value *node)
+{
+    const struct value *witness = value_get_map(r->status, "witness");
+
+    if (!value_is_true(node, "paused") && !value_is_true(node, "witness")) {
+        struct roll_finding f = about(r, "node-resumed", "node", node, "was resumed meanwhile");
+
+        f.weight = FINDING_STOPS;
+        return roll_find(r, f);
+    }
+    for (uint32_t i = 0; i < r->groups.len; i++)
+        if (runs_on(&r->groups.items[i], node))
+            return find_staying(r, &r->groups.items[i], node);
+    if (value_is_true(witness, "member") && has(witness, "host", tree_text_at(node, "name")))
+        return roll_find(r, about(r, "witness-moving", "node", node, "still runs the witness"));
+    return true;
+}

@@ -1,0 +1,124 @@
+/* Reads the state of a cluster whose nodes go down in turn, including the node that answers. */
+#include "base/error.h"
+#include "base/text.h"
+#include "clients/cli/call/connect.h"
+#include "clients/cli/roll/private.h"
+
+const struct value *roll_call(struct roll *r, const char *method, bool changing,
+                              const struct value *params)
+{
+    struct roll_finding f = {.reason = "no-answer", .advice = "holdfast cluster status --stale"};
+    struct cli *cli = r->cli;
+    const struct value *answer;
+    struct call call;
+
+    call_init(&call, method, changing);
+    for (uint32_t i = 0; params != NULL && i < params->len; i++)
+        sink_value(call_value(&call, params->pairs[i].key.str), &params->pairs[i].value);
+    cli->quiet = true;
+    int status = cli_call(cli, &call, NULL, &r->poll, &answer);
+    cli->quiet = false;
+    if (status == CLI_DONE)
+        return answer;
+    f.text = arena_printf(&r->poll, "no node answers at %s", cli->where);
+    if (cli->refused != 0) {
+        f.weight = FINDING_LASTS;
+        f.reason = "call-refused";
+        f.subject = method;
+        f.text = arena_printf(&r->poll, "%s was refused: %s", method, error_text(cli->refused));
+    }
+    if (cli->refused == ERROR_ACCESS_DENIED) {
+        f.weight = FINDING_STOPS;
+        f.advice = "a roll needs full access: `holdfast whoami` shows yours";
+    }
+    roll_find(r, f);
+    return NULL;
+}
+
+bool roll_observe(struct roll *r)
+{
+    const struct value *answer;
+    bool has_sets = false;
+
+    arena_release(&r->poll);
+    r->attention = r->resources = TREE_ARRAY;
+    r->status = roll_call(r, "cluster.status", false, NULL);
+    r->nodes = tree_array_at(r->status, "nodes");
+    r->groups = tree_array_at(r->status, "groups");
+    answer = r->status != NULL ? roll_call(r, "cluster.attention", false, NULL) : NULL;
+    if (answer == NULL)
+        return false;
+    r->attention = tree_array_at(answer, "items");
+    for (uint32_t i = 0; i < r->groups.len; i++)
+        has_sets |= value_get(&r->groups.items[i], "set") != NULL;
+    if (!has_sets)
+        return true;
+    answer = roll_call(r, "resource.list", false, TREE_OF(TREE_PAIR("detail", tree_text("state"))));
+    if (answer != NULL && answer->type == VALUE_ARRAY)
+        r->resources = *answer;
+    return answer != NULL;
+}
+
+void roll_learn_addresses(struct roll *r)
+{
+    struct address_list *list = &r->cli->addresses;
+
+    if (list->items[0].is_unix)
+        return;
+    for (uint32_t i = 0; i < r->nodes.len && list->count < ADDRESS_LIST_MAX; i++) {
+        const char *text = tree_text_at(&r->nodes.items[i], "client_address");
+        struct address *next = &list->items[list->count];
+
+        if (text[0] == '\0')
+            text = tree_text_at(&r->nodes.items[i], "address");
+        /* A remote cluster's loopback address would lead to something else on this machine. */
+        bool is_new = address_parse(text, 0, next) == 0 && !next->is_unix &&
+                      (!address_is_loopback(next) || address_is_loopback(&list->items[0]));
+        for (unsigned k = 0; is_new && k < list->count; k++)
+            is_new =
+                list->items[k].port != next->port || strcmp(list->items[k].host, next->host) != 0;
+        list->count += is_new;
+    }
+    cli_disconnect(r->cli);
+    cli_begin_with_first(r->cli);
+}
+
+/* Without `begin`, fence.watchdog only reports the boot id. A node refuses it for itself. */
+const char *roll_boot_of(struct roll *r, const char *node)
+{
+    struct cli *cli = r->cli;
+    const char *boot = "";
+
+    if (cli->addresses.items[0].is_unix && name_equal(node, tree_text_at(r->status, "node")))
+        boot = r->boot;
+    for (unsigned i = 0; boot[0] == '\0' && i < cli->addresses.count; i++) {
+        boot = tree_text_at(
+            roll_call(r, "fence.watchdog", false, TREE_OF(TREE_PAIR("name", tree_text(node)))),
+            "boot");
+        if (cli->refused == ERROR_ACCESS_DENIED)
+            return NULL;
+        if (cli->refused != ERROR_CLUSTER_INVALID_REQUEST)
+            break;
+        cli_disconnect(cli);
+        cli->asked = (cli->asked + 1) % cli->addresses.count;
+    }
+    if (boot[0] != '\0' && strcmp(boot, "unknown") != 0)
+        return boot;
+    const char *text = arena_printf(&r->poll, "no other node reports the boot id of %s", node);
+    roll_find(r, (struct roll_finding){FINDING_LASTS, "boot-unknown", node, text,
+                                       "give --connect two nodes that this machine can reach"});
+    return NULL;
+}
+
+const struct value *roll_current(const struct roll *r)
+{
+    return tree_find_named(&r->nodes, r->record.node.name);
+}
+
+bool roll_node_is_up(const struct value *node)
+{
+    const struct value *state = value_get(node, "state");
+
+    return (value_is_str(state, "Up") || value_is_str(state, "Paused")) &&
+           !value_is_true(node, "leaving");
+}

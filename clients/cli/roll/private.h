@@ -1,0 +1,143 @@
+/* The parts of `cluster roll`; roll.h has the invariant. */
+#ifndef HOLDFAST_CLIENTS_CLI_ROLL_PRIVATE_H
+#define HOLDFAST_CLIENTS_CLI_ROLL_PRIVATE_H
+
+#include <signal.h>
+#include <sys/types.h>
+
+#include "base/os/reset_mark.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/output/output.h"
+
+/* Flags of node.pause and node.resume. */
+enum { PAUSE_REMAIN = 1, RESUME_FAILBACK_NONE = 0, RESUME_FAILBACK_NOW = 1 };
+
+enum roll_step { ROLL_CHOOSE, ROLL_DRAIN, ROLL_COMMAND, ROLL_RETURN, ROLL_RESUME };
+enum roll_until { UNTIL_REBOOT, UNTIL_RESTART, UNTIL_EXIT };
+/* The names of these values. Both lists end with NULL. */
+extern const char *const roll_step_names[], *const roll_until_names[];
+
+/* The progress of a roll. Texts and trees are in the arena of struct cli, and never NULL. */
+struct roll_record {
+    uint64_t begun_ms; /* Since 1970. */
+    /* A short checksum of the command. The command may contain a secret, and is not stored. */
+    uint64_t checksum;
+    enum roll_until until;
+    unsigned failback;          /* The flags of node.resume. */
+    struct value pending, done; /* Names. The current node is pending. */
+    struct value holder;        /* The process that runs the roll; nil if that has stopped. */
+    enum roll_step step;
+    struct roll_node {
+        const char *name;     /* "" in ROLL_CHOOSE. */
+        const char *boot;     /* The boot id before the command; "" unless UNTIL_REBOOT. */
+        uint64_t incarnation; /* Before the command; 0: the command has never started. */
+        uint64_t index;       /* Failures of resources after this command stop the roll. */
+        bool was_paused;      /* The operator had paused the node. */
+        bool is_local;        /* The holder runs on this node, and dies in its reboot. */
+        bool is_cut;          /* The command's result is unknown; only a reboot speaks for it. */
+        bool stays_up;        /* The command has reported that no reboot or restart follows. */
+    } node;
+};
+
+/* Why a roll cannot go on. The texts last until the next roll_observe(). */
+struct roll_finding {
+    enum { FINDING_WAITS, FINDING_LASTS, FINDING_STOPS } weight;
+    const char *reason, *subject, *text, *advice; /* `subject` and `advice` may be NULL. */
+};
+
+struct roll {
+    struct cli *cli;
+    uint64_t step_ms, settle_ms; /* --timeout and --settle. */
+    char boot[BOOT_ID_BYTES];    /* Of this machine. */
+    const char *own_node;        /* The node on this machine, if it will be rebooted; or "". */
+    sigset_t signals;            /* The signals that stop the roll. They are blocked. */
+    int signal;                  /* The one that has arrived, or 0. */
+    pid_t child;                 /* The running command, or 0. */
+
+    struct roll_record record;
+    struct value stored; /* The record's bytes in the registry; nil if there is no roll. */
+
+    struct arena poll; /* Holds the answers of one poll: a roll may take hours. */
+    const struct value *status;
+    struct value nodes, groups, attention, resources; /* Arrays; `resources` only with sets. */
+    struct roll_finding finding;
+};
+
+/* A function below that returns bool and takes a changeable roll sets r->finding if it returns
+ * false. */
+
+/* --------------------------------------------------------------- report.c */
+
+/* Set r->finding, and return false. */
+bool roll_find(struct roll *r, struct roll_finding finding);
+/* Print a line of progress. `finding` may be NULL. */
+void roll_print(struct roll *r, const char *event, const struct roll_finding *finding,
+                const char *text);
+/* Report r->finding as the command's error. Returns `status`. */
+int roll_report(struct roll *r, int status);
+
+/* -------------------------------------------------------------- observe.c */
+
+/* Make a call without reporting an error. Returns the answer in r->poll, or NULL with a finding. */
+const struct value *roll_call(struct roll *r, const char *method, bool changing,
+                              const struct value *params);
+/* Free the last poll, and read the state of the cluster. */
+bool roll_observe(struct roll *r);
+/* Add the other nodes to the addresses to call, unless the command uses a Unix socket. */
+void roll_learn_addresses(struct roll *r);
+/* Get the boot id of a node's machine. Returns NULL with a finding if it is unknown. */
+const char *roll_boot_of(struct roll *r, const char *node);
+/* Get the observed node that the record names, or NULL. */
+const struct value *roll_current(const struct roll *r);
+bool roll_node_is_up(const struct value *node);
+
+/* --------------------------------------------------------------- record.c */
+
+/* Get the position of `name` in `names`, or -1. */
+int roll_name_index(const char *const names[], const char *name);
+/* Read r->stored and, unless that is nil, r->record. */
+bool roll_load(struct roll *r);
+/* Replace the record by `next` (NULL: delete it), unless another process has changed it. */
+bool roll_save(struct roll *r, const struct roll_record *next);
+/* Check that no other process has changed the record. */
+bool roll_is_ours(struct roll *r);
+/* Describe this process, as a record's holder. */
+struct value roll_holder(struct roll *r);
+/* Check that the record's holder has certainly stopped. Needs an observation. */
+bool roll_is_free(struct roll *r);
+
+/* --------------------------------------------------------------- health.c */
+
+/* Return whether `name` is in the comma-separated `list`, which may be NULL. */
+bool roll_lists(const char *list, const char *name);
+/* Check that the observed nodes, groups and copies are healthy. */
+bool roll_is_healthy(struct roll *r);
+/* Check that the cluster would keep its quorum without `node`. */
+bool roll_can_spare(struct roll *r, const struct value *node);
+/* Check by a dry run that a drain would leave nothing running on `node`. */
+bool roll_can_drain(struct roll *r, const struct value *node);
+bool roll_is_drained(struct roll *r, const struct value *node);
+/* Check that no resource has failed during this step on a node that the command has changed. */
+bool roll_had_no_failure(struct roll *r);
+
+/* ---------------------------------------------------------------- child.c */
+
+/* Check that the command exists and mentions the node. Returns CLI_DONE or reports CLI_USAGE. */
+int roll_check_command(struct cli *cli);
+/* Get the command's words for `node`, in r->poll. Returns NULL with a finding on failure. */
+char **roll_command_for(struct roll *r, const struct value *node);
+bool roll_child_start(struct roll *r, const struct value *node);
+/* Get the command's exit status, as a shell shows it; -1 while it runs. */
+int roll_child_poll(struct roll *r);
+/* Terminate the command if it runs. */
+void roll_child_stop(struct roll *r);
+
+/* ---------------------------------------------------------------- steps.c */
+
+/* Get the observed node of `pending` that goes first; NULL if none is a member. */
+const struct value *roll_next(const struct roll *r, const struct value *pending);
+struct value roll_without(struct arena *a, const struct value *names, const char *name);
+/* Run the roll from its record, which this process holds. Returns an enum cli_exit. */
+int roll_run(struct roll *r);
+
+#endif

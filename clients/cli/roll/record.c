@@ -1,0 +1,224 @@
+/* Keeps the record of a roll in the registry, as a string of JSON. Later versions must read it: a
+ * roll is often continued by the program that it has installed. */
+#include <errno.h>
+#include <limits.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/proplist_text.h"
+#include "clients/cli/roll/private.h"
+
+#define PLACE TREE_PAIR("key", tree_text("Holdfast")), TREE_PAIR("value", tree_text("Roll"))
+
+enum { TYPE_STRING = 1 };
+
+const char *const roll_step_names[] = {"choose", "drain", "command", "return", "resume", NULL};
+const char *const roll_until_names[] = {"reboot", "restart", "exit", NULL};
+
+int roll_name_index(const char *const names[], const char *name)
+{
+    for (int i = 0; names[i] != NULL; i++)
+        if (strcmp(names[i], name) == 0)
+            return i;
+    return -1;
+}
+
+/* --------------------------------------------------------------- encoding */
+
+static struct value copy_bytes(struct arena *a, const void *data, size_t len)
+{
+    return (struct value){.type = VALUE_BIN,
+                          .len = (uint32_t)len,
+                          .bin = memcpy(arena_alloc(a, len + 1), len > 0 ? data : "", len)};
+}
+
+static struct value encode(struct arena *a, const struct roll_record *record)
+{
+    struct bytes json = BYTES_INIT, wide = BYTES_INIT;
+    struct value map = TREE_MAP;
+
+    tree_put(a, &map, "begun_ms", tree_uint(record->begun_ms));
+    tree_put(a, &map, "written_ms", tree_uint(clock_wall_ms()));
+    tree_put(a, &map, "checksum", tree_uint(record->checksum));
+    tree_put(a, &map, "until", tree_text(roll_until_names[record->until]));
+    tree_put(a, &map, "failback", tree_uint(record->failback));
+    tree_put(a, &map, "pending", record->pending);
+    tree_put(a, &map, "done", record->done);
+    tree_put(a, &map, "holder", record->holder);
+    tree_put(a, &map, "step", tree_text(roll_step_names[record->step]));
+    tree_put(a, &map, "node", tree_text(record->node.name));
+    tree_put(a, &map, "boot", tree_text(record->node.boot));
+    tree_put(a, &map, "incarnation", tree_uint(record->node.incarnation));
+    tree_put(a, &map, "index", tree_uint(record->node.index));
+    tree_put(a, &map, "was_paused", tree_bool(record->node.was_paused));
+    tree_put(a, &map, "is_local", tree_bool(record->node.is_local));
+    tree_put(a, &map, "is_cut", tree_bool(record->node.is_cut));
+    tree_put(a, &map, "stays_up", tree_bool(record->node.stays_up));
+    json_write(&json, &map);
+    proplist_text_from_utf8((const char *)json.data, json.len, PROPLIST_UTF16, &wide);
+    bytes_append(&wide, "\0", PROPLIST_UTF16);
+    struct value data = copy_bytes(a, wide.data, wide.len);
+    bytes_release(&wide);
+    bytes_release(&json);
+    return data;
+}
+
+static bool decode(struct arena *a, const struct value *data, struct roll_record *ret)
+{
+    size_t len = proplist_text_len(data->bin, data->len, PROPLIST_UTF16);
+    const char *json = proplist_text_to_utf8(data->bin, len, PROPLIST_UTF16, a), *why;
+    const struct value *map;
+
+    if (json == NULL || json_read(json, strlen(json), a, &map, &why) != 0)
+        return false;
+    int step = roll_name_index(roll_step_names, tree_text_at(map, "step"));
+    int until = roll_name_index(roll_until_names, tree_text_at(map, "until"));
+    if (step < 0 || until < 0)
+        return false;
+    *ret = (struct roll_record){.begun_ms = value_number(map, "begun_ms"),
+                                .checksum = value_number(map, "checksum"),
+                                .until = (enum roll_until)until,
+                                .failback = (unsigned)value_number(map, "failback"),
+                                .pending = tree_array_at(map, "pending"),
+                                .done = tree_array_at(map, "done"),
+                                .holder = tree_or_nil(value_get_map(map, "holder")),
+                                .step = (enum roll_step)step,
+                                .node = {.name = tree_text_at(map, "node"),
+                                         .boot = tree_text_at(map, "boot"),
+                                         .incarnation = value_number(map, "incarnation"),
+                                         .index = value_number(map, "index"),
+                                         .was_paused = value_is_true(map, "was_paused"),
+                                         .is_local = value_is_true(map, "is_local"),
+                                         .is_cut = value_is_true(map, "is_cut"),
+                                         .stays_up = value_is_true(map, "stays_up")}};
+    return true;
+}
+
+/* --------------------------------------------------------------- registry */
+
+/* Read the record's bytes into r->poll; nil if there are none. */
+static bool read_data(struct roll *r, struct value *ret)
+{
+    const struct value reads = {.type = VALUE_ARRAY, .len = 1, .items = TREE_OF(PLACE)};
+    const struct value *answer =
+        roll_call(r, "registry.read", false, TREE_OF(TREE_PAIR("reads", reads)));
+    const uint8_t *data;
+    size_t len;
+
+    if (answer == NULL)
+        return false;
+    *ret = TREE_NIL;
+    if (answer->type == VALUE_ARRAY && answer->len == 1 &&
+        value_get_bin(&answer->items[0], "data", &data, &len))
+        *ret = copy_bytes(&r->poll, data, len);
+    return true;
+}
+
+static bool adopt(struct roll *r, const struct value *data)
+{
+    struct arena *a = &r->cli->arena;
+
+    r->stored = data->type == VALUE_NIL ? TREE_NIL : copy_bytes(a, data->bin, data->len);
+    return data->type == VALUE_NIL || decode(a, data, &r->record) ||
+           roll_find(r, (struct roll_finding){FINDING_STOPS, "record-invalid", NULL,
+                                              "this version cannot read the record of the roll",
+                                              "holdfast cluster roll --abort --force"});
+}
+
+bool roll_load(struct roll *r)
+{
+    struct value data;
+
+    return read_data(r, &data) && adopt(r, &data);
+}
+
+static bool find_taken(struct roll *r)
+{
+    return roll_find(r, (struct roll_finding){FINDING_STOPS, "roll-taken", NULL,
+                                              "another process has taken over or aborted the roll",
+                                              "`holdfast cluster roll` shows its progress"});
+}
+
+static bool is_same(const struct value *a, const struct value *b)
+{
+    return a->type == b->type && a->len == b->len &&
+           (a->len == 0 || memcmp(a->bin, b->bin, a->len) == 0);
+}
+
+bool roll_is_ours(struct roll *r)
+{
+    struct value data;
+
+    return read_data(r, &data) && (is_same(&data, &r->stored) || find_taken(r));
+}
+
+bool roll_save(struct roll *r, const struct roll_record *next)
+{
+    const struct value data = next != NULL ? encode(&r->poll, next) : TREE_NIL;
+    const char *condition = r->stored.type == VALUE_NIL ? "absent" : "equal";
+    const struct value items[] = {
+        *TREE_OF(TREE_PAIR("do", tree_text(condition)), PLACE, TREE_PAIR("data", r->stored)),
+        *TREE_OF(TREE_PAIR("do", tree_text(next != NULL ? "set" : "delete")), PLACE,
+                 TREE_PAIR("type", tree_uint(TYPE_STRING)), TREE_PAIR("data", data))};
+    const struct value steps = {.type = VALUE_ARRAY, .len = 2, .items = items};
+    struct value found;
+
+    if (roll_call(r, "registry.write", true, TREE_OF(TREE_PAIR("steps", steps))) != NULL)
+        return adopt(r, &data);
+    if (r->cli->refused == ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED)
+        return find_taken(r);
+    /* Only the answer may have been lost. If the write is applied even later, this process takes it
+     * for another's and stops, which is safe. */
+    return read_data(r, &found) && is_same(&found, &data) && adopt(r, &data);
+}
+
+/* ----------------------------------------------------------------- holder */
+
+/* Identify the kernel and the namespace in which process ids have their meaning. */
+static const char *pid_space(struct roll *r)
+{
+    struct stat s;
+
+    return arena_printf(&r->cli->arena, "%s/%llu", r->boot,
+                        stat("/proc/self/ns/pid", &s) == 0 ? (unsigned long long)s.st_ino : 0);
+}
+
+struct value roll_holder(struct roll *r)
+{
+    struct arena *a = &r->cli->arena;
+    char *host = arena_alloc(a, HOST_NAME_MAX + 2);
+    struct value holder = TREE_MAP;
+
+    gethostname(host, HOST_NAME_MAX + 1);
+    tree_put(a, &holder, "host", tree_text(host));
+    tree_put(a, &holder, "space", tree_text(pid_space(r)));
+    tree_put(a, &holder, "pid", tree_number(getpid()));
+    return holder;
+}
+
+/* A hold has no expiry: a holder that is silent may still be running the command. */
+bool roll_is_free(struct roll *r)
+{
+    const struct value *holder = &r->record.holder;
+    const struct roll_node *node = &r->record.node;
+    pid_t pid = (pid_t)(value_number(holder, "pid") & INT_MAX);
+
+    if (holder->type == VALUE_NIL)
+        return true;
+    if (strcmp(tree_text_at(holder, "space"), pid_space(r)) == 0) {
+        if (kill(pid, 0) != 0 && errno == ESRCH)
+            return true;
+    } else if (node->is_local) {
+        const char *boot = roll_boot_of(r, node->name);
+
+        if (boot != NULL && strcmp(boot, node->boot) != 0)
+            return true;
+    }
+    const char *text = arena_printf(&r->poll, "process %d on %s is running a roll", (int)pid,
+                                    tree_text_at(holder, "host"));
+    return roll_find(r, (struct roll_finding){
+                            FINDING_STOPS, "roll-running", tree_text_at(holder, "host"), text,
+                            "wait for that process, or stop it; if it is gone, add --force"});
+}

@@ -1,0 +1,47 @@
+/* Prints the progress and the failure of a roll, as text or as one JSON document per line. */
+#include "base/error.h"
+#include "clients/cli/roll/private.h"
+
+bool roll_find(struct roll *r, struct roll_finding finding)
+{
+    r->finding = finding;
+    return false;
+}
+
+void roll_print(struct roll *r, const char *event, const struct roll_finding *finding,
+                const char *text)
+{
+    const char *node = r->record.node.name;
+    struct value line = TREE_MAP;
+    struct arena *a = &r->poll;
+    FILE *out = r->cli->io->out;
+
+    if (cli_has(r->cli, OPTION_JSON)) {
+        tree_put(a, &line, "event", tree_text(event));
+        tree_put(a, &line, "node", tree_text(node[0] != '\0' ? node : NULL));
+        tree_put(a, &line, "step", tree_text(roll_step_names[r->record.step]));
+        tree_put(a, &line, "done", r->record.done);
+        tree_put(a, &line, "pending", r->record.pending);
+        tree_put(a, &line, "reason", tree_text(finding != NULL ? finding->reason : NULL));
+        tree_put(a, &line, "subject", tree_text(finding != NULL ? finding->subject : NULL));
+        tree_put(a, &line, "text", tree_text(text));
+        json_print(out, JSON_STYLE_SPACED, &line);
+    } else {
+        text = arena_printf(a, "%s: %s", node[0] != '\0' ? node : "roll", text);
+        fprintf(out, "%s\n", text_clean(a, text, strlen(text)));
+    }
+    fflush(out);
+}
+
+int roll_report(struct roll *r, int status)
+{
+    const struct roll_finding *f = &r->finding;
+    const char *advice = f->advice != NULL ? f->advice : "";
+    struct call_outcome o = {.code =
+                                 status == CLI_TIMED_OUT ? ERROR_TIMEOUT : ERROR_OPERATION_ABORTED};
+
+    snprintf(o.reason.word, sizeof o.reason.word, "%s", f->reason);
+    snprintf(o.reason.subject, sizeof o.reason.subject, "%s", f->subject != NULL ? f->subject : "");
+    cli_report_refusal(r->cli, "roll", &o, f->text, text_clean(&r->poll, advice, strlen(advice)));
+    return status;
+}

@@ -1,0 +1,287 @@
+/* The command line of `cluster roll`: begins, continues, shows or aborts a roll. */
+#include "clients/cli/roll/roll.h"
+
+#include "base/clock.h"
+#include "base/digest.h"
+#include "base/format/shell_quote.h"
+#include "clients/cli/roll/private.h"
+
+enum {
+    STEP_MS = 3600000, /* Without --timeout. */
+    SETTLE_MS = 10000, /* Without --settle. */
+    ANSWER_MS = 10000, /* For one call. Most are repeated by the next poll. */
+    ROLL_LEVEL = 3,    /* The first level with a registry. */
+};
+
+static const char *const failback_names[] = {"none", "now", "policy", NULL};
+
+static int refuse(struct roll *r, const char *reason, const char *text, const char *advice)
+{
+    roll_find(r, (struct roll_finding){FINDING_STOPS, reason, NULL, text, advice});
+    return roll_report(r, CLI_FAILED);
+}
+
+static int take_options(struct roll *r)
+{
+    struct cli *cli = r->cli;
+    const char *until = cli->options[OPTION_UNTIL], *failback = cli->options[OPTION_FAILBACK];
+    const char *settle = cli->options[OPTION_SETTLE];
+
+    r->step_ms = cli_has(cli, OPTION_TIMEOUT) ? cli->timeout_ms : STEP_MS;
+    r->settle_ms = SETTLE_MS;
+    cli->timeout_ms = ANSWER_MS;
+    cli->deadline_ms = 0;
+    if (cli_has(cli, OPTION_ABORT) && cli->rest_count > 0)
+        return cli_usage(cli, "--abort takes no command");
+    for (const enum option_id *id = cli->command->options; *id != OPTION_COUNT; id++)
+        if (cli->rest_count == 0 && cli_has(cli, *id) && *id != OPTION_ABORT &&
+            (*id != OPTION_FORCE || !cli_has(cli, OPTION_ABORT)))
+            return cli_usage(cli, "--%s needs a command after `--`", option_specs[*id].name);
+    if (cli->rest_count == 0)
+        return CLI_DONE;
+    if (until != NULL && roll_name_index(roll_until_names, until) < 0)
+        return cli_usage(cli, "--until %s: must be reboot, restart or exit", until);
+    if (failback != NULL && roll_name_index(failback_names, failback) < 0)
+        return cli_usage(cli, "--failback %s: must be none, now or policy", failback);
+    if (settle != NULL && !duration_parse(settle, 0, UINT32_MAX, &r->settle_ms))
+        return cli_usage(cli, "--settle %s: not a time such as 30 (seconds) or 2min", settle);
+    if (r->settle_ms >= r->step_ms)
+        return cli_usage(cli, "--timeout must be longer than --settle, which is %s",
+                         text_duration(&cli->arena, r->settle_ms));
+    return roll_check_command(cli);
+}
+
+static void print_progress(struct roll *r, const char *event, const char *state)
+{
+    const struct roll_record *record = &r->record;
+    struct arena *a = &r->poll;
+
+    roll_print(r, event, NULL,
+               arena_printf(a, "%s at the step `%s`; begun %s; done: %s; to do: %s", state,
+                            roll_step_names[record->step],
+                            text_ago(a, clock_wall_ms(), record->begun_ms),
+                            record->done.len > 0 ? text_value(a, &record->done) : "none",
+                            text_value(a, &record->pending)));
+}
+
+static int show(struct roll *r)
+{
+    if (r->stored.type == VALUE_NIL)
+        roll_print(r, "none", NULL, "none is under way");
+    else if (roll_is_free(r))
+        print_progress(r, "stopped", "the roll has stopped");
+    else
+        print_progress(r, "running", r->finding.text);
+    return CLI_DONE;
+}
+
+static int abort_roll(struct roll *r)
+{
+    if (!roll_save(r, NULL))
+        return roll_report(r, CLI_FAILED);
+    print_progress(r, "aborted", "the roll was given up");
+    if (value_is_true(roll_current(r), "paused") && !r->record.node.was_paused)
+        roll_print(r, "paused", NULL,
+                   arena_printf(&r->poll,
+                                "the node stays paused. When it is fit and no reboot is due, run "
+                                "`holdfast node resume %s`",
+                                shell_operand(r->record.node.name).text));
+    return CLI_DONE;
+}
+
+/* Set the pending nodes: all machines or those of --nodes, unless they are done. */
+static int select_nodes(struct roll *r)
+{
+    const char *list = r->cli->options[OPTION_NODES];
+    const char *witness = tree_text_at(value_get(r->status, "witness"), "node");
+    struct roll_record *record = &r->record;
+    struct arena *a = &r->cli->arena;
+
+    for (char *rest = list != NULL ? arena_printf(a, "%s", list) : NULL; rest != NULL;) {
+        const char *name = strsep(&rest, ",");
+
+        if (tree_find_named(&r->nodes, name) == NULL || strcasecmp(name, witness) == 0)
+            return cli_usage(r->cli, "--nodes: `%s` is no machine of this cluster", name);
+    }
+    if (list != NULL && roll_current(r) != NULL && !roll_lists(list, record->node.name))
+        return cli_usage(r->cli, "--nodes lacks %s, which the roll has begun: add it, or --abort",
+                         record->node.name);
+    record->pending = TREE_ARRAY;
+    for (uint32_t i = 0; i < r->nodes.len; i++) {
+        const char *name = arena_printf(a, "%s", tree_text_at(&r->nodes.items[i], "name"));
+
+        if ((list == NULL || roll_lists(list, name)) && strcmp(name, witness) != 0 &&
+            !value_has_str(&record->done, name))
+            tree_append(a, &record->pending, tree_text(name));
+    }
+    return CLI_DONE;
+}
+
+/* Choose the step at which this process continues. A command whose exit nobody saw runs again,
+ * unless its own reboot has killed the roll. */
+static void rewind_step(struct roll_record *record)
+{
+    if (record->step == ROLL_COMMAND) {
+        record->step = record->node.is_local ? ROLL_RETURN : ROLL_DRAIN;
+        record->node.is_cut = true;
+        record->node.stays_up = false;
+    }
+    if (record->step == ROLL_RETURN && record->node.is_cut && record->until != UNTIL_REBOOT)
+        record->step = ROLL_DRAIN;
+}
+
+/* Fill r->record from the command line, for a new roll or one that continues. */
+static int prepare(struct roll *r)
+{
+    struct roll_record *record = &r->record;
+    bool is_new = r->stored.type == VALUE_NIL;
+    struct cli *cli = r->cli;
+    uint64_t checksum = 0;
+
+    for (unsigned i = 0; i < cli->rest_count; i++)
+        checksum = (31 * checksum + digest_bytes(cli->rest[i], strlen(cli->rest[i]))) & UINT16_MAX;
+    if (is_new && cli_has(cli, OPTION_CONTINUE))
+        return refuse(r, "no-roll", "there is no roll to continue", "leave out --continue");
+    if (checksum != record->checksum && !cli_has(cli, OPTION_CONTINUE) &&
+        (record->done.len > 0 || record->step >= ROLL_COMMAND))
+        return refuse(r, "other-command", "an unfinished roll has run a different command",
+                      "add --continue to run this one for the remaining nodes, or first run "
+                      "`holdfast cluster roll --abort`");
+    if (checksum != record->checksum) /* This command may reboot, even if the last did not. */
+        record->until = UNTIL_REBOOT;
+    record->checksum = checksum;
+    record->holder = roll_holder(r);
+    if (cli_has(cli, OPTION_UNTIL))
+        record->until =
+            (enum roll_until)roll_name_index(roll_until_names, cli->options[OPTION_UNTIL]);
+    if (cli_has(cli, OPTION_FAILBACK))
+        record->failback = (unsigned)roll_name_index(failback_names, cli->options[OPTION_FAILBACK]);
+    rewind_step(record);
+    record->node.is_local = strcmp(record->node.boot, r->boot) == 0;
+    return is_new || cli_has(cli, OPTION_NODES) ? select_nodes(r) : CLI_DONE;
+}
+
+static void find_own_node(struct roll *r)
+{
+    for (uint32_t i = 0; r->record.until == UNTIL_REBOOT && i < r->nodes.len; i++) {
+        const char *name = tree_text_at(&r->nodes.items[i], "name");
+
+        if (!value_has_str(&r->record.pending, name) || !roll_node_is_up(&r->nodes.items[i]))
+            continue;
+        const char *boot = roll_boot_of(r, name);
+        if (boot != NULL && strcmp(boot, r->boot) == 0)
+            r->own_node = arena_printf(&r->cli->arena, "%s", name);
+    }
+}
+
+/* Check all pending nodes, so that a roll that cannot finish does not begin. */
+static bool can_finish(struct roll *r)
+{
+    if (!roll_is_healthy(r) &&
+        (r->finding.weight != FINDING_WAITS || cli_has(r->cli, OPTION_DRY_RUN)))
+        return false;
+    for (uint32_t i = 0; i < r->nodes.len; i++) {
+        const struct value *node = &r->nodes.items[i];
+
+        if (value_has_str(&r->record.pending, tree_text_at(node, "name")) &&
+            (!roll_can_spare(r, node) || !roll_can_drain(r, node) ||
+             roll_command_for(r, node) == NULL))
+            return false;
+    }
+    return true;
+}
+
+static int print_plan(struct roll *r)
+{
+    struct value left = r->record.pending;
+    const struct value *node = roll_current(r);
+    struct arena *a = &r->poll;
+
+    if (r->record.step > ROLL_COMMAND) {
+        roll_print(r, "plan", NULL, "would be finished without running the command again");
+        left = roll_without(a, &left, r->record.node.name);
+        node = NULL;
+    }
+    for (node = node != NULL ? node : roll_next(r, &left); node != NULL;
+         node = roll_next(r, &left)) {
+        const char *text = arena_printf(a, "would drain %s, and run:", text_group_count(a, node));
+
+        for (char **word = roll_command_for(r, node); word != NULL && *word != NULL; word++)
+            text = arena_printf(a, strchr(*word, ' ') != NULL ? "%s '%s'" : "%s %s", text, *word);
+        r->record.node.name = tree_text_at(node, "name");
+        roll_print(r, "plan", NULL, text);
+        left = roll_without(a, &left, r->record.node.name);
+    }
+    return CLI_DONE;
+}
+
+static int hold_and_run(struct roll *r)
+{
+    static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
+    bool continues = r->stored.type != VALUE_NIL;
+    struct sigaction action;
+    sigset_t before;
+
+    sigemptyset(&r->signals);
+    for (unsigned i = 0; i < sizeof signals / sizeof signals[0]; i++)
+        if (sigaction(signals[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN) /* nohup */
+            sigaddset(&r->signals, signals[i]);
+    sigprocmask(SIG_BLOCK, &r->signals, &before);
+    bool holds = roll_save(r, &r->record);
+    if (holds && continues)
+        print_progress(r, "continued", "the roll continues");
+    int status = holds ? roll_run(r) : roll_report(r, CLI_FAILED);
+    sigprocmask(SIG_SETMASK, &before, NULL);
+    return status;
+}
+
+static int dispatch(struct roll *r)
+{
+    struct cli *cli = r->cli;
+    bool aborts = cli_has(cli, OPTION_ABORT), forces = cli_has(cli, OPTION_FORCE);
+
+    if (!roll_observe(r))
+        return roll_report(r, CLI_FAILED);
+    roll_learn_addresses(r);
+    if (!roll_load(r) && !(aborts && forces && r->stored.type != VALUE_NIL))
+        return roll_report(r, CLI_FAILED);
+    if (cli->rest_count == 0 && (!aborts || r->stored.type == VALUE_NIL))
+        return show(r);
+    if (!forces && !roll_is_free(r))
+        return roll_report(r, CLI_FAILED);
+    if (aborts)
+        return abort_roll(r);
+    int status = prepare(r);
+    if (status != CLI_DONE)
+        return status;
+    if ((r->stored.type == VALUE_NIL || cli_has(cli, OPTION_DRY_RUN)) && !can_finish(r))
+        return roll_report(r, CLI_FAILED);
+    find_own_node(r);
+    return cli_has(cli, OPTION_DRY_RUN) ? print_plan(r) : hold_and_run(r);
+}
+
+int run_cluster_roll(struct cli *cli)
+{
+    struct roll r = {.cli = cli,
+                     .own_node = "",
+                     .record = {.begun_ms = clock_wall_ms(),
+                                .failback = RESUME_FAILBACK_NOW,
+                                .pending = TREE_ARRAY,
+                                .done = TREE_ARRAY,
+                                .node = {.name = "", .boot = ""}}};
+    const struct value *cluster;
+    int status = take_options(&r);
+
+    if (status == CLI_DONE)
+        status = cli_read(cli, "cluster.get", NULL, NULL, &cluster);
+    if (status != CLI_DONE)
+        return status;
+    boot_id(r.boot);
+    if (value_number(cluster, "level") >= ROLL_LEVEL)
+        status = dispatch(&r);
+    else /* COMPAT(level 2) */
+        status = refuse(&r, "level-too-low", "a roll needs functional level 3",
+                        "drain and upgrade each node manually: see docs/how-to/upgrade.md");
+    arena_release(&r.poll);
+    return status;
+}

@@ -1,0 +1,430 @@
+/* The steps of a roll. Each is a function that is polled until it has entered the next step. */
+#include "base/clock.h"
+#include "base/error.h"
+#include "clients/cli/roll/private.h"
+#include "groupmgr/objects.h"
+
+enum {
+    POLL_MS = 50,
+    POLL_MS_MAX = 1000,
+    PRINT_AFTER_MS = 2000, /* Shorter waits are not worth a line. */
+    LASTS_MS = 3000,       /* The shortest time after which a problem counts as lasting. */
+    /* A reboot that has cut the command off takes the node down within this time. */
+    CUT_MS = 120000,
+    STATUS_STAYS_UP = 99,
+    STATUS_SSH_FAILED = 255,
+};
+
+/* What this process knows of the present step. Times are of clock_boot_ms(). */
+struct attempt {
+    uint64_t begun_ms;
+    bool acted;      /* The drain was requested, or the command was started. */
+    int exit_status; /* Of the command, once it has exited. */
+    bool unchanged;  /* At the last poll the node was up, and had not rebooted. */
+
+    uint64_t calm_ms; /* Since when the cluster has been healthy and unchanged; 0: it is not. */
+    uint64_t changes; /* A number that differs after any change of a node or group. */
+    struct {
+        uint64_t last;
+        unsigned count;
+    } renewals[NODES_MAX];
+
+    char waits_for[400]; /* The reason and subject of the last finding. */
+    uint64_t waits_ms;   /* Since when these have been the same. */
+    bool printed;
+};
+
+const struct value *roll_next(const struct roll *r, const struct value *pending)
+{
+    const struct value *best = NULL;
+    int best_rank = 0;
+
+    /* This machine goes last, since its reboot kills this process. The leader goes late, so that
+     * there is only one election. A paused node goes first: it may be that of an aborted roll. */
+    for (uint32_t i = 0; i < r->nodes.len; i++) {
+        const struct value *node = &r->nodes.items[i];
+        const char *name = tree_text_at(node, "name");
+        int rank = 4 * (strcmp(name, r->own_node) == 0) + 2 * !value_is_true(node, "paused") +
+                   value_is_true(node, "leader");
+
+        if (value_has_str(pending, name) && (best == NULL || rank < best_rank)) {
+            best = node;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
+struct value roll_without(struct arena *a, const struct value *names, const char *name)
+{
+    struct value rest = TREE_ARRAY;
+
+    for (uint32_t i = 0; i < names->len; i++)
+        if (!value_is_str(&names->items[i], name))
+            tree_append(a, &rest, names->items[i]);
+    return rest;
+}
+
+static bool waits(struct roll *r, const char *reason, const char *text, const char *advice)
+{
+    return roll_find(
+        r, (struct roll_finding){FINDING_WAITS, reason, r->record.node.name, text, advice});
+}
+
+static bool stops(struct roll *r, const char *reason, const char *text, const char *advice)
+{
+    return roll_find(
+        r, (struct roll_finding){FINDING_STOPS, reason, r->record.node.name, text, advice});
+}
+
+static bool found(const struct roll *r, const char *reason)
+{
+    return strcmp(r->finding.reason, reason) == 0;
+}
+
+/* Check that nothing has changed for --settle, and that all nodes have been alive since. A dead
+ * node is Up until its lease expires, so each must renew it twice: one renewal may be old. */
+static bool has_settled(struct roll *r, struct attempt *t)
+{
+    bool groups_count = !roll_lists(r->cli->options[OPTION_IGNORE], "group-pending");
+    uint64_t now_ms = clock_boot_ms(), changes = 0;
+
+    for (uint32_t i = 0; i < r->nodes.len; i++)
+        changes += value_number(&r->nodes.items[i], "incarnation");
+    for (uint32_t i = 0; groups_count && i < r->groups.len; i++)
+        changes += value_number(&r->groups.items[i], "since_ms");
+    if (t->calm_ms == 0 || changes != t->changes) {
+        t->calm_ms = now_ms;
+        t->changes = changes;
+        memset(t->renewals, 0, sizeof t->renewals);
+    }
+    bool is_calm = now_ms - t->calm_ms >= r->settle_ms, are_alive = true;
+    for (uint32_t i = 0; is_calm && i < r->nodes.len && i < NODES_MAX; i++) {
+        uint64_t renewal = value_number(&r->nodes.items[i], "renewal");
+
+        t->renewals[i].count += renewal != t->renewals[i].last; /* The first reading counts. */
+        t->renewals[i].last = renewal;
+        are_alive &= t->renewals[i].count > 2 || !roll_node_is_up(&r->nodes.items[i]);
+    }
+    return (is_calm && (are_alive || r->record.step != ROLL_DRAIN)) ||
+           waits(r, "settling",
+                 arena_printf(&r->poll, "the cluster must stay healthy for %s",
+                              text_duration(&r->poll, r->settle_ms)),
+                 "`holdfast events` shows what keeps changing");
+}
+
+static bool resume_node(struct roll *r, unsigned failback)
+{
+    return roll_call(r, "node.resume", true,
+                     TREE_OF(TREE_PAIR("name", tree_text(r->record.node.name)),
+                             TREE_PAIR("flags", tree_uint(failback)))) != NULL;
+}
+
+static void leave_node(struct roll_record *record)
+{
+    record->step = ROLL_CHOOSE;
+    record->node = (struct roll_node){.name = "", .boot = ""};
+}
+
+/* ------------------------------------------------------------------ steps */
+
+static bool step_choose(struct roll *r)
+{
+    const struct value *node = roll_next(r, &r->record.pending);
+    struct roll_record next = r->record;
+
+    if (node == NULL)
+        return roll_save(r, NULL);
+    next.step = ROLL_DRAIN;
+    next.node.name = tree_text_at(node, "name");
+    next.node.index = value_number(r->status, "index");
+    next.node.was_paused = value_is_true(node, "paused");
+    return roll_is_healthy(r) && roll_save(r, &next);
+}
+
+static bool request_drain(struct roll *r, const struct value *node)
+{
+    /* A group that fails on its new node comes back, and a locked one stays. */
+    const struct value *params =
+        TREE_OF(TREE_PAIR("name", tree_text(r->record.node.name)),
+                TREE_PAIR("drain", tree_bool(true)),
+                TREE_PAIR("flags", tree_uint(PAUSE_REMAIN)));
+
+    if (value_is_true(node, "witness"))
+        return true;
+    if (!roll_can_drain(r, node) || roll_call(r, "node.pause", true, params) == NULL)
+        return false;
+    roll_print(r, "drain", NULL,
+               arena_printf(&r->poll, "draining %s", text_group_count(&r->poll, node)));
+    return true;
+}
+
+static bool step_drain(struct roll *r, struct attempt *t, const struct value *node)
+{
+    struct roll_record next = r->record;
+
+    if (!roll_had_no_failure(r) || !roll_is_healthy(r) || !roll_can_spare(r, node))
+        return false;
+    if (!t->acted) {
+        t->acted = request_drain(r, node);
+        return t->acted && waits(r, "node-draining", "the node is being drained", NULL);
+    }
+    if (!roll_is_drained(r, node) || !has_settled(r, t))
+        return false;
+    next.node.boot = next.until == UNTIL_REBOOT ? roll_boot_of(r, next.node.name) : "";
+    if (next.node.boot == NULL)
+        return false;
+    next.step = ROLL_COMMAND;
+    next.node.incarnation = value_number(node, "incarnation");
+    next.node.is_local = strcmp(next.node.boot, r->boot) == 0;
+    return roll_save(r, &next);
+}
+
+/* This step needs no answer from the cluster until the command has succeeded. */
+static bool step_command(struct roll *r, struct attempt *t)
+{
+    struct roll_record next = r->record;
+
+    if (!t->acted) {
+        roll_print(r, "command", NULL,
+                   next.node.is_local ? "running the command, which reboots this machine. Repeat "
+                                        "the roll afterwards, so that it resumes the node"
+                                      : "running the command");
+        if (!roll_child_start(r, roll_current(r))) /* As step_drain() has just observed it. */
+            return false;
+        t->acted = true;
+    }
+    if (r->child != 0)
+        t->exit_status = roll_child_poll(r);
+    if (r->child != 0) {
+        if (roll_observe(r) && !roll_is_ours(r) && r->finding.weight == FINDING_STOPS)
+            return false;
+        return waits(r, "command-running", "the command has not exited", "raise --timeout");
+    }
+    next.step = ROLL_RETURN;
+    next.node.stays_up = t->exit_status == STATUS_STAYS_UP && next.until != UNTIL_EXIT;
+    next.node.is_cut = (next.until == UNTIL_REBOOT && t->exit_status == STATUS_SSH_FAILED) ||
+                       (next.node.is_local &&
+                        (t->exit_status == 128 + SIGTERM || t->exit_status == 128 + SIGHUP));
+    if (t->exit_status == 0 || next.node.stays_up || next.node.is_cut)
+        return roll_save(r, &next);
+    return stops(r, "command-failed",
+                 arena_printf(&r->poll, "the command for %s exited with status %d", next.node.name,
+                              t->exit_status),
+                 NULL);
+}
+
+static bool has_restarted(struct roll *r, struct attempt *t, const struct value *node)
+{
+    const struct roll_node *before = &r->record.node;
+    enum roll_until until = r->record.until;
+    struct arena *a = &r->poll;
+
+    if (until == UNTIL_EXIT || before->stays_up || t->calm_ms != 0)
+        return true;
+    if (!roll_node_is_up(node))
+        return waits(r, "node-down", arena_printf(a, "node %s is not back yet", before->name),
+                     "check that the machine has booted, and that holdfastd runs there");
+    if (value_number(node, "incarnation") != before->incarnation) {
+        if (until == UNTIL_RESTART)
+            return true;
+        const char *boot = roll_boot_of(r, before->name);
+        if (boot == NULL)
+            return false;
+        if (before->boot[0] != '\0' && strcmp(boot, before->boot) != 0)
+            return true;
+    }
+    t->unchanged = true;
+    if (before->is_cut)
+        return (clock_boot_ms() - t->begun_ms < CUT_MS ? waits : stops)(
+            r, "no-reboot",
+            arena_printf(a, "the command lost its connection or had none, and %s has not rebooted",
+                         before->name),
+            "read the command's output");
+    return waits(r, until == UNTIL_REBOOT ? "no-reboot" : "no-restart",
+                 arena_printf(a, "node %s has not %sed; if it need not, see --until", before->name,
+                              roll_until_names[until]),
+                 "holdfast cluster roll --help");
+}
+
+static bool step_return(struct roll *r, struct attempt *t, const struct value *node)
+{
+    struct roll_record next = r->record;
+
+    next.step = ROLL_RESUME;
+    next.node.index = value_number(r->status, "index");
+    if (!has_restarted(r, t, node) || !roll_is_healthy(r) || !has_settled(r, t) ||
+        !roll_save(r, &next))
+        return false;
+    roll_print(r, "back", NULL,
+               arena_printf(&r->poll, "up with version %s%s", text_field(&r->poll, node, "version"),
+                            next.node.is_cut ? "; the reboot cut the command off, so its exit "
+                                               "status is unknown"
+                                             : ""));
+    return true;
+}
+
+/* Take the current node off the list. `is_done` false: it was evicted. */
+static bool finish_node(struct roll *r, bool is_done)
+{
+    struct roll_record next = r->record;
+    const struct roll_node node = next.node;
+
+    next.pending = roll_without(&r->poll, &next.pending, node.name);
+    next.done = roll_without(&r->poll, &next.done, node.name);
+    if (is_done)
+        tree_append(&r->poll, &next.done, tree_text(node.name));
+    leave_node(&next);
+    if (!roll_save(r, &next))
+        return false;
+    r->record.node = node;
+    if (is_done)
+        roll_print(r, "done", NULL, node.was_paused ? "done; it stays paused as before" : "done");
+    else
+        roll_print(r, "skipped", NULL, "skipped, since it is no longer a member");
+    leave_node(&r->record);
+    return true;
+}
+
+static bool step_resume(struct roll *r, struct attempt *t, const struct value *node)
+{
+    if (!t->acted && value_is_true(node, "paused") && !r->record.node.was_paused) {
+        t->acted = resume_node(r, r->record.failback);
+        if (t->acted)
+            roll_print(r, "resume", NULL, "resumed");
+        return t->acted && waits(r, "node-resuming", "the node is being resumed", NULL);
+    }
+    t->acted = true; /* A later pause is the operator's. */
+    return roll_had_no_failure(r) && roll_is_healthy(r) && has_settled(r, t) &&
+           finish_node(r, true);
+}
+
+static bool poll_step(struct roll *r, struct attempt *t)
+{
+    enum roll_step step = r->record.step;
+
+    t->unchanged = false;
+    if (step == ROLL_COMMAND)
+        return step_command(r, t);
+    if (!roll_observe(r) || !roll_is_ours(r))
+        return false;
+    if (step == ROLL_CHOOSE)
+        return step_choose(r);
+    const struct value *node = roll_current(r);
+    if (node == NULL)
+        return finish_node(r, false);
+    if (step == ROLL_DRAIN)
+        return step_drain(r, t, node);
+    return step == ROLL_RETURN ? step_return(r, t, node) : step_resume(r, t, node);
+}
+
+/* ---------------------------------------------------------------- waiting */
+
+/* Print the finding once it has lasted a while. Returns for how long it has. */
+static uint64_t note_finding(struct roll *r, struct attempt *t)
+{
+    const struct roll_finding *f = &r->finding;
+    const char *key = arena_printf(&r->poll, "%s %s", f->reason, f->subject ? f->subject : "");
+    uint64_t now_ms = clock_boot_ms();
+
+    if (!found(r, "settling"))
+        t->calm_ms = 0;
+    if (strcmp(key, t->waits_for) != 0) {
+        snprintf(t->waits_for, sizeof t->waits_for, "%s", key);
+        t->waits_ms = now_ms;
+        t->printed = r->child != 0;
+    }
+    if (!t->printed && (now_ms - t->waits_ms >= PRINT_AFTER_MS || cli_has(r->cli, OPTION_JSON))) {
+        roll_print(r, "waiting", f, arena_printf(&r->poll, "waiting: %s", f->text));
+        t->printed = true;
+    }
+    return now_ms - t->waits_ms;
+}
+
+/* Sleep. Returns false with a finding if a signal arrives. */
+static bool pause_for(struct roll *r, uint64_t ms)
+{
+    struct timespec time = {(time_t)(ms / 1000), (long)(ms % 1000) * 1000000};
+    int signal = sigtimedwait(&r->signals, NULL, &time);
+
+    if (signal <= 0)
+        return true;
+    r->signal = signal;
+    return stops(r, "interrupted", "the roll was interrupted", NULL);
+}
+
+static int run_step(struct roll *r, struct attempt *t)
+{
+    for (uint64_t pause_ms = 0; pause_for(r, pause_ms);) {
+        uint64_t polled_ms = clock_boot_ms();
+
+        if (poll_step(r, t))
+            return CLI_DONE;
+        if (r->finding.weight == FINDING_STOPS)
+            break;
+        /* After the command a problem may clear as the node recovers. Before it, waiting would only
+         * keep a healthy node paused while the cluster needs it. */
+        uint64_t lasted_ms = note_finding(r, t), now_ms = clock_boot_ms();
+        if (r->finding.weight == FINDING_LASTS && r->record.step <= ROLL_DRAIN &&
+            lasted_ms >= LASTS_MS + r->settle_ms)
+            break;
+        if (now_ms - t->begun_ms >= r->step_ms)
+            return CLI_TIMED_OUT;
+        pause_ms = POLL_MS + 2 * (now_ms - polled_ms) + lasted_ms / 20;
+        pause_ms = pause_ms < POLL_MS_MAX ? pause_ms : POLL_MS_MAX;
+    }
+    return CLI_FAILED;
+}
+
+/* Leave the record to the next process, and report why the roll has stopped. */
+static int stop(struct roll *r, const struct attempt *t, int status)
+{
+    const struct roll_finding finding = r->finding;
+    struct roll_record next = r->record;
+    bool shuts_down = next.node.is_local && t->acted && r->signal != 0 && r->signal != SIGINT;
+    const char *state = "";
+
+    roll_child_stop(r);
+    if (found(r, "roll-taken"))
+        return roll_report(r, status);
+    if ((next.step == ROLL_COMMAND && !shuts_down) || (t->unchanged && r->signal == 0))
+        next.step = ROLL_DRAIN; /* The command must run again. */
+    if (next.step == ROLL_DRAIN && next.node.incarnation == 0 && r->signal == 0 &&
+        (next.node.was_paused || resume_node(r, RESUME_FAILBACK_NONE) ||
+         r->cli->refused == ERROR_CLUSTER_NODE_NOT_PAUSED))
+        leave_node(&next);
+    if (next.step != ROLL_CHOOSE && value_is_true(roll_current(r), "paused"))
+        state = ", and the node stays paused";
+    if (strcmp(finding.reason, "resource-failed") == 0) /* Each failure stops the roll once. */
+        next.node.index = value_number(roll_call(r, "cluster.get", false, NULL), "index");
+    next.holder = TREE_NIL;
+    roll_save(r, &next); /* If this fails, the record is that of a killed process. */
+    r->finding = finding;
+    roll_print(r, "stopped", &finding,
+               arena_printf(&r->poll,
+                            "the roll has stopped%s. Repeat it to continue, or give it up with "
+                            "`holdfast cluster roll --abort`",
+                            state));
+    return roll_report(r, status);
+}
+
+int roll_run(struct roll *r)
+{
+    struct arena *a = &r->poll;
+
+    while (r->stored.type != VALUE_NIL) {
+        struct attempt t = {.begun_ms = clock_boot_ms()};
+        int status = run_step(r, &t);
+
+        if (status != CLI_DONE)
+            return stop(r, &t, status);
+    }
+    roll_print(r, "finished", NULL, arena_printf(a, "finished %s", text_value(a, &r->record.done)));
+    if (value_number(r->status, "level_possible") > value_number(r->status, "level"))
+        roll_print(r, "level", NULL,
+                   arena_printf(a,
+                                "all nodes support functional level %s. `holdfast cluster "
+                                "update-level` enables it, after which you cannot downgrade",
+                                text_field(a, r->status, "level_possible")));
+    return CLI_DONE;
+}

@@ -1,0 +1,312 @@
+"""`holdfast cluster roll`. The tests play the operator's command, and reboot the nodes."""
+import contextlib
+import json
+import pathlib
+import secrets
+import signal
+import subprocess
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+from harness import BIN, ROOMY_LEASE_MS, Cluster, wait_for
+
+# Reports its node on standard error, and exits with the status that the test writes to it.
+PLAYED = ["sh", "-c", 'echo {node} {address} $HOLDFAST_ROLL_NODE; read -r status; exit "$status"']
+NOTHING = ["true", "{node}"]
+BOOT_ID = "/proc/sys/kernel/random/boot_id"
+AGENT = """#!/bin/sh
+cd "$OCF_ROOT"; me=$HOLDFAST_NODE.state
+case $1 in
+meta-data) echo '<resource-agent name="Copy"><actions><action name="promote"/>
+                 <action name="demote"/></actions></resource-agent>' ;;
+monitor) exit "$(cat "$me" || echo 7)" ;;
+start | demote) echo 0 >"$me" ;;
+promote) echo 8 >"$me" ;;
+stop) rm -f "$me" ;;
+esac
+"""
+
+
+class Roll:
+    """A running `cluster roll`."""
+
+    def __init__(self, words: list[str]):
+        self.process = subprocess.Popen(words, text=True, bufsize=1, stdin=subprocess.PIPE,
+                                        stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        self.lines: list[Any] = []
+
+    def until(self, **fields: str) -> Any:
+        assert self.process.stdout and self.process.stderr
+        for line in self.process.stdout:
+            self.lines.append(json.loads(line))
+            if fields.items() <= self.lines[-1].items():
+                return self.lines[-1]
+            assert self.lines[-1]["event"] != "command" or "true" in str(self.process.args), line
+        raise AssertionError(f"no {fields} in {self.lines}: {self.process.stderr.read()}")
+
+    def command(self) -> str:
+        """Waits until the played command runs, and returns its node."""
+        node: str = self.until(event="command")["node"]
+        assert self.process.stderr
+        assert self.process.stderr.readline().split() == [node, "127.0.0.1", node]
+        return node
+
+    def exit(self, status: int) -> None:
+        print(status, file=self.process.stdin)
+
+    def finishes(self) -> Any:
+        done = self.until(event="finished")["done"]
+        assert self.process.wait(60) == 0
+        return done
+
+    def fails(self, reason: str, status: int = 1) -> Any:
+        """Returns the subject."""
+        assert self.process.wait(120) == status
+        error = json.loads(self.process.communicate()[1].splitlines()[-1])
+        assert error["reason"] == reason, error
+        return error["subject"]
+
+    def kill(self) -> None:
+        """Also waits until the command is gone, which has the same standard error."""
+        self.process.kill()
+        self.process.wait()
+        assert self.process.stderr
+        self.process.stderr.read()
+
+
+class Site:
+    def __init__(self, cluster: Any):
+        self.cluster = cluster
+        self.dir: pathlib.Path = cluster.dir
+        self.rolls: list[Roll] = []
+        self.gate = self.dir / "gate"  # While it exists, no service becomes ready.
+
+    def ask(self, *words: str) -> Any:
+        return self.cluster.json("n1", *words)
+
+    def roll(self, *words: str, on: str = "") -> Roll:
+        """`on`: the node on whose machine it runs. Otherwise it calls n1 over TCP."""
+        start = [self.dir / on / "run", BIN / "holdfast", "--socket", self.cluster.socket(on)] \
+            if on else [BIN / "holdfast", "--connect", f"127.0.0.1:{self.cluster.port('n1')}"]
+        usual = ["--settle", "0", "--timeout", "100"] if "--" in words else []
+        self.rolls.append(Roll([*map(str, start), "--json", "cluster", "roll", *usual, *words]))
+        return self.rolls[-1]
+
+    def quick(self, *words: str) -> Roll:
+        return self.roll("--until", "exit", *words)
+
+    def restart(self, node: str) -> None:
+        self.cluster.script("stop", node)
+        self.cluster.script("start", node)
+
+    def reboot(self, node: str) -> None:
+        self.cluster.script("stop", node)
+        (self.dir / node / "boot").write_text(secrets.token_hex(16) + "\n")
+        self.cluster.script("start", node)
+
+    def paused(self) -> list[str]:
+        return [node["name"] for node in self.ask("node", "list") if node["paused"]]
+
+    def serve(self, node: str) -> None:
+        """Starts the group web. Its service fails on a node that has the file NODE.broken."""
+        broken = f"{self.dir}/$HOLDFAST_NODE.broken"
+        self.ask("group", "create", "web")
+        self.ask("resource", "create", "web/server", "--type", "process", "RestartThreshold=0",
+                 f"CommandLine=test ! -e {broken} && exec sleep 86400",
+                 f"ReadyCommand=test ! -e {self.gate} -a ! -e {broken}")
+        self.ask("group", "online", "web", "--node", node, "--wait")
+
+
+@contextlib.contextmanager
+def site_of(count: int) -> Iterator[Site]:
+    with Cluster(count, lease_ms=ROOMY_LEASE_MS, times={"pulse_ms": 100}) as cluster:
+        made = Site(cluster)
+        try:
+            yield made
+        finally:
+            for roll in made.rolls:
+                with roll.process:
+                    roll.process.kill()
+
+
+@pytest.fixture
+def site() -> Iterator[Site]:
+    with site_of(3) as made:
+        yield made
+
+
+@pytest.fixture
+def machines(site: Site) -> Site:
+    """n1 and n2 have boot ids of their own."""
+    for node in ("n1", "n2"):
+        boot, run = site.dir / node / "boot", site.dir / node / "run"
+        boot.touch()
+        run.write_text(f"""#!/bin/sh
+            exec unshare --mount sh -ec 'mount --bind {boot} {BOOT_ID}; exec "$@"' sh "$@"\n""")
+        run.chmod(0o755)
+        if subprocess.run([run, "true"], check=False, capture_output=True).returncode != 0:
+            pytest.skip("needs mount namespaces")
+        site.reboot(node)
+    return site
+
+
+@pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGTERM])
+def test_it_continues_after_an_interruption_at_each_step(site: Site, number: int) -> None:
+    def interrupt(roll: Roll) -> Roll:
+        if number == signal.SIGKILL:
+            roll.kill()
+        else:
+            roll.process.send_signal(number)
+            roll.fails("interrupted")
+        site.gate.unlink(missing_ok=True)
+        return site.roll(*words)
+
+    words = ["--until", "restart", "--nodes", "n2", "--", *PLAYED]
+    site.serve("n2")
+    site.gate.touch()
+    site.ask("resource", "restart", "server")
+    roll = site.roll(*words)
+    roll.until(step="choose", reason="group-pending")
+    words[:0] = ["--settle", "99"]
+    roll = interrupt(roll)
+    roll.until(step="drain", reason="settling")
+    del words[:2]
+    roll = interrupt(roll)
+    assert roll.command() == "n2" != site.ask("group", "show", "web")["owner"]
+    roll = interrupt(roll)
+    assert roll.command() == "n2"
+    roll.exit(0)
+    roll.until(step="return", reason="no-restart")
+    roll = interrupt(roll)
+    roll.until(step="return", reason="no-restart")
+    site.gate.touch()
+    site.restart("n2")
+    roll.until(step="resume", reason="group-pending")
+    assert interrupt(roll).finishes() == ["n2"]
+    web = site.ask("group", "show", "web")
+    assert (web["owner"], web["state"], site.paused()) == ("n2", "Online", [])
+    site.roll("--continue", *words).fails("no-roll")
+
+
+def test_only_a_reboot_lets_it_go_on(machines: Site) -> None:
+    roll = machines.roll("--nodes", "n1", "--", *PLAYED)  # It calls the node that reboots.
+    roll.command()
+    machines.restart("n1")  # As a package does, before the reboot.
+    roll.exit(255)
+    roll.until(reason="no-reboot")
+    roll.kill()
+    machines.roll("--timeout", "1ms", "--", *PLAYED).fails("no-reboot", 4)
+    roll = machines.roll("--", *PLAYED)
+    assert roll.command() == "n1"
+    roll.exit(255)
+    roll.until(reason="no-reboot")
+    machines.reboot("n1")
+    assert roll.finishes() == ["n1"]
+
+    roll = machines.roll("--nodes", "n1,n2", "--", *PLAYED, on="n1")
+    assert roll.command() == "n2"
+    roll.exit(99)
+    assert roll.command() == "n1"  # Its own machine is last.
+    roll.kill()
+    machines.roll("--", *PLAYED, on="n2").fails("roll-running")
+    machines.reboot("n1")
+    assert machines.roll("--", *PLAYED, on="n2").finishes() == ["n2", "n1"]
+    assert machines.paused() == []
+
+
+def test_a_failure_stops_it_and_only_one_process_rolls(site: Site) -> None:
+    site.ask("node", "pause", "n3")
+    roll = site.quick("--", *PLAYED)
+    assert roll.command() == "n3"
+    roll.exit(0)
+    second = roll.command()
+    site.roll().until(event="running", node=second)
+    site.quick("--", *PLAYED).fails("roll-running")
+    site.roll("--abort").fails("roll-running")
+    other = site.quick("--force", "--", *PLAYED)
+    roll.fails("roll-taken")
+    assert other.command() == second
+    other.exit(255)  # No reboot can speak for it.
+    assert other.fails("command-failed") == second
+    assert site.paused() == [second, "n3"]
+    site.quick("--", *NOTHING).fails("other-command")
+    roll = site.quick("--continue", "--", *NOTHING)
+    assert roll.finishes()[:2] == ["n3", second]
+    assert all(line["node"] != "n3" for line in roll.lines) and site.paused() == ["n3"]
+
+    site.quick("--nodes", "n1", "--", "false", "{node}").fails("command-failed")
+    site.roll("--abort").until(event="paused", node="n1")
+    site.roll().until(event="none")
+
+
+def test_it_stops_if_the_command_has_broken_a_service(site: Site) -> None:
+    site.serve("n2")
+    roll = site.quick("--nodes", "n2", "--", "touch", f"{site.dir}/{{node}}.broken")
+    assert roll.fails("resource-failed") == "server"
+
+
+def test_it_refuses_what_it_could_not_finish(site: Site) -> None:
+    for words in (["--", "true"], ["--", "no-such-program", "{node}"], ["--dry-run"],
+                  ["--nodes", "n9", "--", *NOTHING], ["--until", "noon", "--", *NOTHING]):
+        site.roll(*words).fails("invalid-parameter", 2)
+    site.serve("n2")
+    before = site.ask("cluster", "status")
+    plan = site.quick("--dry-run", "--", *NOTHING)
+    order = [plan.until(event="plan")["node"] for _ in range(3)]
+    assert order[-1] == before["leader"] or site.ask("cluster", "status")["term"] != before["term"]
+    site.ask("resource", "owners", "server", "set", "n2")
+    assert site.quick("--", *NOTHING).fails("group-stays") == "web"
+    site.roll().until(event="none")
+    site.ask("group", "offline", "web", "--wait")
+    site.quick("--nodes", "n2", "--", *NOTHING).finishes()
+    site.ask("cluster", "maintenance", "on")
+    site.quick("--", *NOTHING).fails("cluster-maintenance")
+    site.ask("cluster", "maintenance", "off", "--wait")
+    site.cluster.script("stop", "n3")
+    assert site.quick("--", *NOTHING).fails("node-down") == "n3"
+    site.quick("--nodes", "n1", "--ignore", "node-down,quorum-at-risk", "--", *NOTHING).fails(
+        "quorum-at-risk")
+    assert site.paused() == []
+
+
+def test_a_dead_voter_does_not_count_while_its_lease_lasts(site: Site) -> None:
+    dead = next(node for node in site.cluster.followers() if node != "n1")
+    site.cluster.script("kill", dead)
+    assert site.quick("--nodes", "n1", "--", "false", "{node}").fails("node-down") == dead
+    assert site.paused() == []
+
+
+def test_two_nodes_need_a_witness_or_consent() -> None:
+    with site_of(1) as site:
+        site.quick("--", *NOTHING).fails("quorum-at-risk")
+        site.cluster.script("join", "n2")
+        wait_for(lambda: site.ask("node", "show", "n2")["role"])
+        site.quick("--", *NOTHING).fails("sole-voter")
+        assert site.quick("--ignore", "sole-voter", "--", *NOTHING).finishes() == ["n2", "n1"]
+        site.cluster.script("join", "n3", "--witness")
+        wait_for(lambda: site.ask("cluster", "status")["voters_up"] == 3)
+        assert sorted(site.quick("--", *NOTHING).finishes()) == ["n1", "n2", "n3"]
+
+
+def test_it_waits_until_the_copy_could_be_promoted(tmp_path: pathlib.Path,
+                                                   monkeypatch: pytest.MonkeyPatch) -> None:
+    agent = tmp_path / "resource.d/test/Copy"
+    agent.parent.mkdir(parents=True)
+    agent.write_text(AGENT)
+    agent.chmod(0o755)
+    monkeypatch.setenv("OCF_ROOT", str(tmp_path))
+    with site_of(3) as site:
+        for line in ("group create dbs --copies 3", "resource create dbs/db --type ocf:test:Copy",
+                     "group create writer", "resource create writer/primary --type promotion Of=db",
+                     *(f"attribute set master-db=5 --node n{n}" for n in (1, 2, 3)),
+                     "group online dbs --wait", "group online writer --node n2 --wait"):
+            site.ask(*line.split())
+        roll = site.quick("--nodes", "n2", "--", *PLAYED)
+        roll.command()
+        assert not (tmp_path / "n2.state").exists()
+        site.ask("attribute", "set", "master-db=-1", "--node", "n2")
+        roll.exit(0)
+        roll.until(step="resume", reason="copy-behind", subject="db@n2")
+        site.ask("attribute", "set", "master-db=5", "--node", "n2")
+        roll.finishes()
