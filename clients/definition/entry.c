@@ -23,6 +23,7 @@ struct entry *entries_add(struct arena *a, struct entries *list, enum entry_kind
     list->items[list->count] = (struct entry){.kind = kind,
                                               .name = name,
                                               .properties = TREE_MAP,
+                                              .defaults = TREE_MAP,
                                               .levels = TREE_MAP,
                                               .links = TREE_MAP,
                                               .needs = ""};

@@ -36,6 +36,7 @@ struct entry {
     enum entry_kind kind;
     const char *name;
     struct value properties; /* A map, without defaults and without TerminateBudget. */
+    struct value defaults;   /* A map of the properties that a tree sets to their defaults. */
     enum wanted state;       /* A resource without one of its own has that of its group. */
     struct value owners;     /* Preferred, or possible and sorted; nil: none said. */
     struct value levels;     /* Of a node: a map from "1" to "9" to arrays of fence devices. */

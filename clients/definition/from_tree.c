@@ -77,6 +77,8 @@ static bool read_property(struct reading *r, struct entry *e, const struct value
             (e->kind != ENTRY_GROUP || entry_link_kind(earlier) == LINK_KINDS))
             return REFUSE(r, p->key.str, "remove the duplicate", "%s is given twice", info.name);
     wrong = entry_property_take(r->arena, e, &info, &p->value);
+    if (tree_find(&e->properties, info.name).type == VALUE_NIL)
+        tree_put(r->arena, &e->defaults, info.name, tree_bool(true));
     return wrong == NULL || REFUSE(r, p->key.str, help_on(r, e), "%s", wrong);
 }
 

@@ -151,7 +151,7 @@ bool planner_properties(struct planner *p, const struct entry *want, const struc
         const char *name = have->properties.pairs[i].key.str;
 
         if (tree_find(&want->properties, name).type == VALUE_NIL &&
-            !stays_if_omitted(&have->properties.pairs[i]))
+            (!stays_if_omitted(&have->properties.pairs[i]) || value_is_true(&want->defaults, name)))
             compare(&c, name, TREE_NIL);
     }
     compare_budget(&c);
