@@ -155,7 +155,11 @@ bool remote_export(struct remote *r, const char *const names[], unsigned count, 
     struct cluster_answers all = {.groups = TREE_ARRAY, .types = TREE_MAP};
     struct value seen = TREE_MAP;
     bool ok = count > 0 || (read_settings(r, &all) && read_groups(r, NULL, &all));
+    struct cluster_answers before = {.cluster = all.cluster};
 
+    /* The index is read first, so that every change that the export lacks has a higher one. */
+    if (count > 0 && ret_index != NULL)
+        ok = read_into(r, "cluster.get", &before.cluster);
     for (unsigned i = 0; ok && i < count; i++) {
         if (tree_find(&seen, names[i]).type == VALUE_NIL)
             ok = read_group(r, names[i], &all);
@@ -165,7 +169,7 @@ bool remote_export(struct remote *r, const char *const names[], unsigned count, 
         return false;
     *ret = definition_export(r->arena, &all);
     if (ret_index != NULL)
-        *ret_index = answers_index(&all);
+        *ret_index = answers_index(&before);
     return true;
 }
 

@@ -333,6 +333,18 @@ bool planned_await(struct remote *r, const struct planned *p)
     return ok && misses.groups.len == 0;
 }
 
+struct value planned_operations(struct arena *a, const struct planned *p)
+{
+    const struct step *steps = p->plan.steps;
+    struct value ids = TREE_ARRAY;
+
+    for (unsigned i = 0; i < p->steps_done; i++)
+        if (step_is_start(&steps[i]) ||
+            (step_is_stop(&steps[i]) && steps[i].turn == steps[p->steps_done - 1].turn))
+            tree_append(a, &ids, tree_number((int64_t)p->indexes[i]));
+    return ids;
+}
+
 bool planned_apply(struct remote *r, struct planned *p)
 {
     const struct plan *plan = &p->plan;

@@ -29,6 +29,8 @@ uint64_t answers_index(const struct cluster_answers *answers);
 bool step_is_creation(const struct step *step); /* Of a group or resource. */
 bool step_is_start(const struct step *step);
 bool step_is_stop(const struct step *step);
+/* Get the key of the setting for which `step` was refused with `code`; NULL: unknown. (blame.c) */
+const char *blamed_key(struct arena *a, const struct step *step, uint32_t code);
 /* Sleep for `*pause_ms`, and make the next pause longer. Fails if the time is over. */
 enum { POLL_MS_MIN = 5, POLL_MS_MAX = 250 };
 bool remote_pause(struct remote *r, const char *group, const char *cause, const char *remedy,

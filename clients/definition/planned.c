@@ -37,6 +37,7 @@ bool planned_read(struct remote *r, struct planned *p, const char *text, size_t 
         error.cause = "this is JSON, and TOML is expected";
         error.remedy = "`holdfast export` without --json writes TOML";
     }
+    r->blame = (struct blame){.line = error.line};
     r->refuse(r, arena_printf(r->arena, "%s:%u", p->path, error.line), ERROR_INVALID_DATA,
               error.cause, error.remedy);
     return false;
@@ -69,6 +70,7 @@ bool planned_make(struct remote *r, struct planned *p, bool deletes)
     if (!answers_for_plan(r, &p->toml.root, &answers))
         return false;
     if (!definition_plan(r->arena, &p->toml.root, &answers, deletes, &p->plan, &fault)) {
+        r->blame = (struct blame){.key = fault.key, .line = toml_line(&p->toml, fault.key)};
         r->refuse(r, planned_place(r->arena, p, fault.key), ERROR_INVALID_DATA, fault.cause,
                   fault.remedy);
         return false;

@@ -101,6 +101,7 @@ static bool report_culprit(struct remote *r, const struct planned *p, struct par
                            struct arena *a)
 {
     unsigned accepted = 0, refused = part->count;
+    uint32_t code = part->refused;
     const struct value *answer;
 
     assert(refused > 0);
@@ -112,7 +113,11 @@ static bool report_culprit(struct remote *r, const struct planned *p, struct par
             return ok;
         *(ok ? &accepted : &refused) = middle;
     }
-    bool ok = run(r, part, refused, step_about(r, p, part->items[refused - 1]), a, &answer);
+    const struct step *step = part->items[refused - 1];
+    if (step != NULL)
+        r->blame = (struct blame){.key = blamed_key(r->arena, step, code),
+                                  .line = toml_line(&p->toml, step->name)};
+    bool ok = run(r, part, refused, step_about(r, p, step), a, &answer);
     if (ok)
         r->refuse(r, p->path, ERROR_RETRY, "the cluster has changed during the dry run",
                   "try again");
@@ -155,6 +160,11 @@ static bool take_replies(struct remote *r, struct planned *p, const struct part 
             tree_put(a, &p->deferred, step->name, tree_bool(true));
             continue;
         }
+        r->blame = (struct blame){
+            .key = blamed_key(a, step, code),
+            .line = toml_line(&p->toml, step->name),
+            .cause =
+                code == ERROR_INVALID_PARAMETER && strchr(detail, ' ') != NULL ? detail : NULL};
         r->refuse(r, step_about(r, p, step), code,
                   arena_printf(a, "%s would be refused: %s%s%s", step->method,
                                tree_text_at(reply, "message"), detail[0] != '\0' ? ": " : "",

@@ -20,6 +20,13 @@ struct remote_call {
     uint32_t refused; /* The program sets this to the code of a tolerated refusal. */
 };
 
+/* The place in a definition that a refusal is about. */
+struct blame {
+    const char *key;   /* A setting, or the name of an object; NULL: unknown. */
+    unsigned line;     /* Of the TOML text; 0: none. */
+    const char *cause; /* Without the place and the step; NULL: the cause of the refusal. */
+};
+
 struct remote {
     /* Make the call, and put its answer into `a`. Returns false for a tolerated refusal, and after
      * reporting any other failure. */
@@ -36,6 +43,7 @@ struct remote {
     struct arena *arena;  /* Gets all results. */
     uint64_t deadline_ms; /* Deadline of waits for operations (clock_boot_ms()); 0: none. */
     const char *outcome;  /* For `refuse`: the outcome of the failed operation, or NULL. */
+    struct blame blame;   /* For `refuse`. */
     bool stale;           /* A node without quorum may answer the reads. */
 };
 
@@ -68,8 +76,8 @@ struct planned {
     unsigned expectation_count;
 };
 
-/* Get the definition of the groups `names`, or of the whole cluster if `count` is 0. Then
- * *ret_index is as the `index` of a plan; otherwise it is 0. `ret_index` may be NULL. */
+/* Get the definition of the groups `names`, or of the whole cluster if `count` is 0.
+ * *ret_index is as the `index` of a plan. `ret_index` may be NULL. */
 bool remote_export(struct remote *r, const char *const names[], unsigned count, struct value *ret,
                    uint64_t *ret_index);
 
@@ -82,6 +90,8 @@ bool planned_make(struct remote *r, struct planned *p, bool deletes);
  * has changed its object since the plan was made; a start or stop also if somebody else has started
  * or stopped its group. No step follows a stop whose outcome is not done. */
 bool planned_apply(struct remote *r, struct planned *p);
+/* Get an array of the ids of the starts, and of the stops that planned_apply() has not awaited. */
+struct value planned_operations(struct arena *a, const struct planned *p);
 /* Note that the caller itself has changed the object of `about`, and so its group, by the command
  * `index`, so that this change refuses no step. */
 void planned_note_change(struct planned *p, const struct step *about, uint64_t index);

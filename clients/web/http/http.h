@@ -87,6 +87,9 @@ bool http_answer_unchanged(struct exchange *x, const char *etag);
 /* Answer with problem details (RFC 9457). `code` is from base/error.h. */
 void http_problem_for(struct exchange *x, unsigned status, uint32_t code,
                       const struct reason *reason, const char *detail);
+/* Answer likewise, with the pairs of the map `more` as further members. */
+void http_problem_with(struct exchange *x, unsigned status, uint32_t code,
+                       const struct reason *reason, const char *detail, const struct value *more);
 /* Answer likewise, with the general reason of `code`. The format makes `detail`. */
 void http_problem(struct exchange *x, unsigned status, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 4, 5)));

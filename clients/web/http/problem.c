@@ -108,11 +108,17 @@ void http_problem(struct exchange *x, unsigned status, uint32_t code, const char
 void http_problem_for(struct exchange *x, unsigned status, uint32_t code,
                       const struct reason *reason, const char *detail)
 {
+    http_problem_with(x, status, code, reason, detail, &(struct value){.type = VALUE_MAP});
+}
+
+void http_problem_with(struct exchange *x, unsigned status, uint32_t code,
+                       const struct reason *reason, const char *detail, const struct value *more)
+{
     struct bytes body = BYTES_INIT;
     struct json_sink j;
 
     json_sink_init(&j, &body);
-    sink_map(&j.sink, 8);
+    sink_map(&j.sink, 8 + more->len);
     sink_kv_str(&j.sink, "type", arena_printf(x->arena, "urn:holdfast:error:%u", code));
     sink_kv_str(&j.sink, "title", error_name(code));
     sink_kv_uint(&j.sink, "status", status);
@@ -120,6 +126,10 @@ void http_problem_for(struct exchange *x, unsigned status, uint32_t code,
     sink_kv_uint(&j.sink, "code", code);
     sink_kv_str(&j.sink, "advice", advice_of(status, code));
     reason_write(reason, &j.sink);
+    for (uint32_t i = 0; i < more->len; i++) {
+        sink_value(&j.sink, &more->pairs[i].key);
+        sink_value(&j.sink, &more->pairs[i].value);
+    }
     bytes_append(&body, "\n", 1);
     if (status == 503)
         http_add_header(x, "Retry-After", "1");

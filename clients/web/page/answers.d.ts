@@ -5,6 +5,9 @@ declare namespace answers {
         type?: string;
         title?: string;
         detail?: string;
+        cause?: string;
+        key?: string;
+        line?: number;
         status?: number;
         code?: number;
         advice?: string;
@@ -73,11 +76,12 @@ declare namespace answers {
         changed?: boolean;
         rehearsed?: boolean;
         applied?: boolean;
+        operations?: number[];
         differences?: Difference[];
         steps?: PlannedStep[];
         groups?: PlannedEffect[];
         resources?: PlannedTransition[];
-        unmet?: Unmet[];
+        unmet?: Shortfall[];
         warnings?: string[];
         disk_guards?: DiskGuard[];
     }
@@ -96,10 +100,12 @@ declare namespace answers {
         implied?: boolean;
         met?: boolean;
     }
-    interface Unmet {
-        node: string;
-        condition: string;
-        value?: string;
+    interface Shortfall {
+        name?: string;
+        group?: string;
+        state?: string;
+        kind?: string;
+        text?: string;
     }
     interface GroupPage {
         items?: Group[];
@@ -476,6 +482,11 @@ declare namespace answers {
         state_code?: number;
         carries_cluster?: boolean;
         hardware_address?: string;
+    }
+    interface Unmet {
+        node: string;
+        condition: string;
+        value?: string;
     }
     interface Attributes {
         attributes: Attribute[];

@@ -160,6 +160,19 @@ struct value rest_named(struct arena *a, const char *name)
 
 /* ------------------------------------------------------- clients/definition/remote.h */
 
+static void refuse_blamed(struct rest *r, uint32_t code, const struct blame *b, const char *cause)
+{
+    const struct reason reason = client_reason(r->client, code);
+    struct arena *a = r->arena;
+    struct value more = tree_map_of(a, "cause", tree_text(b->cause != NULL ? b->cause : cause));
+
+    if (b->key != NULL)
+        tree_put(a, &more, "key", tree_text(b->key));
+    if (b->line != 0)
+        tree_put(a, &more, "line", tree_number(b->line));
+    http_problem_with(r->x, status_of(r, code), code, &reason, r->message, &more);
+}
+
 static void remote_refuse(struct remote *remote, const char *about, uint32_t code,
                           const char *cause, const char *remedy)
 {
@@ -172,7 +185,7 @@ static void remote_refuse(struct remote *remote, const char *about, uint32_t cod
     if (remote->outcome != NULL) /* The code is a resource's, and says nothing about the request. */
         http_problem(r->x, 409, code, "%s", r->message);
     else
-        rest_refusal(r, code);
+        refuse_blamed(r, code, &remote->blame, cause);
 }
 
 static bool remote_call(struct remote *remote, struct remote_call *call, struct arena *a,

@@ -14,12 +14,14 @@ bool rest_body_is_toml(const struct rest *r)
 void rest_read_definition(struct rest *r)
 {
     const char *accept = http_header(r->x, "Accept");
+    const char *group = tree_text_at(&r->options, "group");
+    unsigned count = param_is_given(&r->options, "group") ? 1 : 0;
     struct remote remote = rest_remote(r);
     struct bytes text = BYTES_INIT;
     struct value tree;
     uint64_t index;
 
-    if (!rest_report_index(r) || !remote_export(&remote, NULL, 0, &tree, &index))
+    if (!rest_report_index(r) || !remote_export(&remote, &group, count, &tree, &index))
         return;
     rest_report_tag(r, index);
     http_add_header(r->x, "Vary", "Accept");
@@ -101,6 +103,7 @@ void rest_answer_planned(struct rest *r, const struct planned *p, bool applied, 
     if (!rest_report_index(r))
         return;
     tree_put(r->arena, &document, "changed", tree_bool(p->plan.step_count > 0));
+    tree_put(r->arena, &document, "operations", planned_operations(r->arena, p));
     if (r->begun != NULL)
         rest_answer_begun(r, r->begun, &document);
     else

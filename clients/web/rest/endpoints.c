@@ -55,7 +55,8 @@ static const struct endpoint endpoints[] = {
          "Raise the functional level"),
 
     GET("/definition", "getDefinition", "cluster.get", "Export the configuration", "Definition",
-        .serve = rest_read_definition, .traits = ENDPOINT_TAGGED | ENDPOINT_TOML),
+        .serve = rest_read_definition, OPTION(TEXT, "group"),
+        .traits = ENDPOINT_TAGGED | ENDPOINT_TOML),
     ASK("/definition/plan", "planDefinition", "whatif.run", "Preview applying a definition", "Made",
         .serve = rest_make_definition, .body = "Definition", PLAN_OPTIONS, .traits = ENDPOINT_TOML),
     ROW("PUT", "/definition", "applyDefinition", "cluster.set", "Apply a definition",
@@ -138,6 +139,8 @@ static const struct endpoint endpoints[] = {
 
     GET("/types", "listTypes", "type.list", "The types of resources", "[Type]"),
     GET("/types/{name}", "getType", "type.get", "A type and its properties", "Type"),
+    GET("/group-properties", "listGroupProperties", "cluster.get", "The properties of groups",
+        "[Property]", .serve = rest_read_group_properties),
 
     GET("/networks", "listNetworks", "network.list", "All networks", "[Network]"),
     GET("/networks/{name}", "getNetwork", "network.get", "A network", "Network"),

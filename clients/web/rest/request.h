@@ -94,6 +94,7 @@ void rest_events(struct rest *r);
 void rest_put_group(struct rest *r);
 void rest_put_resource(struct rest *r);
 void rest_read_settings(struct rest *r);
+void rest_read_group_properties(struct rest *r);
 void rest_read_definition(struct rest *r);
 void rest_make_definition(struct rest *r);
 

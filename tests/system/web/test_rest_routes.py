@@ -149,6 +149,7 @@ def walk_groups(api, change):
     for path in ("/groups", "/groups/g/settings", "/resources?group=g", "/resources/c/settings",
                  "/resources/c/logs?lines=5", "/why/group/g", "/why/resource/c", "/why/node/n2",
                  "/operations", "/status", "/attention", "/overview", "/risk", "/types",
+                 "/group-properties", "/definition?group=g",
                  "/types/process", "/events?candidates=true", "/history?at=-0s",
                  "/overview?at=-0s", f"/stories/{api.get('/stories?limit=1')[0]['id']}"):
         api.get(path)
