@@ -10,7 +10,7 @@ const DAEMON_GONE = 1722;
 export class Problem extends Error {
     /**
      * @param {{status?: number, code?: number, title?: string, detail?: string, reason?: string,
-     *     subject?: string}} details
+     *     subject?: string, cause?: string, key?: string, line?: number}} details
      */
     constructor(details) {
         super(details.detail ?? details.title ?? 'The request has failed.');
@@ -18,6 +18,10 @@ export class Problem extends Error {
         this.status = details.status ?? 0;
         this.reason = details.reason ?? '';
         this.subject = details.subject ?? '';
+        /** For a definition: the place at fault, and the message without that place. */
+        this.key = details.key ?? '';
+        this.line = details.line ?? 0;
+        this.explanation = details.cause ?? this.message;
         this.daemonGone = details.code === DAEMON_GONE;
         this.elsewhere = details.code === SESSION_ELSEWHERE;
         this.notReady = details.code === NOT_READY;
@@ -98,10 +102,10 @@ export const request = (method, target, body = null, ms = PATIENCE_MS) =>
 /**
  * A request with further headers. Returns the body as text, and the headers of the response.
  * @type {(method: string, target: string, body?: object|string|null,
- *     headers?: Record<string, string>) => Promise<{text: string, headers: Headers}>}
+ *     headers?: Record<string, string>, ms?: number) => Promise<{text: string, headers: Headers}>}
  */
-export const exchange = (method, target, body = null, headers = {}) =>
-    within(PATIENCE_MS, async signal => {
+export const exchange = (method, target, body = null, headers = {}, ms = PATIENCE_MS) =>
+    within(ms, async signal => {
         const response = await open(method, target, body, signal, headers);
         return { text: await response.text().catch(unanswered), headers: response.headers };
     });

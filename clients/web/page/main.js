@@ -4,6 +4,7 @@ import { oneAtATime } from './api.js';
 import { careView } from './care.js';
 import { drawDialogs } from './dialog.js';
 import { byId, h, patch, rememberFocus } from './dom.js';
+import { definingView } from './edit_buttons.js';
 import { foundView, startFinding } from './find.js';
 import { startFollowing } from './follow.js';
 import { barView, factsView, tabTitle, verdictView } from './header.js';
@@ -25,6 +26,7 @@ const VIEWS = {
     verdict: verdictView,
     facts: factsView,
     care: careView,
+    defining: definingView,
     found: foundView,
     places: placesView,
     legend: legendView,

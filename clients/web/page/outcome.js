@@ -141,18 +141,55 @@ function dismiss(id) {
     redraw();
 }
 
-/** @type {(call: Call) => Promise<void>} */
-export async function carryOut(call) {
-    const { target, body } = requestOf(call);
-    const title = actionOf(call).says(call.params);
-    /** @type {Outcome} */
-    const outcome = { id: ++made, title, mark: 'busy', text: 'Asking…' };
-    let answer = null;
+/**
+ * Shows an outcome. Good news makes room for the next; bad news stays until it is dismissed.
+ * @type {(title: string, shape: Mark, text: string) => Outcome}
+ */
+export function report(title, shape, text) {
+    const outcome = { id: ++made, title, mark: shape, text };
 
-    // Good news makes room for the next; bad news stays until it is dismissed.
     outcomes.forEach(older => older.mark === 'ok' && outcomes.delete(older));
     outcomes.add(outcome);
     redraw();
+    return outcome;
+}
+
+/**
+ * Reports an applied definition. It is done when all of its starts and stops are.
+ * @type {(title: string, ids: number[], warning: string) => Promise<void>}
+ */
+export async function followOperations(title, ids, warning) {
+    const outcome = Object.assign(report(title, 'busy', 'In progress…'), { warning });
+    /** @type {Progress[]} */
+    const ends = [];
+
+    while (ends.length < ids.length && outcomes.has(outcome)) {
+        /** @type {Progress} */
+        const now = await operationProgress(ids[ends.length]).catch(error =>
+            ({ mark: 'warning', text: `The outcome is not known: ${problemOf(error).message}` }));
+        if (now.mark !== 'busy') {
+            ends.push(now);
+            continue;
+        }
+        outcome.text = now.text;
+        redraw();
+        await sleep(ASK_EVERY_MS);
+    }
+    const [bad, ...more] = ends.filter(end => end.mark !== 'ok');
+    Object.assign(outcome, bad ?? (ends.length === 1 ? ends[0] : { mark: 'ok', text: 'Done' }));
+    if (bad)
+        outcome.text = `The settings were saved. ${ended(bad.text)}`;
+    if (more.length > 0)
+        outcome.text += ` ${counted(more.length, 'other operation')} did not succeed either.`;
+    redraw();
+}
+
+/** @type {(call: Call) => Promise<void>} */
+export async function carryOut(call) {
+    const { target, body } = requestOf(call);
+    const outcome = report(actionOf(call).says(call.params), 'busy', 'Asking…');
+    let answer = null;
+
     try {
         answer = await request('POST', target, body);
         outcome.warning = answer.warning;

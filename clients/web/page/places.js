@@ -1,8 +1,9 @@
 // The third question: what runs where? A card for each node, always in the same place.
 import { lasting } from './clock.js';
 import { h } from './dom.js';
+import { firstStepView } from './edit_buttons.js';
 import { groupsView } from './groups.js';
-import { button, counted, mark, nodeMark, note, prose } from './parts.js';
+import { button, counted, mark, nodeMark } from './parts.js';
 import { clusterMaintenanceButton } from './preview.js';
 import { showNodeLoss } from './rehearsal.js';
 import { isLive, redraw, state } from './state.js';
@@ -16,10 +17,6 @@ const ROWS_UP_TO_SETS = 12;
 const SMALL_TILES_FROM_GROUPS = 1000;
 const CARDS_FIRST = 24; // More than a window of 1400 by 900 shows.
 const FRAME_MS = 17;
-
-const FIRST_GROUP = 'There is no group yet. Create groups in a shell on a node: with ' +
-    '`holdfast group create NAME` and `holdfast resource create`, or from a file with ' +
-    '`holdfast apply FILE`. This page then starts, moves and explains them.';
 
 /**
  * Pads the numbers in a name, so that n2 comes before n10.
@@ -112,7 +109,7 @@ export function placesView({ nodes, unplaced, sets }) {
     const ordered = [...nodes ?? []].sort((a, b) => sortKey(a) < sortKey(b) ? -1 : 1);
 
     return [
-        count === 0 && isLive() && note('notice', prose(FIRST_GROUP)),
+        count === 0 && isLive() && firstStepView,
         h('ul.nodes', { 'key': 'nodes', 'data-size': size },
             dueNodes(ordered).map(node => nodeCard(node, asTiles)),
             unplaced?.length && unplacedCard(unplaced, asTiles)),

@@ -32,7 +32,7 @@ function propertyOf({ type }, name) {
  * Returns a time in the largest unit that keeps it whole.
  * @type {(value: number, unit: string) => string}
  */
-function amountText(value, unit) {
+export function amountText(value, unit) {
     const ms = value * UNIT_MS[unit];
     const whole = Object.entries(UNIT_MS).reverse().find(([, size]) => ms > 0 && ms % size === 0);
 

@@ -3,6 +3,7 @@ import { lasting, until } from './clock.js';
 import { openDialog } from './dialog.js';
 import { diskGuardsView } from './disk_guard.js';
 import { h } from './dom.js';
+import { groupEditButtons } from './edit_buttons.js';
 import { logButton } from './logs.js';
 import {
     because,
@@ -149,7 +150,7 @@ function buttons(group) {
     const resource = tellingResource(group);
 
     return [
-        state !== 'Online' && !operation &&
+        state !== 'Online' && !operation && resource &&
         actionButton('Start', { method: 'group.online', params }),
         !group.set && !group.members && actionButton('Move', { method: 'group.move', params }),
         (state !== 'Offline' || persistent === 'Online') &&
@@ -157,6 +158,7 @@ function buttons(group) {
         operation && !group.set && !group.members &&
         actionButton('Cancel its operation', { method: 'group.cancel', params }),
         resource && !group.members && logButton(resource),
+        groupEditButtons(group),
     ];
 }
 

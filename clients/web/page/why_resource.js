@@ -4,6 +4,7 @@ import { lasting, until } from './clock.js';
 import { openDialog } from './dialog.js';
 import { diskGuardsView } from './disk_guard.js';
 import { h } from './dom.js';
+import { resourceEditButtons } from './edit_buttons.js';
 import { logButton } from './logs.js';
 import { because, commandLine, doubtText, ended, mark, note } from './parts.js';
 import { actionButton } from './preview.js';
@@ -125,7 +126,7 @@ export function showResource(name) {
         ],
         load: () => load(name),
         body,
-        buttons: answer => answer && buttons(resourceOf(answer)),
+        buttons: answer => answer && [buttons(resourceOf(answer)), resourceEditButtons(answer)],
         bottom: () => commandLine('resource show', name),
     });
 }

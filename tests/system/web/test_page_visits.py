@@ -104,7 +104,7 @@ def buttons_of(page, name):
 
 
 def test_an_empty_cluster_says_how_groups_are_made(first_sight, cluster, page):
-    assert "holdfast group create" in first_sight and "holdfast apply FILE" in first_sight
+    assert "Create the first group…" in first_sight
     assert "Earlier…" not in first_sight
     page.open(cluster.web("n1"))
     assert "no group yet" not in page.wait_text("All is well")
