@@ -100,9 +100,11 @@ static int run_parts(struct web *web, struct http_listener *door, int signals)
     web->link = link_new(web->config->socket);
     web->changes = changes_new(web->link);
     web->alerts = alerts_new(web);
+    web_login_start(web);
 
     int status = serve(web, door, signals);
 
+    web_login_stop(web->login);
     alerts_free(web->alerts);
     changes_free(web->changes);
     link_free(web->link);

@@ -28,6 +28,12 @@ struct http_certificate {
     unsigned size;
 };
 
+/* The session of a request. Its stream is closed within about a second once `holds` is false. */
+struct http_session {
+    bool (*holds)(const struct web *web, const struct key_id *id); /* NULL: there is no session. */
+    struct key_id id;
+};
+
 struct exchange {
     const struct web *web;
     struct arena *arena; /* Released when the handler has returned. */
@@ -45,6 +51,7 @@ struct exchange {
     const struct http_certificate *certificates;
     unsigned certificate_count;
     struct visitor visitor;
+    struct http_session session;
     unsigned status; /* Of the answer; 0 until there is one. */
 };
 

@@ -14,6 +14,7 @@ enum {
     SILENCE_MS = 15000,
     /* A browser then connects again automatically, and its login is checked again. */
     LIFE_MS = 10 * 60 * 1000,
+    SESSION_CHECK_MS = 1000,
 };
 
 struct stream {
@@ -22,7 +23,18 @@ struct stream {
     struct bytes unsent;
     uint64_t end_ms;
     bool over;
+    const struct web *web;
+    struct http_session session;
+    uint64_t check_ms; /* When the session is checked next. */
 };
+
+static bool has_lost_session(struct stream *s)
+{
+    if (s->session.holds == NULL || clock_boot_ms() < s->check_ms)
+        return false;
+    s->check_ms = clock_boot_ms() + SESSION_CHECK_MS;
+    return !s->session.holds(s->web, &s->session.id);
+}
 
 static ssize_t stream_read(void *user, uint64_t position, char *buffer, size_t size)
 {
@@ -31,7 +43,8 @@ static ssize_t stream_read(void *user, uint64_t position, char *buffer, size_t s
 
     (void)position;
     while (s->unsent.len == 0) {
-        if (s->over || clock_boot_ms() > s->end_ms || connection_slot_is_gone(s->seat))
+        if (s->over || clock_boot_ms() > s->end_ms || connection_slot_is_gone(s->seat) ||
+            has_lost_session(s))
             return MHD_CONTENT_READER_END_OF_STREAM;
         s->over = !s->source.next(s->source.state, &s->unsent);
         if (s->unsent.len == 0 && clock_boot_ms() > speak_ms)
@@ -57,7 +70,12 @@ void http_stream(struct exchange *x, struct http_source source)
     struct request *r = request_of(x);
     struct stream *s = xmalloc(sizeof *s);
 
-    *s = (struct stream){.source = source, .seat = r->seat, .end_ms = clock_boot_ms() + LIFE_MS};
+    *s = (struct stream){.source = source,
+                         .seat = r->seat,
+                         .end_ms = clock_boot_ms() + LIFE_MS,
+                         .web = x->web,
+                         .session = x->session,
+                         .check_ms = clock_boot_ms() + SESSION_CHECK_MS};
     if (connection_slot_enter(r->seat, CONNECTION_SLOT_STREAMING))
         r->stream = MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, BLOCK_BYTES, stream_read, s,
                                                       stream_free);

@@ -11,6 +11,7 @@
 #include "clients/web/login/helper.h"
 #include "clients/web/login/private.h"
 #include "clients/web/login/role_cache.h"
+#include "clients/web/login/session_notes.h"
 #include "clients/web/login/throttle.h"
 #include "net/auth/api_token.h"
 #include "net/tls/check_client_certificate.h"
@@ -42,6 +43,9 @@ struct web_login *web_login_new(const struct web_config *config)
     l->helper = helper_new(config->login_socket);
     l->sessions = sessions_new();
     l->verdicts = role_cache_new(config->data);
+    l->cached = sessions_new();
+    l->notes = session_notes_new(config->data);
+    l->cookies = throttle_new();
     l->passwords = throttle_new();
     l->tokens = throttle_new();
     l->certificates = throttle_new();
@@ -55,11 +59,27 @@ void web_login_free(struct web_login *l)
     throttle_free(l->certificates);
     throttle_free(l->tokens);
     throttle_free(l->passwords);
+    throttle_free(l->cookies);
+    session_notes_free(l->notes);
+    sessions_free(l->cached);
     role_cache_free(l->verdicts);
     sessions_free(l->sessions);
     helper_free(l->helper);
     tls_authority_free(l->authority);
     free(l);
+}
+
+void web_login_start(struct web *web)
+{
+    if (pthread_create(&web->login->sweeper, NULL, roaming_sweep, web) != 0) {
+        log_error("login", "cannot start a thread");
+        log_exit(EXIT_FAILURE);
+    }
+}
+
+void web_login_stop(struct web_login *l)
+{
+    pthread_join(l->sweeper, NULL);
 }
 
 /* ----------------------------------------------------------------- web users */
@@ -172,13 +192,14 @@ void login_identify(struct exchange *x)
     static const char BEARER[] = "Bearer ";
     const char *header = http_header(x, "Authorization");
     enum role anonymous = x->web->config->anonymous;
+    struct visitor_refusal of_session = {0};
 
     if (header != NULL && strncasecmp(header, BEARER, strlen(BEARER)) == 0) {
         header += strlen(BEARER);
         login_by_token(x, header + strspn(header, " "));
         return;
     }
-    if (session_identify(x))
+    if (session_identify(x, &of_session))
         return;
     if (x->certificate_count > 0) {
         identify_by_certificate(x);
@@ -186,6 +207,7 @@ void login_identify(struct exchange *x)
             return;
     }
     visitor_begin(x, VISITOR_ANONYMOUS)->role = anonymous;
+    x->visitor.refusal = of_session;
 }
 
 bool login_require(struct exchange *x, enum role needed)
@@ -200,11 +222,6 @@ bool login_require(struct exchange *x, enum role needed)
                                      arena_printf(x->arena,
                                                   "this request needs the role %s, and %s has %s",
                                                   role_name(needed), v->name, role_name(v->role))};
-    else if (r.status == 0 && session_is_elsewhere(x))
-        r = (struct visitor_refusal){
-            401, ERROR_INVALID_HANDLE,
-            "this address now leads to another node, and a session is valid on one node only. Log "
-            "in again. A load balancer must keep each browser on one node (sticky sessions)"};
     else if (r.status == 0)
         r = (struct visitor_refusal){401, ERROR_ACCESS_DENIED, "log in first"};
     if (v->role != ROLE_NONE) /* The daemon's journal has the refusals of all others. */

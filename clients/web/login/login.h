@@ -9,12 +9,17 @@
 #include "clients/web/core/visitor.h"
 
 struct exchange;
+struct web;
 struct web_login;
 struct web_config;
 
 /* `config` is borrowed. Returns NULL, and logs why, if the authority cannot be read. */
 struct web_login *web_login_new(const struct web_config *config);
 void web_login_free(struct web_login *l);
+/* Start the thread that follows the sessions of the cluster, once `web` has its link and changes.
+ */
+void web_login_start(struct web *web);
+void web_login_stop(struct web_login *l); /* After changes_stop(). */
 
 /* Set `x->visitor` from the headers and the certificate of the request; the body has not been read
  * yet. May ask the daemon and PAM. */

@@ -2,6 +2,7 @@
 #ifndef HOLDFAST_CLIENTS_WEB_LOGIN_PRIVATE_H
 #define HOLDFAST_CLIENTS_WEB_LOGIN_PRIVATE_H
 
+#include <pthread.h>
 #include <stdatomic.h>
 
 #include "clients/web/http/http.h"
@@ -12,12 +13,16 @@ struct web_login {
     const struct web_config *config;
     struct tls_authority *authority; /* NULL: no certificate has a subject. */
     struct helper *helper;
-    struct sessions *sessions;
+    struct sessions *sessions; /* Those that hold only on this node. */
+    struct sessions *cached;   /* The shared ones that were used here. */
+    struct session_notes *notes;
+    pthread_t sweeper;
     struct role_cache *verdicts;
     /* Wrong tokens are counted apart: a program with an old one must not lock out the people on its
-     * machine. `certificates` limits only the daemon's work, and `refusals` the lines of the log.
+     * machine. `certificates` and `cookies` limit only the daemon's work, and `refusals` the lines
+     * of the log.
      */
-    struct throttle *passwords, *tokens, *certificates, *refusals;
+    struct throttle *passwords, *tokens, *certificates, *cookies, *refusals;
     _Atomic uint64_t counts[LOGIN_RESULT_COUNT];
 };
 
@@ -37,9 +42,25 @@ void login_by_token(struct exchange *x, const char *text);
 void visitor_check(struct exchange *x, bool patient);
 
 /* session.c: if the request has the cookie of a session that still holds, make x->visitor its web
- * user, and return true. */
-bool session_identify(struct exchange *x);
-/* Return whether the browser has logged in at this address, but only to other nodes. */
-bool session_is_elsewhere(struct exchange *x);
+ * user, and return true. If the session may hold on other nodes only, *ret_refusal says why. */
+bool session_identify(struct exchange *x, struct visitor_refusal *ret_refusal);
+
+/* roaming.c: get the shared session `id`. If that fails although the session may hold on other
+ * nodes, *ret_refusal says why. */
+bool roaming_find(struct exchange *x, const struct key_id *id, struct session *ret,
+                  struct visitor_refusal *ret_refusal);
+/* Return false once this node knows that the session is closed or has expired. */
+bool roaming_holds(const struct web *web, const struct key_id *id);
+/* Share the new session `s`. After a failure the registry may yet get it: discard its cookie. */
+bool roaming_begin(struct exchange *x, struct session *s);
+enum roaming_closed {
+    ROAMING_CLOSED,
+    ROAMING_CLOSED_HERE, /* The other nodes follow when this one has quorum. */
+    ROAMING_UNKNOWN,     /* This node cannot find out whether there is such a session. */
+};
+enum roaming_closed roaming_close(struct exchange *x, const struct key_id *id);
+/* The thread that notes new sessions, and removes closed ones from the registry. `data` is the
+ * struct web. It returns after changes_stop(). */
+void *roaming_sweep(void *data);
 
 #endif

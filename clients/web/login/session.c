@@ -1,4 +1,7 @@
-/* /api/v1/session: logging in and out, and the cookie that names a session. */
+/* /api/v1/session: logging in and out, and the cookie that names a session.
+ *
+ * A session is shared by all nodes if the cluster can store it (shared.h). Otherwise it holds on
+ * this node only, and its cookie is named after the node, so that a browser can have several. */
 #include <inttypes.h>
 
 #include "base/clock.h"
@@ -15,7 +18,7 @@
 
 /* ------------------------------------------------------------------- cookie */
 
-/* A browser sends the cookies of a host to all its ports. So the name has the node, and the port as
+/* A browser sends the cookies of a host to all its ports. So the name has the port as
  * the browser knows it. The prefix keeps other hosts of the domain from setting the cookie. */
 static const char *cookie_stem(struct exchange *x)
 {
@@ -25,37 +28,96 @@ static const char *cookie_stem(struct exchange *x)
     return arena_printf(x->arena, "%sholdfast-%u-", x->tls ? "__Host-" : "", host.port);
 }
 
-static const char *cookie_name(struct exchange *x)
+enum { NODE_DIGITS = 8, NODE_COOKIES_MAX = 8 };
+
+static const char *cookie_name(struct exchange *x, bool shared)
 {
     const char *node = x->web->config->node;
 
+    if (shared)
+        return arena_printf(x->arena, "%sshared", cookie_stem(x));
     return arena_printf(x->arena, "%s%08" PRIx32, cookie_stem(x),
                         (uint32_t)digest_bytes(node, strlen(node)));
 }
 
-bool session_is_elsewhere(struct exchange *x)
+static bool cookie_id(struct exchange *x, bool shared, struct key_id *ret)
 {
-    const char *cookies = http_header(x, "Cookie");
+    const char *cookie = http_cookie(x, cookie_name(x, shared));
 
-    return cookies != NULL && strstr(cookies, cookie_stem(x)) != NULL &&
-           http_cookie(x, cookie_name(x)) == NULL;
+    return cookie != NULL && bearer_digest(cookie, ret);
 }
 
-static void cookie_set(struct exchange *x, const char *value, unsigned seconds)
+/* Get the names of the request's cookies that are for one node only, and return their number. */
+static unsigned node_cookies(struct exchange *x, const char *ret[NODE_COOKIES_MAX])
+{
+    const char *at = http_header(x, "Cookie"), *stem = cookie_stem(x);
+    size_t len = strlen(stem);
+    unsigned count = 0;
+
+    for (; at != NULL && count < NODE_COOKIES_MAX && (at = strstr(at, stem)) != NULL; at += len)
+        if (strspn(at + len, "0123456789abcdef") == NODE_DIGITS)
+            ret[count++] = arena_strndup(x->arena, at, len + NODE_DIGITS);
+    return count;
+}
+
+/* An empty `value` deletes the cookie. */
+static void cookie_set(struct exchange *x, const char *name, const char *value)
 {
     http_add_header(x, "Set-Cookie",
                     arena_printf(x->arena,
-                                 "%s=%s; Path=/; Max-Age=%u; Secure; HttpOnly; SameSite=Strict",
-                                 cookie_name(x), value, seconds));
+                                 "%s=%s; Path=/; Max-Age=%d; Secure; HttpOnly; SameSite=Strict",
+                                 name, value, value[0] != '\0' ? SESSION_S : 0));
 }
 
-static bool session_find(struct exchange *x, struct session *ret)
+static void delete_node_cookies(struct exchange *x)
 {
-    const char *cookie = http_cookie(x, cookie_name(x));
+    const char *names[NODE_COOKIES_MAX];
+
+    for (unsigned i = node_cookies(x, names); i-- > 0;)
+        cookie_set(x, names[i], "");
+}
+
+static void delete_shared_cookie(struct exchange *x)
+{
+    if (http_cookie(x, cookie_name(x, true)) != NULL)
+        cookie_set(x, cookie_name(x, true), "");
+}
+
+static bool session_find(struct exchange *x, struct session *ret,
+                         struct visitor_refusal *ret_refusal)
+{
+    const char *names[NODE_COOKIES_MAX];
     struct key_id id;
 
-    return cookie != NULL && bearer_digest(cookie, &id) &&
-           sessions_get(x->web->login->sessions, &id, clock_boot_ms(), ret);
+    if (cookie_id(x, true, &id) && roaming_find(x, &id, ret, ret_refusal))
+        return true;
+    bool has_own = cookie_id(x, false, &id);
+    if (has_own && sessions_get(x->web->login->sessions, &id, clock_boot_ms(), ret))
+        return true;
+    if (node_cookies(x, names) > (has_own ? 1 : 0))
+        *ret_refusal = (struct visitor_refusal){
+            401, ERROR_INVALID_HANDLE,
+            "this address now leads to another node, and a session that began without quorum or "
+            "below functional level 4 is valid on one node only. Log in again. Below that level, "
+            "a load balancer must keep each browser on one node (sticky sessions)"};
+    return false;
+}
+
+static bool holds_here(const struct web *web, const struct key_id *id)
+{
+    struct session s;
+
+    return sessions_get(web->login->sessions, id, clock_boot_ms(), &s);
+}
+
+/* Close the sessions that the request's cookies name. */
+static enum roaming_closed session_close(struct exchange *x)
+{
+    struct key_id id;
+
+    if (cookie_id(x, false, &id))
+        sessions_remove(x->web->login->sessions, &id);
+    return cookie_id(x, true, &id) ? roaming_close(x, &id) : ROAMING_CLOSED;
 }
 
 /* ------------------------------------------------------ a session that holds */
@@ -86,7 +148,7 @@ static const char *identify_account(struct exchange *x, struct session *s)
     const char *why = NULL;
 
     become_account(x, &s->account);
-    if (now_ms >= s->checked_ms + l->config->recheck_s * UINT64_C(1000)) {
+    if (s->checked_ms == 0 || now_ms >= s->checked_ms + l->config->recheck_s * UINT64_C(1000)) {
         struct helper_answer *now = arena_alloc(x->arena, sizeof *now);
 
         why = helper_ask(l->helper, s->account.name, NULL, x->peer, x->arena, now);
@@ -99,7 +161,7 @@ static const char *identify_account(struct exchange *x, struct session *s)
             return why;
         s->account = now->account;
         s->checked_ms = now_ms;
-        sessions_update(l->sessions, s);
+        sessions_update(s->is_shared ? l->cached : l->sessions, s);
         x->visitor.account = &now->account;
     }
     visitor_check(x, true);
@@ -116,16 +178,18 @@ static const char *identify_token(struct exchange *x, const struct session *s)
     return v->refusal.status == 401 ? v->refusal.why : NULL;
 }
 
-bool session_identify(struct exchange *x)
+bool session_identify(struct exchange *x, struct visitor_refusal *ret_refusal)
 {
     struct session s;
 
-    if (!session_find(x, &s))
+    if (!session_find(x, &s, ret_refusal))
         return false;
     const char *why = s.kind == VISITOR_TOKEN ? identify_token(x, &s) : identify_account(x, &s);
-    if (why == NULL)
+    if (why == NULL) {
+        x->session = (struct http_session){s.is_shared ? roaming_holds : holds_here, s.id};
         return true;
-    sessions_remove(x->web->login->sessions, &s.id);
+    }
+    session_close(x);
     log_info("login", "session ended: %s from %s: %s", x->visitor.name, x->peer, why);
     return false;
 }
@@ -191,27 +255,40 @@ static void answer_visitor(struct exchange *x)
     http_answer_bytes(x, 200, "application/json", &body);
 }
 
+static bool cookie_make(struct exchange *x, struct bearer *ret, struct key_id *ret_id)
+{
+    if (bearer_make(ret) == 0 && bearer_digest(ret->text, ret_id))
+        return true;
+    http_problem(x, 500, ERROR_INTERNAL_ERROR, "cannot generate a session cookie");
+    return false;
+}
+
 static void session_begin(struct exchange *x)
 {
     struct web_login *l = x->web->login;
     const struct visitor *v = &x->visitor;
-    struct session s = {.kind = v->kind, .token = v->key, .begun_ms = clock_boot_ms()}, former;
+    struct session s = {.kind = v->kind, .token = v->key, .begun_ms = clock_boot_ms()};
     struct bearer cookie;
 
-    if (bearer_make(&cookie) != 0 || !bearer_digest(cookie.text, &s.id)) {
-        http_problem(x, 500, ERROR_INTERNAL_ERROR, "cannot generate a session cookie");
+    if (!cookie_make(x, &cookie, &s.id))
         return;
-    }
-    if (session_find(x, &former))
-        sessions_remove(l->sessions, &former.id);
+    session_close(x);
     if (v->kind == VISITOR_PASSWORD)
         s.account = *v->account;
     s.checked_ms = s.begun_ms;
-    sessions_add(l->sessions, &s);
+    if (roaming_begin(x, &s)) {
+        delete_node_cookies(x);
+        cookie_set(x, cookie_name(x, true), cookie.text);
+    } else if (cookie_make(x, &cookie, &s.id)) {
+        sessions_add(l->sessions, &s);
+        delete_shared_cookie(x);
+        cookie_set(x, cookie_name(x, false), cookie.text);
+    } else {
+        return;
+    }
     l->counts[LOGIN_ACCEPTED]++;
     log_info("login", "logged in: %s from %s by %s: role %s", v->name, x->peer,
              visitor_kind_name(v->kind), role_name(v->role));
-    cookie_set(x, cookie.text, SESSION_S);
     answer_visitor(x);
 }
 
@@ -236,14 +313,20 @@ static void log_in(struct exchange *x)
 
 static void log_out(struct exchange *x)
 {
-    struct session s;
+    enum roaming_closed closed = session_close(x);
 
-    if (session_find(x, &s)) {
-        sessions_remove(x->web->login->sessions, &s.id);
+    if (x->session.holds != NULL)
         log_info("login", "logged out: %s from %s", x->visitor.name, x->peer);
-    }
-    cookie_set(x, "", 0);
-    http_answer(x, 204, NULL, NULL, 0);
+    delete_shared_cookie(x);
+    delete_node_cookies(x);
+    if (closed == ROAMING_CLOSED)
+        http_answer(x, 204, NULL, NULL, 0);
+    else
+        http_problem(x, 503, ERROR_CLUSTER_NO_QUORUM,
+                     "this browser is logged out, but this node cannot reach the cluster. Other "
+                     "nodes accept a copy of the session's cookie until %s",
+                     closed == ROAMING_CLOSED_HERE ? "this node has quorum again"
+                                                   : "it expires, within 12 hours");
 }
 
 void login_handle_session(struct exchange *x)

@@ -18,7 +18,10 @@ struct session {
     enum visitor_kind kind; /* VISITOR_PASSWORD or VISITOR_TOKEN. */
     struct key_id token;
     struct account account;
-    uint64_t checked_ms; /* When the helper was last asked about `account`. */
+    uint64_t checked_ms; /* When the helper was last asked about `account`; 0: never. */
+    bool is_shared;      /* This is a cached session of shared.h, with the following fields. */
+    uint64_t seen_index; /* A replica with this index has applied the login. */
+    uint64_t expires_ms; /* Since 1970. */
 };
 
 struct sessions;

@@ -132,15 +132,15 @@ def test_links_stay_below_the_path_of_a_proxy(web, number, headers):
         assert urllib.parse.urljoin(f"{base}/openapi.json", server) == base
 
 
-def test_a_session_of_another_node_is_explained(cluster):
+def test_a_session_that_a_node_cannot_check_is_explained(cluster):
     token = cluster.cli("n1", "token", "create", "balanced").stdout.split()[0]
     headers = {"Host": "localhost"}
     with Web(cluster, "n1") as first, Web(None, "n2", anonymous=None) as second:
-        assert "sticky" not in second.get(f"{PREFIX}/status", headers=headers).text
+        assert "your session" not in second.get(f"{PREFIX}/status", headers=headers).text
         login = first.post(f"{PREFIX}/session", {"token": token}, headers=headers)
         headers["Cookie"] = login.headers["Set-Cookie"].partition(";")[0]
         refusal = second.get(f"{PREFIX}/status", headers=headers)
-        assert refusal.status == 401 and "sticky sessions" in refusal.text
+        assert refusal.status == 401 and "cannot check your session" in refusal.text
 
 
 def test_a_certificate_near_its_end_needs_attention_and_replaces_no_good_one(cluster, tmp_path):

@@ -1,0 +1,223 @@
+/* Decides whether a shared session (shared.h) holds on this node.
+ *
+ * The registry decides whenever this node can read it. The cache stands in only while the daemon is
+ * down, or its replica is older than the one in which the session was seen. So a logout holds here
+ * as soon as the replica has applied it, like a revoked token; a change waits for the replica. */
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "clients/web/daemon/change_feed.h"
+#include "clients/web/login/helper.h"
+#include "clients/web/login/private.h"
+#include "clients/web/login/session_notes.h"
+#include "clients/web/login/shared.h"
+#include "clients/web/login/throttle.h"
+
+enum { SWEEP_MS = 2000, REPLICATION_MS = 250 };
+
+static uint64_t expiry_from_now_ms(void)
+{
+    return clock_wall_ms() + SESSION_S * UINT64_C(1000);
+}
+
+static enum session_standing standing_of(const struct web *web, const struct key_id *id)
+{
+    return session_notes_get(web->login->notes, id).standing;
+}
+
+/* Note this machine's account for `s`, unless that was done. Returns NULL, or why it cannot. */
+static const char *note_account(const struct web *web, const struct shared_session *s,
+                                struct arena *a)
+{
+    struct helper_answer now;
+
+    if (s->account[0] == '\0' || standing_of(web, &s->id) != SESSION_UNSEEN)
+        return NULL;
+    const char *why = helper_ask(web->login->helper, s->account, NULL, s->peer, a, &now);
+    if (why != NULL)
+        return why;
+    /* An equal name alone may belong to another person, with a higher role. */
+    bool is_same = now.refusal[0] == '\0' && now.account.uid == s->uid;
+    session_notes_put(web->login->notes,
+                      (struct session_note){s->id, is_same ? SESSION_ACCEPTED : SESSION_FOREIGN,
+                                            now.account.stamp, s->expires_ms});
+    return NULL;
+}
+
+/* Call this only after the replica has shown the session. */
+static void cache(const struct web *web, struct session *s)
+{
+    s->is_shared = true;
+    s->seen_index = shared_replica(web->link).index;
+    sessions_remove(web->login->cached, &s->id);
+    sessions_add(web->login->cached, s);
+}
+
+static bool refuse(struct visitor_refusal *ret, unsigned status, uint32_t code, const char *why)
+{
+    *ret = (struct visitor_refusal){status, code, why};
+    return false;
+}
+
+/* Take a session into the cache that another node, or an earlier process, has begun. */
+static bool adopt(struct exchange *x, const struct shared_session *s, struct session *ret,
+                  struct visitor_refusal *ret_refusal)
+{
+    const char *why = note_account(x->web, s, x->arena);
+    struct session_note note = session_notes_get(x->web->login->notes, &s->id);
+
+    if (why != NULL)
+        return refuse(ret_refusal, 503, ERROR_NOT_READY,
+                      arena_printf(x->arena, "the account cannot be checked: %s", why));
+    if (note.standing == SESSION_FOREIGN)
+        return refuse(ret_refusal, 401, ERROR_INVALID_HANDLE,
+                      arena_printf(x->arena,
+                                   "this address now leads to a node without a usable account %s "
+                                   "with uid %u. Create the same account on every node, or use a "
+                                   "token. Then log in again",
+                                   s->account, s->uid));
+    *ret = (struct session){.id = s->id,
+                            .begun_ms = clock_boot_ms(),
+                            .kind = s->account[0] != '\0' ? VISITOR_PASSWORD : VISITOR_TOKEN,
+                            .token = s->token,
+                            .account = {.uid = s->uid, .stamp = note.stamp},
+                            .expires_ms = s->expires_ms};
+    snprintf(ret->account.name, sizeof ret->account.name, "%s", s->account);
+    cache(x->web, ret);
+    return true;
+}
+
+/* Read again, since the login may have happened on another node a moment ago. A barrier can add to
+ * the Raft log, so an address that keeps sending unknown cookies gets a short wait instead. */
+static uint32_t read_missing(struct exchange *x, const struct key_id *id,
+                             struct shared_session *ret)
+{
+    struct throttle *cookies = x->web->login->cookies;
+    bool fresh = throttle_take(cookies, x->peer, clock_boot_ms()) == 0;
+
+    if (!fresh)
+        sleep_ms(REPLICATION_MS);
+    uint32_t code = shared_get(x->web->link, id, fresh, x->arena, ret);
+    if (fresh && code != ERROR_NOT_FOUND)
+        throttle_return(cookies, x->peer);
+    return code;
+}
+
+/* Returns as shared_get(), but ERROR_NOT_FOUND only from a replica that is new enough to know. */
+static uint32_t read_session(struct exchange *x, const struct key_id *id,
+                             const struct session *cached, struct shared_session *ret)
+{
+    struct link *link = x->web->link;
+    struct shared_replica before = shared_replica(link);
+    uint32_t code = shared_get(link, id, false, x->arena, ret);
+
+    if (code == 0 && before.can_share && strcmp(x->method, "GET") != 0)
+        return shared_get(link, id, true, x->arena, ret) == ERROR_NOT_FOUND ? ERROR_NOT_FOUND : 0;
+    if (code != ERROR_NOT_FOUND || (cached != NULL && before.index >= cached->seen_index))
+        return code;
+    return before.can_share ? read_missing(x, id, ret) : ERROR_CLUSTER_NO_QUORUM;
+}
+
+bool roaming_find(struct exchange *x, const struct key_id *id, struct session *ret,
+                  struct visitor_refusal *ret_refusal)
+{
+    struct sessions *cached = x->web->login->cached;
+    bool is_cached = sessions_get(cached, id, clock_boot_ms(), ret);
+    struct shared_session s;
+
+    if (standing_of(x->web, id) == SESSION_CLOSED)
+        return false;
+    uint32_t code = read_session(x, id, is_cached ? ret : NULL, &s);
+    if (code == 0)
+        return is_cached || adopt(x, &s, ret, ret_refusal);
+    if (code == ERROR_NOT_FOUND) {
+        sessions_remove(cached, id);
+        return false;
+    }
+    if (is_cached)
+        return clock_wall_ms() < ret->expires_ms;
+    return refuse(ret_refusal, 401, ERROR_INVALID_HANDLE,
+                  "this node cannot check your session, because it has no quorum or its daemon "
+                  "does not answer. Log in again, or use another node");
+}
+
+bool roaming_holds(const struct web *web, const struct key_id *id)
+{
+    struct shared_session s;
+    struct arena a = {0};
+    bool holds = standing_of(web, id) != SESSION_CLOSED &&
+                 shared_get(web->link, id, false, &a, &s) != ERROR_NOT_FOUND;
+
+    arena_release(&a);
+    return holds;
+}
+
+bool roaming_begin(struct exchange *x, struct session *s)
+{
+    struct shared_session shared = {s->id,           expiry_from_now_ms(), s->token,
+                                    s->account.name, s->account.uid,       x->peer};
+
+    if (!shared_add(x->web->link, &shared))
+        return false;
+    if (s->kind == VISITOR_PASSWORD)
+        session_notes_put(
+            x->web->login->notes,
+            (struct session_note){s->id, SESSION_ACCEPTED, s->account.stamp, shared.expires_ms});
+    s->expires_ms = shared.expires_ms;
+    if (shared_get(x->web->link, &s->id, true, x->arena, &shared) == 0)
+        cache(x->web, s);
+    return true;
+}
+
+enum roaming_closed roaming_close(struct exchange *x, const struct key_id *id)
+{
+    struct web_login *l = x->web->login;
+    struct shared_session shared;
+    struct session s;
+    bool is_cached = sessions_get(l->cached, id, clock_boot_ms(), &s);
+    uint32_t code = read_session(x, id, is_cached ? &s : NULL, &shared);
+
+    /* A cookie that anybody can make up must cause neither a note nor a write. */
+    if (code != 0 && !is_cached)
+        return code == ERROR_NOT_FOUND ? ROAMING_CLOSED : ROAMING_UNKNOWN;
+    session_notes_put(l->notes,
+                      (struct session_note){*id, SESSION_CLOSED, 0, expiry_from_now_ms()});
+    sessions_remove(l->cached, id);
+    return shared_remove(x->web->link, id) ? ROAMING_CLOSED : ROAMING_CLOSED_HERE;
+}
+
+/* Wait `ms`. Returns false if holdfast-web stops. */
+static bool pause_ms(const struct web *web, unsigned ms)
+{
+    uint64_t now_ms = clock_boot_ms(), end_ms = now_ms + ms;
+    struct change seen = {0};
+
+    while (changes_wait(web->changes, (unsigned)(end_ms - now_ms), &seen))
+        if ((now_ms = clock_boot_ms()) >= end_ms)
+            return true;
+    return false;
+}
+
+/* An account is noted soon after the login, and not at the session's first request here: otherwise
+ * a password that was changed in between would go unnoticed. */
+void *roaming_sweep(void *data)
+{
+    const struct web *web = data;
+
+    while (pause_ms(web, SWEEP_MS)) {
+        struct shared_session *all;
+        struct arena a = {0};
+        unsigned count = shared_list(web->link, &a, &all);
+        bool helper_works = true;
+
+        for (unsigned i = 0; i < count && pause_ms(web, 0); i++) {
+            if (standing_of(web, &all[i].id) == SESSION_CLOSED)
+                shared_remove(web->link, &all[i].id);
+            else if (helper_works && all[i].expires_ms > clock_wall_ms())
+                helper_works = note_account(web, &all[i], &a) == NULL;
+        }
+        arena_release(&a);
+    }
+    return NULL;
+}

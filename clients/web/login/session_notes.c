@@ -1,0 +1,114 @@
+#include "clients/web/login/session_notes.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/format/scan.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+
+enum { NOTES_MAX = 8192 }; /* Beyond that, the oldest note is dropped. */
+
+struct session_notes {
+    pthread_mutex_t lock;
+    char *path;
+    struct session_note all[NOTES_MAX]; /* The oldest first. */
+    unsigned count;
+};
+
+/* A line of the file is: id, standing, stamp, expiry. */
+static bool note_parse(char *line, struct session_note *ret)
+{
+    const char *id = strsep(&line, " "), *rest = line;
+    uint64_t standing;
+
+    if (rest == NULL || !scan_u64(&rest, &standing) || standing > SESSION_CLOSED)
+        return false;
+    ret->standing = (enum session_standing)standing;
+    return key_id_parse(id, &ret->id) && scan_text(&rest, " ") && scan_u64(&rest, &ret->stamp) &&
+           scan_text(&rest, " ") && scan_u64(&rest, &ret->expires_ms);
+}
+
+struct session_notes *session_notes_new(const char *directory)
+{
+    struct session_notes *n = xcalloc(1, sizeof *n);
+    char line[256];
+
+    pthread_mutex_init(&n->lock, NULL);
+    n->path = xasprintf("%s/sessions", directory);
+    FILE *file = fopen(n->path, "re");
+    if (file == NULL)
+        return n;
+    while (n->count < NOTES_MAX && fgets(line, sizeof line, file) != NULL)
+        n->count += note_parse(line, &n->all[n->count]);
+    fclose(file);
+    return n;
+}
+
+void session_notes_free(struct session_notes *n)
+{
+    pthread_mutex_destroy(&n->lock);
+    free(n->path);
+    free(n);
+}
+
+static void store(const struct session_notes *n)
+{
+    const struct file_options options = {
+        .suffix = ".new", .flags = O_NOFOLLOW, .durability = FILE_SYNC_DIRECTORY};
+    struct bytes text = BYTES_INIT;
+
+    for (const struct session_note *e = n->all; e < n->all + n->count; e++)
+        bytes_printf(&text, "%s %u %" PRIu64 " %" PRIu64 "\n", key_id_text(&e->id).text,
+                     (unsigned)e->standing, e->stamp, e->expires_ms);
+    if (!file_replace(n->path, text.data, text.len, options))
+        log_warn("login", "cannot write %s: %m", n->path);
+    bytes_release(&text);
+}
+
+static struct session_note *find(struct session_notes *n, const struct key_id *id)
+{
+    for (struct session_note *e = n->all; e < n->all + n->count; e++)
+        if (key_id_equal(&e->id, id))
+            return e;
+    return NULL;
+}
+
+static struct session_note *new_place(struct session_notes *n)
+{
+    uint64_t now_ms = clock_wall_ms();
+    unsigned kept = 0;
+
+    for (unsigned i = n->count == NOTES_MAX; i < n->count; i++)
+        if (n->all[i].expires_ms > now_ms)
+            n->all[kept++] = n->all[i];
+    n->count = kept + 1;
+    return &n->all[kept];
+}
+
+struct session_note session_notes_get(struct session_notes *n, const struct key_id *id)
+{
+    pthread_mutex_lock(&n->lock);
+    const struct session_note *e = find(n, id);
+    struct session_note note = e != NULL ? *e : (struct session_note){.id = *id};
+    pthread_mutex_unlock(&n->lock);
+    return note;
+}
+
+void session_notes_put(struct session_notes *n, struct session_note note)
+{
+    pthread_mutex_lock(&n->lock);
+    struct session_note *e = find(n, &note.id);
+    if (e == NULL || (note.standing == SESSION_CLOSED && e->standing != SESSION_CLOSED)) {
+        *(e != NULL ? e : new_place(n)) = note;
+        store(n);
+    }
+    pthread_mutex_unlock(&n->lock);
+}

@@ -1,0 +1,173 @@
+#include "clients/web/login/shared.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "clients/web/login/sessions.h"
+
+#define KEY "Holdfast\\Web\\Sessions"
+
+enum {
+    /* COMPAT(level 3): an older holdfast-web would confirm a logout, and leave the session. */
+    SHARED_LEVEL = 4,
+    REG_BINARY_TYPE = 3,
+    READ_MS = 2000,
+    WRITE_MS = 5000,
+    REMOVALS_MAX = 512, /* For each login; a write has at most 1024 steps. */
+};
+
+static uint32_t call(struct link *link, const char *method, const struct value *params,
+                     struct arena *a, const struct value **ret)
+{
+    const char *message;
+
+    return link_call(link, NULL, method, params, LINK_READ_MS, a, ret, &message);
+}
+
+struct shared_replica shared_replica(struct link *link)
+{
+    struct shared_replica replica = {0};
+    const struct value *cluster;
+    struct arena a = {0};
+
+    if (call(link, "cluster.get", STALE_READ, &a, &cluster) == 0) {
+        replica.index = value_number(cluster, "index");
+        replica.can_share = value_number(cluster, "level") >= SHARED_LEVEL &&
+                            value_is_true(value_get(cluster, "copy"), "quorum");
+    }
+    arena_release(&a);
+    return replica;
+}
+
+/* A user with full access can write anything into the registry. */
+static struct shared_session decode(const struct key_id *id, const struct value *stored,
+                                    struct arena *a)
+{
+    struct shared_session s = {.id = *id, .account = "", .peer = ""};
+    const struct value *v;
+    const uint8_t *data;
+    size_t len;
+
+    if (value_get_bin(stored, "data", &data, &len) && msgpack_read(data, len, a, &v) == 0 &&
+        value_get_str(v, "account", ACCOUNT_NAME_BYTES_MAX, &s.account) &&
+        value_get_str(v, "peer", sizeof((struct helper_question){0}).host - 1, &s.peer) &&
+        value_get_u32(v, "uid", &s.uid) &&
+        (s.account[0] != '\0' || key_id_parse(tree_text_at(v, "token"), &s.token)))
+        s.expires_ms = value_number(v, "expires_ms");
+    return s;
+}
+
+static void encode(const struct shared_session *s, struct bytes *out)
+{
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, out);
+    sink_map(&m.sink, 5);
+    sink_kv_uint(&m.sink, "expires_ms", s->expires_ms);
+    sink_kv_str(&m.sink, "token", key_id_text(&s->token).text);
+    sink_kv_str(&m.sink, "account", s->account);
+    sink_kv_uint(&m.sink, "uid", s->uid);
+    sink_kv_str(&m.sink, "peer", s->peer);
+}
+
+/* Get a step of registry.write; or with a NULL `verb`, one of registry.read. */
+static struct value step_of(struct arena *a, const char *verb, const struct key_id *id)
+{
+    struct value step = tree_map_of(a, "key", tree_text(KEY));
+
+    tree_put(a, &step, "value", tree_text(arena_printf(a, "%s", key_id_text(id).text)));
+    if (verb != NULL)
+        tree_put(a, &step, "do", tree_text(verb));
+    return step;
+}
+
+uint32_t shared_get(struct link *link, const struct key_id *id, bool fresh, struct arena *a,
+                    struct shared_session *ret)
+{
+    struct value reads = TREE_ARRAY;
+    const struct value *answer;
+
+    tree_append(a, &reads, step_of(a, NULL, id));
+    uint32_t code = call(link, "registry.read",
+                         TREE_OF(TREE_PAIR("reads", reads), TREE_PAIR("stale", tree_bool(!fresh)),
+                                 TREE_PAIR("timeout_ms", tree_uint(READ_MS))),
+                         a, &answer);
+    if (code != 0)
+        return code;
+    if (answer->type != VALUE_ARRAY || answer->len != 1)
+        return ERROR_INVALID_DATA;
+    *ret = decode(id, &answer->items[0], a);
+    return clock_wall_ms() < ret->expires_ms ? 0 : ERROR_NOT_FOUND;
+}
+
+static int newest_first(const void *first, const void *second)
+{
+    const struct shared_session *a = first, *b = second;
+
+    return (a->expires_ms < b->expires_ms) - (a->expires_ms > b->expires_ms);
+}
+
+unsigned shared_list(struct link *link, struct arena *a, struct shared_session **ret)
+{
+    const struct value *key;
+    uint32_t code = call(
+        link, "registry.get",
+        TREE_OF(TREE_PAIR("key", tree_text(KEY)), TREE_PAIR("stale", tree_bool(true))), a, &key);
+    struct value values = code == 0 ? tree_array_at(key, "values") : TREE_ARRAY;
+    unsigned count = 0;
+    struct key_id id;
+
+    *ret = arena_alloc(a, (values.len + 1) * sizeof **ret);
+    for (uint32_t i = 0; i < values.len; i++)
+        if (key_id_parse(tree_text_at(&values.items[i], "name"), &id))
+            (*ret)[count++] = decode(&id, &values.items[i], a);
+    qsort(*ret, count, sizeof **ret, newest_first);
+    return count;
+}
+
+static bool write_steps(struct link *link, struct value steps, struct arena *a)
+{
+    const struct value *answer;
+
+    return shared_replica(link).can_share &&
+           call(link, "registry.write",
+                TREE_OF(TREE_PAIR("steps", steps), TREE_PAIR("timeout_ms", tree_uint(WRITE_MS))), a,
+                &answer) == 0;
+}
+
+bool shared_add(struct link *link, const struct shared_session *s)
+{
+    struct arena a = {0};
+    struct bytes data = BYTES_INIT;
+    struct value steps = TREE_ARRAY, set = step_of(&a, "set", &s->id);
+    struct shared_session *all;
+    unsigned count = shared_list(link, &a, &all), own = 1, kept = 1;
+
+    for (unsigned i = 0; i < count && steps.len < REMOVALS_MAX; i++) {
+        bool is_own = all[i].uid == s->uid && key_id_equal(&all[i].token, &s->token);
+
+        if (all[i].expires_ms <= clock_wall_ms() || (is_own && ++own > SESSIONS_PER_VISITOR_MAX) ||
+            ++kept > SESSIONS_MAX)
+            tree_append(&a, &steps, step_of(&a, "delete", &all[i].id));
+    }
+    encode(s, &data);
+    tree_put(&a, &set, "type", tree_uint(REG_BINARY_TYPE));
+    tree_put(&a, &set, "data", (struct value){VALUE_BIN, (uint32_t)data.len, .bin = data.data});
+    tree_append(&a, &steps, set);
+    bool stored = write_steps(link, steps, &a);
+    bytes_release(&data);
+    arena_release(&a);
+    return stored;
+}
+
+bool shared_remove(struct link *link, const struct key_id *id)
+{
+    struct value steps = TREE_ARRAY;
+    struct arena a = {0};
+
+    tree_append(&a, &steps, step_of(&a, "delete", id));
+    bool stored = write_steps(link, steps, &a);
+    arena_release(&a);
+    return stored;
+}

@@ -1,0 +1,41 @@
+/* The sessions that hold on all nodes: one value each in the cluster's registry, named by the
+ * digest of its cookie. Readers of the registry learn who has logged in, but cannot make the
+ * cookie.
+ *
+ * Invariant: a session that was removed never holds again. Its value is written once, before the
+ * cookie leaves the node, and after that only deleted. A value gives no role: each node checks the
+ * token or the account itself. Any thread; all functions block for a few seconds at most. */
+#ifndef HOLDFAST_CLIENTS_WEB_LOGIN_SHARED_H
+#define HOLDFAST_CLIENTS_WEB_LOGIN_SHARED_H
+
+#include "clients/web/daemon/daemon_client.h"
+
+struct shared_session {
+    struct key_id id;
+    uint64_t expires_ms; /* Since 1970; 0 if the value is damaged. */
+    struct key_id token; /* None: a login by password. */
+    const char *account; /* "" with a token. */
+    uint32_t uid;
+    const char *peer; /* The IP address that has logged in. */
+};
+
+/* This node's replica. All zero if the daemon does not answer. */
+struct shared_replica {
+    uint64_t index;
+    bool can_share; /* The node has quorum, and all nodes know shared sessions. */
+};
+struct shared_replica shared_replica(struct link *link);
+
+/* Read one session, with its strings in `a`: from this node's replica, or linearizably if `fresh`.
+ * Returns 0, ERROR_NOT_FOUND if it is absent or has expired, or why the daemon cannot know. */
+uint32_t shared_get(struct link *link, const struct key_id *id, bool fresh, struct arena *a,
+                    struct shared_session *ret);
+/* List the sessions of this node's replica in `a`, the newest first, including expired ones. */
+unsigned shared_list(struct link *link, struct arena *a, struct shared_session **ret);
+
+/* Add `s`, and remove the sessions that have expired or exceed the limits of sessions.h. These two
+ * functions return whether a majority has stored the change. */
+bool shared_add(struct link *link, const struct shared_session *s);
+bool shared_remove(struct link *link, const struct key_id *id);
+
+#endif
