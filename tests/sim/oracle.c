@@ -1,6 +1,34 @@
 /* Looks over the shoulder of every cluster_apply() (the linker puts the wrapper
  * below in its place). The first node that applies an index makes history: what
- * it did is judged, and every other node must do the same. */
+ * it did is judged, and every other node must do the same.
+ *
+ * The files oracle_*.c state the checks of leases, outcomes, permissions, keys and levels. The
+ * other checks require:
+ * - overlap, claim, begun, token: no group or VM runs on two nodes, no run begins twice, and
+ *   tokens never decrease.
+ * - death, in time, ended: a node is declared down only after its lease expires, budgets are
+ *   kept, and a resource reported stopped is stopped.
+ * - noticed, healthy: a dead node is declared down within a pulse and 0.3 s of lease expiry or
+ *   an election; a healthy one never is.
+ * - fenced, held: a fenced node was off, and its groups waited.
+ * - disk: no disk accepts a write from a stale cache, or from a former owner after its
+ *   successor.
+ * - promoted: no more copies run or are promoted than allowed, and none is promoted without a
+ *   score, a notification or a promotion.
+ * - equal, acknowledged: replicas agree, and reads see all acknowledged writes.
+ * - once, refusal: calls apply once, and refusals change nothing.
+ * - instruction, memory: instructions arrive, and no VM silently loses its memory.
+ * - wanted, owner, stays, leaving: resources start only when and where allowed; refused stops
+ *   and node shutdowns are genuine.
+ * - check, alive: `cluster_check()` holds, and no daemon gives up unless its disk fails.
+ * - led: a healthy majority elects a leader within 8 s.
+ * - rest, retried, wish: everything settles within 180 s of the last fault, and all desired
+ *   resources can then start.
+ *
+ * A frozen process counts as stopped unless it has SelfFencing, and must be killed within 200 ms
+ * of waking. After a forced recovery, lost nodes may form their own majority until 5 s after the
+ * last fault. Replacing one voter while another is down can leave no electable leader; the
+ * simulated operator then recovers the cluster. */
 #include "tests/sim/oracle.h"
 #include "groupmgr/sets.h"
 #include "tests/sim/attributes.h"

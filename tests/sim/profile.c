@@ -5,7 +5,18 @@
 #include "groupmgr/groupmgr.h"
 #include "tests/sim/keys.h"
 
-/* A feature that the product does not stand yet has `on` false: then only `--with NAME` puts it
+/* The optional features of a history. struct profile (sim.h) explains most of them. Others add:
+ * - `pair`: two nodes.
+ * - `kills`, `silent`: daemon and monitor dying in turn; successive leaders dying.
+ * - `hiccups`: all disks stalling at once; nodes that reach every voter but the leader.
+ * - `backlog`, `counted`: heavy load during log replay; racing compare-and-set.
+ * - `outcomes`, `lacks`: refused stops; temporarily impossible starts.
+ * - `dependencies`: dependencies between groups.
+ * - `dual`: two networks, of which one is often away; the checks make no allowance for that.
+ * - `promoted`, `head-start`: primaries with changing scores, failed promotes, slow demotes and
+ *   take-overs; most faults beginning later.
+ *
+ * A feature that the product does not stand yet has `on` false: then only `--with NAME` puts it
  * into histories. */
 static struct {
     const char *name;
