@@ -4,6 +4,7 @@
 #include "clients/cli/roll/roll.h"
 #include "clients/cli/verbs/attribute.h"
 #include "clients/cli/verbs/disk.h"
+#include "clients/cli/verbs/validate.h"
 
 #define WHATIF OPTION_STALE, OPTION_VERBOSE, OPTION_HORIZON
 #define CHANGES OPTION_IGNORE_LOCKED, OPTION_SET, OPTION_WAIT
@@ -159,6 +160,10 @@ static const char test_notes[] =
     "waits for the node's return, and exits with 0 if the reset was in time for SelfFencing.\n"
     "  holdfast node pause n2 --drain --wait && holdfast fence test n2 --watchdog\n";
 
+static const char validate_notes[] =
+    "Checks versions, clocks, names, networks, disks, fencing and resources, and starts nothing.\n"
+    "Exits with 1 if it finds more than notices, or a check does not finish within --timeout.\n";
+
 static const char disk_test_notes[] =
     "The resource must be offline. Each possible owner reserves the disk in turn, and the former\n"
     "owners must then fail to write back the block that they have just read. No data changes.\n"
@@ -199,6 +204,8 @@ static const char follow_notes[] =
 const struct command commands[] = {
     {"cluster", "status", "show nodes, groups and current problems", WORD_NONE, REST_NONE,
      OPTIONS(OPTION_STALE), NULL, NULL, run_cluster_status},
+    {"cluster", "validate", "check that every node is ready for a failover", WORD_NONE, REST_NONE,
+     NULL, NULL, validate_notes, run_cluster_validate},
     {"cluster", "digest", "print a checksum of this node's replica, to compare nodes", WORD_NONE,
      REST_NONE, NULL, NULL, NULL, run_cluster_digest},
     {"cluster", "get", "print properties of the cluster", WORD_NONE, REST_NAMES,

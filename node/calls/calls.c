@@ -4,23 +4,27 @@
 #include "node/calls/list.h"
 #include "node/calls/risk.h"
 #include "node/server/server.h"
+#include "node/validate/validate.h"
 
 static void calls_open(struct api *a)
 {
     lists_open(a);
     a->risk = risk_open(a);
+    a->validator = validator_open(a);
 }
 
 static void calls_close(struct api *a)
 {
     lists_close(a);
     risk_close(a->risk);
+    validator_close(a->validator);
 }
 
 static void calls_release(struct api *a)
 {
     lists_free(a);
     risk_free(a->risk);
+    validator_free(a->validator);
     logs_free(a);
 }
 

@@ -5,6 +5,7 @@
 #include "groupmgr/promotion.h"
 #include "groupmgr/sets.h"
 #include "node/executor/executor_private.h"
+#include "node/types/copy_meta.h"
 #include "resources/schema/types.h"
 
 /* ----------------------------------------------------------- what agents get */
@@ -50,20 +51,6 @@ const char *executor_lists(const struct executor *x, const struct resource *r, s
     return lists;
 }
 
-static const char *meta_text(struct copy_meta m, struct arena *a)
-{
-    const char *clone =
-        arena_printf(a, "clone=%u\nclone_max=%u\nclone_node_max=1\nglobally_unique=false\n",
-                     m.clone, m.clone_max);
-
-    if (m.promoted_max == 0)
-        return arena_printf(a, "%spromotable=false\n", clone);
-    return arena_printf(a,
-                        "%spromotable=true\nmaster_max=%u\nmaster_node_max=1\npromoted_max=%u\n"
-                        "promoted_node_max=1\n",
-                        clone, m.promoted_max, m.promoted_max);
-}
-
 void executor_add_copy(const struct executor *x, const struct resource *r, struct arena *a,
                        struct monitor_order *order)
 {
@@ -76,7 +63,7 @@ void executor_add_copy(const struct executor *x, const struct resource *r, struc
         order->promotes = copy != NULL ? copy->id : 0;
     } else if (r->original != NULL) {
         order->copy.instance = r->original->name;
-        order->copy.meta = meta_text(copy_meta(r), a);
+        order->copy.meta = copy_meta_text(copy_meta(r), a);
         order->copy.promotable = resource_promotion(r) != NULL;
         order->copy.keeps_role = copy_may_stay_promoted(r);
     }

@@ -66,6 +66,8 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     KIND(MAINTENANCE, "maintenance", NOTICE, RESOURCE),
     KIND(EXPOSED, "exposed", NOTICE, NODE),
     KIND(UDP_BLOCKED, "udp-blocked", NOTICE, NODE),
+    KIND(CLOCK_DIFFERS, "clock-differs", NOTICE, NODE),
+    KIND(VERSION_DIFFERS, "version-differs", NOTICE, NODE),
     KIND(OPEN, "open", NOTICE, CLUSTER),
     KIND(LEVEL, "level", NOTICE, CLUSTER),
 };

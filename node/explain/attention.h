@@ -67,6 +67,8 @@ enum attention_kind {
     ATTENTION_MAINTENANCE,
     ATTENTION_EXPOSED,
     ATTENTION_UDP_BLOCKED,
+    ATTENTION_CLOCK_DIFFERS,
+    ATTENTION_VERSION_DIFFERS,
     ATTENTION_OPEN,
     ATTENTION_LEVEL,
     ATTENTION_KIND_COUNT
@@ -95,6 +97,9 @@ struct member_facts {
     const char *misses;            /* The first node that is up, and that it does not reach. */
     const char *aio;               /* aio_limit_warning(). */
     uint64_t certificate_until_ms; /* 0: none, or not known. */
+    const char *version;           /* peers_version(). */
+    uint32_t clock_against;        /* These two as in struct standby_clock. */
+    uint64_t clock_apart_ms;
 };
 
 /* The inputs of the attention list. Pointers are borrowed. */

@@ -28,12 +28,15 @@ static struct member_facts facts_of_member(const struct view *v, uint32_t id, st
 
     if (v->peers != NULL) {
         m.udp_blocked = datagrams_are_blocked(peers_datagrams(v->peers), id);
+        m.version = peers_version(v->peers, id);
         m.refuses = peers_refusal(v->peers, id);
         m.certificate_until_ms = peers_expiry(v->peers, id);
     }
     if (id == v->self && v->aio_room != NULL)
         m.aio = aio_limit_warning(v->aio_room);
     if (n != NULL) {
+        m.clock_against = standby_clock_of(v->standby, id).against;
+        m.clock_apart_ms = standby_clock_of(v->standby, id).apart_ms;
         m.deviant = replica_is_deviant(v->replica, id);
         m.refused = view_node_refused(v, n);
         m.trouble = self_report_trouble_of(v->exposure, n);

@@ -1,7 +1,10 @@
 /* Nodes that could not take over a group: a standby check has found a lack there
- * (node/inventory/standby.h), or a start was refused. There is one item for each node. */
+ * (node/inventory/standby.h), or a start was refused. There is one item for each node.
+ * Also nodes whose clock or release has drifted from the others. */
+#include "base/format/duration.h"
 #include "base/format/shell_quote.h"
 #include "node/explain/attention_private.h"
+#include "node/inventory/drift.h"
 #include "node/inventory/lacks.h"
 #include "node/views/parts.h"
 
@@ -43,6 +46,58 @@ static void find_unfit(const struct finder *f, const struct node *n, const struc
                      n->name, shell_operand(first->name).text, shell_operand(n->name).text);
 }
 
+static bool is_up(const struct finder *f, uint32_t id)
+{
+    const struct node *n = cluster_node(f->facts->cluster, id);
+
+    return n != NULL && n->state != NODE_DOWN;
+}
+
+static void find_clocks(const struct finder *f)
+{
+    struct attention_item *item = NULL;
+
+    for (unsigned i = 0; i < f->facts->member_count; i++) {
+        const struct member_facts *m = &f->facts->members[i];
+
+        if (!is_up(f, m->id) || !is_up(f, m->clock_against))
+            continue;
+        if (item == NULL) {
+            item = attention_add(f, ATTENTION_CLOCK_DIFFERS, NULL);
+            item->text = arena_printf(f->a, "the clocks of %s and %s are %s apart", m->name,
+                                      cluster_node_name(f->facts->cluster, m->clock_against),
+                                      text_duration(f->a, m->clock_apart_ms));
+            item->advice =
+                "run an NTP client on all nodes; `holdfast cluster validate` compares all clocks";
+        }
+        attention_names_add(&item->names, m->name);
+    }
+}
+
+static void find_versions(const struct finder *f)
+{
+    const struct member_facts *all = f->facts->members, *newest = NULL;
+    struct attention_names names = {0};
+
+    for (unsigned i = 0; i < f->facts->member_count; i++)
+        if (is_up(f, all[i].id) && all[i].version != NULL &&
+            (newest == NULL || release_is_older(newest->version, all[i].version)))
+            newest = &all[i];
+    if (newest == NULL)
+        return;
+    for (unsigned i = 0; i < f->facts->member_count; i++)
+        if (is_up(f, all[i].id) && all[i].version != NULL &&
+            release_is_older(all[i].version, newest->version))
+            attention_names_add(&names, all[i].name);
+    if (names.count == 0)
+        return;
+    struct attention_item *item = attention_add(f, ATTENTION_VERSION_DIFFERS, NULL);
+    item->names = names;
+    item->text = arena_printf(f->a, "the release on %s is older than %s on %s",
+                              attention_names_text(f, &names), newest->version, newest->name);
+    item->advice = "install the same release on all nodes";
+}
+
 void attention_of_standbys(const struct finder *f)
 {
     const struct cluster *c = f->facts->cluster;
@@ -52,4 +107,6 @@ void attention_of_standbys(const struct finder *f)
         if (n->state != NODE_DOWN)
             find_unfit(f, n, &lacks);
     lacks_release(&lacks);
+    find_clocks(f);
+    find_versions(f);
 }

@@ -65,6 +65,8 @@ static const struct {
     [ATTENTION_MAINTENANCE] = {"@ is in maintenance", "@ are in maintenance"},
     [ATTENTION_EXPOSED] = {"Services on @ could run twice", NULL},
     [ATTENTION_UDP_BLOCKED] = {"UDP does not reach @", NULL},
+    [ATTENTION_CLOCK_DIFFERS] = {"The nodes' clocks differ", NULL},
+    [ATTENTION_VERSION_DIFFERS] = {"@ runs an older release", "@ run an older release"},
     [ATTENTION_OPEN] = {"The cluster has no authentication", NULL},
     [ATTENTION_LEVEL] = {"The upgrade is not finalized", NULL},
 };

@@ -50,8 +50,7 @@ struct subject {
 
 static bool runs_here(const struct standby *s, const struct resource *r)
 {
-    return r->group->owner == s->config.self && r->state != RESOURCE_FAILED &&
-           r->state != RESOURCE_OFFLINE;
+    return standby_runs_on(r, s->config.self);
 }
 
 static bool is_refused_here(const struct standby *s, const struct resource *r)
@@ -273,16 +272,15 @@ static void check(struct subject *j, const struct cluster *c)
 
     j->checked_ms = uv_now(s->config.loop);
     j->disk = disk_next_order(c, r);
-    if (!node_has_type_of(cluster_node(c, s->config.self), r)) {
-        char *lack = xasprintf("the resource type %s is not installed", r->type);
-
-        if (j->needed)
-            note_result(j, r, lack);
-        free(lack);
-        return;
+    struct arena a = {0};
+    const char *lack = standby_check_settings(&s->config, r, &a);
+    if (lack == NULL) {
+        s->running++;
+        j->check = standby_check_start(&s->config, r, false, on_checked, j);
+    } else if (j->needed) {
+        note_result(j, r, lack);
     }
-    s->running++;
-    j->check = standby_check_start(&s->config, r, on_checked, j);
+    arena_release(&a);
 }
 
 /* Go on with the pass over the groups. If its next group was deleted, begin at the first. */
@@ -315,6 +313,7 @@ static void on_tick(uv_timer_t *timer)
         return;
     if (self->state != NODE_DOWN && !self->witness && !self->leaving)
         go_on(s, c);
+    standby_compare_clock(s);
     if (s->changed)
         publish(s);
     standby_exchange(s, s->changed);
@@ -322,6 +321,15 @@ static void on_tick(uv_timer_t *timer)
 }
 
 /* ---------------------------------------------------------- checks on request */
+
+void standby_expect(struct standby *s, uint64_t resource, bool lacks)
+{
+    struct subject *j;
+
+    HASH_FIND(hh, s->subjects, &resource, sizeof resource, j);
+    if (j != NULL && (j->lack != NULL) != lacks)
+        j->checked_ms = 0;
+}
 
 static void on_requested(const char *lack, const struct disk_report *disk, void *data)
 {

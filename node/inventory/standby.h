@@ -2,7 +2,8 @@
  * results of all nodes. Each check is a short read-only process: could_start() of
  * resources/driver/driver.h.
  *
- *   peer.lacks  {lacks: [{resource, text}], guards: [{resource, setting, guard, flags, text}]}
+ *   peer.lacks  {lacks: [{resource, text}], guards: [{resource, setting, guard, flags, text}],
+ *                clock: {against, apart_ms}}
  *               notification to each other node; replaces the last
  *
  * A check can be wrong, so no placement depends on it, and the results are not in the state. They
@@ -41,6 +42,18 @@ const struct lacks *standby_lacks(const struct standby *s);
 const struct lacks *standby_predictions(const struct standby *s);
 /* Node `id` has sent peer.lacks. `s` may be NULL. */
 void standby_on_lacks(struct standby *s, uint32_t id, const struct value *params);
+
+/* Another check has found that `resource` `lacks` something here, or not. If the last regular check
+ * says otherwise, repeat it soon. */
+void standby_expect(struct standby *s, uint64_t resource, bool lacks);
+
+struct standby_clock {
+    uint32_t against; /* The node from whose wall clock this one differs; 0: none. */
+    uint64_t apart_ms;
+};
+/* Get the result of the last regular comparison on `node`. `s` may be NULL. */
+struct standby_clock standby_clock_of(const struct standby *s, uint32_t node);
+void standby_hurry_clock(struct standby *s); /* Make the next comparison within a second. */
 
 /* Write the part of the question about `r` that is the same for all nodes. `r` may be a draft. */
 void standby_write_question(const struct cluster *c, const struct resource *r, struct sink *s);

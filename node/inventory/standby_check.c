@@ -11,11 +11,13 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "groupmgr/claim.h"
+#include "groupmgr/sets.h"
 #include "net/msgpack.h"
 #include "node/config/config.h"
 #include "node/executor/stop_timeouts.h"
 #include "node/inventory/standby_private.h"
 #include "node/replica/replica.h"
+#include "node/types/copy_meta.h"
 #include "node/types/disk_settings.h"
 #include "node/types/redact.h"
 #include "resources/driver/standby_question.h"
@@ -23,6 +25,7 @@
 #include "resources/handler/driver_program.h"
 #include "resources/os/foreign_text.h"
 #include "resources/os/subprocess.h"
+#include "resources/schema/copy.h"
 #include "resources/schema/disk_order.h"
 #include "resources/schema/types.h"
 
@@ -127,9 +130,9 @@ static bool note_secret_file(const struct secret_place *place, void *data)
     return files->count < SECRET_FILES_MAX;
 }
 
-/* The answer is shown to every reader, so the question has no secrets, only their files. */
-static void write_properties(const struct cluster *c, const struct resource *r, struct arena *a,
-                             struct sink *s)
+/* A regular answer is shown to every reader, so its question has no secrets, only their files. */
+static void write_properties(const struct cluster *c, const struct resource *r, bool with_secrets,
+                             struct arena *a, struct sink *s)
 {
     const struct type *t = secrets_type_of(c, r, a);
     const struct value all = properties_map(NULL, r, a);
@@ -137,10 +140,10 @@ static void write_properties(const struct cluster *c, const struct resource *r, 
     unsigned count = 0;
 
     for (uint32_t i = 0; i < all.len; i++)
-        count += !property_is_secret(t, all.pairs[i].key.str);
+        count += with_secrets || !property_is_secret(t, all.pairs[i].key.str);
     sink_kv_map(s, "properties", count);
     for (uint32_t i = 0; i < all.len; i++) {
-        if (property_is_secret(t, all.pairs[i].key.str))
+        if (!with_secrets && property_is_secret(t, all.pairs[i].key.str))
             continue;
         sink_value(s, &all.pairs[i].key);
         sink_value(s, &all.pairs[i].value);
@@ -151,12 +154,31 @@ static void write_properties(const struct cluster *c, const struct resource *r, 
         sink_str(s, files.paths[i]);
 }
 
-void standby_write_question(const struct cluster *c, const struct resource *r, struct sink *s)
+enum { THOROUGH_PAIRS = 4 };
+
+static void write_thorough(const struct resource *r, uint32_t self, struct arena *a, struct sink *s)
+{
+    struct copy_terms copy = {0};
+
+    if (r->original != NULL)
+        copy = (struct copy_terms){.instance = r->original->name,
+                                   .meta = copy_meta_text(copy_meta(r), a),
+                                   .promotable = resource_promotion(r) != NULL};
+    sink_kv_bool(s, "thorough", true);
+    sink_kv_bool(s, "has_providers",
+                 r->provider_count > 0 || group_definition(r->group)->provider_count > 0);
+    sink_kv_bool(s, "runs_here", standby_runs_on(r, self));
+    copy_terms_write(&copy, s);
+}
+
+/* `thorough_on` is this node for a thorough question; else 0. */
+static void write_question(const struct cluster *c, const struct resource *r, uint32_t thorough_on,
+                           struct sink *s)
 {
     const struct disk_order disk = disk_next_order(c, r);
     struct arena a = {0};
 
-    sink_map(s, 10);
+    sink_map(s, thorough_on != 0 ? 10 + THOROUGH_PAIRS : 10);
     sink_kv_str(s, "type", r->type);
     sink_kv_str(s, "group", r->group->name);
     sink_kv_str(s, "resource", r->name);
@@ -165,8 +187,15 @@ void standby_write_question(const struct cluster *c, const struct resource *r, s
     disk_order_write(&disk, s);
     write_mounts(r, s);
     write_disks(r, s);
-    write_properties(c, r, &a, s);
+    write_properties(c, r, thorough_on != 0 && strncmp(r->type, "ocf:", 4) == 0, &a, s);
+    if (thorough_on != 0)
+        write_thorough(r, thorough_on, &a, s);
     arena_release(&a);
+}
+
+void standby_write_question(const struct cluster *c, const struct resource *r, struct sink *s)
+{
+    write_question(c, r, 0, s);
 }
 
 static void write_for_node(const struct config *file, const struct value *question, struct sink *s)
@@ -225,9 +254,27 @@ bool standby_check_applies(const struct resource *r)
     return strcmp(r->type, "Dummy") != 0;
 }
 
+bool standby_runs_on(const struct resource *r, uint32_t node)
+{
+    return r->group->owner == node && r->state != RESOURCE_FAILED && r->state != RESOURCE_OFFLINE;
+}
+
+const char *standby_check_settings(const struct standby_config *config, const struct resource *r,
+                                   struct arena *a)
+{
+    const struct node *self = cluster_node(replica_cluster(config->replica), config->self);
+    const char *how = config->file->self_fence;
+
+    if (self != NULL && !node_has_type_of(self, r))
+        return arena_printf(a, "the resource type %s is not installed", r->type);
+    if (r->self_fencing != 0 && (how == NULL || strcmp(how, "watchdog") != 0))
+        return "SelfFencing is set, but the node's configuration has no [fencing] self = watchdog";
+    return NULL;
+}
+
 struct standby_check *standby_check_start(const struct standby_config *config,
-                                          const struct resource *r, standby_check_done done,
-                                          void *data)
+                                          const struct resource *r, bool thorough,
+                                          standby_check_done done, void *data)
 {
     struct bytes encoded = BYTES_INIT;
     const struct value *question;
@@ -235,7 +282,7 @@ struct standby_check *standby_check_start(const struct standby_config *config,
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &encoded);
-    standby_write_question(replica_cluster(config->replica), r, &m.sink);
+    write_question(replica_cluster(config->replica), r, thorough ? config->self : 0, &m.sink);
     const struct value empty = {.type = VALUE_MAP}; /* Its check fails. */
     if (msgpack_read(encoded.data, encoded.len, &a, &question) != 0)
         question = &empty;

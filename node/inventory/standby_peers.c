@@ -20,6 +20,16 @@ const struct lacks *standby_predictions(const struct standby *s)
     return s != NULL ? &s->predictions : NULL;
 }
 
+struct standby_clock standby_clock_of(const struct standby *s, uint32_t node)
+{
+    if (s != NULL && node == s->config.self)
+        return s->clock;
+    for (unsigned i = 0; s != NULL && i < NODES_MAX; i++)
+        if (s->heard[i].node == node)
+            return s->heard[i].clock;
+    return (struct standby_clock){0};
+}
+
 void standby_write_prediction(uint64_t resource, const struct guard_prediction *guard,
                               const char *text, struct sink *s)
 {
@@ -57,14 +67,17 @@ static unsigned write_own_predictions(const struct standby *s, struct sink *out)
     return count;
 }
 
-/* Returns the number of this node's lacks and predictions. */
+/* Returns the number of this node's lacks, predictions and clock differences. */
 static unsigned write_own(const struct standby *s, struct sink *out)
 {
     unsigned count = 0;
 
     for (unsigned i = 0; i < s->lacks.count; i++)
         count += s->lacks.items[i].node == s->config.self;
-    sink_map(out, 2);
+    sink_map(out, 3);
+    sink_kv_map(out, "clock", 2);
+    sink_kv_uint(out, "against", s->clock.against);
+    sink_kv_uint(out, "apart_ms", s->clock.apart_ms);
     sink_kv_array(out, "lacks", count);
     for (unsigned i = 0; i < s->lacks.count; i++) {
         if (s->lacks.items[i].node != s->config.self)
@@ -73,7 +86,7 @@ static unsigned write_own(const struct standby *s, struct sink *out)
         sink_kv_uint(out, "resource", s->lacks.items[i].resource);
         sink_kv_str(out, "text", s->lacks.items[i].text);
     }
-    return count + write_own_predictions(s, out);
+    return count + (s->clock.against != 0) + write_own_predictions(s, out);
 }
 
 static void notify_all(struct standby *s, uint64_t now_ms)
@@ -131,7 +144,9 @@ void standby_on_lacks(struct standby *s, uint32_t id, const struct value *params
     struct heard *h = entry_for(s, id);
     lacks_drop_node(&s->lacks, h->node);
     lacks_drop_node(&s->predictions, h->node);
-    *h = (struct heard){id, uv_now(s->config.loop)};
+    *h = (struct heard){.node = id, .at_ms = uv_now(s->config.loop)};
+    value_get_u32(value_get(params, "clock"), "against", &h->clock.against);
+    value_get_uint(value_get(params, "clock"), "apart_ms", &h->clock.apart_ms);
     for (uint32_t i = 0; i < list->len && i < LACKS_PER_NODE_MAX; i++)
         if (value_get_str(&list->items[i], "text", LACK_BYTES_MAX, &text))
             lacks_add(&s->lacks, id, value_number(&list->items[i], "resource"), text);

@@ -4,7 +4,7 @@
 #define HOLDFAST_NODE_INVENTORY_STANDBY_PRIVATE_H
 
 #include "groupmgr/groupmgr.h"
-#include "node/inventory/standby.h"
+#include "node/inventory/standby_check.h"
 
 enum {
     LACK_BYTES_MAX = 500,
@@ -29,29 +29,20 @@ struct standby {
         void *data;
     } requested[REQUESTS_MAX];
     uint64_t send_at_ms; /* 0: this node has nothing to repeat. */
+    struct standby_clock clock;
+    uint32_t clock_asked; /* The node whose time is awaited; 0: none. */
+    uint64_t clock_asked_ms;
     struct heard {
         uint32_t node; /* 0: this entry is free. */
         uint64_t at_ms;
+        struct standby_clock clock;
     } heard[NODES_MAX];
 };
 
-/* standby_check.c */
+/* standby_clock.c */
 
-struct standby_check;
-/* `lack` is "" if the resource could start, and NULL if the check has failed. With a lack,
- * `disk` has an unknown guard, and the lack as its reason. */
-typedef void (*standby_check_done)(const char *lack, const struct disk_report *disk, void *data);
-/* Return whether the type of `r` may lack anything on a node that has the type. */
-bool standby_check_applies(const struct resource *r);
-/* Start a check of `r`. `done` is called once, later. */
-struct standby_check *standby_check_start(const struct standby_config *config,
-                                          const struct resource *r, standby_check_done done,
-                                          void *data);
-/* Like standby_check_start(), for a map that standby_write_question() has written. */
-struct standby_check *standby_check_ask(const struct standby_config *config,
-                                        const struct value *question, standby_check_done done,
-                                        void *data);
-void standby_check_kill(struct standby_check *k);
+/* Compare this node's clock with another node's, if that is due. */
+void standby_compare_clock(struct standby *s);
 
 /* standby_peers.c */
 

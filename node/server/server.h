@@ -64,6 +64,7 @@ struct api {
     struct node_poll *canvasses; /* Under way, or waiting for one that is (ask_all_nodes.c). */
     struct audit_log *journal;
     struct risk *risk;
+    struct validator *validator;
     struct recent_callers seen;
     struct rights_recheck second_look;
     struct loop_timer dismiss_timer;  /* Runs while a dismissed connection waits for its answers. */

@@ -563,9 +563,10 @@ static int answer_standby(struct driver *d, const struct driver_ops *ops)
     d->question = standby_read_question(&d->arena);
     if (d->question == NULL || !take_order(d, d->question, true))
         return 2;
-    const char *lack = ops->could_start != NULL && ops->could_start(d) != DRIVER_DONE
-                           ? answer.text
-                           : standby_lacks_secret(d->question, &d->call);
+    bool has_failed = ops->could_start != NULL && ops->could_start(d) != DRIVER_DONE;
+    const char *lack = standby_lacks_secret(d->question, &d->call); /* No doubt may hide it. */
+    if (lack == NULL && has_failed)
+        lack = answer.text;
     /* COMPAT(level 3): a daemon that does not ask about the disk takes any output for a lack. */
     if (prediction.guard != DISK_GUARD_UNKNOWN && value_get(d->question, "disk") != NULL)
         standby_print_guard(&prediction);

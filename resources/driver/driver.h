@@ -99,8 +99,8 @@ struct driver_ops {
     int (*control)(struct driver *d, uint32_t function, uint32_t time_ms);
     /* Check whether the resource could start on this node, in a process of its own, while it may
      * run on another node. Returns DRIVER_DONE also if only a start can show it. Changes and locks
-     * nothing, and is killed after DRIVER_PATIENCE_MS. There are no holds, and no secret
-     * properties. May be NULL. */
+     * nothing, and is killed after DRIVER_PATIENCE_MS. There are no holds. Only an agent's thorough
+     * question (standby_question.h) has secret properties. May be NULL. */
     enum driver_outcome (*could_start)(struct driver *d);
     /* Serve a command line other than the monitor's; returns the exit status. May be NULL. */
     int (*command)(int argc, char **argv);

@@ -53,18 +53,25 @@ static bool read_property(struct driver *d, const struct type *t, const struct t
     return value[0] == '\0' || secrets_read(&secrets, p->name, value);
 }
 
-enum driver_outcome driver_secrets_provide(struct driver *d, const struct type *t,
-                                           const struct credentials_reader *reader)
+const char *driver_secrets_read(struct driver *d, const struct type *t)
 {
-    const char *dir = secret_files_dir(d->dir, d->id, &d->call);
     bool done = true;
 
-    if (secrets.first != NULL) /* A former driver has begun the start with these. */
-        return DRIVER_DONE;
     for (const struct type_property *p = t->properties;
          done && p < t->properties + t->property_count; p++)
         if (p->secret && p->kind != TYPE_DWORD && type_has(t, d->properties, p->name))
             done = read_property(d, t, p);
+    return done ? NULL : secrets.why;
+}
+
+enum driver_outcome driver_secrets_provide(struct driver *d, const struct type *t,
+                                           const struct credentials_reader *reader)
+{
+    const char *dir = secret_files_dir(d->dir, d->id, &d->call);
+
+    if (secrets.first != NULL) /* A former driver has begun the start with these. */
+        return DRIVER_DONE;
+    bool done = driver_secrets_read(d, t) == NULL;
     /* A full disk must not keep the resource from starting; it takes no output either. */
     if (done)
         log_secrets_note(

@@ -12,6 +12,8 @@
  * file cannot be read. */
 enum driver_outcome driver_secrets_provide(struct driver *d, const struct type *t,
                                            const struct credentials_reader *reader);
+/* Only read the secrets, and write no file. Returns NULL, or which file cannot be read. */
+const char *driver_secrets_read(struct driver *d, const struct type *t);
 /* Get the value of the secret property `name`; NULL if it is none, or not set. The text lives as
  * long as the call. */
 const char *driver_secret(struct driver *d, const char *name);

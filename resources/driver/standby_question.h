@@ -6,6 +6,9 @@
  *   has_maker     the resource depends on a program, which may create files, devices or links
  *   secret_files  the files that hold its secrets
  *   self_fence, watchdog  the node's [fencing] self and watchdog, if set
+ *   thorough      an operator waits for the answer: it may take longer, and may be a doubt
+ *   has_providers with `thorough`: the resource depends on another resource or group
+ *   runs_here     with `thorough`: the resource is online or pending on this node
  *
  * If the question has `disk`, the answer may begin with a line that predicts the guard.
  *
@@ -15,6 +18,11 @@
 
 #include "base/disk_guard.h"
 #include "base/value.h"
+
+/* The answer to a thorough question may begin with one of these. It is then a doubt, not a lack. */
+#define STANDBY_UNCHECKED "unchecked=" /* Something has not answered. */
+#define STANDBY_UNSURE "unsure=" /* A check has failed, perhaps only for want of a provider. */
+#define STANDBY_PULLS "pulls="   /* The start would depend on an image registry. */
 
 /* Read the question from standard input into `a`; NULL if it is malformed. */
 const struct value *standby_read_question(struct arena *a);
@@ -29,6 +37,11 @@ const char *standby_lacks_file(const struct value *question, const char *what, c
 const char *standby_lacks_program(const struct value *question, const char *path, struct arena *a);
 const char *standby_lacks_secret(const struct value *question, struct arena *a);
 const char *standby_lacks_user(const char *user, struct arena *a);
+
+static inline bool standby_is_thorough(const struct value *question)
+{
+    return value_is_true(question, "thorough");
+}
 
 /* Print the line that predicts the guard. */
 void standby_print_guard(const struct disk_report *report);

@@ -10,6 +10,7 @@ KINDS = {
     "cluster.status": Kind.READS,
     "cluster.attention": Kind.READS,
     "cluster.risk": Kind.READS,
+    "cluster.validate": Kind.READS,
     "cluster.overview": Kind.READS,
     "cluster.time": Kind.READS,
     "cluster.get": Kind.READS,
@@ -939,6 +940,9 @@ class ClusterCalls(Family[Read, Changed]):
 
     def risk(self, *, stale: bool | None = None) -> Read:
         return self._read("cluster.risk", {"stale": stale})
+
+    def validate(self, *, stale: bool | None = None) -> Read:
+        return self._read("cluster.validate", {"stale": stale})
 
     def overview(self, *, known: str | None = None, stale: bool | None = None) -> Read:
         return self._read("cluster.overview", {"known": known, "stale": stale})

@@ -14,6 +14,33 @@ declare namespace answers {
         reason?: string;
         subject?: string;
     }
+    interface Validation {
+        ok?: boolean;
+        text?: string;
+        took_ms?: number;
+        findings?: Finding[];
+        omitted?: number;
+        nodes?: ValidatedNode[];
+    }
+    interface Finding {
+        reason?: string;
+        severity?: string;
+        node?: string;
+        object?: string;
+        subject?: string;
+        text?: string;
+        fix?: string;
+    }
+    interface ValidatedNode {
+        name?: string;
+        checked?: boolean;
+        version?: string;
+        clock_ms?: number;
+        sync_ms?: number;
+        paths?: number;
+        fence_devices?: number;
+        resources?: number;
+    }
     interface Login {
         name?: string;
         password?: string;

@@ -33,6 +33,7 @@ static const struct endpoint endpoints[] = {
     GET("/overview", "getOverview", "cluster.overview", "The console's overview", "Overview",
         .serve = rest_read_overview, OPTION(TEXT, "at")),
     GET("/risk", "getRisk", "cluster.risk", "The effect of losing each node", "Risk"),
+    ASK("/validate", "validateCluster", "cluster.validate", "Check all nodes", "Validation"),
     GET("/stories", "listStories", "stories.list", "Event summaries, newest first", "[Story]"),
     GET("/stories/{id}", "getStory", "stories.get", "A story: one cause with all its effects",
         "Story"),

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "resources/driver/secrets.h"
+#include "resources/driver/standby_question.h"
 #include "resources/types/container/engine.h"
 
 enum pull_policy { PULL_NEVER, PULL_MISSING, PULL_ALWAYS };
@@ -128,6 +129,10 @@ enum driver_outcome image_provide(struct driver *d)
     if (policy == PULL_NEVER)
         return driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
                           "the image %s is not on this node; load it, or set Pull=missing", image);
+    if (d->question != NULL) /* A check never pulls. */
+        return found.ok ? DRIVER_DONE
+                        : driver_fail(ERROR_NOT_FOUND,
+                                      STANDBY_PULLS "the image %s is not on this node", image);
     error = pull(d, image);
     if (error != NULL && !found.ok)
         return driver_fail(ERROR_NOT_FOUND, "cannot pull the image %s: %s", image, error);
@@ -138,5 +143,7 @@ enum driver_outcome image_provide(struct driver *d)
 
 enum driver_outcome image_check(struct driver *d)
 {
-    return driver_number(d, "Pull") == PULL_NEVER ? image_provide(d) : DRIVER_DONE;
+    bool matters = driver_number(d, "Pull") == PULL_NEVER || standby_is_thorough(d->question);
+
+    return matters ? image_provide(d) : DRIVER_DONE;
 }

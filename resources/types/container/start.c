@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "resources/driver/standby_question.h"
 #include "resources/types/container/custody.h"
 #include "resources/types/container/engine.h"
 #include "resources/types/container/image.h"
@@ -209,13 +210,21 @@ enum driver_outcome start_container(struct driver *d)
     return outcome;
 }
 
+/* A provider may create the volumes, or start the engine. */
+static enum driver_outcome check_image_alone(struct driver *d)
+{
+    if (engine_check(d) != DRIVER_DONE)
+        return driver_fail(ERROR_NOT_READY, STANDBY_UNSURE "the container engine cannot be used");
+    return image_check(d);
+}
+
 enum driver_outcome start_is_possible(struct driver *d)
 {
     enum driver_outcome outcome;
     json_t *spec = NULL;
 
     if (driver_may_be_provided(d, NULL))
-        return DRIVER_DONE;
+        return standby_is_thorough(d->question) ? check_image_alone(d) : DRIVER_DONE;
     outcome = spec_make(d, "", &spec);
     if (outcome == DRIVER_DONE)
         outcome = engine_check(d);

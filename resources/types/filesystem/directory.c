@@ -1,9 +1,11 @@
 #include "resources/types/filesystem/directory.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/error.h"
 #include "resources/driver/machine.h"
@@ -41,4 +43,29 @@ enum driver_outcome directory_prepare(struct driver *d, const char **ret)
                           path);
     *ret = path;
     return DRIVER_DONE;
+}
+
+enum driver_outcome directory_foresee(struct driver *d, bool is_bind)
+{
+    const char *given = driver_text(d, "Directory"), *fault = NULL;
+    char *nearest = arena_printf(&d->call, "%s", given);
+    bool exists = true;
+    struct stat file;
+
+    if (given[0] != '/' || driver_may_be_provided(d, given))
+        return DRIVER_DONE;
+    for (; lstat(nearest, &file) != 0; nearest = dirname(nearest), exists = false)
+        if ((errno != ENOENT && errno != ENOTDIR) || nearest[1] == '\0')
+            return DRIVER_DONE;
+    if (stat(nearest, &file) != 0)
+        fault = "is a broken symbolic link";
+    else if (!S_ISDIR(file.st_mode) && !(exists && is_bind))
+        fault = "is not a directory";
+    else if (!exists && access(nearest, W_OK) != 0)
+        fault = "is read-only";
+    if (fault == NULL)
+        return DRIVER_DONE;
+    return driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
+                      "the mount point %s is missing and cannot be created, because %s %s", given,
+                      nearest, fault);
 }

@@ -8,5 +8,7 @@
  * it is missing. Refuses a directory that the machine or Holdfast needs: killing its users would
  * crash the machine, and Holdfast's own files would keep it busy. */
 enum driver_outcome directory_prepare(struct driver *d, const char **ret);
+/* For could_start(): refuse a Directory that directory_prepare() could not make. */
+enum driver_outcome directory_foresee(struct driver *d, bool is_bind);
 
 #endif

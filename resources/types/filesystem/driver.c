@@ -409,6 +409,8 @@ static enum driver_outcome filesystem_could_start(struct driver *d)
     struct mount_table mounts;
     struct source s;
 
+    if (directory_foresee(d, options_bind(driver_text(d, "Options"))) != DRIVER_DONE)
+        return DRIVER_NOT_HERE;
     if (driver_may_be_provided(d, driver_text(d, "Device"))) {
         if (source_locate(d, &s) == DRIVER_DONE)
             fencing_apply(d, &s, NULL);

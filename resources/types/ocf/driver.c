@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "resources/driver/secrets.h"
+#include "resources/driver/standby_question.h"
 #include "resources/schema/control.h"
 #include "resources/types/ocf/actions.h"
 #include "resources/types/ocf/commands.h"
@@ -435,13 +436,13 @@ static enum driver_outcome check_properties(struct driver *d)
 
 /* Validate, if the agent can. Pacemaker does not, so some agents turn down in validate-all what
  * they would run well. */
-static bool is_valid(struct ending *ret)
+static bool is_valid(uint32_t limit_ms, struct ending *ret)
 {
     if (!resource.metadata.has[ACTION_VALIDATE] || setting("Validate") == 0)
         return true;
     *ret = action_run(&resource,
                       (struct request){.action = ACTION_VALIDATE,
-                                       .limit_ms = setting("MonitorTimeout"),
+                                       .limit_ms = limit_ms,
                                        .level = resource.metadata.follows_1_1 ? LEVEL_HOST : 0});
     ret->text =
         arena_printf(&resource.d->call,
@@ -499,7 +500,7 @@ static enum driver_outcome hold_promoted(struct driver *d, struct ending *found)
 static enum driver_outcome look(struct ending *ret_found)
 {
     struct ending validation;
-    bool valid = is_valid(&validation);
+    bool valid = is_valid(setting("MonitorTimeout"), &validation);
     struct ending found = probe();
 
     *ret_found = found;
@@ -593,6 +594,38 @@ static enum driver_outcome ocf_online(struct driver *d)
         return driver_say(DRIVER_DONE, 0,
                           "taken over: the agent found the service already running");
     return outcome;
+}
+
+/* Take the steps of a start up to its validate-all. That may need the resource's providers, which
+ * do not run on a standby. */
+static enum driver_outcome validate_on_standby(struct driver *d)
+{
+    const char *doubt = value_is_true(d->question, "has_providers") ? STANDBY_UNSURE : "";
+    struct ending e;
+
+    if (load(d, true) != DRIVER_DONE)
+        return DRIVER_NOT_HERE;
+    const char *unread = driver_secrets_read(d, &resource.type);
+    if (unread != NULL)
+        return driver_fail(ERROR_NOT_FOUND, "%s%s", doubt, unread);
+    if (check_properties(d) != DRIVER_DONE)
+        return DRIVER_NOT_HERE;
+    if (is_valid(MIN(setting("MonitorTimeout"), DRIVER_PATIENCE_MS * 4 / 5), &e))
+        return DRIVER_DONE;
+    if (e.code == ERROR_RESOURCE_CALL_TIMED_OUT)
+        return driver_fail(e.code, STANDBY_UNCHECKED "the agent's validate-all timed out");
+    return driver_fail(e.code, "%s%s", doubt, e.text);
+}
+
+/* Agents expect one action at a time, so none is run beside the checks of a running resource. */
+static enum driver_outcome ocf_could_start(struct driver *d)
+{
+    enum driver_outcome outcome = ocf_check_files(d);
+
+    if (outcome != DRIVER_DONE || !standby_is_thorough(d->question) ||
+        value_is_true(d->question, "runs_here"))
+        return outcome;
+    return ocf_check_isolated(d, validate_on_standby);
 }
 
 static int ocf_control(struct driver *d, uint32_t function, uint32_t time_ms)

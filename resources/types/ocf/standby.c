@@ -1,10 +1,18 @@
 #include "resources/types/ocf/standby.h"
 
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "base/error.h"
 #include "base/text.h"
+#include "resources/driver/daemon_call.h"
 #include "resources/driver/standby_question.h"
+#include "resources/guardian/orphans.h"
+#include "resources/handler/environment.h"
 #include "resources/types/ocf/agent.h"
 
 /* Return whether the agents of the provider heartbeat use `name` for a file that must exist. */
@@ -41,7 +49,7 @@ static const char *lack_of_parameters(struct driver *d, const struct agent *agen
     return lack;
 }
 
-enum driver_outcome ocf_could_start(struct driver *d)
+enum driver_outcome ocf_check_files(struct driver *d)
 {
     const char *lack = NULL;
     struct agent agent;
@@ -51,4 +59,37 @@ enum driver_outcome ocf_could_start(struct driver *d)
         lack = lack != NULL ? lack : lack_of_parameters(d, &agent);
     }
     return lack == NULL ? DRIVER_DONE : driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND, "%s", lack);
+}
+
+/* Without the socket and the node's directory, the tools can write no attribute. */
+static void isolate_environment(struct driver *d)
+{
+    const struct handler_context context = {
+        .node = d->node, .group = d->group, .resource = d->resource, .dir = d->dir};
+    const char *const *entry = environment_make(&context, (const char *const[]){NULL}, &d->arena);
+
+    clearenv();
+    for (; *entry != NULL; entry++)
+        putenv((char *)(uintptr_t)*entry);
+    unsetenv(DAEMON_SOCKET_VARIABLE);
+    unsetenv(ORPHANS_MARK);
+}
+
+enum driver_outcome ocf_check_isolated(struct driver *d,
+                                       enum driver_outcome (*check)(struct driver *d))
+{
+    int answer = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0),
+        output = memfd_create("agent", MFD_CLOEXEC);
+
+    if (answer < 0 || output < 0)
+        return driver_fail(error_from_errno(errno), STANDBY_UNCHECKED "the agent cannot be run: %s",
+                           strerror(errno));
+    isolate_environment(d);
+    dup2(output, STDOUT_FILENO);
+    dup2(output, STDERR_FILENO);
+    enum driver_outcome outcome = check(d);
+    dup2(answer, STDOUT_FILENO);
+    close(answer);
+    close(output);
+    return outcome;
 }

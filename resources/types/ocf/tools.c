@@ -137,6 +137,8 @@ const char *tools_install(struct driver *d)
     bool is_copy = d->copy.instance != NULL;
     char holds[PATH_MAX] = "";
 
+    if (d->question != NULL)
+        return make_links(is_copy, &d->arena);
     if (readlink(arena_printf(&d->call, "/proc/self/fd/%d", d->holds), holds, sizeof holds - 1) < 0)
         return NULL;
     /* A file that was removed from /run can still be opened through this process. */

@@ -12,6 +12,7 @@
 #include "base/format/shell_quote.h"
 #include "base/os/pidfd.h"
 #include "resources/driver/secrets.h"
+#include "resources/driver/standby_question.h"
 #include "resources/types/systemd/companions.h"
 #include "resources/types/systemd/freezing.h"
 #include "resources/types/systemd/gate.h"
@@ -384,7 +385,10 @@ static enum driver_outcome systemd_could_start(struct driver *d)
         return DRIVER_NOT_HERE;
     manager_allow(&manager, DRIVER_PATIENCE_MS / 2);
     if (manager_order(&manager, "LoadUnit", "s", given_name(d)) < 0 || read_unit(d, &s) < 0)
-        return DRIVER_DONE;
+        return standby_is_thorough(d->question)
+                   ? driver_fail(ERROR_NOT_READY, STANDBY_UNCHECKED "systemd did not describe %s",
+                                 given_name(d))
+                   : DRIVER_DONE;
     return refusal_foresee(d, &manager, &s);
 }
 

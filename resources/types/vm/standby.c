@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "resources/driver/standby_question.h"
 #include "resources/types/vm/launch.h"
 
 enum { CONNECT_MS = 3000 };
@@ -68,6 +69,14 @@ static bool lacks_device(const struct guest *g, const struct xml *domain)
     return xml_is(domain, "type", "kvm") && lacks_file(d, "the device", "/dev/kvm", F_OK);
 }
 
+static enum driver_outcome note_silence(const struct driver *d, const char *error)
+{
+    if (!standby_is_thorough(d->question))
+        return DRIVER_DONE;
+    return driver_fail(ERROR_NOT_READY, "%s%s",
+                       driver_may_be_provided(d, NULL) ? STANDBY_UNSURE : STANDBY_UNCHECKED, error);
+}
+
 static enum driver_outcome check_definition(struct guest *g)
 {
     struct resumption from = {.guest = g, .dir_count = 1};
@@ -77,7 +86,7 @@ static enum driver_outcome check_definition(struct guest *g)
     if (guest_identify(g) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     if (!guest_look_up(g, error))
-        return DRIVER_DONE;
+        return note_silence(g->driver, error);
     if (g->domain == NULL && !g->is_from_file)
         return driver_may_be_provided(g->driver, NULL) ? DRIVER_DONE : guest_fail_undefined(g);
     from.dirs[0] = guest_state_dir(g, g->driver->properties);
@@ -98,8 +107,9 @@ enum driver_outcome guest_could_start(struct guest *g)
     g->connection = connection_get(CONNECT_MS);
     if (g->connection == NULL && connection_describe(error) && !driver_may_be_provided(d, NULL))
         return driver_say(DRIVER_NOT_HERE, ERROR_SERVICE_NOT_ACTIVE, "%s; start libvirtd", error);
-    if (g->connection == NULL ||
-        (given[0] == '/' && access(given, F_OK) != 0 && driver_may_be_provided(d, given)))
+    if (g->connection == NULL)
+        return note_silence(d, error);
+    if (given[0] == '/' && access(given, F_OK) != 0 && driver_may_be_provided(d, given))
         return DRIVER_DONE;
     return check_definition(g);
 }

@@ -202,6 +202,7 @@ def walk_cluster(api, change, cluster, agent):
     change("DELETE", "/fencing/devices/spare")
     change("PUT", "/nodes/n3/fence-levels/1", {"devices": ["pdu"]})
     api("POST", "/nodes/n3/fence-test")
+    api("POST", "/validate")
     api("POST", "/resources/missing/disk-test", status=404)
     api("POST", "/disk-release", {"name": "missing"}, status=404)
     api("POST", "/disk-release?dry_run=true", {"name": "missing"}, status=400)

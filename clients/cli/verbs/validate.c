@@ -1,0 +1,86 @@
+#include "clients/cli/verbs/validate.h"
+
+#include "base/error.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/output/output.h"
+
+static const char *text_ms(struct arena *a, const struct value *node, const char *key)
+{
+    const char *number = text_field(a, node, key);
+
+    return text_is_known(number) ? arena_printf(a, "%s ms", number) : NULL;
+}
+
+static void show_nodes(struct cli *cli, const struct value *nodes)
+{
+    static const struct column columns[] = {{.title = "NODE"},
+                                            {.title = "VERSION"},
+                                            {.title = "CLOCK", .right = true},
+                                            {.title = "DISK SYNC", .right = true},
+                                            {.title = "PATHS", .right = true},
+                                            {.title = "FENCE DEVICES", .right = true},
+                                            {.title = "RESOURCES", .right = true}};
+    struct arena *a = &cli->arena;
+    struct table t;
+
+    table_init(&t, a, columns, sizeof columns / sizeof columns[0]);
+    for (uint32_t i = 0; nodes != NULL && i < nodes->len; i++) {
+        const struct value *node = &nodes->items[i];
+        const struct value *counts = value_is_true(node, "checked") ? node : NULL;
+
+        table_add(&t, text_field(a, node, "name"));
+        table_add(&t, text_field(a, node, "version"));
+        table_add(&t, text_ms(a, node, "clock_ms"));
+        table_add(&t, text_ms(a, node, "sync_ms"));
+        table_add(&t, text_field(a, counts, "paths"));
+        table_add(&t, text_field(a, counts, "fence_devices"));
+        table_add(&t, text_field(a, counts, "resources"));
+    }
+    table_print(&t, cli);
+}
+
+static void show_finding(struct cli *cli, const struct value *finding)
+{
+    struct arena *a = &cli->arena;
+    const char *severity = text_field(a, finding, "severity"),
+               *node = text_field(a, finding, "node");
+
+    fprintf(cli->io->out, "\n%s: %s%s\n  %s\n  fix: %s\n",
+            style_text(cli, a, strcmp(severity, "notice") == 0 ? STYLE_BUSY : STYLE_BAD, severity),
+            text_field(a, finding, "reason"),
+            text_is_known(node) ? arena_printf(a, " on %s", node) : "",
+            text_field(a, finding, "text"), text_field(a, finding, "fix"));
+}
+
+/* COMPAT(level 3) */
+static bool explain_old_node(struct cli *cli, uint32_t code)
+{
+    if (code != ERROR_INVALID_FUNCTION)
+        return false;
+    cli_report(cli, NULL, code, "this node runs an older release, which cannot validate",
+               "upgrade the node, or run the command on an upgraded one");
+    return true;
+}
+
+int run_cluster_validate(struct cli *cli)
+{
+    const struct value *answer;
+    struct call call;
+
+    call_init(&call, "cluster.validate", false);
+    call.explain = explain_old_node;
+    int status = cli_call(cli, &call, NULL, &cli->arena, &answer);
+    if (status != CLI_DONE)
+        return status;
+    if (cli_has(cli, OPTION_JSON)) {
+        json_print_value(cli, answer);
+    } else {
+        const struct value *findings = value_get_array(answer, "findings");
+
+        show_nodes(cli, value_get_array(answer, "nodes"));
+        for (uint32_t i = 0; findings != NULL && i < findings->len; i++)
+            show_finding(cli, &findings->items[i]);
+        fprintf(cli->io->out, "\n%s\n", text_field(&cli->arena, answer, "text"));
+    }
+    return value_is_true(answer, "ok") ? CLI_DONE : CLI_FAILED;
+}

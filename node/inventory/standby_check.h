@@ -1,0 +1,29 @@
+/* One check of whether this node could start a resource. Loop thread. */
+#ifndef HOLDFAST_NODE_INVENTORY_STANDBY_CHECK_H
+#define HOLDFAST_NODE_INVENTORY_STANDBY_CHECK_H
+
+#include "node/inventory/standby.h"
+
+struct standby_check;
+/* `lack` is "" if the resource could start, and NULL if the check has failed. With a lack,
+ * `disk` has an unknown guard, and the lack as its reason. */
+typedef void (*standby_check_done)(const char *lack, const struct disk_report *disk, void *data);
+/* Return whether the type of `r` may lack anything on a node that has the type. */
+bool standby_check_applies(const struct resource *r);
+/* Return whether `r` is online or pending on `node`. */
+bool standby_runs_on(const struct resource *r, uint32_t node);
+/* Get what this node lacks for `r` by its types and configuration, in `a`; NULL: nothing. */
+const char *standby_check_settings(const struct standby_config *config, const struct resource *r,
+                                   struct arena *a);
+/* Start a check of `r`. `done` is called once, later. The `lack` of a `thorough` check may be a
+ * doubt (resources/driver/standby_question.h), and is only for callers with full access. */
+struct standby_check *standby_check_start(const struct standby_config *config,
+                                          const struct resource *r, bool thorough,
+                                          standby_check_done done, void *data);
+/* Like standby_check_start(), for a map that standby_write_question() has written. */
+struct standby_check *standby_check_ask(const struct standby_config *config,
+                                        const struct value *question, standby_check_done done,
+                                        void *data);
+void standby_check_kill(struct standby_check *k);
+
+#endif

@@ -1,0 +1,11 @@
+/* Describes a copy to its agent, in Pacemaker's terms for clones. Pure. */
+#ifndef HOLDFAST_NODE_TYPES_COPY_META_H
+#define HOLDFAST_NODE_TYPES_COPY_META_H
+
+#include "base/value.h"
+#include "groupmgr/promotion.h"
+
+/* Get the `meta` of struct copy_terms, in `a`. */
+const char *copy_meta_text(struct copy_meta m, struct arena *a);
+
+#endif

@@ -1,0 +1,170 @@
+/* Asks the fence devices of all other nodes for their status.
+ *
+ * Many devices allow only one session. So nodes that share a device are tested one after the other,
+ * and all tests give way as soon as a node is being fenced. */
+#include "base/format/shell_quote.h"
+#include "base/text.h"
+#include "node/fencing/fence.h"
+#include "node/fencing/fence_devices.h"
+#include "node/validate/inspection.h"
+
+enum { RUNNING_MAX = 8, DEVICES_MAX = FENCE_LEVELS_MAX * FENCE_ITEMS_MAX };
+
+struct target {
+    struct inspection *in;
+    uint32_t id;
+    const char *node, *devices[DEVICES_MAX];
+    unsigned count, answered;
+    struct fence_devices *work; /* NULL: it has not begun, or is done. */
+    bool is_done;
+};
+
+struct fencing_check {
+    struct inspection *in;
+    struct target targets[NODES_MAX];
+    unsigned count;
+    bool gives_way;
+};
+
+static void on_told(unsigned level, const struct fence_item *item, enum fence_outcome outcome,
+                    const char *text, void *data)
+{
+    struct target *t = data;
+    struct inspection *in = t->in;
+    const struct node *n = cluster_node(inspection_state(in), t->id);
+    struct validation_finding f = {
+        "fence-device-failed",
+        SEVERITY_WARNING,
+        t->node,
+        "device",
+        item->device,
+        .fix = arena_printf(in->a,
+                            "Check the device and its parameters in `holdfast fence list`. Then "
+                            "run `holdfast fence test %s` on %s.",
+                            shell_operand(t->node).text, in->node)};
+
+    (void)level;
+    t->answered++;
+    in->fence_devices++;
+    if (outcome == FENCE_FAILED || outcome == FENCE_TIMEOUT) {
+        findings_add(&in->findings, f,
+                     "Node %s could not fence %s, because the status request to device %s %s%s%s.",
+                     in->node, t->node, item->device,
+                     outcome == FENCE_FAILED ? "failed" : "timed out", text[0] != '\0' ? ": " : "",
+                     text);
+    } else if (outcome == FENCE_OFF && n != NULL && n->state != NODE_DOWN) {
+        f.reason = "fence-device-wrong";
+        findings_add(&in->findings, f,
+                     "Device %s reports that %s is powered off, but the node is up. The device may "
+                     "control another machine or outlet.",
+                     item->device, t->node);
+    }
+}
+
+static void on_done(bool ok, const char *words, void *data)
+{
+    struct target *t = data;
+
+    (void)ok;
+    (void)words;
+    t->work = NULL;
+    t->is_done = true;
+}
+
+static void add_target(struct fencing_check *k, const struct node *n)
+{
+    struct target *t = &k->targets[k->count++];
+    struct fence_item items[FENCE_ITEMS_MAX];
+    unsigned count;
+
+    *t = (struct target){.in = k->in, .id = n->id, .node = arena_printf(k->in->a, "%s", n->name)};
+    for (unsigned level = 0; (level = fence_level_next(n, level)) != 0;)
+        if (fence_level_items(n, level, items, &count))
+            for (unsigned i = 0; i < count && t->count < DEVICES_MAX; i++)
+                t->devices[t->count++] = arena_printf(k->in->a, "%s", items[i].device);
+}
+
+static void *begin(struct inspection *in)
+{
+    struct fencing_check *k = arena_alloc(in->a, sizeof *k);
+
+    k->in = in;
+    for (const struct node *n = NULL; (n = cluster_next_node(inspection_state(in), n)) != NULL;)
+        if (n->id != in->config->self && n->fence_levels.len > 0)
+            add_target(k, n);
+    return k;
+}
+
+static bool share_device(const struct target *a, const struct target *b)
+{
+    for (unsigned i = 0; i < a->count; i++)
+        for (unsigned j = 0; j < b->count; j++)
+            if (name_equal(a->devices[i], b->devices[j]))
+                return true;
+    return false;
+}
+
+static bool may_start(const struct fencing_check *k, const struct target *t)
+{
+    unsigned running = 0;
+
+    for (const struct target *other = k->targets; other < k->targets + k->count; other++)
+        if (other->work != NULL && (++running == RUNNING_MAX || share_device(t, other)))
+            return false;
+    return true;
+}
+
+static void start(struct target *t)
+{
+    const struct api_config *config = t->in->config;
+    const struct node *n = cluster_node(inspection_state(t->in), t->id);
+    const struct fence_devices_plan plan = {.loop = config->loop,
+                                            .replica = config->replica,
+                                            .agents = fence_agents_of(config->fence),
+                                            .kind = FENCE_DEVICES_TEST,
+                                            .told = on_told,
+                                            .done = on_done,
+                                            .data = t};
+
+    t->is_done = n == NULL;
+    if (n != NULL)
+        t->work = fence_devices_start(&plan, n);
+}
+
+static bool step(void *state, uint64_t elapsed_ms)
+{
+    struct fencing_check *k = state;
+    bool is_done = true;
+
+    (void)elapsed_ms;
+    for (const struct node *n = NULL; (n = cluster_next_node(inspection_state(k->in), n)) != NULL;)
+        k->gives_way |= n->fencing.state == FENCING_UNDER_WAY;
+    for (struct target *t = k->targets; !k->gives_way && t < k->targets + k->count; t++) {
+        if (!t->is_done && t->work == NULL && may_start(k, t))
+            start(t);
+        is_done &= t->is_done;
+    }
+    return is_done;
+}
+
+static void end(void *state)
+{
+    const struct fencing_check *k = state;
+
+    for (const struct target *t = k->targets; t < k->targets + k->count; t++) {
+        if (t->work != NULL)
+            fence_devices_cancel(t->work);
+        for (unsigned i = t->answered; !t->is_done && i < t->count; i++) {
+            struct validation_finding f = finding_not_checked(t->node, "device", t->devices[i]);
+
+            f.fix = k->gives_way ? "Validate again when the fencing has finished."
+                                 : "Check the device's power and network. If it is only slow, "
+                                   "validate with a longer --timeout.";
+            findings_add(&k->in->findings, f, "Node %s got no status of %s from fence device %s%s.",
+                         k->in->node, t->node, t->devices[i],
+                         k->gives_way ? ", because a node is being fenced" : " in time");
+        }
+    }
+}
+
+const struct check check_fencing = {begin, step, end};

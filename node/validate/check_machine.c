@@ -1,0 +1,122 @@
+/* Checks the disk of the data directory, and the watchdog that the configuration asks for. */
+#include <stdio.h>
+
+#include "base/format/duration.h"
+#include "node/config/config.h"
+#include "node/validate/inspection.h"
+#include "node/validate/probe.h"
+
+/* An election and the first commit after it take about four syncs, one after the other. They may
+ * use half of the lease. */
+enum { SYNCS_PER_LEASE = 8 };
+
+struct machine {
+    struct inspection *in;
+    struct probe *sync, *watchdog;
+    bool has_watchdog;
+    uint64_t elapsed_ms;
+};
+
+static bool asks_for_watchdog(const struct config *file)
+{
+    enum self_fence how = SELF_FENCE_AUTO;
+
+    if (file->self_fence != NULL)
+        self_fence_parse(file->self_fence, &how);
+    return file->witness_host == 0 &&
+           (how == SELF_FENCE_WATCHDOG || (how == SELF_FENCE_AUTO && file->watchdog != NULL));
+}
+
+static void *begin(struct inspection *in)
+{
+    const struct config *file = in->config->file;
+    struct machine *m = arena_alloc(in->a, sizeof *m);
+    struct probe question = {.run = probe_sync,
+                             .limit_ms = file->timing.lease_ms / SYNCS_PER_LEASE};
+
+    snprintf(question.dir, sizeof question.dir, "%s", file->data_dir);
+    snprintf(question.device, sizeof question.device, "%s",
+             file->watchdog != NULL ? file->watchdog : "/dev/watchdog");
+    m->in = in;
+    m->sync = probe_start(&in->validator->probes, &question);
+    m->has_watchdog = asks_for_watchdog(file);
+    question.run = probe_watchdog;
+    if (m->has_watchdog)
+        m->watchdog = probe_start(&in->validator->probes, &question);
+    return m;
+}
+
+static bool step(void *state, uint64_t elapsed_ms)
+{
+    struct machine *m = state;
+
+    m->elapsed_ms = elapsed_ms;
+    return (probe_is_done(m->sync) && (!m->has_watchdog || probe_is_done(m->watchdog))) ||
+           elapsed_ms > 2 * (uint64_t)m->in->config->file->timing.lease_ms;
+}
+
+static void judge_disk(const struct machine *m)
+{
+    struct inspection *in = m->in;
+    const char *dir = in->config->file->data_dir;
+    unsigned lease_ms = in->config->file->timing.lease_ms;
+    struct validation_finding f = {"disk-slow",
+                                   SEVERITY_WARNING,
+                                   in->node,
+                                   "device",
+                                   dir,
+                                   .fix = "Move the data directory to a faster or less busy disk, "
+                                          "or raise [timing] lease_ms on all nodes."};
+
+    if (!probe_is_done(m->sync)) {
+        if (m->sync == NULL || m->elapsed_ms < lease_ms)
+            f = finding_not_checked(in->node, "device", dir);
+        findings_add(&in->findings, f, "The test writes to %s on %s did not finish within %s.", dir,
+                     in->node, text_duration(in->a, m->elapsed_ms));
+    } else if (m->sync->fault[0] != '\0') {
+        f.reason = "disk-failed";
+        f.fix = "Free some space on that disk, or repair it.";
+        findings_add(&in->findings, f, "Node %s cannot write to %s: %s.", in->node, dir,
+                     m->sync->fault);
+    } else {
+        in->sync_ms = (int64_t)m->sync->took_ms;
+        if (m->sync->took_ms > m->sync->limit_ms)
+            findings_add(&in->findings, f,
+                         "A synced write to %s on %s takes %s, but a lease of %s allows %s.", dir,
+                         in->node, text_duration(in->a, m->sync->took_ms),
+                         text_duration(in->a, lease_ms), text_duration(in->a, m->sync->limit_ms));
+    }
+}
+
+static void judge_watchdog(struct inspection *in, const struct probe *p)
+{
+    if (!probe_is_done(p)) {
+        findings_add(&in->findings, finding_not_checked(in->node, "node", in->node),
+                     "The check of the watchdog on %s did not finish.", in->node);
+    } else if (p->fault[0] != '\0') {
+        const struct validation_finding f = {
+            "watchdog-unusable",
+            SEVERITY_WARNING,
+            in->node,
+            "device",
+            p->device,
+            .fix = "Load the watchdog's driver with nowayout=0 and stop its other users, or "
+                   "correct [fencing] watchdog."};
+
+        findings_add(&in->findings, f, "Node %s cannot rely on its watchdog: %s.", in->node,
+                     p->fault);
+    }
+}
+
+static void end(void *state)
+{
+    const struct machine *m = state;
+
+    judge_disk(m);
+    if (m->has_watchdog)
+        judge_watchdog(m->in, m->watchdog);
+    probe_abandon(m->sync);
+    probe_abandon(m->watchdog);
+}
+
+const struct check check_machine = {begin, step, end};

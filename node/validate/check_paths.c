@@ -1,0 +1,186 @@
+/* Resolves the name of each node, and tries each of its addresses by TCP and UDP. The connections
+ * are new, because a firewall may pass only the established ones. */
+#include <stdio.h>
+
+#include "node/config/config.h"
+#include "node/membership/disk_witness.h"
+#include "node/peers/datagrams.h"
+#include "node/validate/inspection.h"
+#include "node/validate/probe.h"
+
+enum {
+    CONNECT_MS = 2500,  /* A lost SYN is repeated after a second. */
+    PATIENCE_MS = 8000, /* A resolver waits 5 s for a dead name server. */
+    DATAGRAM_MS = 100,
+    UDP_LEVEL = 4,
+};
+
+struct path {
+    uint32_t id;
+    const char *node;
+    struct probe *probe;
+    bool is_elsewhere; /* The node cannot be at a loopback address. */
+    bool awaits_udp;
+    struct path *next;
+};
+
+struct paths_check {
+    struct inspection *in;
+    struct path *first;
+    uint64_t begun_ms; /* By uv_now(). */
+    uint64_t elapsed_ms, send_at_ms;
+};
+
+static void add_path(struct paths_check *k, const struct node *n, const struct address *to)
+{
+    struct inspection *in = k->in;
+    const struct node *self = cluster_node(inspection_state(in), in->config->self);
+    bool dials = n != self && n->state != NODE_DOWN;
+    const struct probe question = {
+        .run = probe_address, .address = *to, .limit_ms = dials ? CONNECT_MS : 0};
+    struct path *p = arena_alloc(in->a, sizeof *p);
+
+    *p = (struct path){.id = n->id,
+                       .node = arena_printf(in->a, "%s", n->name),
+                       .probe = probe_start(&in->validator->probes, &question),
+                       .is_elsewhere = dials && !address_is_loopback(to) &&
+                                       (to->port == in->config->listen->port ||
+                                        (self != NULL && n->life.boot != self->life.boot)),
+                       .awaits_udp = dials && n->level_max >= UDP_LEVEL,
+                       .next = k->first};
+    k->first = p;
+    in->paths += dials;
+}
+
+static void add_node(struct paths_check *k, const struct cluster *c, const struct node *n)
+{
+    const struct node *self = cluster_node(c, k->in->config->self);
+    struct address to;
+
+    if (n == disk_witness_of(c) || address_parse(n->address, 0, &to) != 0)
+        return;
+    add_path(k, n, &to);
+    for (unsigned i = 0; self != NULL && n != self && i < n->interface_count; i++) {
+        const struct net_interface *face = n->interfaces[i];
+
+        if (face->facts.carries_cluster || !interface_carries_cluster(c, face) ||
+            node_interface_in(self, face->network) == NULL)
+            continue;
+        snprintf(to.host, sizeof to.host, "%s", ip_format(&face->facts.address).text);
+        add_path(k, n, &to);
+    }
+}
+
+static void *begin(struct inspection *in)
+{
+    const struct cluster *c = inspection_state(in);
+    struct paths_check *k = arena_alloc(in->a, sizeof *k);
+
+    *k = (struct paths_check){.in = in, .begun_ms = uv_now(in->config->loop)};
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
+        add_node(k, c, n);
+    return k;
+}
+
+/* The datagrams may use another address of a name than the probe has. Then any answer counts. */
+static bool udp_has_answered(const struct paths_check *k, const struct path *p)
+{
+    struct datagram_path known[DATAGRAM_PATHS_MAX];
+    unsigned count = datagrams_paths(peers_datagrams(k->in->config->peers), p->id, known);
+    bool any = false;
+
+    for (unsigned i = 0; i < count; i++) {
+        if (strcmp(known[i].address, p->probe->resolved.host) == 0)
+            return known[i].answered_ms > k->begun_ms;
+        any |= known[i].answered_ms > k->begun_ms;
+    }
+    return any;
+}
+
+static bool step(void *state, uint64_t elapsed_ms)
+{
+    struct paths_check *k = state;
+    bool is_done = true, sends = elapsed_ms >= k->send_at_ms;
+
+    k->elapsed_ms = elapsed_ms;
+    if (sends)
+        k->send_at_ms = elapsed_ms + DATAGRAM_MS;
+    for (struct path *p = k->first; p != NULL; p = p->next) {
+        bool is_probed = probe_is_done(p->probe);
+
+        if (p->awaits_udp && is_probed && (p->probe->fault[0] != '\0' || udp_has_answered(k, p)))
+            p->awaits_udp = false;
+        if (p->awaits_udp && sends)
+            datagrams_send(peers_datagrams(k->in->config->peers), p->id, DATAGRAM_PROBE, NULL, 0);
+        is_done &= is_probed && (!p->awaits_udp || elapsed_ms >= CONNECT_MS);
+    }
+    return is_done || elapsed_ms >= PATIENCE_MS;
+}
+
+/* `fault` is "" if the probe has succeeded. */
+static void judge(struct inspection *in, const struct path *p, const char *fault)
+{
+    const struct address *to = &p->probe->address;
+    struct validation_finding f = {
+        "name-unresolved",
+        SEVERITY_WARNING,
+        in->node,
+        "address",
+        to->host,
+        .fix = arena_printf(in->a, "Enter the address of %s in DNS, or in /etc/hosts on %s.",
+                            to->host, in->node)};
+    char where[300];
+
+    if (!p->probe->is_resolved) {
+        findings_add(&in->findings, f, "Node %s cannot resolve %s, the name of %s: %s.", in->node,
+                     to->host, p->node, fault);
+        return;
+    }
+    if (p->is_elsewhere && address_is_loopback(&p->probe->resolved)) {
+        findings_add(&in->findings, f,
+                     "Node %s resolves %s, the name of %s, to the loopback address %s.", in->node,
+                     to->host, p->node, p->probe->resolved.host);
+        return;
+    }
+    address_format(to, where, sizeof where);
+    f = (struct validation_finding){
+        "path-blocked",
+        SEVERITY_WARNING,
+        in->node,
+        "node",
+        p->node,
+        .fix = arena_printf(in->a,
+                            "Check the cables, routes and firewalls between %s and %s. Port %u "
+                            "must be open for TCP and UDP.",
+                            in->node, p->node, (unsigned)to->port)};
+    if (fault[0] != '\0') {
+        findings_add(&in->findings, f, "Node %s cannot connect to %s at %s: %s.", in->node, p->node,
+                     where, fault);
+    } else if (p->awaits_udp) {
+        f.reason = "udp-blocked";
+        f.severity = SEVERITY_NOTICE;
+        findings_add(&in->findings, f,
+                     "Node %s gets no answer by UDP from %s at %s, so lost packets can delay lease "
+                     "renewals.",
+                     in->node, p->node, where);
+    }
+}
+
+static void end(void *state)
+{
+    const struct paths_check *k = state;
+    struct inspection *in = k->in;
+
+    for (const struct path *p = k->first; p != NULL; p = p->next) {
+        bool is_probed = probe_is_done(p->probe);
+
+        if (p->probe == NULL || ((!is_probed || p->awaits_udp) && k->elapsed_ms < CONNECT_MS))
+            findings_add(&in->findings, finding_not_checked(in->node, "node", p->node),
+                         "The check of a path from %s to %s did not finish.", in->node, p->node);
+        else
+            judge(in, p, is_probed ? p->probe->fault : "there was no answer in time");
+        probe_abandon(p->probe);
+    }
+}
+
+const struct check check_paths = {begin, step, end};

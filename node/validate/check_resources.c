@@ -1,0 +1,239 @@
+/* Runs a thorough standby check for each resource that this node may own, online or not. */
+#include "base/format/shell_quote.h"
+#include "groupmgr/promotion.h"
+#include "groupmgr/sets.h"
+#include "node/explain/startable.h"
+#include "node/inventory/standby_check.h"
+#include "node/inventory/type_report.h"
+#include "node/types/disk_settings.h"
+#include "node/types/redact.h"
+#include "node/validate/inspection.h"
+#include "resources/driver/standby_question.h"
+
+enum { RUNNING_MAX = 8, VISITS_PER_STEP = 50, TYPES_MS = 3000 };
+
+struct resources_check {
+    struct inspection *in;
+    struct standby_config config;
+    bool knows_types, has_ended;
+    uint64_t *ids;
+    unsigned count, next;
+    struct slot {
+        struct resources_check *of;
+        struct standby_check *check; /* NULL: this slot is free. */
+        uint64_t id;
+    } slots[RUNNING_MAX];
+};
+
+/* -------------------------------------------------------------------- results */
+
+static bool skip_prefix(const char **text, const char *prefix)
+{
+    if (strncmp(*text, prefix, strlen(prefix)) != 0)
+        return false;
+    *text += strlen(prefix);
+    return true;
+}
+
+static void add_lack(struct inspection *in, const struct resource *r, const char *lack)
+{
+    struct validation_finding f = {"cannot-start", SEVERITY_WARNING, in->node,
+                                   "resource",     r->name,          .fix = NULL};
+    const char *verb = "could not start";
+
+    if (skip_prefix(&lack, STANDBY_UNCHECKED)) {
+        f = finding_not_checked(in->node, "resource", r->name);
+        verb = "did not finish checking";
+    } else if (skip_prefix(&lack, STANDBY_UNSURE)) {
+        f.reason = "inconclusive";
+        f.severity = SEVERITY_NOTICE;
+        f.fix = "Fix that, unless a dependency of the resource provides it. Only a start on that "
+                "node can show this.";
+        verb = "may be unable to start";
+    } else if (skip_prefix(&lack, STANDBY_PULLS)) {
+        f.reason = "image-missing";
+        f.fix = arena_printf(in->a, "Pull or load the image on %s.", in->node);
+        verb = "would need the registry to start";
+    } else {
+        f.fix = arena_printf(in->a,
+                             "Install, create or correct that on %s. If the resource is not meant "
+                             "to run there, run `holdfast resource owners %s remove %s`.",
+                             in->node, shell_operand(resource_definition(r)->name).text,
+                             shell_operand(in->node).text);
+    }
+    findings_add(&in->findings, f, "Node %s %s resource %s of group %s: %s.", in->node, verb,
+                 r->name, r->group->name, lack);
+}
+
+/* A start may be refused for a cause that no check sees, and placement then avoids the node. */
+static void add_refusal(struct inspection *in, const struct resource *r)
+{
+    const struct validation_finding f = {
+        "start-refused",
+        SEVERITY_WARNING,
+        in->node,
+        "resource",
+        r->name,
+        .fix = arena_printf(in->a,
+                            "Fix the cause that `holdfast why %s` shows. The refusal then expires.",
+                            shell_operand(r->name).text)};
+
+    findings_add(&in->findings, f, "Node %s refused the last start of resource %s.", in->node,
+                 r->name);
+}
+
+/* `lack` is "" if there is none. */
+static void note_result(struct inspection *in, const struct resource *r, const char *lack)
+{
+    in->resources++;
+    standby_expect(in->config->standby, r->id, lack[0] != '\0');
+    if (lack[0] != '\0')
+        add_lack(in, r, lack);
+    for (unsigned i = 0; lack[0] == '\0' && i < r->refused_count; i++)
+        if (r->refused[i] == in->config->self)
+            add_refusal(in, r);
+}
+
+static void on_checked(const char *lack, const struct disk_report *disk, void *data)
+{
+    struct slot *slot = data;
+    struct inspection *in = slot->of->in;
+    const struct resource *r =
+        slot->of->has_ended ? NULL : cluster_resource(inspection_state(in), slot->id);
+
+    slot->check = NULL;
+    if (r != NULL && lack == NULL) {
+        add_lack(in, r, STANDBY_UNCHECKED "its driver failed or timed out");
+    } else if (r != NULL) {
+        const struct guard_prediction guard = {disk_next_order(inspection_state(in), r).fencing,
+                                               disk->guard, disk->flags};
+
+        note_result(in, r, lack);
+        if (guard.setting != DISK_FENCING_NONE)
+            lacks_add(&in->guards, in->config->self, r->id, disk->why)->prediction = guard;
+    }
+    inspection_drop(in);
+}
+
+/* --------------------------------------------------------------------- checks */
+
+/* The checks of storage would take the running resource for a rival. */
+static bool needs_driver(const struct resource *r, uint32_t self)
+{
+    return standby_check_applies(r) && !resource_is_promotion(r) &&
+           !(standby_runs_on(r, self) && disk_type_uses_storage(r->type));
+}
+
+static void check(struct resources_check *k, const struct resource *r, struct slot *slot)
+{
+    struct inspection *in = k->in;
+    struct arena a = {0};
+    const struct type *t = secrets_type_of(inspection_state(in), r, &a);
+    const char *fault = t != NULL ? startable_fault(t, r, &a) : NULL;
+    const char *lack = standby_check_settings(&k->config, r, &a);
+
+    if (fault != NULL) {
+        const struct validation_finding f = {
+            "misconfigured",
+            SEVERITY_WARNING,
+            in->node,
+            "resource",
+            r->name,
+            .fix = arena_printf(&a, "Correct that with `holdfast resource set %s PROP=VALUE`.",
+                                shell_operand(resource_definition(r)->name).text)};
+
+        in->resources++;
+        findings_add(&in->findings, f, "No node could start resource %s: %s.", r->name, fault);
+    } else if (lack != NULL || !needs_driver(r, k->config.self)) {
+        note_result(in, r, lack != NULL ? lack : "");
+    } else {
+        in->holds++;
+        *slot = (struct slot){k, standby_check_start(&k->config, r, true, on_checked, slot), r->id};
+    }
+    arena_release(&a);
+}
+
+static bool may_own(const struct group *g, uint32_t node)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (!resource_possible_on(g->resources[i], node))
+            return false;
+    return g->set == NULL || g->owner == node;
+}
+
+static void on_types_known(void *data)
+{
+    struct resources_check *k = data;
+
+    k->knows_types = true;
+    inspection_drop(k->in);
+}
+
+static void *begin(struct inspection *in)
+{
+    const struct api_config *config = in->config;
+    const struct cluster *c = inspection_state(in);
+    struct resources_check *k = arena_alloc(in->a, sizeof *k);
+    size_t room = 1;
+
+    k->in = in;
+    k->config = (struct standby_config){.loop = config->loop,
+                                        .file = config->file,
+                                        .replica = config->replica,
+                                        .self = config->self};
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        room += g->resource_count;
+    k->ids = arena_alloc(in->a, room * sizeof *k->ids);
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        if (may_own(g, config->self))
+            for (unsigned i = 0; i < g->resource_count; i++)
+                k->ids[k->count++] = g->resources[i]->id;
+    in->holds++;
+    type_report_refresh(config->catalog, on_types_known, k);
+    return k;
+}
+
+/* A step starts at most one process, so that the loop stays punctual. */
+static bool step(void *state, uint64_t elapsed_ms)
+{
+    struct resources_check *k = state;
+    struct slot *idle = NULL;
+    bool is_done = k->next == k->count;
+
+    for (struct slot *slot = k->slots; slot < k->slots + RUNNING_MAX; slot++) {
+        is_done &= slot->check == NULL;
+        idle = slot->check == NULL ? slot : idle;
+    }
+    if (idle == NULL || (!k->knows_types && elapsed_ms < TYPES_MS))
+        return is_done;
+    for (unsigned i = 0; i < VISITS_PER_STEP && idle->check == NULL && k->next < k->count; i++) {
+        const struct resource *r = cluster_resource(inspection_state(k->in), k->ids[k->next++]);
+
+        if (r != NULL)
+            check(k, r, idle);
+    }
+    return is_done;
+}
+
+static void end(void *state)
+{
+    struct resources_check *k = state;
+    struct inspection *in = k->in;
+
+    k->has_ended = true;
+    for (const struct slot *slot = k->slots; slot < k->slots + RUNNING_MAX; slot++) {
+        if (slot->check == NULL)
+            continue;
+        const struct resource *r = cluster_resource(inspection_state(in), slot->id);
+
+        standby_check_kill(slot->check);
+        if (r != NULL)
+            add_lack(in, r, STANDBY_UNCHECKED "the validation timed out");
+    }
+    if (k->next < k->count)
+        findings_add(&in->findings, finding_not_checked(in->node, "node", in->node),
+                     "Node %s had no time to check %u of %u resources.", in->node,
+                     k->count - k->next, k->count);
+}
+
+const struct check check_resources = {begin, step, end};

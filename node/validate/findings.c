@@ -1,0 +1,119 @@
+#include "node/validate/findings.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <utlist.h>
+
+#include "resources/os/foreign_text.h"
+
+enum { TEXT_BYTES = 2048 };
+
+struct listed_finding {
+    struct validation_finding f;
+    struct listed_finding *next;
+};
+
+static const char *copy(struct findings *l, const char *text)
+{
+    return text != NULL ? arena_strndup(&l->arena, text, strlen(text)) : NULL;
+}
+
+void findings_add(struct findings *l, struct validation_finding f, const char *format, ...)
+{
+    char text[TEXT_BYTES];
+    va_list arguments;
+
+    if (l->counts[f.severity] == FINDINGS_PER_SEVERITY_MAX) {
+        l->omitted++;
+        return;
+    }
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    foreign_text_sanitize(text, sizeof text);
+    struct listed_finding *item = arena_alloc(&l->arena, sizeof *item);
+    item->f = (struct validation_finding){copy(l, f.reason), f.severity,         copy(l, f.node),
+                                          copy(l, f.object), copy(l, f.subject), copy(l, text),
+                                          copy(l, f.fix)};
+    LL_PREPEND(l->first, item);
+    l->counts[f.severity]++;
+}
+
+struct validation_finding finding_not_checked(const char *node, const char *object,
+                                              const char *subject)
+{
+    return (struct validation_finding){
+        "not-checked",
+        SEVERITY_WARNING,
+        node,
+        object,
+        subject,
+        .fix = "Check that the node is up, reachable and not overloaded. Then validate again, if "
+               "necessary with a longer --timeout."};
+}
+
+static int compare(const void *first, const void *second)
+{
+    const struct validation_finding *a = first, *b = second;
+    int order = (int)a->severity - (int)b->severity;
+
+    if (order == 0)
+        order = strcmp(a->reason, b->reason);
+    if (order == 0)
+        order = strverscmp(a->node != NULL ? a->node : "", b->node != NULL ? b->node : "");
+    return order != 0 ? order : strverscmp(a->text, b->text);
+}
+
+void findings_write(struct findings *l, struct sink *s)
+{
+    unsigned count =
+        l->counts[SEVERITY_CRITICAL] + l->counts[SEVERITY_WARNING] + l->counts[SEVERITY_NOTICE];
+    struct validation_finding *all = arena_alloc(&l->arena, (count + 1) * sizeof *all), *f = all;
+
+    for (const struct listed_finding *item = l->first; item != NULL; item = item->next)
+        *f++ = item->f;
+    qsort(all, count, sizeof *all, compare);
+    sink_kv_array(s, "findings", count);
+    for (f = all; f < all + count; f++) {
+        sink_map(s, 7);
+        sink_kv_str(s, "reason", f->reason);
+        sink_kv_str(s, "severity", severity_name(f->severity));
+        sink_kv_str(s, "node", f->node);
+        sink_kv_str(s, "object", f->object);
+        sink_kv_str(s, "subject", f->subject);
+        sink_kv_str(s, "text", f->text);
+        sink_kv_str(s, "fix", f->fix);
+    }
+    sink_kv_uint(s, "omitted", l->omitted);
+}
+
+static const char *field(const struct value *item, const char *key)
+{
+    const char *text = "";
+
+    value_get_str(item, key, TEXT_BYTES, &text);
+    return text;
+}
+
+void findings_read(struct findings *l, const struct value *map)
+{
+    const struct value *list = value_get_array(map, "findings");
+
+    l->omitted += value_number(map, "omitted");
+    for (uint32_t i = 0; list != NULL && i < list->len; i++) {
+        const struct value *item = &list->items[i];
+        struct validation_finding f = {field(item, "reason"),  SEVERITY_WARNING,
+                                       field(item, "node"),    field(item, "object"),
+                                       field(item, "subject"), .fix = field(item, "fix")};
+
+        if (strcmp(field(item, "severity"), severity_name(SEVERITY_NOTICE)) == 0)
+            f.severity = SEVERITY_NOTICE;
+        findings_add(l, f, "%s", field(item, "text"));
+    }
+}
+
+void findings_release(struct findings *l)
+{
+    arena_release(&l->arena);
+}

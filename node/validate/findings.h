@@ -1,0 +1,36 @@
+/* A list of what a validation has found. Pure. */
+#ifndef HOLDFAST_NODE_VALIDATE_FINDINGS_H
+#define HOLDFAST_NODE_VALIDATE_FINDINGS_H
+
+#include "node/explain/attention.h"
+
+/* The fields of a Finding in api/reference.txt. Only `node` may be NULL. */
+struct validation_finding {
+    const char *reason;
+    enum severity severity;
+    const char *node, *object, *subject, *text, *fix;
+};
+
+enum { FINDINGS_PER_SEVERITY_MAX = 500 };
+
+/* A zeroed struct is an empty list. */
+struct findings {
+    struct listed_finding *first;
+    unsigned counts[SEVERITY_NOTICE + 1];
+    uint64_t omitted;
+    struct arena arena; /* Callers may use it for texts. */
+};
+
+/* Add a copy of `f` with the formatted text. Beyond the limit of its severity, only count it. */
+void findings_add(struct findings *l, struct validation_finding f, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Get the finding for a check that has no result. */
+struct validation_finding finding_not_checked(const char *node, const char *object,
+                                              const char *subject);
+/* Write the pairs `findings`, worst first, and `omitted`. */
+void findings_write(struct findings *l, struct sink *s);
+/* Add what findings_write() has written to `map`, which may be anything. */
+void findings_read(struct findings *l, const struct value *map);
+void findings_release(struct findings *l);
+
+#endif

@@ -1,0 +1,176 @@
+#include "node/validate/inspection.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+#include <utlist.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "net/msgpack.h"
+#include "node/config/config.h"
+#include "node/inventory/standby.h"
+#include "node/validate/probe.h"
+#include "node/validate/validate.h"
+
+enum { CATCH_UP_MS = 5000 };
+
+void inspection_drop(struct inspection *in)
+{
+    if (--in->holds > 0)
+        return;
+    findings_release(&in->findings);
+    lacks_release(&in->guards);
+    free(in);
+}
+
+static void on_closed(uv_handle_t *timer)
+{
+    inspection_drop(timer->data);
+}
+
+static void write_answer(struct inspection *in, struct sink *s)
+{
+    sink_map(s, 7);
+    findings_write(&in->findings, s);
+    sink_kv_int(s, "sync_ms", in->sync_ms);
+    sink_kv_uint(s, "paths", in->paths);
+    sink_kv_uint(s, "resources", in->resources);
+    sink_kv_uint(s, "fence_devices", in->fence_devices);
+    sink_kv_array(s, "guards", in->guards.count);
+    for (unsigned i = 0; i < in->guards.count; i++) {
+        const struct lack *guard = &in->guards.items[i];
+
+        standby_write_prediction(guard->resource, &guard->prediction, guard->text, s);
+    }
+}
+
+static void finish(struct inspection *in)
+{
+    struct bytes answer = BYTES_INIT;
+    struct msgpack_sink m;
+
+    for (unsigned i = 0; i < CHECKS_MAX && in->begun_ms != 0; i++)
+        if (in->checks[i] != NULL)
+            in->checks[i]->end(in->states[i]);
+    probes_sweep(&in->validator->probes, false);
+    LL_DELETE(in->validator->inspections, in);
+    uv_close((uv_handle_t *)&in->timer, on_closed);
+    msgpack_sink_init(&m, &answer);
+    write_answer(in, &m.sink);
+    in->done(&answer, in->data);
+    bytes_release(&answer);
+}
+
+/* A replica that stays behind does not hold up the checks: they may find the cause. */
+static void begin_when_current(struct inspection *in, uint64_t now_ms)
+{
+    if (cluster_index(inspection_state(in)) < in->index) {
+        if (now_ms - in->asked_ms < MIN(CATCH_UP_MS, in->limit_ms / 4))
+            return;
+        findings_add(&in->findings, finding_not_checked(in->node, "node", in->node),
+                     "The replica of %s is behind, so the latest changes were not checked there.",
+                     in->node);
+    }
+    in->begun_ms = now_ms;
+    for (unsigned i = 0; i < CHECKS_MAX; i++)
+        if (in->checks[i] != NULL)
+            in->states[i] = in->checks[i]->begin(in);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct inspection *in = timer->data;
+    uint64_t now_ms = clock_boot_ms();
+    bool is_done = true;
+
+    if (in->begun_ms == 0) {
+        begin_when_current(in, now_ms);
+        return;
+    }
+    for (unsigned i = 0; i < CHECKS_MAX; i++) {
+        if (in->checks[i] != NULL && in->checks[i]->step(in->states[i], now_ms - in->begun_ms)) {
+            in->checks[i]->end(in->states[i]);
+            in->checks[i] = NULL;
+        }
+        is_done &= in->checks[i] == NULL;
+    }
+    if (is_done || now_ms - in->asked_ms >= in->limit_ms)
+        finish(in);
+}
+
+void inspection_start(struct validator *v, const struct value *params, inspection_done done,
+                      void *data)
+{
+    const struct api_config *config = &v->api->config;
+    struct inspection *in;
+    unsigned count;
+
+    LL_COUNT(v->inspections, in, count);
+    if (count >= 2 * VALIDATIONS_MAX) {
+        done(NULL, data);
+        return;
+    }
+    in = xmalloc(sizeof *in);
+    *in =
+        (struct inspection){.validator = v,
+                            .config = config,
+                            .node = config->file->node,
+                            .a = &in->findings.arena,
+                            .sync_ms = -1,
+                            .holds = 1,
+                            .index = value_number(params, "index"),
+                            .asked_ms = clock_boot_ms(),
+                            .limit_ms = MIN(value_number(params, "limit_ms"), CALL_TIMEOUT_MS_MAX),
+                            .done = done,
+                            .data = data};
+    if (value_is_true(params, "fencing")) {
+        in->checks[0] = &check_fencing;
+    } else {
+        in->checks[0] = &check_machine;
+        /* A disk witness uses the network of the node that runs it. */
+        in->checks[1] = config->file->witness_host == 0 ? &check_paths : NULL;
+        in->checks[2] = !config->witness ? &check_resources : NULL;
+        standby_hurry_clock(config->standby);
+    }
+    LL_PREPEND(v->inspections, in);
+    uv_timer_init(config->loop, &in->timer);
+    in->timer.data = in;
+    uv_timer_start(&in->timer, on_timer, 0, VALIDATE_STEP_MS);
+}
+
+static void reply(const struct bytes *answer, void *data)
+{
+    if (answer != NULL)
+        rpc_reply(data, answer);
+    else
+        rpc_reply_error(data, RPC_S_SERVER_TOO_BUSY, NULL);
+}
+
+void validate_node(const struct request *r)
+{
+    inspection_start(r->api->validator, r->params, reply, r->rpc);
+}
+
+struct validator *validator_open(struct api *a)
+{
+    struct validator *v = xcalloc(1, sizeof *v);
+
+    v->api = a;
+    return v;
+}
+
+void validator_close(struct validator *v)
+{
+    for (struct inspection *in; (in = v->inspections) != NULL;) {
+        findings_add(&in->findings, finding_not_checked(in->node, "node", in->node),
+                     "Node %s stopped during its checks.", in->node);
+        finish(in);
+    }
+}
+
+void validator_free(struct validator *v)
+{
+    probes_sweep(&v->probes, true);
+    free(v);
+}

@@ -1,0 +1,45 @@
+/* Measurements that may block, each in a thread of its own.
+ *
+ * Invariant: a thread touches only its struct probe, which lives until both the thread and the list
+ * have dropped it. So a dead disk or name server delays neither an answer nor the daemon's stop.
+ * The functions are for the loop thread. */
+#ifndef HOLDFAST_NODE_VALIDATE_PROBE_H
+#define HOLDFAST_NODE_VALIDATE_PROBE_H
+
+#include <limits.h>
+#include <stdatomic.h>
+
+#include "net/address.h"
+#include "resources/os/watchdog_list.h"
+
+struct probe {
+    /* The question. */
+    void (*run)(struct probe *p);
+    char dir[PATH_MAX], device[WATCHDOG_PATH_BYTES];
+    struct address address;
+    unsigned limit_ms;
+    /* The answer; valid once probe_is_done(). */
+    char fault[WATCHDOG_PATH_BYTES + 128]; /* "": none. */
+    uint64_t took_ms;
+    struct address resolved; /* The first address; valid once `is_resolved`. */
+    atomic_bool is_resolved; /* This may be read at any time. */
+    /* Private. */
+    atomic_uint holds;
+    bool is_wanted;
+    struct probe *next;
+};
+
+/* The values of `run`. */
+void probe_sync(struct probe *p);     /* The median time to sync a small write in `dir`. */
+void probe_watchdog(struct probe *p); /* Whether the node in `dir` could use `device`. */
+void probe_address(struct probe *p);  /* Resolve `address`; connect unless `limit_ms` is 0. */
+
+/* Start a copy of `question`. Returns NULL if there are too many threads. */
+struct probe *probe_start(struct probe **list, const struct probe *question);
+bool probe_is_done(const struct probe *p); /* False for NULL. */
+/* Stop using `p`, which may be NULL. */
+void probe_abandon(struct probe *p);
+/* Free the abandoned probes that are done. With `all`, leave the others to their threads. */
+void probes_sweep(struct probe **list, bool all);
+
+#endif

@@ -1,0 +1,312 @@
+/* One cluster.validate on the called node. It asks each node for its time, and then for its
+ * inspection. Any voter may have to fence, so each tests the fence devices. The voters take turns
+ * at that, because many devices allow only one session.
+ *
+ * Invariant: the round is answered and freed only when no question is open. Each question has a
+ * time limit, and is closed either by its answer or with a finding. */
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "consensus/consensus.h"
+#include "net/msgpack.h"
+#include "node/inventory/standby.h"
+#include "node/membership/disk_witness.h"
+#include "node/peers/peers.h"
+#include "node/relay/relay.h"
+#include "node/server/rights.h"
+#include "node/validate/inspection.h"
+#include "node/validate/validate.h"
+#include "node/validate/verdict.h"
+
+enum { READ_MS = 5000, DIAL_MS = 3000, CLOCK_MS = 5000, MARGIN_MS = 1000 };
+
+enum topic { TOPIC_CLOCK, TOPIC_NODE, TOPIC_FENCING, TOPICS };
+
+struct question {
+    struct round *round;
+    struct node_result *node;
+    enum topic topic;
+    enum { CLOSED, DUE, ASKED } stage;
+    uint64_t tried_ms, asked_ms;
+};
+
+struct round {
+    struct api *api;
+    const struct method *method;
+    struct rpc_request *rpc;
+    uv_timer_t timer;
+    uint64_t index;
+    uint64_t until_ms;  /* When the inspections end. */
+    unsigned margin_ms; /* For their answers to arrive, and again for the client's. */
+    struct validation all;
+    struct question questions[NODES_MAX][TOPICS];
+};
+
+/* -------------------------------------------------------------------- answers */
+
+static void give_up(struct question *q, uint32_t code)
+{
+    struct round *r = q->round;
+    struct question *siblings = r->questions[q->node - r->all.nodes];
+    struct validation_finding f = finding_not_checked(q->node->name, "node", q->node->name);
+    const char *why = "it did not answer";
+
+    if (code == ERROR_INVALID_FUNCTION) { /* COMPAT(level 3) */
+        why = "its release cannot validate";
+        f.fix = "Upgrade the node, and validate again.";
+    } else if (code == ERROR_CLUSTER_NODE_DOWN) {
+        why = "it is down";
+        f.fix = "Start the node, and validate again.";
+    } else if (code == RPC_S_SERVER_TOO_BUSY) {
+        why = "it is busy with other validations";
+    }
+    findings_add(&r->all.findings, f, "Node %s %s, because %s.", q->node->name,
+                 q->topic == TOPIC_FENCING ? "did not test the fence devices" : "was not checked",
+                 why);
+    q->stage = CLOSED;
+    if (q->topic == TOPIC_CLOCK)
+        siblings[TOPIC_NODE].stage = siblings[TOPIC_FENCING].stage = CLOSED;
+}
+
+static void read_inspection(struct validation *all, struct node_result *n,
+                            const struct value *answer)
+{
+    const struct value *guards = value_get_array(answer, "guards");
+    const char *text;
+
+    findings_read(&all->findings, answer);
+    n->has_sync |= value_get_uint(answer, "sync_ms", &n->sync_ms);
+    n->paths += value_number(answer, "paths");
+    n->resources += value_number(answer, "resources");
+    n->fence_devices += value_number(answer, "fence_devices");
+    for (uint32_t i = 0; guards != NULL && i < guards->len; i++) {
+        const struct guard_prediction guard = standby_read_prediction(&guards->items[i], &text);
+
+        lacks_add(&all->guards, n->id, value_number(&guards->items[i], "resource"), text)
+            ->prediction = guard;
+    }
+}
+
+static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+{
+    struct question *q = data;
+
+    (void)message;
+    q->stage = CLOSED;
+    if (code == 0 && q->topic == TOPIC_CLOCK) {
+        q->node->clock = clock_offset_read(result, q->asked_ms);
+        q->node->has_clock = true;
+    } else if (code == 0 && value_get_array(result, "findings") != NULL) {
+        read_inspection(&q->round->all, q->node, result);
+        q->node->is_checked |= q->topic == TOPIC_NODE;
+    } else {
+        give_up(q, code);
+    }
+}
+
+static void on_own_answer(const struct bytes *answer, void *data)
+{
+    const struct value *result = NULL;
+    struct arena a = {0};
+    uint32_t code = answer != NULL ? msgpack_read(answer->data, answer->len, &a, &result)
+                                   : RPC_S_SERVER_TOO_BUSY;
+
+    on_answer(code, NULL, result, data);
+    arena_release(&a);
+}
+
+/* ------------------------------------------------------------------ questions */
+
+/* `conn` is NULL for this node. */
+static void ask_for_inspection(struct question *q, struct rpc_conn *conn, unsigned limit_ms)
+{
+    struct bytes encoded = BYTES_INIT;
+    const struct value *params = NULL;
+    struct arena a = {0};
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &encoded);
+    sink_map(&m.sink, 3);
+    sink_kv_uint(&m.sink, "index", q->round->index);
+    sink_kv_uint(&m.sink, "limit_ms", limit_ms);
+    sink_kv_bool(&m.sink, "fencing", q->topic == TOPIC_FENCING);
+    if (conn != NULL) {
+        rpc_call(conn, "peer.validate", &encoded, limit_ms + q->round->margin_ms, on_answer, q);
+    } else {
+        msgpack_read(encoded.data, encoded.len, &a, &params);
+        inspection_start(q->round->api->validator, params, on_own_answer, q);
+    }
+    arena_release(&a);
+    bytes_release(&encoded);
+}
+
+/* Ask `q` if there is a connection. It gets one of `shares` equal parts of the remaining time. */
+static void ask(struct question *q, unsigned shares)
+{
+    const struct api *a = q->round->api;
+    uint64_t now_ms = clock_boot_ms();
+    bool is_own = q->node->id == a->config.self;
+
+    q->tried_ms = q->tried_ms != 0 ? q->tried_ms : now_ms;
+    if (a->closing || now_ms >= q->round->until_ms || now_ms - q->tried_ms >= DIAL_MS) {
+        give_up(q, ERROR_TIMEOUT);
+        return;
+    }
+    unsigned limit_ms = (unsigned)(q->round->until_ms - now_ms) / shares + 1;
+    struct rpc_conn *conn = is_own ? NULL : peers_get(a->config.peers, q->node->id);
+    if (conn == NULL && !is_own)
+        return;
+    q->stage = ASKED;
+    q->asked_ms = now_ms;
+    if (q->topic == TOPIC_CLOCK)
+        rpc_call(conn, "peer.clock", NULL, MIN(limit_ms, CLOCK_MS), on_answer, q);
+    else
+        ask_for_inspection(q, conn, limit_ms);
+}
+
+static void pass_fencing_turn(struct round *r)
+{
+    struct question *next = NULL;
+    unsigned due = 0;
+
+    for (unsigned i = r->all.count; i-- > 0;) {
+        struct question *q = &r->questions[i][TOPIC_FENCING];
+
+        if (q->stage == ASKED)
+            return;
+        due += q->stage == DUE;
+        next = q->stage == DUE && q->node->has_clock ? q : next;
+    }
+    if (next != NULL)
+        ask(next, due);
+}
+
+/* ------------------------------------------------------------------ the round */
+
+static void on_closed(uv_handle_t *timer)
+{
+    struct round *r = timer->data;
+
+    findings_release(&r->all.findings);
+    lacks_release(&r->all.guards);
+    free(r);
+}
+
+static void finish(struct round *r)
+{
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (r->api->closing) {
+        rpc_reply_error(r->rpc, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
+    } else if (!rights_refuse_now(r->api, r->rpc, r->method)) {
+        const struct view v = api_view(r->api, replica_cluster(r->api->config.replica));
+
+        msgpack_sink_init(&m, &result);
+        verdict_write(&r->all, &v, &m.sink);
+        rpc_reply(r->rpc, &result);
+        bytes_release(&result);
+    }
+    r->api->validator->rounds--;
+    uv_close((uv_handle_t *)&r->timer, on_closed);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct round *r = timer->data;
+    bool is_done = true;
+
+    pass_fencing_turn(r);
+    for (unsigned i = 0; i < r->all.count; i++) {
+        struct question *q = &r->questions[i][r->all.nodes[i].has_clock ? TOPIC_NODE : TOPIC_CLOCK];
+
+        if (q->stage == DUE)
+            ask(q, 1);
+        for (unsigned topic = 0; topic < TOPICS; topic++)
+            is_done &= r->questions[i][topic].stage == CLOSED;
+    }
+    if (is_done)
+        finish(r);
+}
+
+/* With a single voter, the other nodes test the devices of that voter. */
+static bool tests_fencing(const struct api *a, const struct cluster *c, const struct node *n)
+{
+    bool has_target = false, votes = false;
+    unsigned voters = 0;
+    enum consensus_role role;
+
+    for (const struct node *other = NULL; (other = cluster_next_node(c, other)) != NULL;) {
+        bool is_voter =
+            consensus_role_of(a->consensus, other->id, &role) && role == CONSENSUS_VOTER;
+
+        has_target |= other != n && other->fence_levels.len > 0;
+        votes |= other == n && is_voter;
+        voters += is_voter;
+    }
+    return has_target && (votes || voters == 1) && n != disk_witness_of(c);
+}
+
+static void add_node(struct round *r, const struct cluster *c, const struct node *n)
+{
+    struct question *questions = r->questions[r->all.count];
+    struct node_result *result = &r->all.nodes[r->all.count++];
+    bool is_own = n->id == r->api->config.self;
+
+    *result = (struct node_result){.id = n->id,
+                                   .name = arena_printf(&r->all.findings.arena, "%s", n->name),
+                                   .has_clock = is_own};
+    for (enum topic topic = TOPIC_CLOCK; topic < TOPICS; topic++)
+        questions[topic] =
+            (struct question){.round = r, .node = result, .topic = topic, .stage = DUE};
+    if (!tests_fencing(r->api, c, n))
+        questions[TOPIC_FENCING].stage = CLOSED;
+    if (is_own)
+        questions[TOPIC_CLOCK].stage = CLOSED;
+    else if (n->state == NODE_DOWN)
+        give_up(&questions[TOPIC_CLOCK], ERROR_CLUSTER_NODE_DOWN);
+}
+
+/* The checks run even if the read has failed: they may show why there is no quorum. */
+static void on_caught_up(uint32_t code, void *data)
+{
+    struct round *r = data;
+    const struct cluster *c = replica_cluster(r->api->config.replica);
+
+    if (r->api->closing) {
+        finish(r);
+        return;
+    }
+    if (code != 0)
+        findings_add(&r->all.findings, finding_not_checked(NULL, "cluster", cluster_name(c)),
+                     "The latest changes may not have been checked: %s.", error_text(code));
+    r->index = cluster_index(c);
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
+        add_node(r, c, n);
+    uv_timer_start(&r->timer, on_timer, 0, VALIDATE_STEP_MS);
+}
+
+void validate_cluster(const struct request *r)
+{
+    unsigned timeout_ms = api_timeout(r->params);
+
+    if (r->api->validator->rounds == VALIDATIONS_MAX) {
+        rpc_reply_error(r->rpc, RPC_S_SERVER_TOO_BUSY,
+                        "too many validations are running: try again when one has finished");
+        return;
+    }
+    struct round *made = xcalloc(1, sizeof *made);
+    r->api->validator->rounds++;
+    made->api = r->api;
+    made->method = r->method;
+    made->rpc = r->rpc;
+    made->margin_ms = MIN(timeout_ms / 8, MARGIN_MS);
+    made->all.begun_ms = clock_boot_ms();
+    made->until_ms = made->all.begun_ms + (timeout_ms - 2 * made->margin_ms);
+    uv_timer_init(r->api->config.loop, &made->timer);
+    made->timer.data = made;
+    relay_read_quietly(r->api->config.relay, MIN(timeout_ms / 4 + 1, READ_MS), on_caught_up, made);
+}

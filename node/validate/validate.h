@@ -1,0 +1,26 @@
+/* Serves cluster.validate (docs/reference/validation.md). The called node has each node inspect
+ * itself (round.c, inspection.h), and judges the results (verdict.c).
+ *
+ *   peer.validate  {index, limit_ms, fencing}
+ *                  -> {findings, omitted, guards, sync_ms, paths, resources, fence_devices}
+ *
+ * With `fencing` a node asks only the fence devices, and without it checks all else.
+ *
+ * Invariant: each check begins after the call has arrived, and ends in a pass or a finding. Calls
+ * share no results, and a check that is open when its time is over becomes a finding. Nothing runs
+ * between calls. Loop thread. */
+#ifndef HOLDFAST_NODE_VALIDATE_VALIDATE_H
+#define HOLDFAST_NODE_VALIDATE_VALIDATE_H
+
+#include "node/server/request.h"
+
+struct validator;
+
+struct validator *validator_open(struct api *a);
+void validator_close(struct validator *v);
+void validator_free(struct validator *v); /* Once the loop has run. */
+
+void validate_cluster(const struct request *r); /* cluster.validate */
+void validate_node(const struct request *r);    /* peer.validate */
+
+#endif

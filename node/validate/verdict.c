@@ -1,0 +1,255 @@
+#include "node/validate/verdict.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/format/duration.h"
+#include "node/peers/peers.h"
+#include "node/peers/self_report.h"
+#include "node/views/parts.h"
+
+/* --------------------------------------------------------------------- clocks */
+
+/* Get the node whose clock most others agree with. The answering node wins a tie. */
+static const struct node_result *reference_clock(const struct validation *all, uint32_t self)
+{
+    const struct node_result *best = NULL, *end = all->nodes + all->count;
+    unsigned most = 0;
+
+    for (const struct node_result *n = all->nodes; n < end; n++) {
+        unsigned votes = n->id == self;
+
+        for (const struct node_result *other = all->nodes; other < end; other++)
+            votes += other->has_clock && !clock_offsets_differ(n->clock, other->clock) ? 2 : 0;
+        if (n->has_clock && votes > most) {
+            most = votes;
+            best = n;
+        }
+    }
+    return best;
+}
+
+static void judge_clock(struct findings *l, const struct node_result *n,
+                        const struct node_result *reference)
+{
+    int64_t ahead_ms = n->clock.ahead_ms - reference->clock.ahead_ms;
+    const struct validation_finding f = {
+        "clock-differs", SEVERITY_WARNING,
+        n->name,         "node",
+        n->name,         .fix = "Run an NTP client on all nodes, and check it with `timedatectl`."};
+
+    if (n->has_clock && clock_offsets_differ(n->clock, reference->clock))
+        findings_add(l, f,
+                     "The clock of %s is %s %s that of %s. Event times and failback windows would "
+                     "shift with the leader.",
+                     n->name, text_duration(&l->arena, (uint64_t)llabs(ahead_ms)),
+                     ahead_ms > 0 ? "ahead of" : "behind", reference->name);
+}
+
+/* ------------------------------------------------------------------- versions */
+
+/* COMPAT(level 2): such a node does not report its version. */
+static const char *version_of(const struct view *v, const struct node *n)
+{
+    const char *version = peers_version(v->peers, n->id);
+
+    return version != NULL ? version : "(unknown)";
+}
+
+static bool is_older(const struct view *v, const struct node *n, const struct node *than)
+{
+    const char *own = peers_version(v->peers, n->id), *other = peers_version(v->peers, than->id);
+
+    if (n->level_max != than->level_max)
+        return n->level_max < than->level_max;
+    return own != NULL && other != NULL && release_is_older(own, other);
+}
+
+static void judge_version(struct findings *l, const struct view *v, const struct node *n,
+                          const struct node *newest)
+{
+    struct validation_finding f = {
+        "old-monitor", SEVERITY_WARNING, n->name,
+        "node",        n->name,          .fix = "Drain the node, and restart its holdfastd."};
+
+    if (self_report_has_old_monitor(v->exposure, n))
+        findings_add(l, f, "Node %s still runs the monitor from before its upgrade.", n->name);
+    if (is_older(v, n, newest)) {
+        f.reason = "version-differs";
+        f.fix = "Install the same release on all nodes, and remove any [node] functional_level "
+                "from their configuration.";
+        findings_add(l, f, "Node %s runs version %s up to level %u, but %s runs %s up to level %u.",
+                     n->name, version_of(v, n), n->level_max, newest->name, version_of(v, newest),
+                     newest->level_max);
+    } else if (peers_version(v->peers, n->id) != NULL &&
+               strcmp(version_of(v, n), version_of(v, newest)) != 0) {
+        f.reason = "build-differs";
+        f.severity = SEVERITY_NOTICE;
+        f.fix = "Install the same package on both nodes, unless their distributions or "
+                "architectures differ.";
+        findings_add(l, f, "Node %s runs build %s, but %s runs %s.", n->name, version_of(v, n),
+                     newest->name, version_of(v, newest));
+    }
+}
+
+static void judge_versions(struct findings *l, const struct view *v)
+{
+    const struct node *newest = cluster_node(v->cluster, v->self), *n = NULL;
+
+    while (newest != NULL && (n = cluster_next_node(v->cluster, n)) != NULL)
+        if (n->state != NODE_DOWN && is_older(v, newest, n))
+            newest = n;
+    while (newest != NULL && (n = cluster_next_node(v->cluster, n)) != NULL)
+        if (n->state != NODE_DOWN)
+            judge_version(l, v, n, newest);
+}
+
+/* ------------------------------------------------------------------ attention */
+
+/* Such items may be outdated, and the validation has just checked the same. */
+static bool is_measured(enum attention_kind kind)
+{
+    return kind == ATTENTION_STANDBY_UNFIT || kind == ATTENTION_GROUP_UNSTARTABLE ||
+           kind == ATTENTION_NODES_APART || kind == ATTENTION_NETWORK_LOST ||
+           kind == ATTENTION_UDP_BLOCKED || kind == ATTENTION_CLOCK_DIFFERS ||
+           kind == ATTENTION_VERSION_DIFFERS;
+}
+
+/* The name of a node keeps its case. */
+static const char *sentence(const struct cluster *c, const char *text, struct arena *a)
+{
+    char *made = arena_printf(a, "%s%s.", text[0] == '`' ? "Run " : "", text);
+
+    if (cluster_node_by_name(c, arena_strndup(a, text, strcspn(text, " "))) == NULL)
+        made[0] = (char)toupper((unsigned char)made[0]);
+    return made;
+}
+
+static void add_item(struct findings *l, const struct cluster *c, const struct attention_item *item)
+{
+    const struct attention_kind_info *kind = attention_kind_info(item->kind);
+    const char *text = sentence(c, item->text, &l->arena);
+    struct validation_finding f = {
+        kind->name,
+        item->severity,
+        NULL,
+        object_kind_name(kind->object),
+        cluster_name(c),
+        .fix = sentence(
+            c, item->advice != NULL ? item->advice : "`holdfast cluster status` for details",
+            &l->arena)};
+
+    if (item->kind == ATTENTION_NO_RESERVE) /* The cluster works, but would not survive. */
+        f.severity = SEVERITY_WARNING;
+    if (item->names.count == 0)
+        findings_add(l, f, "%s", text);
+    for (unsigned i = 0; i < item->names.count && i < ATTENTION_NAMES_MAX; i++) {
+        f.subject = item->names.first[i];
+        f.node = kind->object == OBJECT_NODE ? f.subject : NULL;
+        findings_add(l, f, "%s", text);
+    }
+}
+
+/* Get the guards that were just predicted, and the known ones of disks that were not checked. */
+static struct lacks merge_guards(struct lacks *fresh, const struct lacks *known)
+{
+    struct lacks all = {0};
+
+    lacks_sort(fresh);
+    lacks_add_all(&all, fresh);
+    for (unsigned i = 0; known != NULL && i < known->count; i++) {
+        const struct lack *k = &known->items[i];
+
+        if (lacks_get(fresh, k->node, k->resource) == NULL)
+            lacks_add(&all, k->node, k->resource, k->text)->prediction = k->prediction;
+    }
+    lacks_sort(&all);
+    return all;
+}
+
+static bool was_asked(const struct validation *all, uint32_t id)
+{
+    for (unsigned i = 0; i < all->count; i++)
+        if (all->nodes[i].id == id)
+            return true;
+    return false;
+}
+
+static void judge_state(struct validation *all, const struct view *v)
+{
+    struct findings *l = &all->findings;
+    struct attention_facts facts;
+    struct attention found;
+
+    view_attention_facts(v, clock_wall_ms(), &l->arena, &facts);
+    struct lacks guards = merge_guards(&all->guards, facts.predictions);
+    facts.predictions = &guards;
+    attention_find(&facts, &found);
+    for (unsigned i = 0; i < found.count; i++)
+        if (!is_measured(found.items[i].kind))
+            add_item(l, v->cluster, &found.items[i]);
+    for (const struct member_facts *m = facts.members; m < facts.members + facts.member_count; m++)
+        if (!was_asked(all, m->id))
+            findings_add(l, finding_not_checked(m->name, "node", m->name),
+                         "Node %s was not checked, because it has not joined yet.", m->name);
+    attention_release(&found);
+    lacks_release(&guards);
+}
+
+/* --------------------------------------------------------------------- answer */
+
+static void write_number(struct sink *s, const char *key, bool is_known, int64_t number)
+{
+    if (is_known)
+        sink_kv_int(s, key, number);
+    else
+        sink_kv_str(s, key, NULL);
+}
+
+static void write_node(const struct view *v, const struct node_result *n, int64_t reference_ms,
+                       struct sink *s)
+{
+    sink_map(s, 8);
+    sink_kv_str(s, "name", n->name);
+    sink_kv_bool(s, "checked", n->is_checked);
+    sink_kv_str(s, "version", peers_version(v->peers, n->id));
+    write_number(s, "clock_ms", n->has_clock, n->clock.ahead_ms - reference_ms);
+    write_number(s, "sync_ms", n->has_sync, (int64_t)n->sync_ms);
+    sink_kv_uint(s, "paths", n->paths);
+    sink_kv_uint(s, "fence_devices", n->fence_devices);
+    sink_kv_uint(s, "resources", n->resources);
+}
+
+static const char *summary(struct findings *l, unsigned problems)
+{
+    unsigned notices = l->counts[SEVERITY_NOTICE];
+    struct arena *a = &l->arena;
+
+    return arena_printf(
+        a, "The validation found %s%s.%s",
+        problems == 0 ? "no problems"
+                      : arena_printf(a, "%u problem%s", problems, plural_s(problems)),
+        notices == 0 ? "" : arena_printf(a, ", and has %u notice%s", notices, plural_s(notices)),
+        l->omitted == 0 ? "" : " Further findings are not listed.");
+}
+
+void verdict_write(struct validation *all, const struct view *v, struct sink *s)
+{
+    const struct node_result *reference = reference_clock(all, v->self);
+    struct findings *l = &all->findings;
+
+    for (unsigned i = 0; reference != NULL && i < all->count; i++)
+        judge_clock(l, &all->nodes[i], reference);
+    judge_versions(l, v);
+    judge_state(all, v);
+    unsigned problems = l->counts[SEVERITY_CRITICAL] + l->counts[SEVERITY_WARNING];
+    sink_map(s, 6);
+    sink_kv_bool(s, "ok", problems == 0);
+    sink_kv_str(s, "text", summary(l, problems));
+    sink_kv_uint(s, "took_ms", clock_boot_ms() - all->begun_ms);
+    findings_write(l, s);
+    sink_kv_array(s, "nodes", all->count);
+    for (unsigned i = 0; i < all->count; i++)
+        write_node(v, &all->nodes[i], reference != NULL ? reference->clock.ahead_ms : 0, s);
+}

@@ -1,0 +1,30 @@
+/* Makes the answer to cluster.validate from the nodes' results and the state. Loop thread. */
+#ifndef HOLDFAST_NODE_VALIDATE_VERDICT_H
+#define HOLDFAST_NODE_VALIDATE_VERDICT_H
+
+#include "node/inventory/drift.h"
+#include "node/inventory/lacks.h"
+#include "node/validate/findings.h"
+#include "node/views/views.h"
+
+struct node_result {
+    uint32_t id;
+    const char *name;
+    bool is_checked; /* The node has answered peer.validate. */
+    bool has_clock, has_sync;
+    struct clock_offset clock;
+    uint64_t sync_ms, paths, resources, fence_devices;
+};
+
+struct validation {
+    struct findings findings;
+    struct lacks guards; /* As standby_predictions(), but unsorted. */
+    struct node_result nodes[NODES_MAX];
+    unsigned count;
+    uint64_t begun_ms; /* By clock_boot_ms(). */
+};
+
+/* Add the findings that concern several nodes, or come from the state. Then write the answer. */
+void verdict_write(struct validation *all, const struct view *v, struct sink *s);
+
+#endif

@@ -1,0 +1,30 @@
+/* Simulated nodes have no machine to validate (node/validate/validate.h). */
+#include "node/validate/validate.h"
+
+#include "base/error.h"
+
+struct validator *validator_open(struct api *a)
+{
+    (void)a;
+    return NULL;
+}
+
+void validator_close(struct validator *v)
+{
+    (void)v;
+}
+
+void validator_free(struct validator *v)
+{
+    (void)v;
+}
+
+void validate_cluster(const struct request *r)
+{
+    rpc_reply_error(r->rpc, ERROR_NOT_SUPPORTED, NULL);
+}
+
+void validate_node(const struct request *r)
+{
+    validate_cluster(r);
+}

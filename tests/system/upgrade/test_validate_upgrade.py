@@ -1,0 +1,15 @@
+"""A node of an older release cannot validate itself, and does not pass."""
+import json
+
+from mixed import NEW, OLD, Mixed
+
+
+def test_an_older_node_is_a_finding() -> None:
+    with Mixed(first=OLD, lease_ms=10000) as c:
+        c.restart("n1", NEW)
+        c.restart("n3", NEW)
+        done = c.cli("n1", "--json", "cluster", "validate", check=False)
+        found = {(f["reason"], f["node"]) for f in json.loads(done.stdout)["findings"]
+                 if f["severity"] != "notice"}
+        assert done.returncode == 1 and found == {("version-differs", "n2"), ("not-checked", "n2")}
+        assert "older release" in c.cli("n2", "cluster", "validate", check=False).stderr
