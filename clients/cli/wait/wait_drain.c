@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "clients/cli/call/move_blockers.h"
 #include "clients/cli/output/output.h"
+#include "clients/cli/wait/drain_report.h"
 #include "clients/cli/wait/wait.h"
 
 struct drain {
@@ -27,11 +28,6 @@ static bool is_elsewhere(const struct drain *d, const struct value *group)
     const char *owner;
 
     return !value_get_str(group, "owner", SIZE_MAX, &owner) || !name_equal(owner, d->name);
-}
-
-static bool is_failed(const struct value *group)
-{
-    return value_is_str(value_get(group, "state"), "Failed");
 }
 
 /* Returns whether the group is still Pending, or will soon be started again automatically.
@@ -136,56 +132,20 @@ static int read_drain(struct drain *d)
 }
 
 /* Get why a failed drain has left its first group behind: "; web stays: n2 is paused", or "". */
-static const char *text_staying(const struct drain *d)
+static const char *text_staying(struct cli *cli, const struct value *report)
 {
-    struct cli *cli = d->wait.cli;
-    const struct value *groups;
-    struct call call;
+    struct value stayed = tree_array_at(report, "stayed");
+    const char *text, *remedy;
 
-    if (!value_is_str(value_get(d->node, "drain"), "failed"))
+    if (stayed.len == 0)
         return "";
-    call_init(&call, "why.get", false);
-    call_str(&call, "name", d->name);
-    call_str(&call, "kind", "node");
-    groups = value_get_array(cli_call_quietly(cli, &call), "groups");
-    for (uint32_t i = 0; groups != NULL && i < groups->len; i++) {
-        const char *name = text_field(&cli->arena, &groups->items[i], "name"), *text, *remedy;
-
-        if (!is_elsewhere(d, &groups->items[i]))
-            return blockers_of_drain(cli, name, &text, &remedy)
-                       ? arena_printf(&cli->arena, "; %s stays: %s", name, text)
-                       : "";
-    }
-    return "";
+    const char *name = text_field(&cli->arena, &stayed.items[0], "name");
+    return blockers_of_drain(cli, name, &text, &remedy)
+               ? arena_printf(&cli->arena, "; %s stays: %s", name, text)
+               : "";
 }
 
-/* Print where the first groups went, and every group that has failed on its new node. */
-static void show_moved(const struct drain *d)
-{
-    enum { SHOWN_MAX = 20 };
-    struct arena *a = &d->wait.cli->arena;
-    FILE *out = d->wait.cli->io->out;
-    unsigned count = 0;
-
-    for (uint32_t i = 0; d->left != NULL && i < d->left->len; i++) {
-        const struct value *group = &d->left->items[i];
-        const char *name = text_field(a, group, "name"), *owner = text_field(a, group, "owner");
-
-        if (!is_elsewhere(d, group))
-            continue;
-        if (is_failed(group))
-            fprintf(out, "! group %s is Failed on %s: `holdfast why %s`\n", name, owner,
-                    shell_operand(name).text);
-        else if (++count <= SHOWN_MAX)
-            fprintf(out, "  group %s moved to %s and is %s\n", name, owner,
-                    text_field(a, group, "state"));
-    }
-    if (count > SHOWN_MAX)
-        fprintf(out, "  and %u more: `holdfast why %s` lists all\n", count - SHOWN_MAX,
-                shell_operand(d->name).text);
-}
-
-static int drain_failed(const struct drain *d)
+static int drain_failed(const struct drain *d, const char *staying)
 {
     struct cli *cli = d->wait.cli;
     struct arena *a = &cli->arena;
@@ -200,7 +160,7 @@ static int drain_failed(const struct drain *d)
     value_get_u32(outcome, "code", &code);
     cli_report_outcome(
         cli, d->wait.about, outcome != NULL ? text_field(a, outcome, "outcome") : "failed", code,
-        arena_printf(a, "%s owns %s%s", what, text_group_count(a, d->node), text_staying(d)),
+        arena_printf(a, "%s owns %s%s", what, text_group_count(a, d->node), staying),
         arena_printf(a, "holdfast why %s", shell_operand(d->name).text));
     return CLI_FAILED;
 }
@@ -209,16 +169,24 @@ static int drain_ended(const struct drain *d)
 {
     struct cli *cli = d->wait.cli;
     struct arena *a = &cli->arena;
+    bool is_complete = value_is_str(value_get(d->node, "drain"), "completed");
+    bool is_done =
+        d->wait.stage == STAGE_DECIDED ? value_number(d->wait.outcome, "code") == 0 : is_complete;
 
-    if (d->wait.stage == STAGE_DECIDED ? value_number(d->wait.outcome, "code") != 0
-                                       : !value_is_str(value_get(d->node, "drain"), "completed"))
-        return drain_failed(d);
-    if (cli_has(cli, OPTION_JSON))
-        return json_print_value(cli, d->node);
-    fprintf(cli->io->out, "%s: %s and drained after %s\n", d->wait.about,
-            text_field(a, d->node, "state"), wait_duration(&d->wait, a));
-    show_moved(d);
-    return CLI_DONE;
+    /* After a resume, or the loss of the node, the cluster no longer knows which groups left. */
+    if (!is_done && !is_complete && !value_is_str(value_get(d->node, "drain"), "failed"))
+        return drain_failed(d, "");
+    struct value report = drain_report_read(cli, d->name, d->left, d->wait.outcome);
+    if (cli_has(cli, OPTION_JSON)) {
+        json_print_value(cli, tree_merge(a, d->node, &report));
+    } else {
+        if (is_done)
+            fprintf(cli->io->out, "%s: %s and drained after %s\n", d->wait.about,
+                    text_field(a, d->node, "state"), wait_duration(&d->wait, a));
+        drain_report_print(cli, d->name, &report);
+    }
+    fflush(cli->io->out);
+    return is_done ? CLI_DONE : drain_failed(d, text_staying(cli, &report));
 }
 
 static int drain_late(const struct drain *d)

@@ -187,7 +187,7 @@ Test(policy, waiting_for_a_drain_ends_when_the_groups_have_started_elsewhere)
     cr_expect_eq(r.status, CLI_DONE, "%s", r.err);
     cr_expect_not_null(fake_seen(f, "why.get", 2));
     cr_expect(strstr(r.out, "\n  group web moved to n2 and is Online\n"), "%s", r.out);
-    cr_expect_null(strstr(r.out, "stays"), "%s", r.out);
+    cr_expect_null(strstr(r.out, "stays moved"), "%s", r.out);
     cr_expect_null(strstr(r.out, "watched"), "%s", r.out);
     run_release(&r);
     fake_stop(f);

@@ -1,0 +1,151 @@
+#include "clients/cli/wait/drain_report.h"
+
+#include "base/format/shell_quote.h"
+#include "base/text.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/output/output.h"
+
+static struct value entry_of(struct arena *a, const struct value *group, const char *reason,
+                             const char *text)
+{
+    struct value entry = tree_map_of(a, "name", tree_find(group, "name"));
+
+    tree_put(a, &entry, "owner", tree_find(group, "owner"));
+    tree_put(a, &entry, "state", tree_find(group, "state"));
+    if (reason != NULL) {
+        tree_put(a, &entry, "reason", tree_text(reason));
+        tree_put(a, &entry, "text", tree_text(text[0] != '\0' ? text : "the cause is not known"));
+    }
+    return entry;
+}
+
+static bool is_about(const struct value *event, const struct value *group)
+{
+    return value_is_str(value_get(event, "object"), "group") &&
+           value_is_str(value_get(event, "name"), tree_text_at(group, "name"));
+}
+
+/* A drain that fails records an event for each group that stays, just before its own event. */
+static struct value entry_of_stayed(struct arena *a, const struct value *group,
+                                    const struct value *events)
+{
+    const char *text = tree_text_at(group, "stays");
+    bool has_failed = false;
+
+    for (uint32_t i = events != NULL ? events->len : 0; i-- > 0;) {
+        const struct value *e = &events->items[i];
+
+        has_failed |= value_is_str(value_get(e, "cause"), "drain-failed");
+        if (has_failed && is_about(e, group))
+            return entry_of(a, group, tree_text_at(e, "cause"),
+                            text[0] != '\0' ? text : tree_text_at(e, "cause_text"));
+    }
+    return entry_of(a, group, "drain-failed", text);
+}
+
+/* The cause of a stop is in the event with which the group became Pending. */
+static struct value entry_of_stopped(struct arena *a, const struct value *group,
+                                     const struct value *events)
+{
+    for (uint32_t i = events != NULL ? events->len : 0; i-- > 0;) {
+        const struct value *e = &events->items[i];
+
+        if (is_about(e, group) && value_is_str(value_get(e, "to"), "Pending") &&
+            !value_is_str(value_get(e, "from"), "Pending"))
+            return entry_of(a, group, tree_text_at(e, "cause"), tree_text_at(e, "cause_text"));
+    }
+    return entry_of(a, group, "drain", "");
+}
+
+static struct value read_stopped(struct cli *cli, const struct value *listed, uint64_t since_ms,
+                                 const struct value *events)
+{
+    struct value stopped = TREE_ARRAY;
+    const struct value *all;
+    bool quiet = cli->quiet;
+
+    cli->quiet = true;
+    int status = cli_read_list(cli, &(struct list_call){.method = "group.list"}, &all);
+    cli->quiet = quiet;
+    if (status != CLI_DONE)
+        return TREE_NIL;
+    for (uint32_t i = 0; i < all->len; i++) {
+        const struct value *g = &all->items[i];
+        const char *name = tree_text_at(g, "name");
+
+        if (!value_is_str(value_get(g, "state"), "Offline") ||
+            !value_is_str(value_get(g, "persistent"), "Online") ||
+            value_number(g, "since_ms") < since_ms || value_get(g, "members") != NULL ||
+            tree_find_named(listed, name) != NULL)
+            continue;
+        tree_append(&cli->arena, &stopped, entry_of_stopped(&cli->arena, g, events));
+    }
+    return stopped;
+}
+
+struct value drain_report_read(struct cli *cli, const char *node, const struct value *groups,
+                               const struct value *outcome)
+{
+    struct value moved = TREE_ARRAY, stayed = TREE_ARRAY, report = TREE_MAP;
+    uint64_t since_ms = value_number(outcome, "since_ms");
+    const struct value *events = cli_read_events_quietly(cli, value_number(outcome, "id"));
+    struct arena *a = &cli->arena;
+    struct call call;
+
+    if (groups == NULL) {
+        call_init(&call, "why.get", false);
+        call_str(&call, "name", node);
+        call_str(&call, "kind", "node");
+        groups = value_get_array(cli_call_quietly(cli, &call), "groups");
+    }
+    for (uint32_t i = 0; groups != NULL && i < groups->len; i++) {
+        const struct value *g = &groups->items[i];
+
+        if (name_equal(tree_text_at(g, "owner"), node))
+            tree_append(a, &stayed, entry_of_stayed(a, g, events));
+        else
+            tree_append(a, &moved, entry_of(a, g, NULL, NULL));
+    }
+    tree_put(a, &report, "moved", groups != NULL ? moved : TREE_NIL);
+    tree_put(a, &report, "stayed", groups != NULL ? stayed : TREE_NIL);
+    tree_put(a, &report, "stopped",
+             groups != NULL && since_ms != 0 ? read_stopped(cli, groups, since_ms, events) : TREE_NIL);
+    return report;
+}
+
+static void print_explained(struct cli *cli, const struct value *report, const char *verb)
+{
+    struct value list = tree_array_at(report, verb);
+    struct arena *a = &cli->arena;
+
+    for (uint32_t i = 0; i < list.len; i++)
+        fprintf(cli->io->out, "  group %s %s on %s: %s\n", text_field(a, &list.items[i], "name"),
+                verb, text_field(a, &list.items[i], "owner"),
+                text_field(a, &list.items[i], "text"));
+}
+
+void drain_report_print(struct cli *cli, const char *node, const struct value *report)
+{
+    enum { SHOWN_MAX = 20 };
+    struct value moved = tree_array_at(report, "moved");
+    struct arena *a = &cli->arena;
+    FILE *out = cli->io->out;
+    unsigned count = 0;
+
+    for (uint32_t i = 0; i < moved.len; i++) {
+        const struct value *group = &moved.items[i];
+        const char *name = text_field(a, group, "name"), *owner = text_field(a, group, "owner");
+
+        if (value_is_str(value_get(group, "state"), "Failed"))
+            fprintf(out, "! group %s is Failed on %s: `holdfast why %s`\n", name, owner,
+                    shell_operand(name).text);
+        else if (++count <= SHOWN_MAX)
+            fprintf(out, "  group %s moved to %s and is %s\n", name, owner,
+                    text_field(a, group, "state"));
+    }
+    if (count > SHOWN_MAX)
+        fprintf(out, "  and %u more: `holdfast why %s` lists all\n", count - SHOWN_MAX,
+                shell_operand(node).text);
+    print_explained(cli, report, "stopped");
+    print_explained(cli, report, "stayed");
+}

@@ -1,0 +1,18 @@
+/* What a finished drain has done with each group. */
+#ifndef HOLDFAST_CLIENTS_CLI_WAIT_DRAIN_REPORT_H
+#define HOLDFAST_CLIENTS_CLI_WAIT_DRAIN_REPORT_H
+
+#include "clients/cli/cli.h"
+
+/* Get the map {moved, stayed, stopped}, in the arena of `cli`. Each is an array of {name, owner,
+ * state}; the last two also have `reason` and `text`. `stopped` has the copies of `node`, and the
+ * groups elsewhere that the drain has left offline. A list that cannot be read is nil.
+ *
+ * `groups` is that field of why.get for the node; NULL: read it now. `outcome` is the drain's answer
+ * to operation.get, or NULL. The result borrows from `groups`. Reports no errors. */
+struct value drain_report_read(struct cli *cli, const char *node, const struct value *groups,
+                               const struct value *outcome);
+/* Print an indented line for each group. Only the first of many successful moves are listed. */
+void drain_report_print(struct cli *cli, const char *node, const struct value *report);
+
+#endif
