@@ -156,6 +156,7 @@ enum option_id {
     OPTION_CONTINUE,
     OPTION_ABORT,
     OPTION_WITH_SECRETS,
+    OPTION_WITH_RESOURCES,
     OPTION_COUNT
 };
 
@@ -351,6 +352,8 @@ int run_group_list(struct cli *cli);
 int run_group_show(struct cli *cli);
 int run_group_get(struct cli *cli);
 int run_group_create(struct cli *cli);
+int run_group_delete(struct cli *cli);
+int run_group_delete_with_resources(struct cli *cli);
 int run_group_online(struct cli *cli);
 int run_group_offline(struct cli *cli);
 int run_group_move(struct cli *cli);

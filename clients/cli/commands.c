@@ -2,6 +2,7 @@
 
 #include "clients/cli/cli.h"
 #include "clients/cli/roll/roll.h"
+#include "clients/cli/routines/commands.h"
 #include "clients/cli/verbs/attribute.h"
 #include "clients/cli/verbs/disk.h"
 #include "clients/cli/verbs/validate.h"
@@ -62,6 +63,20 @@ static const char get_notes[] =
 static const char pause_notes[] =
     "A paused node keeps its groups but receives no new ones. With --drain, the groups move\n"
     "away a few at a time, highest priority first.\n";
+
+static const char drill_notes[] =
+    "Shows what the node's loss would do, asks, drains the node, and moves the groups back. The\n"
+    "downtime lasts from the beginning of a group's stop until it is Online. Exits with 1 if a\n"
+    "group cannot move, does not come back, or would stay offline after a real loss.\n";
+
+static const char stop_notes[] =
+    "`stop` takes dependents offline before their providers, and leaves the daemons running.\n"
+    "`start` works on any node, and returns groups and primaries to their former nodes. Both\n"
+    "wait, can be repeated after an interruption, and need full access and functional level 3.\n";
+
+static const char restart_notes[] =
+    "Offline resources stay offline, and dependent groups stop and come back. In a group set, and\n"
+    "on a paused node, a resource with several dependencies may restart more than once.\n";
 
 static const char found_notes[] =
     "Run this on the first machine. It prints the command that adds more nodes. The operand\n"
@@ -214,6 +229,12 @@ const struct command commands[] = {
      OPTIONS(OPTION_EXPECT), NULL, setting_notes, run_cluster_set},
     {"cluster", "maintenance", "suspend or resume all monitoring and recovery", WORD_NONE,
      REST_SWITCH, OPTIONS(OPTION_WAIT), NULL, NULL, run_cluster_maintenance},
+    {"cluster", "drill", "move a node's groups away and back, measuring downtime", WORD_NODE,
+     REST_NONE, OPTIONS(OPTION_YES), NULL, drill_notes, run_cluster_drill},
+    {"cluster", "stop", "stop all groups, and remember which were online", WORD_NONE, REST_NONE,
+     OPTIONS(OPTION_YES, OPTION_IGNORE_LOCKED), NULL, stop_notes, run_cluster_stop},
+    {"cluster", "start", "start the groups that `cluster stop` stopped", WORD_NONE, REST_NONE,
+     OPTIONS(OPTION_YES), NULL, stop_notes, run_cluster_start},
     {"cluster", "create", "make this machine the first node of a new cluster", WORD_NONE,
      REST_NEW_NAME,
      OPTIONS(OPTION_NAME, OPTION_ADDRESS, OPTION_DATA, OPTION_CONFIG, OPTION_NO_START, OPTION_OPEN,
@@ -267,13 +288,15 @@ const struct command commands[] = {
      OPTIONS(OPTION_STALE), NULL, NULL, run_group_show},
     {"group", "create", "create an empty group", WORD_NEW_GROUP, REST_SETTINGS,
      OPTIONS(OPTION_PREFERRED, OPTION_COPIES), NULL, setting_notes, run_group_create},
-    {"group", "delete", "remove an empty group", WORD_GROUP, REST_NONE, OPTIONS(OPTION_RISK_TWICE),
-     NULL, NULL, run_plain_change},
+    {"group", "delete", "remove a group", WORD_GROUP, REST_NONE,
+     OPTIONS(OPTION_RISK_TWICE, OPTION_WITH_RESOURCES, OPTION_YES), NULL, NULL, run_group_delete},
     {"group", "online", "start a group's resources", WORD_GROUP, REST_NONE,
      OPTIONS(CHANGES, OPTION_NODE, OPTION_BEST_NODE, OPTION_IGNORE_AFFINITY, OPTION_RISK_TWICE),
      NULL, instruction_notes, run_group_online},
     {"group", "offline", "stop a group's resources, and keep them stopped", WORD_GROUP, REST_NONE,
      OPTIONS(CHANGES), NULL, instruction_notes, run_group_offline},
+    {"group", "restart", "restart a group's running resources in place", WORD_GROUP, REST_NONE,
+     OPTIONS(OPTION_WAIT), NULL, restart_notes, run_group_restart},
     {"group", "move", "move a group to another node", WORD_GROUP, REST_NONE,
      OPTIONS(CHANGES, OPTION_TO, OPTION_QUEUE, OPTION_RETURN_ON_ERROR, OPTION_HIGH_PRIORITY,
              OPTION_IGNORE_AFFINITY, OPTION_RISK_TWICE),
@@ -392,6 +415,8 @@ const struct command commands[] = {
     {"token", "revoke", "revoke a REST API token", WORD_NEW_GROUP, REST_NONE, NULL, NULL, NULL,
      run_token_revoke},
 
+    {"version", NULL, "show the versions of this program and the nodes", WORD_NONE, REST_NONE, NULL,
+     NULL, NULL, run_version},
     {"whoami", NULL, "show your identity and permissions", WORD_NONE, REST_NONE, NULL, NULL, NULL,
      run_whoami},
     {"user", "invite", "create a login token for a user", WORD_NEW_GROUP, REST_NONE,

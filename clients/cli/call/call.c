@@ -227,6 +227,7 @@ int cli_call(struct cli *cli, struct call *call, const char *about, struct arena
     call_uint(call, "timeout_ms", time_left(deadline_ms) + 1);
     outcome = call_until(cli, call, deadline_ms, a, ret);
     call_release(call);
+    call->outcome = outcome;
     cli->refused = outcome.from_node ? outcome.code : 0;
     if (cli->refused != 0 && ((call->tolerates != NULL && call->tolerates(outcome.code)) ||
                               (call->explain != NULL && call->explain(cli, outcome.code))))

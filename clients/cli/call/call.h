@@ -26,6 +26,7 @@ struct call {
     bool (*explain)(struct cli *cli, uint32_t code);
     /* Return whether a refusal with `code` is not to be reported at all. May be NULL. */
     bool (*tolerates)(uint32_t code);
+    struct call_outcome outcome; /* Set by cli_call(), for a caller that reports it later. */
 };
 
 void call_init(struct call *call, const char *method, bool changing);

@@ -33,6 +33,34 @@ int run_group_create(struct cli *cli)
             .kind = "group", .name = cli->operand, .doing = "being created", .done = "created"});
 }
 
+static bool explain_not_empty(struct cli *cli, uint32_t code)
+{
+    struct arena *a = &cli->arena;
+
+    if (code != ERROR_DIR_NOT_EMPTY)
+        return explain_busy(cli, code);
+    cli_report(cli, arena_printf(a, "group %s", cli->operand), code,
+               "it is not empty: the group still has resources",
+               arena_printf(a, "holdfast group delete --with-resources %s",
+                            shell_operand(cli->operand).text));
+    return true;
+}
+
+int run_group_delete(struct cli *cli)
+{
+    struct call call;
+
+    if (cli_has(cli, OPTION_WITH_RESOURCES))
+        return run_group_delete_with_resources(cli);
+    call_init(&call, "group.delete", true);
+    call.explain = explain_not_empty;
+    call_str(&call, "name", cli->operand);
+    return cli_change(
+        cli, &call, CLI_DONE,
+        &(struct change){
+            .kind = "group", .name = cli->operand, .doing = "being deleted", .done = "deleted"});
+}
+
 int run_group_set(struct cli *cli)
 {
     struct call call;

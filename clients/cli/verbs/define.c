@@ -1,12 +1,11 @@
-/* `export`, `plan` and `apply`. */
+/* `export`, `plan` and `apply`; and `group delete --with-resources`, which applies a definition. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/error.h"
-#include "base/text.h"
 #include "clients/cli/call/call.h"
+#include "clients/cli/call/confirm.h"
 #include "clients/cli/call/input.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/verbs/show_plan.h"
@@ -136,22 +135,11 @@ int run_plan(struct cli *cli)
 static int confirm(struct cli *cli)
 {
     const struct cli_io *io = cli->io;
-    uint64_t asked_ms = clock_boot_ms();
-    char line[16] = "";
 
     if (cli_has(cli, OPTION_YES) || input_is_standard(cli) || !isatty(fileno(io->out)) ||
         io->in == NULL || !isatty(fileno(io->in)))
         return CLI_DONE;
-    fputs("Apply this? [y/N] ", io->out);
-    fflush(io->out);
-    if (fgets(line, sizeof line, io->in) != NULL)
-        line[strcspn(line, "\r\n")] = '\0';
-    if (cli->deadline_ms != 0)
-        cli->deadline_ms += clock_boot_ms() - asked_ms;
-    if (name_equal(line, "y") || name_equal(line, "yes"))
-        return CLI_DONE;
-    cli_report(cli, NULL, ERROR_CANCELLED, "nothing was changed", "");
-    return CLI_FAILED;
+    return cli_confirm(cli, "Apply this?");
 }
 
 static int take_steps(struct connection *c, struct planned *p)
@@ -162,8 +150,9 @@ static int take_steps(struct connection *c, struct planned *p)
     if (planned_apply(&c->remote, p))
         return !cli_has(cli, OPTION_WAIT) || planned_await(&c->remote, p) ? CLI_DONE : c->status;
     if (!cli_has(cli, OPTION_JSON))
-        fprintf(cli->io->err, "! %u of %u steps are done: run `holdfast apply` again to continue\n",
-                p->steps_done, p->plan.step_count);
+        fprintf(cli->io->err, "! %u of %u steps are done: run %s again to continue\n",
+                p->steps_done, p->plan.step_count,
+                cli->command->run == run_apply ? "`holdfast apply`" : "the command");
     return c->status;
 }
 
@@ -187,5 +176,46 @@ int run_apply(struct cli *cli)
     if (json)
         return print_json(cli, &p, true);
     fputs(p.plan.step_count > 0 ? "applied\n" : "nothing to do\n", cli->io->out);
+    return CLI_DONE;
+}
+
+/* Plan the definition in which the group of the command line is absent. */
+static int plan_deletion(struct connection *c, struct planned *p)
+{
+    struct cli *cli = c->cli;
+    struct arena *a = &cli->arena;
+    const struct value *group;
+    int status = cli_read(cli, "group.get", cli->operand, p->path, &group);
+
+    if (status != CLI_DONE)
+        return status;
+    struct value absent = tree_map_of(a, "state", tree_text("absent"));
+    p->toml.root = tree_map_of(a, "group", tree_map_of(a, tree_text_at(group, "name"), absent));
+    p->risk_running_twice = cli_has(cli, OPTION_RISK_TWICE);
+    return planned_make(&c->remote, p, true) ? CLI_DONE : c->status;
+}
+
+int run_group_delete_with_resources(struct cli *cli)
+{
+    struct planned p = {.path = arena_printf(&cli->arena, "group %s", cli->operand)};
+    bool json = cli_has(cli, OPTION_JSON);
+    struct connection c;
+
+    connection_init(&c, cli);
+    int status = plan_deletion(&c, &p);
+    if (status != CLI_DONE)
+        return status;
+    if (!json) {
+        plan_print(cli, &p);
+        plan_print_warnings(cli, &p);
+    }
+    status = cli_confirm(cli, "Delete the group, its resources and their logs?");
+    if (status == CLI_DONE)
+        status = take_steps(&c, &p);
+    if (status != CLI_DONE)
+        return status;
+    if (json)
+        return print_json(cli, &p, true);
+    fprintf(cli->io->out, "%s: deleted\n", text_clean(&cli->arena, p.path, strlen(p.path)));
     return CLI_DONE;
 }

@@ -1,16 +1,21 @@
 """The commands that are made of several calls: drain, drill, stop, start, restart, delete."""
 
+import contextlib
 import json
+import os
 import shlex
+import signal
+import subprocess
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any
 
 import pytest
-from harness import Cluster
+from harness import BIN, Cluster, wait_for
 
 
 class Operator:
-    """Runs commands on one cluster, which all tests share."""
+    """Runs commands on a cluster."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
@@ -34,16 +39,72 @@ class Operator:
         self.run(f"resource create {name}/{name}-r --type dummy")
         self.run(f"group online {name} --wait")
 
+    def primary(self, node: str) -> None:
+        """The group `writer` with a promotion, whose copies all have the same score."""
+        self.run("group create db --copies all")
+        self.run("resource create db/db-r --type dummy")
+        self.run("group create writer")
+        self.run("resource create writer/role --type promotion Of=db-r")
+        for n in self.cluster.names:
+            self.run(f"attribute set master-db-r=10 --node {n}")
+        self.run("group online db --wait")
+        self.run(f"group online writer --node {node} --wait")
 
-@pytest.fixture(scope="module")
-def cluster() -> Iterator[Cluster]:
-    with Cluster(lease_ms=20000) as c:
-        yield c
+    def gated(self, name: str, directory: Path) -> Path:
+        """Adds a resource to the group `name` whose stop lasts while the returned file exists."""
+        gate, script = directory / "gate", directory / "service"
+        script.write_text(f"""
+            trap 'touch {gate}.reached; while [ -e {gate} ]; do sleep 0.05; done; exit' TERM
+            touch {gate}.$HOLDFAST_NODE
+            while :; do sleep 1 & wait; done""")
+        self.run(f"resource create {name}/gated --type process StopTimeout=2min "
+                 f"'CommandLine=exec sh {script}' 'ReadyCommand=rm {gate}.$HOLDFAST_NODE'")
+        self.run(f"group online {name} --wait")
+        gate.touch()
+        return gate
+
+    def command(self, line: str) -> list[str]:
+        return [str(BIN / "holdfast"), "--socket", str(self.cluster.socket("n3")), *line.split()]
+
+    @contextlib.contextmanager
+    def held(self, line: str, gate: Path) -> Iterator["subprocess.Popen[str]"]:
+        """Runs a command, and enters the block when it waits at the gate."""
+        with subprocess.Popen(self.command(line), text=True, stdout=subprocess.PIPE,
+                              stderr=subprocess.PIPE) as process:
+            try:
+                wait_for(gate.with_suffix(".reached").exists)
+                yield process
+            finally:
+                process.kill()
+                gate.unlink(missing_ok=True)
+
+    def answer(self, line: str, answer: str) -> int:
+        master, terminal = os.openpty()
+        try:
+            os.write(master, f"{answer}\n".encode())
+            return subprocess.call(self.command(line), stdin=terminal, stdout=terminal, timeout=120)
+        finally:
+            os.close(master)
+            os.close(terminal)
+
+    def running(self) -> dict[str, str]:
+        """The node of each resource that is not Offline."""
+        return {r["name"]: r["owner"] for r in self.json("resource list")
+                if r["state"] != "Offline" and r["owner"]}
+
+    def index(self) -> int:
+        return int(self.json("cluster status")["index"])
+
+    def became(self, state: str, since: int) -> list[str]:
+        """The resources that reached `state` after the command `since`, in order."""
+        return [e["name"] for e in self.json(f"events --since {since} --limit 1000")
+                if e["object"] == "resource" and e["to"] == state != e["from"]]
 
 
 @pytest.fixture
-def op(cluster: Cluster) -> Iterator[Operator]:
-    yield Operator(cluster)
+def op() -> Iterator[Operator]:
+    with Cluster(lease_ms=5000) as cluster:
+        yield Operator(cluster)
 
 
 def test_a_drain_says_what_moved_stayed_and_stopped(op: Operator) -> None:
@@ -62,3 +123,245 @@ def test_a_drain_says_what_moved_stayed_and_stopped(op: Operator) -> None:
     assert "group web moved to n3 and is Online" in said
     assert "group proxy@n1 stopped on n1: " in said
     assert "group pinned stayed on n1: pinned-r may run only on n1" in said
+
+
+def test_a_drill_asks_measures_and_puts_everything_back(op: Operator) -> None:
+    op.group("web", settings="OnlineDelay=300")
+    op.run("group set web --preferred n1,n3")
+    op.group("client", "n2")
+    op.run("group depend client --on web")
+    op.group("bystander", "n2")
+    op.primary("n1")
+    op.run("node pause n1 --avoid")
+    before, index = op.running(), op.index()
+    refused = op.run("cluster drill n1", 1)
+    assert "moves to n3 and back" in refused.stdout and "--yes" in refused.stderr
+    assert op.answer("cluster drill n1", "n") == 1
+    assert not op.became("Offline", index)
+
+    groups = {g["name"]: g for g in op.json("cluster drill n1 --yes")["groups"]}
+    assert set(groups) == {"web", "client", "writer", "db@n1"}
+    web = groups["web"]
+    assert web["predicted"]["owner"] == web["away"]["owner"] == "n3"
+    recorded = [e["away_ms"] for story in op.json("stories") for e in story["effects"]
+                if e["group"] == "web" and story["index"] > index]
+    assert sorted(recorded) == sorted([web["downtime_away_ms"], web["downtime_back_ms"]])
+    assert min(*recorded, groups["client"]["downtime_back_ms"]) >= 290
+    assert groups["writer"]["away"]["owner"] != "n1"
+    assert op.running() == before
+    assert op.json("node show n1")["properties"]["AvoidPlacement"] == 1
+
+
+def test_a_drill_fails_for_groups_that_cannot_move_and_keeps_them_running(op: Operator) -> None:
+    op.group("web")
+    op.group("locked", settings="Locked=1")
+    op.group("homesick", settings="CannotOnlineOn=n2 CannotOnlineOn=n3")
+    before, index = op.running(), op.index()
+    for obstacle in ("resource maintenance web-r", "cluster maintenance"):
+        op.run(f"{obstacle} on")
+        assert "in maintenance" in op.run("cluster drill n1 --yes", 1).stderr
+        op.run(f"{obstacle} off")
+    op.run("cluster maintenance off --wait")
+    done = op.run("cluster drill n1 --yes", 1)
+    assert "! group locked stayed: locked-r is locked" in done.stdout
+    assert "! group homesick stayed: " in done.stdout
+    assert "2 of 3 groups failed the drill. The node is resumed" in done.stderr
+    assert op.running() == before and "locked-r" not in op.became("Offline", index)
+
+
+def test_an_interrupted_drill_names_the_way_back(op: Operator, tmp_path: Path) -> None:
+    op.group("web")
+    with op.held("--json cluster drill n1 --yes", op.gated("web", tmp_path)) as drill:
+        drill.terminate()
+        result, error = map(json.loads, drill.communicate(timeout=60))
+    assert (drill.returncode, result["outcome"]) == (1, "interrupted")
+    assert result["groups"][0]["downtime_away_ms"] is None
+    op.run("wait group web --not-node n1")
+    assert "already paused" in op.run("cluster drill n1 --yes", 1).stderr
+    op.run(error["advice"].removeprefix("holdfast "))
+    op.run("wait group web --node n1")
+
+
+def test_start_brings_back_exactly_what_ran_before_the_power_off(op: Operator) -> None:
+    op.primary("n2")
+    op.group("app", settings="OfflineDelay=200")
+    op.run("group depend app --on writer --start-only")
+    op.group("retired", None)
+    op.group("partial")
+    op.run("resource create partial/off --type dummy")
+    op.run("resource create partial/blocked --type dummy")
+    op.run("resource depend blocked --on off")
+    op.run("resource offline off --wait")
+    op.copies("proxy")
+    op.run("group offline proxy@n2 --wait")
+    op.copies("cache")
+    op.run("resource offline cache-r@n1 --wait")
+    op.copies("single", "1")
+    op.run(f"group offline single@{op.json('group show single')['runs_on'][0]} --wait")
+    op.run("group online single --wait")
+    before, index = op.running(), op.index()
+
+    assert "--yes" in op.run("cluster stop", 1).stderr
+    assert op.running() == before
+    assert op.answer("cluster stop", "y") == 0
+    order = op.became("Offline", index)
+    assert order.index("app-r") < order.index("role") < order.index("db-r@n1")
+    assert op.json("cluster stop") == {"outcome": "done", "groups": []}
+    op.run("attribute set master-db-r=20 --node n3")
+    op.cluster.script("stop", "n1")  # Its offline groups get other owners.
+    op.cluster.script("kill")
+    op.cluster.script("start")
+    op.run("wait nodes")
+    assert not op.running() and not op.became("Online", index)
+
+    assert op.json("cluster start", at="n1")["outcome"] == "done"
+    assert op.running() == before
+    order = op.became("Online", index)
+    assert sorted(order) == sorted(before)
+    assert order.index("db-r@n1") < order.index("role") < order.index("app-r")
+    op.run("group offline app --wait")
+    assert "nothing was started" in op.run("cluster start").stdout
+
+
+def test_start_promotes_no_other_copy_while_the_primary_is_down(op: Operator) -> None:
+    op.primary("n1")
+    op.group("web")
+    op.run("cluster stop --yes")
+    op.cluster.script("stop", "n1")
+    op.run("wait node n1 down")
+    assert "node n1 is Down" in op.run("cluster start", 1).stdout
+    reasons = {g["name"]: g["reason"] for g in op.json("cluster start --yes", 1)["groups"]}
+    assert reasons == {"db": None, "web": None, "writer": "primary-unavailable"}
+    op.cluster.script("start", "n1")
+    op.run("wait nodes")
+    op.run("cluster start")
+    assert op.running()["role"] == "n1"
+
+
+def test_a_killed_stop_is_repeated_without_forgetting(op: Operator, tmp_path: Path) -> None:
+    op.group("base")
+    op.group("app", "n2")
+    op.run("group depend app --on base")
+    gate = op.gated("app", tmp_path)
+    op.run("cluster maintenance on")
+    before = op.running()
+    with op.held("cluster stop --yes", gate) as stop:
+        stop.kill()
+        assert "Services may still run" in op.run("cluster stop --yes --timeout 2", 4).stderr
+    op.run("cluster stop --yes")
+    assert not op.running()
+    assert "cluster maintenance off" in op.run("cluster start").stdout
+    assert op.running() == before
+
+
+def test_a_start_supersedes_a_stop_that_still_runs(op: Operator, tmp_path: Path) -> None:
+    op.group("base")
+    op.group("app")
+    op.run("group depend app --on base")
+    gate = op.gated("app", tmp_path)
+    before = op.running()
+    with op.held("--json cluster stop --yes", gate) as stop:
+        stop.send_signal(signal.SIGSTOP)
+        gate.unlink()
+        op.run("cluster start")
+        stop.send_signal(signal.SIGCONT)
+        assert json.loads(stop.communicate(timeout=60)[0])["outcome"] == "superseded"
+    assert op.running() == before
+
+
+def test_stop_respects_locks_and_the_providers_of_what_keeps_running(op: Operator) -> None:
+    op.group("locked", settings="Locked=1")
+    op.group("retired")
+    op.copies("store")
+    op.group("stubborn", settings="StayOnline=5")
+    op.run("group depend stubborn --on store")
+    before = op.running()
+    assert "--ignore-locked" in op.run("cluster stop --yes", 1).stderr
+    assert op.running() == before
+    groups = op.json("cluster stop --yes --ignore-locked", 1)["groups"]
+    assert {g["name"]: g["reason"] for g in groups if not g["ok"]} == {
+        "stubborn": "failed", "store": "dependent-runs"}
+    assert set(before) - set(op.running()) == {"locked-r", "retired-r"}
+
+    op.run("group online retired --wait")
+    op.run("group offline retired --wait")
+    assert "retired was taken offline manually" in op.run("cluster stop --yes", 1).stdout
+    op.run("cluster start")
+    assert set(before) - set(op.running()) == {"retired-r"}
+
+
+def test_a_restart_starts_once_what_ran_and_nothing_else(op: Operator) -> None:
+    op.group("web", None)
+    assert "group online web" in op.run("group restart web", 1).stderr
+    for name in ("disk", "server", "off"):
+        op.run(f"resource create web/{name} --type dummy")
+    op.run("resource depend server --on '[web-r] and [disk]'")
+    op.run("group online web --node n1 --wait")
+    op.group("client", "n2", "OnlineDelay=200")
+    op.group("idle", None)
+    op.run("group depend client --on web")
+    op.run("group depend idle --on web")
+    before, index = op.running(), op.index()
+    assert op.json("group restart web")["dependents"] == [
+        {"name": "client", "state": "Online", "owner": "n2"}]
+    assert sorted(op.became("Online", index)) == sorted(before) and op.running() == before
+
+    op.run("resource offline off --wait")
+    op.run("node pause n1")
+    op.copies("proxy")
+    before, index = op.running(), op.index()
+    assert "restarted, and PartialOnline on n1" in op.run("group restart web").stdout
+    op.run("group restart proxy")
+    assert set(op.became("Online", index)) == set(before) and op.running() == before
+
+    op.run("resource set server FailOnline=5 RestartAction=0")
+    assert op.json("group restart web", 1)["outcome"] == "failed"
+
+
+def test_an_interrupted_restart_finishes_or_is_reported(op: Operator, tmp_path: Path) -> None:
+    op.group("web")
+    gate = op.gated("web", tmp_path)
+    before = op.running()
+    with op.held("group restart web", gate) as restart:
+        restart.terminate()
+        gate.unlink()
+        assert "the restart goes on" in restart.communicate(timeout=60)[0]
+    assert restart.returncode == 0 and op.running() == before
+
+    gate.touch()
+    gate.with_suffix(".reached").unlink()
+    with op.held("group restart web", gate) as restart:
+        restart.kill()
+    op.run("wait idle")
+    status = op.json("cluster status")
+    assert any("web" in w["text"] for w in status["warnings"]), status["warnings"]
+
+
+def test_a_group_is_deleted_with_its_resources_only_on_request(op: Operator) -> None:
+    op.group("web")
+    op.run("resource create web/server --type dummy")
+    op.run("resource depend server --on web-r")
+    op.copies("client")
+    op.run("group online web --wait")
+    op.run("group depend client --on web")
+    before = op.running()
+    assert "--with-resources" in op.run("group delete client", 1).stderr
+    assert "--yes" in op.run("group delete client --with-resources", 1).stderr
+    for refused in ("web", "missing", "client@n1"):
+        op.run(f"group delete {refused} --with-resources --yes", 1)
+    assert op.running() == before
+    assert op.json("group delete client --with-resources --yes")["applied"]
+    assert "group web: deleted" in op.run("group delete web --with-resources --yes").stdout
+    assert op.json("group list") == op.json("resource list") == []
+
+
+def test_version_needs_neither_quorum_nor_a_cluster(op: Operator) -> None:
+    own = op.run("--version").stdout
+    shown = op.json("version")
+    assert shown["cluster"]["level"] == op.json("cluster status")["level"]
+    assert [n["version"] for n in shown["cluster"]["nodes"]] == [shown["client"]] * 3
+    op.cluster.script("kill", "n1")
+    op.cluster.script("kill", "n2")
+    assert "functional level" in op.run("version").stdout
+    assert op.run("version", at="n1").stdout == own
+    assert op.json(f"version --socket {op.cluster.socket('n1')}", 3)["cluster"] is None

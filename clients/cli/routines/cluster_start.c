@@ -1,0 +1,183 @@
+/* `cluster start`: brings online what `cluster stop` has recorded, providers first, each group on
+ * its former node. If that node cannot take the group, the cluster chooses another, except for a
+ * primary: only the former primary is known to have all data. */
+#include "base/error.h"
+#include "base/format/shell_quote.h"
+#include "clients/cli/call/confirm.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/routines/commands.h"
+#include "clients/cli/routines/schedule.h"
+#include "groupmgr/promotion.h"
+
+/* How long the agent may take to give the former primary its score. */
+enum { SCORE_MS_MAX = 60 * 1000 };
+
+static bool is_primary(const struct scheduled_group *g)
+{
+    for (uint32_t i = 0; i < g->resources.len; i++)
+        if (value_is_str(value_get(&g->resources.items[i], "type"), PROMOTION_TYPE))
+            return true;
+    return false;
+}
+
+/* Get the node to start `g` on; NULL: the cluster chooses. The record is outdated for a group that
+ * has run since the stop. */
+static const char *former_node(const struct schedule *s, const struct scheduled_group *g,
+                               uint64_t id)
+{
+    struct value nodes = tree_array_at(s->status, "nodes");
+
+    if (g->set != NULL || schedule_is_touched(s, g) ||
+        !value_is_str(value_get(g->view, "state"), "Offline"))
+        return NULL;
+    for (uint32_t i = 0; i < nodes.len; i++)
+        if (value_number(&nodes.items[i], "id") == id)
+            return tree_text_at(&nodes.items[i], "name");
+    return NULL;
+}
+
+static bool is_up(const struct schedule *s, const char *node)
+{
+    struct value nodes = tree_array_at(s->status, "nodes");
+
+    return value_is_str(value_get(tree_find_named(&nodes, node), "state"), "Up");
+}
+
+static void add_if_recorded(struct schedule *s, struct scheduled_group *g,
+                            const struct value *object)
+{
+    struct value owner = tree_find_sorted(&s->record, schedule_entry(s, g, object));
+
+    if (owner.type != VALUE_UINT)
+        return;
+    /* The members that ran go before their set and its spares, and so are chosen again. */
+    unsigned stage = 2 * g->depth + (g->set == NULL || owner.uint == 0);
+    const char *node = former_node(s, g, owner.uint);
+
+    if (object != g->view && g->calls == 0 && node != NULL)
+        schedule_add(s, g, g->view, "move", stage)->action.node = node;
+    schedule_add(s, g, object, "online", stage)->action.node = object == g->view ? node : NULL;
+}
+
+static int plan(struct schedule *s)
+{
+    int status = schedule_read(s);
+
+    for (unsigned i = 0; status == CLI_DONE && i < s->group_count; i++) {
+        struct scheduled_group *g = &s->groups[i];
+
+        if (g->resources.len > 0)
+            add_if_recorded(s, g, g->view);
+        for (uint32_t k = 0; k < g->resources.len; k++)
+            add_if_recorded(s, g, &g->resources.items[k]);
+    }
+    return status;
+}
+
+/* Warn of the nodes that are down, and return whether there are any. */
+static bool warn_of_nodes(const struct schedule *s)
+{
+    struct value nodes = tree_array_at(s->status, "nodes");
+    bool any = false;
+
+    for (uint32_t i = 0; i < nodes.len; i++) {
+        const struct value *n = &nodes.items[i];
+
+        if (value_is_true(n, "witness") || !value_is_str(value_get(n, "state"), "Down"))
+            continue;
+        routine_say(s->cli, "! node %s is Down: its groups would start elsewhere, except primaries",
+                    tree_text_at(n, "name"));
+        any = true;
+    }
+    return any;
+}
+
+static void explain_primary(struct schedule *s, struct scheduled_call *call)
+{
+    struct action *action = &call->action;
+
+    action->setback.reason = "primary-unavailable";
+    action->setback.text = arena_printf(
+        &s->cli->arena,
+        "it stays offline, because %s cannot be the primary again (%s). To promote another copy, "
+        "which may lack data, run `holdfast group online %s`",
+        action->node, action->setback.text, shell_operand(call->group->name).text);
+}
+
+static bool begin_start(struct schedule *s, struct scheduled_call *call, uint64_t waited_ms)
+{
+    const struct scheduled_group *g = call->group;
+    struct action *action = &call->action;
+
+    if (is_primary(g) && g->setback.reason != NULL) {
+        action->setback = g->setback;
+        return true;
+    }
+    if (action_begin(&s->routine, action) || s->routine.halt.reason != NULL)
+        return true;
+    if (action->setback.code == ERROR_INVALID_STATE)
+        return waited_ms >= BUSY_MS_MAX;
+    if (is_primary(g) && waited_ms < SCORE_MS_MAX &&
+        is_up(s, action->node != NULL ? action->node : tree_text_at(g->view, "owner")))
+        return false;
+    if (g->set != NULL && g->set->calls > 0) {
+        routine_say(s->cli, "! group %s cannot start, so a spare may take its place: %s", g->name,
+                    action->setback.text);
+        action->setback = (struct setback){0};
+    } else if (action->node != NULL && is_primary(g)) {
+        explain_primary(s, call);
+    } else if (action->node != NULL) {
+        routine_say(s->cli, "! group %s cannot return to %s: %s", g->name, action->node,
+                    action->setback.text);
+        action->node = NULL;
+        action->setback = (struct setback){0};
+        return strcmp(action->method, "group.move") == 0 && is_up(s, tree_text_at(g->view, "owner"));
+    }
+    return true;
+}
+
+/* Keep only the entries whose start has failed, for the next attempt. */
+static void forget_started(struct schedule *s)
+{
+    struct value started = TREE_MAP;
+
+    for (unsigned i = 0; i < s->call_count; i++)
+        if (s->calls[i].action.setback.reason == NULL)
+            tree_put(&s->cli->arena, &started, s->calls[i].entry, TREE_NIL);
+    if (started.len == s->call_count)
+        stop_record_delete(&s->routine, s->run);
+    else
+        stop_record_write(&s->routine, s->run, &started);
+}
+
+int run_cluster_start(struct cli *cli)
+{
+    struct schedule s = {.cli = cli};
+    int status = plan(&s);
+
+    if (status == CLI_DONE && s.call_count > 0 && warn_of_nodes(&s) && !cli_has(cli, OPTION_YES)) {
+        status = cli_confirm(cli, "Start without waiting for all nodes?");
+        if (status == CLI_DONE)
+            status = plan(&s);
+    }
+    if (status != CLI_DONE)
+        return status;
+    if (value_get_map(s.status, "cluster_maintenance") != NULL)
+        routine_say(cli, "! nothing is monitored until `holdfast cluster maintenance off`");
+    /* A group that an interrupted stop has not reached may be locked. A start does not harm it. */
+    for (unsigned i = 0; i < s.call_count; i++)
+        s.calls[i].action.flags = FLAG_IGNORE_LOCKED;
+    routine_begin(&s.routine, cli);
+    if (s.record.len > 0) {
+        s.run = stop_record_claim(&s.routine);
+        schedule_run(&s, begin_start, "started");
+        if (s.routine.halt.reason == NULL)
+            forget_started(&s);
+    }
+    return schedule_end(
+        &s,
+        s.call_count > 0 ? "all groups that were stopped are online again"
+                         : "nothing was started: `holdfast cluster stop` has left no group to start",
+        "The cluster still remembers which groups should be online",
+        "holdfast cluster status; fix the cause, and repeat holdfast cluster start");
+}

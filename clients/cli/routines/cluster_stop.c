@@ -1,0 +1,287 @@
+/* `cluster stop`: records what is meant to be online, and takes it offline, dependents first.
+ *
+ * group.offline and group.online overwrite the desired states of a group's resources and of a
+ * set's members. Where those differ, the calls and the entries are about the parts instead. */
+#include "base/error.h"
+#include "clients/cli/call/confirm.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/routines/commands.h"
+#include "clients/cli/routines/schedule.h"
+
+enum extent { WHOLE, BY_RESOURCE, BY_MEMBER };
+
+static bool is_desired(const struct value *object)
+{
+    return value_is_str(value_get(object, "persistent"), "Online");
+}
+
+static bool is_wanted(const struct scheduled_group *g, const struct value *resource)
+{
+    return is_desired(value_is_str(value_get(resource, "persistent"), "inherited") ? g->view
+                                                                                   : resource);
+}
+
+static bool is_offline(const struct value *object)
+{
+    return value_is_str(value_get(object, "state"), "Offline") &&
+           !value_is_true(object, "may_still_run");
+}
+
+static unsigned count_wanted(const struct scheduled_group *g)
+{
+    unsigned count = 0;
+
+    for (uint32_t i = 0; i < g->resources.len; i++)
+        count += is_wanted(g, &g->resources.items[i]);
+    return count;
+}
+
+/* Calls for the resources of a set leave out a member that a client has taken offline. */
+static enum extent extent_for_member(const struct scheduled_group *m)
+{
+    if (is_desired(m->set->view) && !is_desired(m->view) && count_wanted(m) == 0)
+        return BY_RESOURCE;
+    for (uint32_t i = 0; i < m->resources.len; i++) {
+        const struct value *copy = &m->resources.items[i];
+
+        if (is_wanted(m, copy) !=
+            is_wanted(m->set, tree_find_named(&m->set->resources, tree_text_at(copy, "original"))))
+            return BY_MEMBER;
+    }
+    return WHOLE;
+}
+
+static enum extent extent_of(const struct schedule *s, const struct scheduled_group *g)
+{
+    struct value members = tree_array_at(g->view, "members");
+    enum extent extent =
+        count_wanted(g) == (is_desired(g->view) ? g->resources.len : 0) ? WHOLE : BY_RESOURCE;
+
+    for (uint32_t i = 0; i < members.len; i++) {
+        const struct scheduled_group *m = schedule_group(s, tree_text_at(&members.items[i], "name"));
+        enum extent needed = m != NULL && m->set == g ? extent_for_member(m) : WHOLE;
+
+        extent = needed > extent ? needed : extent;
+    }
+    return extent;
+}
+
+/* Get the objects of `g` that `cluster start` must bring online. Leave out a resource that is
+ * offline because of a provider's desired state: its start would start the provider, too. */
+static struct value wanted_resources(struct arena *a, const struct scheduled_group *g)
+{
+    struct value wanted = TREE_ARRAY;
+
+    for (uint32_t i = 0; i < g->resources.len; i++) {
+        const struct value *r = &g->resources.items[i];
+        struct value providers = tree_array_at(r, "providers");
+        bool is_blocked = false;
+
+        for (uint32_t k = 0; k < providers.len; k++)
+            is_blocked |= tree_find_named(&wanted, text_value(a, &providers.items[k])) == NULL;
+        if (is_wanted(g, r) && !(is_blocked && is_offline(r)))
+            tree_append(a, &wanted, *r);
+    }
+    return wanted;
+}
+
+static bool is_spare(const struct scheduled_group *g)
+{
+    return tree_text_at(g->view, "spare")[0] != '\0';
+}
+
+static void add_entries(const struct schedule *s, const struct scheduled_group *g,
+                        enum extent extent, struct value *entries)
+{
+    struct arena *a = &s->cli->arena;
+    struct value nodes = tree_array_at(s->status, "nodes"), wanted = wanted_resources(a, g);
+    const struct value *owner = tree_find_named(&nodes, tree_text_at(g->view, "owner"));
+    struct value id = tree_uint(is_spare(g) ? 0 : value_number(owner, "id"));
+
+    if (extent == WHOLE && wanted.len > 0)
+        tree_put(a, entries, schedule_entry(s, g, g->view), id);
+    for (uint32_t i = 0; extent == BY_RESOURCE && i < wanted.len; i++)
+        tree_put(a, entries, schedule_entry(s, g, &wanted.items[i]), id);
+}
+
+/* Groups that do not run go first. Otherwise they would start on the capacity that others free. */
+static void add_calls(struct schedule *s, struct scheduled_group *g, enum extent extent)
+{
+    struct value wanted = wanted_resources(&s->cli->arena, g);
+    unsigned stage = is_offline(g->view) ? 0 : UINT32_MAX - g->depth;
+
+    if (extent == WHOLE && (wanted.len > 0 || !is_offline(g->view)))
+        schedule_add(s, g, g->view, "offline", stage);
+    for (uint32_t i = g->resources.len; extent == BY_RESOURCE && i-- > 0;) {
+        const struct value *r = &g->resources.items[i];
+
+        if (!is_offline(r) || tree_find_named(&wanted, tree_text_at(r, "name")) != NULL)
+            schedule_add(s, g, r, "offline", stage);
+    }
+}
+
+/* Read the cluster, schedule the calls, and get the entries for the record. */
+static int plan(struct schedule *s, struct value *ret_entries)
+{
+    int status = schedule_read(s);
+
+    *ret_entries = TREE_MAP;
+    for (unsigned i = 0; status == CLI_DONE && i < s->group_count; i++) {
+        struct scheduled_group *g = &s->groups[i];
+        enum extent of_set = g->set != NULL ? extent_of(s, g->set) : BY_MEMBER;
+
+        if (of_set == BY_MEMBER) {
+            add_entries(s, g, extent_of(s, g), ret_entries);
+            add_calls(s, g, extent_of(s, g));
+        } else if (!is_spare(g) && value_number(g->set->view, "copies") <
+                                       tree_array_at(g->set->view, "members").len) {
+            add_entries(s, g, of_set, ret_entries); /* These members have the data, spares do not. */
+        }
+    }
+    return status;
+}
+
+static int check_locks(const struct schedule *s)
+{
+    for (const struct scheduled_group *g = s->groups; g < s->groups + s->group_count; g++) {
+        if (cli_has(s->cli, OPTION_IGNORE_LOCKED) ||
+            !value_has_str(value_get(g->view, "status"), "locked-mode"))
+            continue;
+        cli_report(s->cli, arena_printf(&s->cli->arena, "group %s", g->name),
+                   ERROR_CLUSTER_RESOURCE_LOCKED_STATUS,
+                   "a resource of the group is locked, so nothing was stopped",
+                   "wait until the lock is released; or holdfast cluster stop --ignore-locked");
+        return CLI_FAILED;
+    }
+    return CLI_DONE;
+}
+
+static void announce(const struct schedule *s)
+{
+    enum { NAMED_MAX = 20 };
+    struct arena *a = &s->cli->arena;
+    const char *names = "";
+    unsigned count = 0;
+
+    for (const struct scheduled_group *g = s->groups; g < s->groups + s->group_count; g++)
+        if (g->calls > 0 && ++count <= NAMED_MAX)
+            names = arena_printf(a, "%s%s%s", names, count > 1 ? ", " : "", g->name);
+    routine_say(s->cli, "cluster %s has %u group%s to stop: %s%s", tree_text_at(s->status, "name"),
+                count, count == 1 ? "" : "s", names, count > NAMED_MAX ? ", ..." : "");
+    if (tree_array_at(s->status, "maintenance").len > 0)
+        routine_say(s->cli, "! the stop ends the maintenance of %s",
+                    text_field(a, s->status, "maintenance"));
+    if (value_get_map(s->status, "cluster_maintenance") != NULL)
+        routine_say(s->cli, "! the cluster is in maintenance, and stays so");
+}
+
+/* Store the entries. An older entry stays, unless a client has decided otherwise since. */
+static void write_record(struct schedule *s, const struct value *entries)
+{
+    struct arena *a = &s->cli->arena;
+    struct value outdated = TREE_MAP;
+
+    for (const struct scheduled_group *g = s->groups; g < s->groups + s->group_count; g++) {
+        const char *entry = schedule_entry(s, g, g->view);
+
+        if (!schedule_is_touched(s, g) || tree_find_sorted(&s->record, entry).type == VALUE_NIL)
+            continue;
+        tree_put(a, &outdated, entry, TREE_NIL);
+        if (g->calls == 0 && g->set == NULL)
+            routine_say(s->cli, "! group %s was taken offline manually since the last stop, so `holdfast cluster start` will leave it offline", g->name);
+    }
+    tree_put(a, &outdated, RECORD_STOPPED, TREE_NIL);
+    if (stop_record_write(&s->routine, s->run, &outdated) != 0)
+        stop_record_write(&s->routine, s->run, entries);
+}
+
+/* Find a dependent of `g` that could not be stopped. The provider's stop might kill it. */
+static const char *find_running_dependent(struct schedule *s, const struct scheduled_group *g)
+{
+    for (const struct scheduled_group *d = s->groups; d < s->groups + s->group_count; d++) {
+        if (d->setback.reason == NULL)
+            continue;
+        struct value providers = tree_array_at(d->view, "providers");
+        if (tree_find_named(&providers, g->set != NULL ? g->set->name : g->name) != NULL &&
+            !value_is_str(value_get(routine_read_group(&s->routine, d->name, &s->cli->arena), "state"),
+                          "Offline"))
+            return d->name;
+    }
+    return NULL;
+}
+
+static bool begin_stop(struct schedule *s, struct scheduled_call *call, uint64_t waited_ms)
+{
+    const char *dependent = find_running_dependent(s, call->group);
+    struct action *action = &call->action;
+
+    if (dependent != NULL) {
+        action->setback = (struct setback){
+            "dependent-runs",
+            arena_printf(&s->cli->arena, "it was not stopped, because %s depends on it", dependent),
+            ERROR_DEPENDENT_RESOURCE_EXISTS};
+        return true;
+    }
+    action->flags = cli_has(s->cli, OPTION_IGNORE_LOCKED) ? FLAG_IGNORE_LOCKED : 0;
+    return action_begin(&s->routine, action) || action->setback.code != ERROR_INVALID_STATE ||
+           waited_ms >= BUSY_MS_MAX;
+}
+
+/* The operator is about to cut the power, so do not rely on the outcomes alone. */
+static void verify(struct schedule *s)
+{
+    struct arena *a = &s->cli->arena;
+    struct call call;
+
+    call_init(&call, "cluster.status", false);
+    struct value groups = tree_array_at(routine_call(&s->routine, &call, a, NULL), "groups");
+    for (uint32_t i = 0; i < groups.len; i++) {
+        const struct value *now = &groups.items[i];
+        struct scheduled_group *g = schedule_group(s, tree_text_at(now, "name"));
+        struct setback *setback = g != NULL ? &g->setback : &s->routine.halt;
+
+        if (!is_offline(now) && setback->reason == NULL && value_get(now, "set") == NULL)
+            *setback = (struct setback){"not-offline",
+                                        arena_printf(a, "%s is %s", tree_text_at(now, "name"),
+                                                     text_state(a, now, "state")),
+                                        ERROR_INVALID_STATE};
+    }
+}
+
+int run_cluster_stop(struct cli *cli)
+{
+    struct schedule s = {.cli = cli};
+    struct routine *r = &s.routine;
+    struct value entries;
+    int status = plan(&s, &entries);
+
+    if (status == CLI_DONE)
+        status = check_locks(&s);
+    if (status == CLI_DONE && s.call_count > 0) {
+        announce(&s);
+        status = cli_confirm(cli, "Stop all services of the cluster?");
+        if (status == CLI_DONE && !cli_has(cli, OPTION_YES))
+            status = plan(&s, &entries); /* The answer may have taken long. */
+    }
+    if (status != CLI_DONE)
+        return status;
+    routine_begin(r, cli);
+    s.run = stop_record_claim(r);
+    if (r->halt.reason == NULL)
+        write_record(&s, &entries);
+    if (r->halt.reason != NULL)
+        return routine_end(r, NULL, &r->halt, "Nothing was stopped", NULL);
+    schedule_run(&s, begin_stop, "stopped");
+    if (r->halt.reason == NULL)
+        verify(&s);
+    uint64_t index = stop_record_write(r, s.run, &TREE_MAP);
+    if (index == 0 && entries.len > 0)
+        stop_record_write(r, 0, &entries);
+    else if (r->halt.reason == NULL)
+        stop_record_write(r, s.run, TREE_OF(TREE_PAIR(RECORD_STOPPED, tree_uint(index))));
+    return schedule_end(
+        &s, "all groups are offline, and stay so until `holdfast cluster start`; the nodes can be "
+            "powered off",
+        "Services may still run. The cluster remembers which groups were online",
+        "holdfast cluster stop, to continue; or holdfast cluster start, to go back");
+}

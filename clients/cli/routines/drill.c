@@ -1,0 +1,430 @@
+/* `cluster drill`: predicts the loss of a node, drains the node, and resumes it with failback.
+ *
+ * The cluster itself remembers which groups were drained. So wherever the drill stops, one
+ * `node resume --failback now` undoes it. The drain leaves locked groups alone, and takes back a
+ * group that fails on its target. */
+#include "base/error.h"
+#include "base/format/shell_quote.h"
+#include "base/text.h"
+#include "clients/cli/call/confirm.h"
+#include "clients/cli/output/disk_guard.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/routines/commands.h"
+#include "clients/cli/routines/downtime.h"
+#include "clients/cli/wait/drain_report.h"
+#include "clients/cli/wait/wait.h"
+
+struct drill {
+    struct cli *cli;
+    struct routine routine;
+    const char *name, *about, *way_back;
+    const struct value *node;
+    const struct value *loss, *plan; /* whatif.run of the node's loss, and of the drain. */
+    /* Arrays in one order: the running groups concerned before the drill, and after the drain. */
+    struct value before, away;
+    struct value drained; /* Of drain_report_read(). */
+    struct action drain, resume;
+};
+
+/* -------------------------------------------------------------- preparing */
+
+static int refuse(const struct drill *d, uint32_t code, const char *why, const char *advice)
+{
+    cli_report(d->cli, d->about, code,
+               arena_printf(&d->cli->arena, "the drill has not begun: %s", why), advice);
+    return CLI_FAILED;
+}
+
+static int rehearse(const struct drill *d, const struct value *step, const struct value **ret)
+{
+    struct call call;
+
+    call_init(&call, "whatif.run", false);
+    struct sink *steps = call_value(&call, "steps");
+    sink_array(steps, 1);
+    sink_value(steps, step);
+    return cli_call(d->cli, &call, d->about, &d->cli->arena, ret);
+}
+
+static const struct value *find_in(const struct value *map, const char *list,
+                                   const struct value *group)
+{
+    struct value items = tree_array_at(map, list);
+
+    return tree_find_named(&items, tree_text_at(group, "name"));
+}
+
+static bool is_on_node(const struct drill *d, const struct value *group)
+{
+    return name_equal(tree_text_at(group, "owner"), d->name);
+}
+
+/* The resume at the end would undo an operator's pause, or a quarantine. */
+static int check_node(const struct drill *d, const struct value *status)
+{
+    const char *why = arena_printf(&d->cli->arena, "holdfast why %s", shell_operand(d->name).text);
+
+    if (value_is_str(value_get(d->node, "state"), "Paused"))
+        return refuse(d, ERROR_CLUSTER_NODE_PAUSED, "the node is already paused", d->way_back);
+    if (!value_is_str(value_get(d->node, "state"), "Up") || value_is_true(d->node, "leaving"))
+        return refuse(d, ERROR_CLUSTER_NODE_DOWN, "the node is down or shutting down", why);
+    if (value_number(d->node, "quarantined_until_ms") != 0)
+        return refuse(d, ERROR_INVALID_STATE, "the node is in quarantine", why);
+    if (value_get_map(status, "cluster_maintenance") != NULL)
+        return refuse(d, ERROR_INVALID_STATE, "the cluster is in maintenance",
+                      "holdfast cluster maintenance off");
+    return CLI_DONE;
+}
+
+static int find_groups(struct drill *d, const struct value *status)
+{
+    struct value groups = tree_array_at(status, "groups");
+    struct value replies = tree_array_at(d->plan, "replies");
+    uint32_t code = replies.len > 0 ? (uint32_t)value_number(&replies.items[0], "code") : 0;
+    struct arena *a = &d->cli->arena;
+
+    d->before = TREE_ARRAY;
+    for (uint32_t i = 0; i < groups.len; i++) {
+        const struct value *g = &groups.items[i], *planned = find_in(d->plan, "groups", g);
+        const char *name = tree_text_at(g, "name"), *state = tree_text_at(g, "state");
+        bool is_unsettled = !state_is_running(state) && strcmp(state, "Offline") != 0;
+
+        if (value_is_true(planned, "ends_maintenance") || (is_on_node(d, g) && is_unsettled))
+            return refuse(d, ERROR_INVALID_STATE,
+                          arena_printf(a, "group %s is %s", name,
+                                       is_unsettled ? state : "in maintenance, which a move ends"),
+                          arena_printf(a, "holdfast why %s", shell_operand(name).text));
+        if (state_is_running(state) && value_get(g, "members") == NULL &&
+            (is_on_node(d, g) || planned != NULL || find_in(d->loss, "groups", g) != NULL))
+            tree_append(a, &d->before, *g);
+    }
+    if (code != 0 && code != ERROR_IO_PENDING)
+        return refuse(d, code, text_field(a, &replies.items[0], "detail"), "holdfast node list");
+    return CLI_DONE;
+}
+
+static int prepare(struct drill *d)
+{
+    const struct value_pair name = TREE_PAIR("name", tree_text(d->name));
+    const struct value *cluster = NULL;
+    int status = cli_read(d->cli, "node.get", d->name, d->about, &d->node);
+
+    if (status == CLI_DONE)
+        status = cli_read(d->cli, "cluster.status", NULL, d->about, &cluster);
+    if (status == CLI_DONE)
+        status = check_node(d, cluster);
+    if (status == CLI_DONE)
+        status = rehearse(d, TREE_OF(TREE_PAIR("method", tree_text("node.down")), name), &d->loss);
+    if (status == CLI_DONE)
+        status = rehearse(d,
+                          TREE_OF(TREE_PAIR("method", tree_text("node.pause")), name,
+                                  TREE_PAIR("drain", tree_bool(true)),
+                                  TREE_PAIR("flags", tree_uint(d->drain.flags))),
+                          &d->plan);
+    return status == CLI_DONE ? find_groups(d, cluster) : status;
+}
+
+/* Get {state, owner, may_still_run} of `group`; nil if that is not known. */
+static struct value place_of(struct arena *a, const struct value *group)
+{
+    if (value_get(group, "state") == NULL)
+        return TREE_NIL;
+    struct value place = tree_map_of(a, "state", tree_find(group, "state"));
+    tree_put(a, &place, "owner", tree_find(group, "owner"));
+    tree_put(a, &place, "may_still_run", tree_bool(value_is_true(group, "may_still_run")));
+    return place;
+}
+
+static const char *text_place(struct arena *a, const struct value *group)
+{
+    const char *state = text_state(a, group, "state"), *owner = text_field(a, group, "owner");
+
+    return text_is_known(owner) ? arena_printf(a, "%s on %s", state, owner) : state;
+}
+
+static const struct value *predicted(const struct drill *d, const struct value *group)
+{
+    const struct value *effect = find_in(d->loss, "groups", group);
+
+    return effect != NULL ? effect : group;
+}
+
+static const char *text_planned(const struct drill *d, const struct value *group)
+{
+    const struct value *effect = find_in(d->plan, "groups", group);
+    struct arena *a = &d->cli->arena;
+
+    if (effect == NULL)
+        return "keeps running";
+    if (tree_text_at(effect, "stays")[0] != '\0')
+        return arena_printf(a, "stays: %s", text_field(a, effect, "stays"));
+    if (!state_is_running(tree_text_at(effect, "state")))
+        return "stops until the node is resumed";
+    if (name_equal(tree_text_at(effect, "owner"), tree_text_at(group, "owner")))
+        return "restarts in place";
+    return arena_printf(a, "moves to %s and back", text_field(a, effect, "owner"));
+}
+
+static void print_prediction(const struct drill *d)
+{
+    static const struct column columns[] = {{.title = "GROUP"},
+                                            {.title = "NOW"},
+                                            {.title = "IF THE NODE WERE LOST"},
+                                            {.title = "IN THE DRILL"}};
+    struct arena *a = &d->cli->arena;
+    bool quorum = true;
+    struct table t;
+
+    table_init(&t, a, columns, 4);
+    for (uint32_t i = 0; i < d->before.len; i++) {
+        const struct value *g = &d->before.items[i];
+
+        table_add(&t, text_field(a, g, "name"));
+        table_add(&t, text_place(a, g));
+        table_add(&t, text_place(a, predicted(d, g)));
+        table_add(&t, text_planned(d, g));
+    }
+    if (d->before.len > 0)
+        table_print(&t, d->cli);
+    disk_guards_print(a, d->loss, "\ndisk guards\n", d->cli->io->out);
+    value_get_bool(d->loss, "quorum", &quorum);
+    if (!quorum)
+        routine_say(d->cli, "! without %s, quorum would be lost and all services would stop",
+                    d->name);
+}
+
+/* ----------------------------------------------------------------- moving */
+
+/* Wait for the groups that the drain does not wait for, such as dependents on other nodes. */
+static void observe_away(struct drill *d)
+{
+    struct value expected = TREE_ARRAY;
+    struct arena *a = &d->cli->arena;
+
+    for (uint32_t i = 0; i < d->before.len; i++)
+        if (state_is_running(tree_text_at(find_in(d->plan, "groups", &d->before.items[i]), "state")))
+            tree_append(a, &expected, d->before.items[i]);
+    routine_await_groups(&d->routine, &expected, false);
+    if (d->routine.halt.reason != NULL)
+        return;
+    d->drained = drain_report_read(d->cli, d->name, NULL, NULL);
+    for (uint32_t i = 0; i < d->before.len; i++) {
+        const char *name = tree_text_at(&d->before.items[i], "name");
+
+        tree_append(a, &d->away, place_of(a, routine_read_group(&d->routine, name, a)));
+    }
+}
+
+/* A resume clears AvoidPlacement. */
+static void restore_avoidance(struct drill *d)
+{
+    struct call call;
+
+    if (value_number(value_get_map(d->node, "properties"), "AvoidPlacement") == 0)
+        return;
+    call_init(&call, "node.pause", true);
+    call_str(&call, "name", d->name);
+    call_uint(&call, "flags", FLAG_PAUSE_AVOID);
+    routine_call(&d->routine, &call, &d->cli->arena, NULL);
+}
+
+static void move_away_and_back(struct drill *d)
+{
+    struct routine *r = &d->routine;
+
+    if (!action_begin(r, &d->drain))
+        return;
+    routine_say(d->cli, "draining %s; if the drill is interrupted, run `%s`", d->name, d->way_back);
+    action_await(r, &d->drain);
+    observe_away(d);
+    if (!action_begin(r, &d->resume))
+        return;
+    routine_say(d->cli, "%s is resumed; its groups move back", d->name);
+    routine_await_groups(r, &d->before, true);
+    /* A failback has no outcome. Give a service that is Online once spawned the time to fail. */
+    routine_pause(r, OLD_MOVE_PROOF_MS);
+    restore_avoidance(d);
+}
+
+/* -------------------------------------------------------------- reporting */
+
+/* Get what has become of a group. The code is 0 if that is what a drill should do. */
+static struct setback assess(const struct drill *d, const struct value *before,
+                             const struct value *away, const struct value *now)
+{
+    const struct value *stayed = find_in(&d->drained, "stayed", before);
+    bool is_copy = value_get(before, "set") != NULL && is_on_node(d, before);
+
+    if (d->resume.index == 0 || d->routine.halt.reason != NULL)
+        return (struct setback){"unfinished", NULL, ERROR_OPERATION_ABORTED};
+    if (is_copy && value_is_str(value_get(now, "spare"), "enough-copies"))
+        return (struct setback){"replaced", "a spare has taken over, and keeps running", 0};
+    if (!group_runs_as_before(now, before))
+        return (struct setback){"not-running", "it does not run again", ERROR_RESOURCE_FAILED};
+    if (!name_equal(tree_text_at(now, "owner"), tree_text_at(before, "owner")))
+        return (struct setback){"not-back",
+                                tree_text_at(now, "drained_from")[0] != '\0'
+                                    ? "it has not moved back yet, and will when the node can take it"
+                                    : "it has not moved back",
+                                ERROR_OPERATION_ABORTED};
+    if (stayed != NULL)
+        return (struct setback){"stayed", tree_text_at(stayed, "text"), ERROR_OPERATION_ABORTED};
+    if (!is_copy && !group_runs_as_before(away, before))
+        return (struct setback){"down-while-away", "it did not run without the node",
+                                ERROR_RESOURCE_FAILED};
+    if (!is_copy && !state_is_running(tree_text_at(predicted(d, before), "state")))
+        return (struct setback){"would-not-fail-over",
+                                "it would not run again automatically after a real loss",
+                                ERROR_OPERATION_ABORTED};
+    return (struct setback){"passed", NULL, 0};
+}
+
+static struct value result_of(struct drill *d, uint32_t i, const struct value *events)
+{
+    struct arena *a = &d->cli->arena;
+    const struct value *before = &d->before.items[i];
+    const struct value *away = i < d->away.len ? &d->away.items[i] : NULL;
+    const struct value *now = routine_read_group(&d->routine, tree_text_at(before, "name"), a);
+    uint64_t id = value_number(before, "id"), back = d->resume.index;
+    struct setback verdict = assess(d, before, away, now);
+    struct value result = tree_map_of(a, "name", tree_find(before, "name"));
+
+    tree_put(a, &result, "ok", tree_bool(verdict.code == 0));
+    tree_put(a, &result, "reason", tree_text(verdict.reason));
+    tree_put(a, &result, "text", tree_text(verdict.text));
+    tree_put(a, &result, "predicted", place_of(a, predicted(d, before)));
+    tree_put(a, &result, "away", tree_or_nil(away));
+    tree_put(a, &result, "now", place_of(a, now));
+    tree_put(a, &result, "downtime_away_ms",
+             downtime_of(events, id, d->drain.index, back != 0 ? back : UINT64_MAX));
+    tree_put(a, &result, "downtime_back_ms",
+             back != 0 ? downtime_of(events, id, back, UINT64_MAX) : TREE_NIL);
+    return result;
+}
+
+static const char *text_downtime(struct arena *a, const struct value *result, const char *key)
+{
+    uint64_t ms;
+
+    return !value_get_uint(result, key, &ms) ? NULL : ms == 0 ? "none" : text_duration(a, ms);
+}
+
+static void print_results(struct cli *cli, const struct value *results)
+{
+    static const struct column columns[] = {{.title = "GROUP"}, {.title = "PREDICTED"},
+                                            {.title = "AWAY"},  {.title = "DOWNTIME"},
+                                            {.title = "NOW"},   {.title = "DOWNTIME BACK"}};
+    struct arena *a = &cli->arena;
+    struct table t;
+
+    table_init(&t, a, columns, 6);
+    for (uint32_t i = 0; i < results->len; i++) {
+        const struct value *g = &results->items[i];
+
+        table_add(&t, text_field(a, g, "name"));
+        table_add(&t, text_place(a, value_get(g, "predicted")));
+        table_add(&t, text_place(a, value_get(g, "away")));
+        table_add(&t, text_downtime(a, g, "downtime_away_ms"));
+        table_add(&t, text_place(a, value_get(g, "now")));
+        table_add(&t, text_downtime(a, g, "downtime_back_ms"));
+    }
+    fputc('\n', cli->io->out);
+    table_print(&t, cli);
+    routine_say(cli, "A real loss adds the time until the node's lease expires, and any fencing.");
+    for (const struct value *g = results->items; g < results->items + results->len; g++)
+        if (tree_text_at(g, "text")[0] != '\0')
+            routine_say(cli, "%c group %s%s: %s", value_is_true(g, "ok") ? ' ' : '!',
+                        tree_text_at(g, "name"),
+                        value_is_str(value_get(g, "reason"), "stayed") ? " stayed" : "",
+                        tree_text_at(g, "text"));
+}
+
+/* Get the command that helps with a group that has not passed. */
+static const char *advice_for(struct arena *a, const struct value *result,
+                              const struct value *before)
+{
+    const char *name = tree_text_at(result, "name");
+    const char *why = arena_printf(a, "holdfast why %s", shell_operand(name).text);
+
+    if (value_is_str(value_get(result, "reason"), "not-running"))
+        return arena_printf(a, "%s; holdfast group online %s", why, shell_operand(name).text);
+    if (value_is_str(value_get(result, "reason"), "not-back"))
+        return arena_printf(a, "%s; holdfast group move %s", why,
+                            shell_operand_with(name, "--to", tree_text_at(before, "owner")).text);
+    return why;
+}
+
+static int report(struct drill *d)
+{
+    struct routine *r = &d->routine;
+    struct arena *a = &d->cli->arena;
+    struct value results = TREE_ARRAY;
+    struct value events = d->drain.index != 0 ? downtime_read_events(r, d->drain.index) : TREE_NIL;
+    struct setback failure = d->resume.setback.reason != NULL ? d->resume.setback : d->drain.setback;
+    const char *advice = "holdfast cluster status", *standing = "Nothing was changed";
+    unsigned failed = 0;
+
+    for (uint32_t i = 0; d->drain.index != 0 && i < d->before.len; i++) {
+        struct value result = result_of(d, i, &events);
+
+        tree_append(a, &results, result);
+        if (!value_is_true(&result, "ok") && r->halt.reason == NULL && failed++ == 0)
+            advice = advice_for(a, &result, &d->before.items[i]);
+    }
+    if (d->resume.index != 0) {
+        standing = r->halt.reason != NULL ? "The node is resumed, and its groups move back"
+                                          : "The node is resumed";
+        if (failed > 0)
+            failure = (struct setback){
+                "drill-failed", arena_printf(a, "%u of %u groups failed the drill", failed, results.len),
+                ERROR_OPERATION_ABORTED};
+    } else if (d->drain.index != 0 || r->halt.reason != NULL) {
+        standing = d->drain.index != 0
+                       ? "The drill has paused the node, and has not brought its groups back"
+                       : "The node may have been paused";
+        advice = d->way_back;
+    }
+    if (cli_has(d->cli, OPTION_JSON))
+        json_print_value(d->cli,
+                         TREE_OF(TREE_PAIR("node", tree_text(d->name)),
+                                 TREE_PAIR("outcome", tree_text(routine_outcome(r, &failure))),
+                                 TREE_PAIR("groups", results)));
+    else if (results.len > 0)
+        print_results(d->cli, &results);
+    if (failure.reason == NULL && r->halt.reason == NULL)
+        routine_say(d->cli, "%s: %s", d->about,
+                    results.len > 0 ? "all groups passed the drill"
+                                    : "no running group depends on it, so nothing was moved");
+    return routine_end(r, d->about, &failure, standing, advice);
+}
+
+int run_cluster_drill(struct cli *cli)
+{
+    const char *name = cli->operand;
+    struct drill d = {
+        .cli = cli,
+        .name = name,
+        .about = arena_printf(&cli->arena, "node %s", name),
+        .way_back = arena_printf(&cli->arena, "holdfast node resume %s",
+                                 shell_operand_with(name, "--failback", "now").text),
+        .away = TREE_ARRAY,
+        .drain = {.method = "node.pause",
+                  .name = name,
+                  .flags = FLAG_PAUSE_REMAIN},
+        .resume = {.method = "node.resume", .name = name, .flags = FLAG_FAILBACK_NOW}};
+    int status = prepare(&d);
+
+    if (status == CLI_DONE && !cli_has(cli, OPTION_JSON))
+        print_prediction(&d);
+    if (status == CLI_DONE && d.before.len > 0 && !cli_has(cli, OPTION_YES)) {
+        status = cli_confirm(cli, "Each group that moves is interrupted twice. Begin the drill?");
+        if (status == CLI_DONE)
+            status = prepare(&d); /* The answer may have taken long. */
+    }
+    if (status != CLI_DONE)
+        return status;
+    routine_begin(&d.routine, cli);
+    if (d.before.len > 0)
+        move_away_and_back(&d);
+    return report(&d);
+}

@@ -1,0 +1,226 @@
+/* `group restart`: restarts the running resources of a group on their node.
+ *
+ * resource.restart includes the dependents, so only the roots matter: the resources that depend on
+ * nothing. With one root, the cluster does it all in one operation. With more, the other roots stop
+ * before that operation and start after it, so that a service on two roots restarts only once.
+ *
+ * Invariant: no desired state changes, because those stops and starts are temporary. So if this
+ * process is killed, the cluster reports the stopped resources as a problem. */
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/format/shell_quote.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/routines/commands.h"
+#include "clients/cli/routines/routine.h"
+
+struct restart {
+    struct routine routine;
+    const char *name, *about;
+    const struct value *before; /* group.get */
+    struct value resources;     /* The resources that were Online. */
+    struct value roots;         /* The names of the roots among them. */
+    struct value dependents;    /* The running groups that stop with this one. */
+    struct setback failure;     /* The first one. */
+};
+
+static bool is_online(const struct value *resource)
+{
+    return value_is_str(value_get(resource, "state"), "Online") ||
+           tree_array_at(resource, "runs_on").len > 0;
+}
+
+static int find_roots(struct cli *cli, struct restart *s)
+{
+    struct value all = tree_array_at(s->before, "resources");
+    struct arena *a = &cli->arena;
+
+    if (explain_busy(cli, ERROR_INVALID_STATE))
+        return CLI_FAILED;
+    if (!state_is_running(tree_text_at(s->before, "state"))) {
+        cli_report(cli, s->about, ERROR_RESOURCE_NOT_ONLINE,
+                   arena_printf(a, "the group is %s, so nothing was restarted",
+                                text_state(a, s->before, "state")),
+                   arena_printf(a, "holdfast group online %s", shell_operand(s->name).text));
+        return CLI_FAILED;
+    }
+    for (const struct value *r = all.items; all.len > 0 && r < all.items + all.len; r++) {
+        if (value_is_true(r, "locked")) {
+            cli_report(cli, s->about, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS,
+                       arena_printf(a, "resource %s is locked, so nothing was restarted",
+                                    tree_text_at(r, "name")),
+                       "repeat the command when the resource has released its lock");
+            return CLI_FAILED;
+        }
+        if (is_online(r))
+            tree_append(a, &s->resources, *r);
+        if (is_online(r) && tree_array_at(r, "providers").len == 0)
+            tree_append(a, &s->roots, tree_find(r, "name"));
+    }
+    return CLI_DONE;
+}
+
+static void find_dependents(struct restart *s, const struct value *group)
+{
+    struct value names = tree_array_at(group, "dependents");
+    struct arena *a = &s->routine.cli->arena;
+
+    for (uint32_t i = 0; i < names.len; i++) {
+        const char *name = text_value(a, &names.items[i]);
+
+        if (tree_find_named(&s->dependents, name) != NULL)
+            continue;
+        const struct value *dependent = routine_read_group(&s->routine, name, a);
+        if (!state_is_running(tree_text_at(dependent, "state")))
+            continue;
+        tree_append(a, &s->dependents, *dependent);
+        find_dependents(s, dependent);
+    }
+}
+
+static void fail(struct restart *s, struct setback setback)
+{
+    if (s->failure.reason == NULL)
+        s->failure = setback;
+}
+
+static void operate(struct restart *s, const char *method, const char *resource, uint32_t flags)
+{
+    struct action action = {.method = method, .name = resource, .group = s->name, .flags = flags};
+
+    if (!action_begin(&s->routine, &action) || !action_await(&s->routine, &action))
+        fail(s, action.setback);
+}
+
+/* Return whether a root that was stopped could be started again: a paused node refuses that. */
+static bool can_start_roots(struct restart *s)
+{
+    struct call call;
+
+    if (value_get(s->before, "members") != NULL)
+        return false;
+    call_init(&call, "node.get", false);
+    call_str(&call, "name", tree_text_at(s->before, "owner"));
+    const struct value *node = routine_call(&s->routine, &call, &s->routine.cli->arena, NULL);
+    return value_is_str(value_get(node, "state"), "Up") &&
+           value_number(node, "quarantined_until_ms") == 0;
+}
+
+/* Start what ran before and is Offline now. After a failure, the cluster recovers the dependents.
+ */
+static void start_stopped(struct restart *s)
+{
+    struct value now = TREE_NIL;
+
+    for (uint32_t i = 0; i < s->resources.len && s->routine.halt.reason == NULL; i++) {
+        const char *name = tree_text_at(&s->resources.items[i], "name");
+
+        if (now.type == VALUE_NIL)
+            now = tree_array_at(routine_read_group(&s->routine, s->name, &s->routine.cli->arena),
+                                "resources");
+        if (!value_is_str(value_get(tree_find_named(&now, name), "state"), "Offline") ||
+            (s->failure.reason != NULL && !value_has_str(&s->roots, name)))
+            continue;
+        operate(s, "resource.online", name, FLAG_ONLINE_TEMPORARY);
+        now = TREE_NIL;
+    }
+}
+
+static void restart_roots(struct restart *s)
+{
+    bool together = s->roots.len > 1 && can_start_roots(s);
+
+    if (together)
+        s->routine.first_signal = "! the restart goes on, so that the group does not stay offline; "
+                                  "interrupt again to abandon it";
+    for (uint32_t i = s->roots.len; i-- > 0 && s->failure.reason == NULL;) {
+        const char *root = text_value(&s->routine.cli->arena, &s->roots.items[i]);
+
+        if (together && i > 0)
+            operate(s, "resource.offline", root, FLAG_OFFLINE_TEMPORARY);
+        else
+            operate(s, "resource.restart", root, 0);
+    }
+    start_stopped(s);
+    s->routine.first_signal = NULL;
+}
+
+/* Read a group again, and fail unless it runs as it did. Returns {name, state, owner}. */
+static struct value check(struct restart *s, const struct value *before)
+{
+    struct arena *a = &s->routine.cli->arena;
+    const char *name = tree_text_at(before, "name");
+    const struct value *now = routine_read_group(&s->routine, name, a);
+    struct value entry = tree_map_of(a, "name", tree_text(name));
+
+    tree_put(a, &entry, "state", tree_or_nil(value_get(now, "state")));
+    tree_put(a, &entry, "owner", tree_or_nil(value_get(now, "owner")));
+    if (!group_runs_as_before(now, before))
+        fail(s, (struct setback){"not-running", arena_printf(a, "group %s has not come back", name),
+                                 ERROR_RESOURCE_FAILED});
+    else if (before == s->before &&
+             strcmp(tree_text_at(now, "owner"), tree_text_at(before, "owner")) != 0)
+        fail(s, (struct setback){"moved", "the group did not restart in place",
+                                 ERROR_HOST_NODE_NOT_AVAILABLE});
+    return entry;
+}
+
+static const char *text_place(struct arena *a, const struct value *entry)
+{
+    const char *owner = tree_text_at(entry, "owner"), *state = tree_text_at(entry, "state");
+
+    return arena_printf(a, "%s%s%s", state[0] != '\0' ? state : "in an unknown state",
+                        owner[0] != '\0' ? " on " : "", owner);
+}
+
+static int report(struct restart *s, uint64_t elapsed_ms)
+{
+    struct cli *cli = s->routine.cli;
+    struct arena *a = &cli->arena;
+    struct value result = check(s, s->before), dependents = TREE_ARRAY;
+
+    for (uint32_t i = 0; i < s->dependents.len; i++)
+        tree_append(a, &dependents, check(s, &s->dependents.items[i]));
+    tree_put(a, &result, "outcome", tree_text(routine_outcome(&s->routine, &s->failure)));
+    tree_put(a, &result, "elapsed_ms", tree_uint(elapsed_ms));
+    tree_put(a, &result, "dependents", dependents);
+    if (cli_has(cli, OPTION_JSON))
+        json_print_value(cli, &result);
+    if (s->failure.reason == NULL && s->routine.halt.reason == NULL)
+        routine_say(cli, "%s: restarted, and %s after %s", s->about, text_place(a, &result),
+                    text_duration(a, elapsed_ms));
+    for (uint32_t i = 0; i < dependents.len; i++)
+        routine_say(cli, "  dependent group %s is %s", tree_text_at(&dependents.items[i], "name"),
+                    text_place(a, &dependents.items[i]));
+
+    bool is_abandoned = s->routine.halt.reason != NULL && s->roots.len > 1;
+    return routine_end(&s->routine, s->about, &s->failure,
+                       arena_printf(a, "Group %s is %s%s", s->name, text_place(a, &result),
+                                    is_abandoned ? ", and its stopped resources may stay offline"
+                                    : s->routine.halt.reason != NULL
+                                        ? "; the cluster finishes a restart that has begun"
+                                        : ""),
+                       arena_printf(a, is_abandoned ? "holdfast group online %s" : "holdfast why %s",
+                                    shell_operand(s->name).text));
+}
+
+int run_group_restart(struct cli *cli)
+{
+    struct restart s = {.name = cli->operand,
+                        .about = arena_printf(&cli->arena, "group %s", cli->operand),
+                        .resources = TREE_ARRAY,
+                        .roots = TREE_ARRAY,
+                        .dependents = TREE_ARRAY};
+    uint64_t begun_ms = clock_boot_ms();
+    int status = cli_read(cli, "group.get", s.name, s.about, &s.before);
+
+    if (status == CLI_DONE)
+        status = find_roots(cli, &s);
+    if (status != CLI_DONE)
+        return status;
+    routine_begin(&s.routine, cli);
+    find_dependents(&s, s.before);
+    restart_roots(&s);
+    if (s.failure.reason == NULL)
+        routine_await_groups(&s.routine, &s.dependents, false);
+    return report(&s, clock_boot_ms() - begun_ms);
+}

@@ -1,0 +1,216 @@
+#include "clients/cli/routines/schedule.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "clients/cli/output/copies.h"
+#include "clients/cli/output/output.h"
+
+enum { RETRY_MS = 250 };
+
+struct scheduled_group *schedule_group(const struct schedule *s, const char *name)
+{
+    struct value position = tree_find_sorted(&s->positions, name);
+
+    return position.type == VALUE_UINT ? &s->groups[position.uint] : NULL;
+}
+
+static unsigned find_depth(const struct schedule *s, struct scheduled_group *g)
+{
+    if (g == NULL || g->depth != 0)
+        return g != NULL ? g->depth : 0;
+    struct value providers = tree_array_at(g->view, "providers");
+    g->depth = 1;
+    for (uint32_t i = 0; i < providers.len; i++) {
+        unsigned below = find_depth(s, schedule_group(s, tree_text_at(&providers.items[i], "name")));
+
+        g->depth = below >= g->depth ? below + 1 : g->depth;
+    }
+    return g->depth;
+}
+
+static void add_after_providers(struct arena *a, struct scheduled_group *g, const struct value *all,
+                                const struct value *resource)
+{
+    struct value providers = tree_array_at(resource, "providers");
+
+    if (resource == NULL || tree_find_named(&g->resources, tree_text_at(resource, "name")) != NULL)
+        return;
+    for (uint32_t i = 0; i < providers.len; i++)
+        add_after_providers(a, g, all, tree_find_named(all, text_value(a, &providers.items[i])));
+    tree_append(a, &g->resources, *resource);
+}
+
+int schedule_read(struct schedule *s)
+{
+    struct arena *a = &s->cli->arena;
+    int status = cli_read(s->cli, "cluster.status", NULL, NULL, &s->status);
+
+    if (status != CLI_DONE)
+        return status;
+    struct value list = tree_array_at(s->status, "groups");
+    s->groups = arena_alloc(a, (list.len + 1) * sizeof *s->groups);
+    s->group_count = list.len;
+    s->calls = NULL;
+    s->call_count = 0;
+    s->positions = TREE_MAP;
+    for (uint32_t i = 0; i < list.len; i++) {
+        struct scheduled_group *g = &s->groups[i];
+
+        g->name = tree_text_at(&list.items[i], "name");
+        status = cli_read(s->cli, "group.get", g->name, NULL, &g->view);
+        if (status != CLI_DONE)
+            return status;
+        struct value all = tree_array_at(g->view, "resources");
+        g->resources = TREE_ARRAY;
+        for (uint32_t k = 0; k < all.len; k++)
+            add_after_providers(a, g, &all, &all.items[k]);
+        tree_put(a, &s->positions, g->name, tree_uint(i));
+    }
+    tree_sort(&s->positions);
+    for (struct scheduled_group *g = s->groups; g < s->groups + s->group_count; g++) {
+        g->set = schedule_group(s, tree_text_at(g->view, "set"));
+        find_depth(s, g);
+    }
+    return stop_record_read(s->cli, &s->record);
+}
+
+const char *schedule_entry(const struct schedule *s, const struct scheduled_group *g,
+                           const struct value *object)
+{
+    return arena_printf(&s->cli->arena, "%s %" PRIu64, object == g->view ? "group" : "resource",
+                        value_number(object, "id"));
+}
+
+bool schedule_is_touched(const struct schedule *s, const struct scheduled_group *g)
+{
+    struct value stopped = tree_find_sorted(&s->record, RECORD_STOPPED);
+
+    return stopped.type == VALUE_UINT && value_number(g->view, "wanted_index") > stopped.uint;
+}
+
+struct scheduled_call *schedule_add(struct schedule *s, struct scheduled_group *g,
+                                    const struct value *object, const char *verb, unsigned stage)
+{
+    struct arena *a = &s->cli->arena;
+
+    s->calls = tree_grow(a, s->calls, s->call_count, sizeof *s->calls);
+    s->calls[s->call_count] = (struct scheduled_call){
+        .action = {.method = arena_printf(a, "%s.%s", object == g->view ? "group" : "resource", verb),
+                   .name = tree_text_at(object, "name"),
+                   .group = g->name},
+        .group = g,
+        .entry = schedule_entry(s, g, object),
+        .turn = (uint64_t)stage << 32 | g->calls++};
+    return &s->calls[s->call_count++];
+}
+
+/* Within a turn, higher priorities go first: they get the capacity. */
+static int compare_calls(const void *left, const void *right)
+{
+    const struct scheduled_call *a = left, *b = right;
+
+    if (a->turn != b->turn)
+        return a->turn < b->turn ? -1 : 1;
+    uint64_t of_a = value_number(a->group->view, "Priority");
+    uint64_t of_b = value_number(b->group->view, "Priority");
+    return of_a != of_b ? (of_a > of_b ? -1 : 1) : strcmp(a->group->name, b->group->name);
+}
+
+static void finish_call(struct schedule *s, struct scheduled_call *call, const char *done)
+{
+    struct scheduled_group *g = call->group;
+    struct arena a = {0};
+
+    if (call->action.index != 0)
+        action_await(&s->routine, &call->action);
+    if (g->setback.reason == NULL)
+        g->setback = call->action.setback;
+    if (s->routine.halt.reason != NULL || call->action.setback.reason != NULL ||
+        ++g->calls_done < g->calls || call->action.index == 0)
+        return;
+    const char *owner = text_owner(&a, routine_read_group(&s->routine, g->name, &a));
+    if (value_get(g->view, "members") != NULL || !text_is_known(owner))
+        routine_say(s->cli, "  group %s %s", g->name, done);
+    else
+        routine_say(s->cli, "  group %s %s on %s", g->name, done, owner);
+    arena_release(&a);
+}
+
+static void begin_turn(struct schedule *s, schedule_begin *begin, unsigned first, unsigned end)
+{
+    bool *is_begun = arena_alloc(&s->cli->arena, (end - first) * sizeof *is_begun), waits = true;
+    uint64_t begun_ms = clock_boot_ms();
+
+    for (unsigned ms = 0; waits && routine_pause(&s->routine, ms); ms = RETRY_MS) {
+        waits = false;
+        stop_record_write(&s->routine, s->run, &TREE_MAP);
+        for (unsigned i = first; i < end && s->routine.halt.reason == NULL; i++) {
+            if (!is_begun[i - first])
+                is_begun[i - first] = begin(s, &s->calls[i], clock_boot_ms() - begun_ms);
+            waits |= !is_begun[i - first];
+        }
+    }
+}
+
+void schedule_run(struct schedule *s, schedule_begin *begin, const char *done)
+{
+    if (s->call_count > 0)
+        qsort(s->calls, s->call_count, sizeof *s->calls, compare_calls);
+    for (unsigned first = 0, end = 0; first < s->call_count; first = end) {
+        while (end < s->call_count && s->calls[end].turn == s->calls[first].turn)
+            end++;
+        begin_turn(s, begin, first, end);
+        for (unsigned i = first; i < end; i++)
+            finish_call(s, &s->calls[i], done);
+    }
+    /* A call that was left waiting may have finished during the later turns. */
+    for (unsigned i = 0; i < s->call_count; i++) {
+        struct scheduled_call *call = &s->calls[i];
+
+        if (call->action.setback.code == ERROR_IO_PENDING &&
+            call->group->setback.code == ERROR_IO_PENDING) {
+            call->group->setback = (struct setback){0};
+            finish_call(s, call, done);
+        }
+    }
+}
+
+int schedule_end(struct schedule *s, const char *success, const char *standing, const char *advice)
+{
+    struct arena *a = &s->cli->arena;
+    struct value groups = TREE_ARRAY;
+    struct setback failure = {0};
+    unsigned failed = 0;
+
+    for (const struct scheduled_group *g = s->groups; g < s->groups + s->group_count; g++) {
+        const char *reason = g->setback.reason;
+
+        if (g->calls == 0 && reason == NULL)
+            continue;
+        if (reason != NULL)
+            routine_say(s->cli, "! group %s: %s", g->name, g->setback.text);
+        else if (g->calls_done < g->calls)
+            reason = "unfinished";
+        failed += reason != NULL;
+        struct value entry = tree_map_of(a, "name", tree_text(g->name));
+        tree_put(a, &entry, "ok", tree_bool(reason == NULL));
+        tree_put(a, &entry, "reason", tree_text(reason));
+        tree_put(a, &entry, "text", tree_text(g->setback.text));
+        tree_append(a, &groups, entry);
+    }
+    if (failed > 0)
+        failure = (struct setback){"groups-failed",
+                                   arena_printf(a, "the %s did not succeed for %u of %u groups",
+                                                s->cli->command->verb, failed, groups.len),
+                                   ERROR_OPERATION_ABORTED};
+    if (cli_has(s->cli, OPTION_JSON))
+        json_print_value(
+            s->cli, TREE_OF(TREE_PAIR("outcome", tree_text(routine_outcome(&s->routine, &failure))),
+                            TREE_PAIR("groups", groups)));
+    else if (failed == 0 && s->routine.halt.reason == NULL)
+        routine_say(s->cli, "%s", success);
+    return routine_end(&s->routine, NULL, &failure, standing, advice);
+}

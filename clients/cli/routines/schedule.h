@@ -1,0 +1,62 @@
+/* All groups of a cluster, and the calls that stop or start them, in turns. The calls of one turn
+ * run in parallel. Everything is in the arena of `cli`. */
+#ifndef HOLDFAST_CLIENTS_CLI_ROUTINES_SCHEDULE_H
+#define HOLDFAST_CLIENTS_CLI_ROUTINES_SCHEDULE_H
+
+#include "clients/cli/routines/stop_record.h"
+
+/* How long a call waits for a group that is busy with another operation. */
+enum { BUSY_MS_MAX = 10 * 60 * 1000 };
+
+struct scheduled_group {
+    const char *name;
+    const struct value *view;    /* group.get */
+    struct value resources;      /* Providers before their dependents. */
+    struct scheduled_group *set; /* Of a member; otherwise NULL. */
+    unsigned depth;              /* 1 without providers; otherwise greater than theirs. */
+    unsigned calls, calls_done;
+    struct setback setback; /* The first one. */
+};
+
+struct scheduled_call {
+    struct action action;
+    struct scheduled_group *group;
+    const char *entry; /* The object's name in the record. */
+    uint64_t turn;
+};
+
+struct schedule {
+    struct cli *cli;
+    struct routine routine;
+    uint64_t run;               /* Of stop_record_claim(). */
+    const struct value *status; /* cluster.status */
+    struct value record;        /* Of stop_record_read(). */
+    struct scheduled_group *groups;
+    struct scheduled_call *calls;
+    unsigned group_count, call_count;
+    struct value positions; /* Private. */
+};
+
+/* Read the groups and the record, and forget all calls. Returns as cli_call(). */
+int schedule_read(struct schedule *s);
+/* Find a group by name; NULL if there is none. */
+struct scheduled_group *schedule_group(const struct schedule *s, const char *name);
+/* Get the name in the record of `object`, which is the view of `g` or one of its resources. */
+const char *schedule_entry(const struct schedule *s, const struct scheduled_group *g,
+                           const struct value *object);
+/* Return whether a client has started or stopped `g` since the last stop finished. */
+bool schedule_is_touched(const struct schedule *s, const struct scheduled_group *g);
+/* Add the call `verb` ("online") for `object`, after the group's other calls. Lower stages go
+ * first. The result is valid until the next call is added. */
+struct scheduled_call *schedule_add(struct schedule *s, struct scheduled_group *g,
+                                    const struct value *object, const char *verb, unsigned stage);
+
+/* Try to begin `call`, whose turn began `waited_ms` ago. Returns false to be called again soon. */
+typedef bool schedule_begin(struct schedule *s, struct scheduled_call *call, uint64_t waited_ms);
+/* Make the calls and wait for their outcomes. Prints each group that is `done` ("stopped"). */
+void schedule_run(struct schedule *s, schedule_begin *begin, const char *done);
+/* Print the groups that had a setback, or with --json all that had calls, and end the routine as
+ * routine_end() does. `success` is the last line if all went well. */
+int schedule_end(struct schedule *s, const char *success, const char *standing, const char *advice);
+
+#endif
