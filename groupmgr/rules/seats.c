@@ -344,7 +344,9 @@ static void members_follow_owners(struct cluster *c, struct group_record *set)
             continue;
         if (has_seat(m))
             seat_withdraw(c, m);
-        if (!counts_as_copy(m) && !m->touched)
+        if (m->touched) /* It can be removed only after it has been settled. */
+            set->set_watches = true;
+        else if (!counts_as_copy(m))
             member_remove(c, m);
     }
     for (unsigned i = 0; i < c->node_count; i++)
