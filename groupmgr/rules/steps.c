@@ -333,7 +333,9 @@ void steps_reset(const struct resource *original)
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
         bool started = resource_promotion(original) != NULL && copy->state == RESOURCE_ONLINE;
 
-        role_change(copy, ROLE_FLAGS_ALL, started ? ROLE_STARTED | ROLE_LISTED(STEP_SLAVE) : 0);
+        /* It could not report that it listens. If it does not, its node answers for it. */
+        role_change(copy, ROLE_FLAGS_ALL,
+                    started ? ROLE_STARTED | ROLE_LISTENS | ROLE_LISTED(STEP_SLAVE) : 0);
         role_note_change(copy);
     }
 }
