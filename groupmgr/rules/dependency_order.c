@@ -48,6 +48,10 @@ void plan_start_wanted(struct cluster *c, struct group_record *g, enum cause cau
         timer_set(c, &r->restart, 0);
         plan_set(c, r, start ? PLAN_START : PLAN_NONE, cause);
     }
+    /* The dependents of a failed resource may still run, because other groups must stop first. */
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        if (!resource_supports(resource_record(g->group.resources[i])))
+            dependents_cycle(c, resource_record(g->group.resources[i]));
     group_touch(c, g, cause);
 }
 
