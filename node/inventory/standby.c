@@ -276,7 +276,7 @@ static void check(struct subject *j, const struct cluster *c)
     const char *lack = standby_check_settings(&s->config, r, &a);
     if (lack == NULL) {
         s->running++;
-        j->check = standby_check_start(&s->config, r, false, on_checked, j);
+        j->check = standby_check_start(&s->config, r, STANDBY_REGULAR, on_checked, j);
     } else if (j->needed) {
         note_result(j, r, lack);
     }

@@ -74,7 +74,7 @@ static bool is_maker(const struct resource *r)
 }
 
 /* Return whether `r` depends on a maker, directly or not. Too many providers count as one. */
-static bool has_maker(const struct resource *r)
+bool standby_has_maker(const struct resource *r)
 {
     const struct resource *seen[PROVIDERS_SEEN_MAX] = {r};
 
@@ -171,31 +171,30 @@ static void write_thorough(const struct resource *r, uint32_t self, struct arena
     copy_terms_write(&copy, s);
 }
 
-/* `thorough_on` is this node for a thorough question; else 0. */
-static void write_question(const struct cluster *c, const struct resource *r, uint32_t thorough_on,
-                           struct sink *s)
+static void write_question(const struct cluster *c, const struct resource *r,
+                           enum standby_depth depth, uint32_t self, struct sink *s)
 {
     const struct disk_order disk = disk_next_order(c, r);
     struct arena a = {0};
 
-    sink_map(s, thorough_on != 0 ? 10 + THOROUGH_PAIRS : 10);
+    sink_map(s, depth == STANDBY_THOROUGH ? 10 + THOROUGH_PAIRS : 10);
     sink_kv_str(s, "type", r->type);
     sink_kv_str(s, "group", r->group->name);
     sink_kv_str(s, "resource", r->name);
     sink_kv_uint(s, "id", r->id);
-    sink_kv_bool(s, "has_maker", has_maker(r));
+    sink_kv_bool(s, "has_maker", depth != STANDBY_WITHOUT_MAKERS && standby_has_maker(r));
     disk_order_write(&disk, s);
     write_mounts(r, s);
     write_disks(r, s);
-    write_properties(c, r, thorough_on != 0 && strncmp(r->type, "ocf:", 4) == 0, &a, s);
-    if (thorough_on != 0)
-        write_thorough(r, thorough_on, &a, s);
+    write_properties(c, r, depth == STANDBY_THOROUGH && strncmp(r->type, "ocf:", 4) == 0, &a, s);
+    if (depth == STANDBY_THOROUGH)
+        write_thorough(r, self, &a, s);
     arena_release(&a);
 }
 
 void standby_write_question(const struct cluster *c, const struct resource *r, struct sink *s)
 {
-    write_question(c, r, 0, s);
+    write_question(c, r, STANDBY_REGULAR, 0, s);
 }
 
 static void write_for_node(const struct config *file, const struct value *question, struct sink *s)
@@ -273,7 +272,7 @@ const char *standby_check_settings(const struct standby_config *config, const st
 }
 
 struct standby_check *standby_check_start(const struct standby_config *config,
-                                          const struct resource *r, bool thorough,
+                                          const struct resource *r, enum standby_depth depth,
                                           standby_check_done done, void *data)
 {
     struct bytes encoded = BYTES_INIT;
@@ -282,7 +281,7 @@ struct standby_check *standby_check_start(const struct standby_config *config,
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &encoded);
-    write_question(replica_cluster(config->replica), r, thorough ? config->self : 0, &m.sink);
+    write_question(replica_cluster(config->replica), r, depth, config->self, &m.sink);
     const struct value empty = {.type = VALUE_MAP}; /* Its check fails. */
     if (msgpack_read(encoded.data, encoded.len, &a, &question) != 0)
         question = &empty;

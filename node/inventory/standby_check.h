@@ -15,10 +15,19 @@ bool standby_runs_on(const struct resource *r, uint32_t node);
 /* Get what this node lacks for `r` by its types and configuration, in `a`; NULL: nothing. */
 const char *standby_check_settings(const struct standby_config *config, const struct resource *r,
                                    struct arena *a);
-/* Start a check of `r`. `done` is called once, later. The `lack` of a `thorough` check may be a
- * doubt (resources/driver/standby_question.h), and is only for callers with full access. */
+/* Return whether `r` depends on a program, which may create what a check misses. */
+bool standby_has_maker(const struct resource *r);
+
+enum standby_depth {
+    STANDBY_REGULAR,
+    /* The lack may be a doubt (resources/driver/standby_question.h), and is only for callers with
+     * full access. */
+    STANDBY_THOROUGH,
+    STANDBY_WITHOUT_MAKERS, /* A regular check that excuses nothing for standby_has_maker(). */
+};
+/* Start a check of `r`. `done` is called once, later. */
 struct standby_check *standby_check_start(const struct standby_config *config,
-                                          const struct resource *r, bool thorough,
+                                          const struct resource *r, enum standby_depth depth,
                                           standby_check_done done, void *data);
 /* Like standby_check_start(), for a map that standby_write_question() has written. */
 struct standby_check *standby_check_ask(const struct standby_config *config,

@@ -10,6 +10,8 @@
 #include "node/validate/inspection.h"
 #include "resources/driver/standby_question.h"
 
+#define NO_ANSWER STANDBY_UNCHECKED "its driver failed or timed out"
+
 enum { RUNNING_MAX = 8, VISITS_PER_STEP = 50, TYPES_MS = 3000 };
 
 struct resources_check {
@@ -75,7 +77,8 @@ static void add_refusal(struct inspection *in, const struct resource *r)
         "resource",
         r->name,
         .fix = arena_printf(in->a,
-                            "Fix the cause that `holdfast why %s` shows. The refusal then expires.",
+                            "Fix the cause that `holdfast why %s` shows. The refusal expires once "
+                            "the group has been healthy for ten minutes.",
                             shell_operand(r->name).text)};
 
     findings_add(&in->findings, f, "Node %s refused the last start of resource %s.", in->node,
@@ -94,21 +97,51 @@ static void note_result(struct inspection *in, const struct resource *r, const c
             add_refusal(in, r);
 }
 
+/* Free the slot, and get its resource; NULL if the result no longer matters. */
+static const struct resource *vacate(struct slot *slot)
+{
+    slot->check = NULL;
+    return slot->of->has_ended ? NULL : cluster_resource(inspection_state(slot->of->in), slot->id);
+}
+
+static void on_checked_without_makers(const char *lack, const struct disk_report *disk, void *data)
+{
+    struct slot *slot = data;
+    struct inspection *in = slot->of->in;
+    const struct resource *r = vacate(slot);
+
+    (void)disk;
+    if (r != NULL && (lack == NULL || lack[0] != '\0'))
+        add_lack(in, r, lack != NULL ? arena_printf(in->a, STANDBY_UNSURE "%s", lack) : NO_ANSWER);
+    inspection_drop(in);
+}
+
+/* Find out what the check has excused because a provider might create it. For storage that is the
+ * device, which LVM or DRBD is meant to provide. */
+static void check_excuses(struct slot *slot, const struct resource *r)
+{
+    if (!standby_has_maker(r) || disk_type_uses_storage(r->type))
+        return;
+    slot->of->in->holds++;
+    slot->check = standby_check_start(&slot->of->config, r, STANDBY_WITHOUT_MAKERS,
+                                      on_checked_without_makers, slot);
+}
+
 static void on_checked(const char *lack, const struct disk_report *disk, void *data)
 {
     struct slot *slot = data;
     struct inspection *in = slot->of->in;
-    const struct resource *r =
-        slot->of->has_ended ? NULL : cluster_resource(inspection_state(in), slot->id);
+    const struct resource *r = vacate(slot);
 
-    slot->check = NULL;
     if (r != NULL && lack == NULL) {
-        add_lack(in, r, STANDBY_UNCHECKED "its driver failed or timed out");
+        add_lack(in, r, NO_ANSWER);
     } else if (r != NULL) {
         const struct guard_prediction guard = {disk_next_order(inspection_state(in), r).fencing,
                                                disk->guard, disk->flags};
 
         note_result(in, r, lack);
+        if (lack[0] == '\0')
+            check_excuses(slot, r);
         if (guard.setting != DISK_FENCING_NONE)
             lacks_add(&in->guards, in->config->self, r->id, disk->why)->prediction = guard;
     }
@@ -148,7 +181,8 @@ static void check(struct resources_check *k, const struct resource *r, struct sl
         note_result(in, r, lack != NULL ? lack : "");
     } else {
         in->holds++;
-        *slot = (struct slot){k, standby_check_start(&k->config, r, true, on_checked, slot), r->id};
+        *slot = (struct slot){
+            k, standby_check_start(&k->config, r, STANDBY_THOROUGH, on_checked, slot), r->id};
     }
     arena_release(&a);
 }

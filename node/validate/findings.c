@@ -61,8 +61,8 @@ static int compare(const void *first, const void *second)
     if (order == 0)
         order = strcmp(a->reason, b->reason);
     if (order == 0)
-        order = strverscmp(a->node != NULL ? a->node : "", b->node != NULL ? b->node : "");
-    return order != 0 ? order : strverscmp(a->text, b->text);
+        order = strverscmp(a->text, b->text);
+    return order != 0 || a->node == NULL || b->node == NULL ? order : strverscmp(a->node, b->node);
 }
 
 void findings_write(struct findings *l, struct sink *s)

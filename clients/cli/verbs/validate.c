@@ -39,17 +39,28 @@ static void show_nodes(struct cli *cli, const struct value *nodes)
     table_print(&t, cli);
 }
 
-static void show_finding(struct cli *cli, const struct value *finding)
+/* Neighbours with the same text are shown once, with all their nodes. */
+static void show_findings(struct cli *cli, const struct value *findings)
 {
     struct arena *a = &cli->arena;
-    const char *severity = text_field(a, finding, "severity"),
-               *node = text_field(a, finding, "node");
+    const char *nodes = "", *last = "";
 
-    fprintf(cli->io->out, "\n%s: %s%s\n  %s\n  fix: %s\n",
+    for (uint32_t i = 0; findings != NULL && i < findings->len; i++) {
+        const struct value *f = &findings->items[i];
+        const char *severity = text_field(a, f, "severity"), *node = text_field(a, f, "node");
+        const char *text = text_field(a, f, "text");
+
+        if (text_is_known(node) && strcmp(node, last) != 0)
+            nodes = arena_printf(a, "%s%s %s", nodes, nodes[0] == '\0' ? " on" : ",", node);
+        last = node;
+        if (i + 1 < findings->len && strcmp(text, text_field(a, f + 1, "text")) == 0)
+            continue;
+        fprintf(
+            cli->io->out, "\n%s: %s%s\n  %s\n  fix: %s\n",
             style_text(cli, a, strcmp(severity, "notice") == 0 ? STYLE_BUSY : STYLE_BAD, severity),
-            text_field(a, finding, "reason"),
-            text_is_known(node) ? arena_printf(a, " on %s", node) : "",
-            text_field(a, finding, "text"), text_field(a, finding, "fix"));
+            text_field(a, f, "reason"), nodes, text, text_field(a, f, "fix"));
+        nodes = last = "";
+    }
 }
 
 /* COMPAT(level 3) */
@@ -75,11 +86,8 @@ int run_cluster_validate(struct cli *cli)
     if (cli_has(cli, OPTION_JSON)) {
         json_print_value(cli, answer);
     } else {
-        const struct value *findings = value_get_array(answer, "findings");
-
         show_nodes(cli, value_get_array(answer, "nodes"));
-        for (uint32_t i = 0; findings != NULL && i < findings->len; i++)
-            show_finding(cli, &findings->items[i]);
+        show_findings(cli, value_get_array(answer, "findings"));
         fprintf(cli->io->out, "\n%s\n", text_field(&cli->arena, answer, "text"));
     }
     return value_is_true(answer, "ok") ? CLI_DONE : CLI_FAILED;

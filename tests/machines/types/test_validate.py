@@ -51,7 +51,7 @@ def restart(host: Host) -> None:
 
 @pytest.fixture(scope="module")
 def site() -> Iterator[list[Host]]:
-    with cluster(3) as hosts:
+    with cluster(3, shared_mounts=True) as hosts:
         n1, n2, _ = hosts
         for host in hosts:
             host.write(AGENT_PATH, AGENT, 0o755)
@@ -117,12 +117,15 @@ def test_a_missing_user(site: list[Host]) -> None:
     assert seen == {("cannot-start", "n2", "app")} and not found(n1)
 
 
-def test_an_agent_that_may_only_lack_its_provider_is_a_notice(site: list[Host]) -> None:
+def test_what_a_provider_might_create_is_a_notice(site: list[Host]) -> None:
     n1, n2, _ = site
-    n2.sh("""holdfast resource create idle/base --type dummy
+    n2.sh("""holdfast resource create idle/base --type process CommandLine=true
         holdfast resource depend agent --on base; mv /etc/app.conf /srv/away""")
     assert found(n1) == {("inconclusive", "n2", "agent")} and validate(n1)["ok"]
-    n2.sh("""holdfast resource undepend agent --on base
+    n2.sh("""holdfast resource create idle/top --type process CommandLine=true \\
+        EnvironmentFiles=/etc/app.conf; holdfast resource depend top --on base""")
+    assert ("inconclusive", "n2", "top") in found(n1, "environment file /etc/app.conf")
+    n2.sh("""holdfast resource delete top; holdfast resource undepend agent --on base
         holdfast resource delete base; mv /srv/away /etc/app.conf""")
 
 
@@ -187,7 +190,7 @@ def test_a_wrong_clock_also_needs_attention(site: list[Host]) -> None:
 
 def test_a_dead_or_miswired_fence_device(site: list[Host]) -> None:
     n1 = site[0]
-    n1.holdfast("fence", "create", "pdu", "mode=mute")
+    n1.holdfast("fence", "create", "pdu", "mode=echo")
     assert found(n1) == {("fence-device-failed", "n2", "pdu")}
     n1.sh("holdfast fence create pdu mode=; echo off >/shared/pdu/2")
     assert found(n1) == {("fence-device-wrong", "n2", "pdu")}

@@ -8,8 +8,11 @@ import json
 import time
 from typing import Any
 
+import pytest
 from fence_devices import make_devices
 from harness import QUIET, Client, Cluster, wait_for, wait_for_reports
+
+long = pytest.mark.skipif(not QUIET, reason="only with HOLDFAST_TEST_LONG")
 
 ONE_SESSION = """#!/bin/sh
 grep -q action=status || exit 0
@@ -51,8 +54,11 @@ def test_a_hundred_resources_and_a_device_with_one_session_pass() -> None:
         text = c.cli("n1", "--timeout", "100", "cluster", "validate", check=False).stdout
         assert "Node n3 could not start resource r99 of group web: the user absent" in text
         assert "  fix: " in text and "found 3 problems" in text
+        c.script("stop", "n3")
+        assert ("not-checked", "n3", "n3") in problems(validate(c))
 
 
+@long
 def test_what_does_not_answer_does_not_pass() -> None:
     with Cluster(lease_ms=10000) as c, contextlib.closing(Client(c)) as client:
         wait_for_reports(c)
@@ -64,9 +70,8 @@ def test_what_does_not_answer_does_not_pass() -> None:
         with concurrent.futures.ThreadPoolExecutor() as pool:
             running = pool.submit(validate, c)
             wait_for((c.dir / "pdu/log").exists)
-            c.script("kill", "n3")
             c.script("stop", "n2")
+            c.script("kill", "n3")
             assert {("not-checked", n, n) for n in ("n2", "n3")} <= problems(running.result())
-        answer = validate(c)
-        assert "no-quorum" in {f["reason"] for f in answer["findings"]}
+        answer = wait_for(lambda: (a := validate(c))["findings"][0]["reason"] == "no-quorum" and a)
         assert [n["checked"] for n in answer["nodes"]] == [True, False, False]
