@@ -163,7 +163,7 @@ test-times:
 	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release $(PYTEST) \
 	    $(patsubst %,tests/system/cluster/test_%.py,addresses all_killed control copies daemon_killed \
 	    definitions disk_full disk_hangs large_state membership patience restart shutdown troubles \
-	    two_nodes)
+	    validation two_nodes)
 
 # `make test-security`: identities, permissions and limits, including slow tests. One at a time:
 # some of them measure.
