@@ -175,7 +175,7 @@ class Browser:
 
     def check(self):
         """Asserts what must hold of the page at any time."""
-        assert self.errors() == []
+        assert (errors := self.errors()) == [], errors
         assert self.run(OVERFLOWING) == []
         assert self.nameless() == []
         assert not {"undefined", "null", "NaN", "[object"} & set(self.text().split())
