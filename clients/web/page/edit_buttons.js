@@ -18,8 +18,8 @@ const newGroup = () => editGroup('', showGroup);
 /** @type {() => View} */
 export const definingView = () => [
     offer('New group', newGroup),
-    offer('Paste a definition', pasteDefinition, 'link'),
-    isLive() && button('Download the definition', downloadDefinition, 'link'),
+    offer('Paste definition', pasteDefinition, 'link'),
+    isLive() && button('Download definition', downloadDefinition, 'link'),
 ];
 
 /** @type {() => View} */

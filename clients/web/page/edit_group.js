@@ -102,7 +102,7 @@ export function editGroup(name, created = () => {}) {
             foldedView(form, 'Failover and placement', sections[2]),
         ],
         change,
-        applied: () => created(form.values.name.trim()),
+        applied: () => name || created(form.values.name.trim()),
     });
 }
 

@@ -46,7 +46,7 @@ export function refuseConflicts(form, settings, now, touched = false) {
 
         if (!differs && !(touched && text.includes(MASK)))
             continue;
-        const what = differs ? `this to ${text}` : 'the resource, and perhaps this secret,';
+        const what = differs ? `this to “${text}”` : 'the resource, and perhaps this secret,';
         const detail = `Somebody else has changed ${what} meanwhile. ` +
             'Choose Preview again to replace it with your value.';
         form.initial[name] = theirs;
@@ -120,4 +120,6 @@ export function openEditor(editor) {
         leave: 'Cancel',
         bottom: offlineNote,
     });
+    const until = { signal: dialog.closed };
+    addEventListener('beforeunload', event => form.hasChanges() && event.preventDefault(), until);
 }

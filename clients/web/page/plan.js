@@ -4,7 +4,7 @@ import { openDialog } from './dialog.js';
 import { diskGuardsView } from './disk_guard.js';
 import { h } from './dom.js';
 import { followOperations, report } from './outcome.js';
-import { button, cutTable, ended, note, prose, sentence, stateText } from './parts.js';
+import { button, counted, cutTable, ended, note, prose, sentence, stateText } from './parts.js';
 import { hasRole, isLive, redraw } from './state.js';
 
 /**
@@ -53,7 +53,7 @@ export async function askPlan(change) {
 
 /** @type {(value: unknown) => View} */
 const valueView = value => value === null || value === undefined ? h('span.quiet', {}, 'not set') :
-    h('code', {}, [value].flat().join(', ') || 'none');
+    h('code', {}, [value].flat().join('\n') || 'none');
 
 /** @type {(difference: answers.Difference) => View} */
 function differenceView({ action = '', object, name, group, settings }) {
@@ -84,10 +84,12 @@ function planView(plan) {
     /** @type {(difference: answers.Difference) => number} */
     const gravity = ({ action }) => +(action === 'delete');
     const moved = groups.filter(g => g.state !== 'Offline' || (g.state_before ?? g.state) !== g.state);
+    const stops = resources.filter(({ action }) => action === 'stop').length;
 
     return [
         !plan.changed && note('notice', 'Nothing would change.'),
         differences.some(gravity) && note('warning', 'A deletion cannot be undone.'),
+        stops && note('warning', `This stops ${counted(stops, 'running resource')}.`),
         plan.rehearsed === false &&
         note('warning', 'The dry run is incomplete: more may start or stop than is listed here.'),
         cautionsOf(plan).map(text => note('warning', prose(text))),

@@ -105,9 +105,9 @@ export function propertySetting(property, table) {
     const help = [
         ended(property.description).replace(/^[a-z](?=[a-z-]*[ ,])/, first => first.toUpperCase()),
         type === 'MULTI_SZ' && 'One in each line.',
-        unit && `In ${unit}, or with a unit, such as ${unit === 'h' ? '2h' : '2min'}.`,
+        unit && `A number without a unit is in ${unit === 'h' ? 'hours' : unit}.`,
         stored.includes(MASK) && 'Leave the hidden value as it is to keep it.',
-    ].filter(Boolean).join(' ');
+    ].filter(Boolean).join(' ').replace(/`(\w+)`/g, '“$1”');
     const setting = {
         ...place,
         name: `property:${name}`,
@@ -128,7 +128,9 @@ export function propertySetting(property, table) {
         return { ...setting, kind: 'select', choices: [
                 ['', preset || 'Not set'], ...words
             ] };
-    return { ...setting, choices: words };
+    if (type === 'DWORD')
+        return { ...setting, choices: words, take: text => text.trim().replace(/ +(?=[a-z])/, '') };
+    return setting;
 }
 
 /**

@@ -151,7 +151,8 @@ function buttons(group) {
 
     return [
         state !== 'Online' && !operation && resource &&
-        actionButton('Start', { method: 'group.online', params }),
+        actionButton('Start', { method: 'group.online', params },
+            group.why?.cause === 'created' ? 'main' : ''),
         !group.set && !group.members && actionButton('Move', { method: 'group.move', params }),
         (state !== 'Offline' || persistent === 'Online') &&
         actionButton('Stop', { method: 'group.offline', params }),

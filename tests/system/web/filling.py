@@ -30,7 +30,8 @@ class FormBrowser(Browser):
 
     def fill(self, label: str, text: str) -> None:
         field = self.control(label)
-        field.send_keys(Keys.CONTROL, "a", Keys.NULL, Keys.BACKSPACE, text)
+        field.send_keys(Keys.CONTROL, "a")
+        field.send_keys(Keys.BACKSPACE, text)
 
     def value(self, label: str) -> str:
         return self.control(label).get_property("value")

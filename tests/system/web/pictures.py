@@ -11,8 +11,9 @@ from PIL import Image
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "lib"))
 
-from browser import DESK, DESK_DARK, DIALOG, PHONE, Browser  # noqa: E402
+from browser import DESK, DESK_DARK, DIALOG, PHONE  # noqa: E402
 from console import WebCluster  # noqa: E402
+from filling import FormBrowser  # noqa: E402
 from harness import Client  # noqa: E402
 from shop import crowd, furnish  # noqa: E402
 
@@ -25,6 +26,18 @@ def take(page, folder, name):
     palette = picture.quantize(COLOURS, Image.Quantize.MEDIANCUT, dither=Image.Dither.NONE)
     palette.save(folder / f"{name}.png", optimize=True)
     print(folder / f"{name}.png")
+
+
+def resource_form(page: FormBrowser, directory: pathlib.Path) -> None:
+    page.press("web", within="#places")
+    page.press("Add a resource")
+    page.fill("Name", "php")
+    page.choose("Type", "systemd service")
+    page.fill("ServiceName", "php8.2-fpm")
+    page.tick("web-ip", "Depends on")
+    take(page, directory, "form")
+    page.press("Cancel")
+    page.press("Close")
 
 
 def small(page, folder):
@@ -41,6 +54,7 @@ def small(page, folder):
         take(page, folder, "preview")
         page.press("Leave it as it is")
         page.wear(DESK)
+        resource_form(page, folder)
         client.change("group.online", name="reports")
         cluster.script("kill", "n1")
         page.wait_text("1 group has failed", "postgres n1 → n3, away for", "everything stops")
@@ -81,6 +95,6 @@ def large(page, folder):
 if __name__ == "__main__":
     pictures = pathlib.Path(sys.argv[1])
     pictures.mkdir(exist_ok=True)
-    with Browser() as browser:
+    with FormBrowser() as browser:
         small(browser, pictures)
         large(browser, pictures)

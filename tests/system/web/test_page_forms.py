@@ -56,7 +56,7 @@ def test_an_edit_overwrites_no_change_of_somebody_else(web: Web, page: FormBrows
     change(web, "a", Description="theirs", RestartDelay="2s")
     page.wait_text("theirs", within="dialog:first-of-type")
     page.keys(Keys.ENTER)
-    assert "changed this to theirs" in page.error_at("Description")
+    assert "changed this to “theirs”" in page.error_at("Description")
     page.look_at("conflict")
     page.keys(Keys.ESCAPE)
     assert (page.value("Description"), page.focused()) == ("mine", "Cancel")
@@ -120,7 +120,7 @@ def test_a_deletion_takes_only_what_its_preview_has_shown(web: Web, page: FormBr
 def test_a_pasted_definition_reports_its_line_and_a_failed_start(
         cluster: WebCluster, web: Web, page: FormBrowser, tmp_path: pathlib.Path) -> None:
     page.open(web)
-    page.press("Paste a definition", within="main")
+    page.press("Paste definition", within="main")
     page.fill("Definition", '[group.bad]\nstate="on"')
     page.press("Preview")
     assert page.error_at("Definition").startswith("Line 2: state must be")
@@ -135,7 +135,7 @@ def test_a_pasted_definition_reports_its_line_and_a_failed_start(
 
     page.driver.execute_cdp_cmd("Browser.setDownloadBehavior",
                                 {"behavior": "allow", "downloadPath": str(tmp_path)})
-    page.press("Download the definition", within="main")
+    page.press("Download definition", within="main")
     text = cluster.cli("n1", "export").stdout
     wait_for(lambda: [file.read_text() for file in tmp_path.glob("*.toml")] == [text])
 
@@ -146,7 +146,7 @@ def test_an_operator_sees_no_button_that_edits(
     with Web(cluster, "n1", anonymous="operate") as limited:
         for subject in "group:theirs", "resource:g":
             page.open(limited, f"#why={subject}")
-            text = page.wait_text("Start…", "Download the definition")
+            text = page.wait_text("Start…", "Download definition")
             for label in "New group", "Paste", "Add a resource", "Edit…", "Delete…":
                 assert label not in text
         page.driver.get("about:blank")
@@ -185,6 +185,7 @@ def test_a_group_gets_a_free_name_nodes_in_order_and_copies(web: Web, page: Form
     assert "must be" in page.error_at("Priority")
     page.look_at("group-settings")
     page.fill("Priority", "high")
+    page.fill("GroupStartDelay", "2 s")
     page.preview()
     page.confirm("Create a/b c")
     page.press("Edit…")
@@ -192,7 +193,8 @@ def test_a_group_gets_a_free_name_nodes_in_order_and_copies(web: Web, page: Form
     page.preview("high → medium")
     page.confirm("Save a/b c")
     assert web.get(f"{API}/definition").json["group"]["a/b c"] == {
-        "state": "offline", "preferred": ["n3", "n1"], "starts-after": ["taken"], "copies": 2}
+        "state": "offline", "preferred": ["n3", "n1"], "starts-after": ["taken"], "copies": 2,
+        "GroupStartDelay": "2s"}
 
 
 @long
