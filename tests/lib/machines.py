@@ -73,6 +73,10 @@ for file in sys sysrq-trigger; do  # Those are of the machine below, too.
     mount --bind "$root/proc/$file" "$root/proc/$file"
     mount -o remount,bind,ro "$root/proc/$file"
 done
+if [ -e "$1/boot_id" ]; then
+    cat /proc/sys/kernel/random/uuid >"$1/boot_id"
+    mount --bind "$1/boot_id" "$root/proc/sys/kernel/random/boot_id"
+fi
 mount -t sysfs -o ro sysfs "$root/sys"
 mount -t cgroup2 cgroup2 "$root/sys/fs/cgroup"
 for folder in run tmp dev; do mount -t tmpfs -o mode=755 tmpfs "$root/$folder"; done
@@ -304,6 +308,11 @@ class Machine:
         self.try_run("systemctl", "reboot")
         self.ended()
         self.boot()
+
+    def use_own_boot_ids(self) -> None:
+        """Reboots it. From now on each boot has a new id, not that of the machine below."""
+        self.site.inside(self.folder / "boot_id").touch()
+        self.reboot()
 
     def forget_addresses(self) -> None:
         """Drops the floating addresses, as a real power cut does."""
