@@ -147,7 +147,7 @@ test-types:
 	@+$(SUBMAKE) MODE=release build bench-failover-programs
 	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release $(PYTEST) \
 	    -n 2 --dist loadgroup tests/machines/types tests/system/cluster/test_outcomes.py \
-	    tests/system/chaos/test_mixed.py
+	    tests/system/cluster/test_roll.py tests/system/chaos/test_mixed.py
 
 # `make test-times`: the tests that promise a time or keep a lease, held to that time and to the
 # profile's own lease. One at a time, for a quiet machine.

@@ -129,12 +129,12 @@ bool roll_had_no_failure(struct roll *r)
         bool is_changed = value_has_str(&r->record.done, node) ||
                           (r->record.step == ROLL_RESUME && has(e, "node", r->record.node.name));
 
-        if (!has(e, "object", "resource") || !is_changed ||
-            !has(e, "to", "Failed") || has(e, "from", "Failed"))
+        if (!has(e, "object", "resource") || !is_changed || !has(e, "to", "Failed") ||
+            has(e, "from", "Failed"))
             continue;
-        struct roll_finding f = about(
-            r, "resource-failed", "resource", e,
-            arena_printf(&r->poll, "has failed on %s after the command", node));
+        struct roll_finding f =
+            about(r, "resource-failed", "resource", e,
+                  arena_printf(&r->poll, "has failed on %s after the command", node));
         f.weight = FINDING_STOPS;
         return is_ignored(r, f);
     }
@@ -202,8 +202,7 @@ bool roll_can_drain(struct roll *r, const struct value *node)
     const struct value *step =
         TREE_OF(TREE_PAIR("method", tree_text("node.pause")),
                 TREE_PAIR("name", tree_text(tree_text_at(node, "name"))),
-                TREE_PAIR("drain", tree_bool(true)),
-                TREE_PAIR("flags", tree_uint(PAUSE_REMAIN)));
+                TREE_PAIR("drain", tree_bool(true)), TREE_PAIR("flags", tree_uint(PAUSE_REMAIN)));
     const struct value steps = {.type = VALUE_ARRAY, .len = 1, .items = step};
 
     if (value_number(node, "groups") == 0 || has(node, "drain", "in-progress"))

@@ -218,7 +218,7 @@ bool roll_is_free(struct roll *r)
     }
     const char *text = arena_printf(&r->poll, "process %d on %s is running a roll", (int)pid,
                                     tree_text_at(holder, "host"));
-    return roll_find(r, (struct roll_finding){
-                            FINDING_STOPS, "roll-running", tree_text_at(holder, "host"), text,
-                            "wait for that process, or stop it; if it is gone, add --force"});
+    return roll_find(
+        r, (struct roll_finding){FINDING_STOPS, "roll-running", tree_text_at(holder, "host"), text,
+                                 "wait for that process, or stop it; if it is gone, add --force"});
 }

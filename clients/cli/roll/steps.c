@@ -82,8 +82,24 @@ static bool found(const struct roll *r, const char *reason)
     return strcmp(r->finding.reason, reason) == 0;
 }
 
-/* Check that nothing has changed for --settle, and that all nodes have been alive since. A dead
- * node is Up until its lease expires, so each must renew it twice: one renewal may be old. */
+/* A dead node is Up until its lease expires, so each must renew it twice: one renewal may be old.
+ */
+static bool are_alive(struct roll *r, struct attempt *t)
+{
+    /* An idle cluster records renewals only while node.list is polled. */
+    bool all = roll_call(r, "node.list", false, NULL) != NULL;
+
+    for (uint32_t i = 0; i < r->nodes.len && i < NODES_MAX; i++) {
+        uint64_t renewal = value_number(&r->nodes.items[i], "renewal");
+
+        t->renewals[i].count += renewal != t->renewals[i].last; /* The first reading counts. */
+        t->renewals[i].last = renewal;
+        all &= t->renewals[i].count > 2 || !roll_node_is_up(&r->nodes.items[i]);
+    }
+    return all;
+}
+
+/* Check that nothing has changed for --settle, and before a command that all nodes are alive. */
 static bool has_settled(struct roll *r, struct attempt *t)
 {
     bool groups_count = !roll_lists(r->cli->options[OPTION_IGNORE], "group-pending");
@@ -98,15 +114,8 @@ static bool has_settled(struct roll *r, struct attempt *t)
         t->changes = changes;
         memset(t->renewals, 0, sizeof t->renewals);
     }
-    bool is_calm = now_ms - t->calm_ms >= r->settle_ms, are_alive = true;
-    for (uint32_t i = 0; is_calm && i < r->nodes.len && i < NODES_MAX; i++) {
-        uint64_t renewal = value_number(&r->nodes.items[i], "renewal");
-
-        t->renewals[i].count += renewal != t->renewals[i].last; /* The first reading counts. */
-        t->renewals[i].last = renewal;
-        are_alive &= t->renewals[i].count > 2 || !roll_node_is_up(&r->nodes.items[i]);
-    }
-    return (is_calm && (are_alive || r->record.step != ROLL_DRAIN)) ||
+    return (now_ms - t->calm_ms >= r->settle_ms &&
+            (r->record.step != ROLL_DRAIN || are_alive(r, t))) ||
            waits(r, "settling",
                  arena_printf(&r->poll, "the cluster must stay healthy for %s",
                               text_duration(&r->poll, r->settle_ms)),
@@ -147,8 +156,7 @@ static bool request_drain(struct roll *r, const struct value *node)
     /* A group that fails on its new node comes back, and a locked one stays. */
     const struct value *params =
         TREE_OF(TREE_PAIR("name", tree_text(r->record.node.name)),
-                TREE_PAIR("drain", tree_bool(true)),
-                TREE_PAIR("flags", tree_uint(PAUSE_REMAIN)));
+                TREE_PAIR("drain", tree_bool(true)), TREE_PAIR("flags", tree_uint(PAUSE_REMAIN)));
 
     if (value_is_true(node, "witness"))
         return true;
@@ -203,9 +211,9 @@ static bool step_command(struct roll *r, struct attempt *t)
     }
     next.step = ROLL_RETURN;
     next.node.stays_up = t->exit_status == STATUS_STAYS_UP && next.until != UNTIL_EXIT;
-    next.node.is_cut = (next.until == UNTIL_REBOOT && t->exit_status == STATUS_SSH_FAILED) ||
-                       (next.node.is_local &&
-                        (t->exit_status == 128 + SIGTERM || t->exit_status == 128 + SIGHUP));
+    next.node.is_cut =
+        (next.until == UNTIL_REBOOT && t->exit_status == STATUS_SSH_FAILED) ||
+        (next.node.is_local && (t->exit_status == 128 + SIGTERM || t->exit_status == 128 + SIGHUP));
     if (t->exit_status == 0 || next.node.stays_up || next.node.is_cut)
         return roll_save(r, &next);
     return stops(r, "command-failed",
@@ -253,8 +261,11 @@ static bool step_return(struct roll *r, struct attempt *t, const struct value *n
 
     next.step = ROLL_RESUME;
     next.node.index = value_number(r->status, "index");
-    if (!has_restarted(r, t, node) || !roll_is_healthy(r) || !has_settled(r, t) ||
-        !roll_save(r, &next))
+    if (!has_restarted(r, t, node))
+        return false;
+    /* The groups of another node that is down may need this one. The next step waits for both. */
+    bool is_fit = roll_is_healthy(r) || (found(r, "node-down") && roll_node_is_up(node));
+    if (!is_fit || !has_settled(r, t) || !roll_save(r, &next))
         return false;
     roll_print(r, "back", NULL,
                arena_printf(&r->poll, "up with version %s%s", text_field(&r->poll, node, "version"),

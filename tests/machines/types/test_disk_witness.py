@@ -1,5 +1,6 @@
 """Two nodes with their witness on a shared disk. Each test leaves three voters behind."""
 import contextlib
+import json
 import os
 
 import pytest
@@ -160,6 +161,16 @@ def test_a_preempted_witness_gives_its_host_no_majority(pair, disk):
     assert read(host) == "after"
     host.sh(f"kill -CONT {arbiter}")
     wait_for(lambda: not host.succeeds(f"kill -0 {witness}"), "the arbiter reaps it", PATIENCE)
+
+
+@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
+def test_a_roll_moves_the_witness_before_each_command(pair):
+    pair[0].holdfast("cluster", "roll", "--until", "exit", "--settle", "0", "--timeout", "100",
+                     "--", "sh", "-c", "holdfast --json cluster status >/tmp/roll.{node}")
+    assert pair[0].sh("ls /tmp/roll.*").split() == ["/tmp/roll.n1", "/tmp/roll.n2"]
+    for node, other in (("n1", "n2"), ("n2", "n1")):
+        witness = json.loads(pair[0].sh(f"cat /tmp/roll.{node}"))["witness"]
+        assert witness["votes"] and witness["host"] == other
 
 
 def test_a_stop_moves_the_witness_and_either_node_starts_alone(pair, disk):

@@ -9,7 +9,9 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from harness import BIN, ROOMY_LEASE_MS, Cluster, wait_for
+from harness import BIN, QUIET, ROOMY_LEASE_MS, Cluster, wait_for
+
+long = pytest.mark.skipif(not QUIET, reason="long: make test-types")
 
 # Reports its node on standard error, and exits with the status that the test writes to it.
 PLAYED = ["sh", "-c", 'echo {node} {address} $HOLDFAST_ROLL_NODE; read -r status; exit "$status"']
@@ -34,6 +36,7 @@ class Roll:
     def __init__(self, words: list[str]):
         self.process = subprocess.Popen(words, text=True, bufsize=1, stdin=subprocess.PIPE,
                                         stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        self.is_played = words[-1] == PLAYED[-1]
         self.lines: list[Any] = []
 
     def until(self, **fields: str) -> Any:
@@ -42,7 +45,7 @@ class Roll:
             self.lines.append(json.loads(line))
             if fields.items() <= self.lines[-1].items():
                 return self.lines[-1]
-            assert self.lines[-1]["event"] != "command" or "true" in str(self.process.args), line
+            assert self.lines[-1]["event"] != "command" or not self.is_played, line
         raise AssertionError(f"no {fields} in {self.lines}: {self.process.stderr.read()}")
 
     def command(self) -> str:
@@ -151,7 +154,7 @@ def machines(site: Site) -> Site:
     return site
 
 
-@pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGTERM])
+@pytest.mark.parametrize("number", [signal.SIGKILL, pytest.param(signal.SIGTERM, marks=long)])
 def test_it_continues_after_an_interruption_at_each_step(site: Site, number: int) -> None:
     def interrupt(roll: Roll) -> Roll:
         if number == signal.SIGKILL:
@@ -277,6 +280,37 @@ def test_a_dead_voter_does_not_count_while_its_lease_lasts(site: Site) -> None:
     assert site.paused() == []
 
 
+@long
+def test_it_goes_on_in_a_cluster_whose_log_rests(site: Site) -> None:
+    said = site.cluster.cli("n1", "cluster", "roll", "--until", "exit", "--nodes", "n2", "--",
+                            "echo", "for {node}").stdout
+    print(said)
+    assert "\nfor n2\n" in said and said.endswith("n2: done\nroll: finished n2\n")
+
+
+@long
+def test_the_loss_of_another_node_holds_it_up_but_frees_its_node(site: Site) -> None:
+    roll = site.quick("--", *PLAYED)
+    lost = "n2" if roll.command() == "n3" else "n3"
+    site.cluster.script("stop", lost)
+    roll.exit(0)
+    roll.until(step="resume", reason="node-down", subject=lost)
+    assert site.paused() == []
+    site.cluster.script("start", lost)
+    roll.command()
+
+
+@long
+def test_an_evicted_node_is_skipped(site: Site) -> None:
+    roll = site.roll("--until", "restart", "--nodes", "n2", "--", *PLAYED)
+    site.cluster.script("stop", roll.command())
+    roll.exit(0)
+    site.ask("node", "evict", "n2")
+    roll.until(event="skipped", node="n2")
+    assert roll.finishes() == []
+
+
+@long
 def test_two_nodes_need_a_witness_or_consent() -> None:
     with site_of(1) as site:
         site.quick("--", *NOTHING).fails("quorum-at-risk")
