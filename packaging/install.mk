@@ -5,6 +5,11 @@ LIBDIR     = $(PREFIX)/lib
 UNITDIR    = $(PREFIX)/lib/systemd/system
 MANDIR     = $(PREFIX)/share/man
 COMPLETION = $(PREFIX)/share/bash-completion/completions
+# Debian's zsh does not search /usr/share/zsh/site-functions, nor its fish /usr/local.
+ZSHDIR     = $(PREFIX)/share/zsh/$(if $(and $(filter /usr,$(PREFIX)),$(wildcard \
+    /etc/debian_version)),vendor-completions,site-functions)
+FISHDIR    = $(if $(and $(filter /usr/local,$(DESTDIR)$(PREFIX)),$(wildcard \
+    /etc/fish)),/etc/fish/completions,$(PREFIX)/share/fish/vendor_completions.d)
 SAMPLE     = $(PREFIX)/share/holdfast/holdfast.conf
 SHAREDIR   = $(patsubst %/,%,$(dir $(SAMPLE)))
 PRIVATEDIR = $(PREFIX)/lib/holdfast
@@ -18,7 +23,7 @@ PYTHONDIR  = $(eval PYTHONDIR := $(shell /usr/bin/python3 -c 'import site, sys; 
     known = [d for d in site.getsitepackages() if d.startswith(lib)]; \
     print((known or [lib + "python%d.%d/site-packages" % sys.version_info[:2]])[0])' $(PREFIX)))$(PYTHONDIR)
 # Make splits at spaces, so `make uninstall` would remove other files than it has installed.
-$(foreach name,DESTDIR PREFIX LIBDIR UNITDIR DOCDIR,$(if $(word 2,$($(name))),$(error \
+$(foreach name,DESTDIR PREFIX LIBDIR UNITDIR DOCDIR ZSHDIR FISHDIR,$(if $(word 2,$($(name))),$(error \
     $(name) has a space in it, which make cannot handle. Choose another directory)))
 
 # ------------------------------------------------------- what is installed
@@ -37,8 +42,11 @@ FILES_programs = \
     $(call into,755,$(DRIVERS),$(PRIVATEDIR)/drivers) \
     $(foreach verb,fence unfence,$(call as,755,packaging/drbd-handler,$(PRIVATEDIR)/drbd-$(verb)-peer)) \
     $(call into,755,$(wildcard clients/web/alerts/senders/*),$(PRIVATEDIR)/alerts) \
-    $(call as,644,$(OUT)/libclusapi.so,$(LIBDIR)/libclusapi.so.0) \
-    $(call as,644,packaging/completion/holdfast.bash-completion,$(COMPLETION)/holdfast)
+    $(call as,644,$(OUT)/libclusapi.so,$(LIBDIR)/libclusapi.so.0)
+FILES_completion = \
+    $(call as,644,packaging/completion/holdfast.bash-completion,$(COMPLETION)/holdfast) \
+    $(call as,644,packaging/completion/holdfast.zsh,$(ZSHDIR)/_holdfast) \
+    $(call into,644,packaging/completion/holdfast.fish,$(FISHDIR))
 FILES_faults = \
     $(call into,755,clients/faults/holdfast-faults,$(PREFIX)/bin) \
     $(call into,755,clients/faults/cluster,$(PRIVATEDIR)) \
@@ -67,7 +75,7 @@ FILES_examples = \
     $(call into,755,$(wildcard packaging/examples/*),$(SHAREDIR)) \
     $(call into,644,$(wildcard packaging/monitoring/*),$(SHAREDIR))
 FILES_ansible = $(call below,packaging/ansible/roles,$(wildcard packaging/ansible/roles/*/*/*),$(ROLESDIR))
-SETS := programs faults python docs headers services manuals examples ansible
+SETS := programs completion faults python docs headers services manuals examples ansible
 
 # ----------------------------------------------------------------- targets
 field = $(word $(1),$(subst |, ,$(2)))
@@ -91,6 +99,7 @@ install-build: build faults-build manuals
 install-files: $(SETS:%=install-%)
 	$(Q)ln -sf libclusapi.so.0 $(DESTDIR)$(LIBDIR)/libclusapi.so
 install-programs install-headers install-services: build
+install-programs: install-completion
 install-faults: faults-build
 install-manuals install-examples: manuals
 $(SETS:%=install-%): install-%:

@@ -36,7 +36,9 @@ static void offer_kind(struct completion *c, enum word_kind kind)
 
     if (kind == WORD_NEW_RESOURCE)
         c->after = "/";
-    if (c->reachable)
+    if (kind == WORD_FILE)
+        fputc('\n', c->cli->io->out);
+    else if (c->reachable)
         candidates_of_kind(&of, kind);
 }
 

@@ -85,6 +85,8 @@ fi
 /usr/lib64/pkgconfig/*
 /usr/share/ansible/roles/holdfast
 /usr/share/bash-completion/completions/*
+/usr/share/fish/vendor_completions.d/*
+/usr/share/zsh/site-functions/*
 /usr/share/holdfast
 %doc /usr/share/doc/holdfast
 %doc /usr/share/man/*/*

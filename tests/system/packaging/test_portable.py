@@ -136,6 +136,8 @@ def test_the_rpms_have_their_files_requirements_and_scriptlets(made, tmp_path):
     assert {"/usr/sbin/holdfastd", "/usr/bin/holdfast", "/usr/lib64/libclusapi.so.0",
             "/usr/lib/holdfast/drivers/script", "/usr/lib/holdfast/holdfast-web-login",
             "/usr/lib/systemd/system/holdfastd.service", "/usr/lib/sysusers.d/holdfast.conf",
+            "/usr/share/zsh/site-functions/_holdfast",
+            "/usr/share/fish/vendor_completions.d/holdfast.fish",
             "/usr/share/man/man8/holdfastd.8.gz",
             "/usr/share/doc/holdfast/docs/reference/packages.md",
             "/usr/share/licenses/holdfast/NOTICE"} <= files
