@@ -168,7 +168,7 @@ CLUSAPI    := $(call whole,clients/clusapi)
 DAEMON      := $(NODE) $(API) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
 DAEMON_LIBS := raft ini z uv tls
 CLIENT      := $(DEFINITION) $(COMMON) $(API) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
-CLI_LIBS    := tls expat
+CLI_LIBS    := tls expat z
 WEB_LIBS    := http ini z tls
 PAGE        := $(BUILD)/clients/web/page.o $(BUILD)/clients/web/schemas.o
 DRIVERS     := $(DRIVER_NAMES:%=$(OUT)/drivers/%)

@@ -25,6 +25,7 @@
 #include "node/host/notify.h"
 #include "node/membership/voters.h"
 #include "node/peers/farewell.h"
+#include "node/report/collector.h"
 #include "node/salvage.h"
 #include "node/server/limits.h"
 #include "node/witness/arbiter.h"
@@ -159,7 +160,7 @@ static bool library_fits(void)
     return false;
 }
 
-enum role { ROLE_SUPERVISOR, ROLE_DAEMON, ROLE_ARBITER, ROLE_WITNESS_STEP };
+enum role { ROLE_SUPERVISOR, ROLE_DAEMON, ROLE_COLLECTOR, ROLE_ARBITER, ROLE_WITNESS_STEP };
 
 /* Run the node until it is told to stop. `log_format` is that of the arguments, or NULL. Returns
  * the exit status. */
@@ -298,6 +299,7 @@ static const struct option options[] = {
     {"yes", no_argument, NULL, 'y'},
     {"witness-arbiter", no_argument, NULL, 'A'}, /* Only the daemon uses these two. */
     {"witness-step", no_argument, NULL, 'W'},
+    {"report", no_argument, NULL, 'R'}, /* For `holdfast report`. */
     {"help", no_argument, NULL, 'h'},
     {"version", no_argument, NULL, 'V'},
     {0},
@@ -332,6 +334,9 @@ int main(int argc, char **argv)
             break;
         case 'W':
             role = ROLE_WITNESS_STEP;
+            break;
+        case 'R':
+            role = ROLE_COLLECTOR;
             break;
         case 'F':
             log_format = optarg;
@@ -377,6 +382,8 @@ int main(int argc, char **argv)
         fputs("holdfastd: --config FILE is needed to run a node; try holdfastd --help\n", stderr);
         return 2;
     }
+    if (role == ROLE_COLLECTOR)
+        return collector_run(path);
     if (config_load(path, stderr, &config) != 0)
         return EXIT_CONFIG;
     if (print) {

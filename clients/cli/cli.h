@@ -99,6 +99,7 @@ enum option_id {
     OPTION_GROUP,
     OPTION_FOLLOW,
     OPTION_SINCE,
+    OPTION_OUTPUT,
     OPTION_LIMIT,
     OPTION_VERBOSE,
     OPTION_BEST_NODE,
@@ -293,7 +294,8 @@ enum option_id option_named(const char *word, const char **ret_value);
 /* Print the help for what is named in `cli`: everything, a noun, or one command. */
 void cli_help(const struct cli *cli, FILE *to);
 
-/* Print the words that may replace the last of `words`, one per line. */
+/* Print the words that may replace the last of `words`, one per line. An empty line asks the shell
+ * to offer files. */
 void cli_complete(struct cli *cli, int count, char *const words[]);
 
 /* ----------------------------------------------------------------- errors */

@@ -3,6 +3,7 @@
 #include "clients/cli/cli.h"
 #include "clients/cli/roll/roll.h"
 #include "clients/cli/routines/commands.h"
+#include "clients/cli/report/report.h"
 #include "clients/cli/verbs/attribute.h"
 #include "clients/cli/verbs/disk.h"
 #include "clients/cli/verbs/validate.h"
@@ -13,6 +14,10 @@
 static const char export_notes[] =
     "Prints TOML, omitting defaults and masking secrets. Name groups to export only those.\n"
     "  holdfast export >cluster.toml\n";
+
+static const char report_notes[] =
+    "Collects configuration, state, events and logs from all reachable nodes, and lists what is\n"
+    "missing. Needs full access, but no quorum. If the local daemon is down, reads its files.\n";
 
 static const char import_notes[] =
     "Prints a definition file, and on standard error a report of what differs. Needs no cluster,\n"
@@ -480,6 +485,10 @@ const struct command commands[] = {
 
     {"why", NULL, "explain an object's state and placement", WORD_ANYTHING, REST_NONE,
      OPTIONS(OPTION_STALE), NULL, why_notes, run_why},
+
+    {"report", NULL, "write an archive for a bug report, without secrets", WORD_NONE, REST_NONE,
+     OPTIONS(OPTION_SINCE, OPTION_UNTIL, OPTION_OUTPUT, OPTION_FORCE, OPTION_CONFIG), NULL,
+     report_notes, run_report},
 
     {"replay", NULL, "show a past cluster state", WORD_NONE, REST_NONE,
      OPTIONS(OPTION_AT, OPTION_VERBOSE), OPTIONS(OPTION_AT), replay_notes, run_replay},

@@ -91,6 +91,8 @@ static const char *argument_text(const struct command *c, unsigned id)
 {
     bool is_group = id == OPTION_TO && c != NULL && c->run == run_resource_move;
 
+    if ((id == OPTION_SINCE || id == OPTION_UNTIL) && c != NULL && strcmp(c->noun, "report") == 0)
+        return "TIME";
     return is_group ? "GROUP" : option_specs[id].argument;
 }
 

@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "groupmgr/groupmgr.h"
+#include "node/config/known_keys.h"
 #include "node/config/config_private.h"
 #include "resources/os/watchdog_list.h"
 
@@ -382,6 +383,14 @@ int config_on_key(void *user, const char *section, const char *name, const char 
     else
         config_complain(l, l->line, "there is no section [%s]", section);
     return 1;
+}
+
+bool config_has_key(const char *section, const char *name)
+{
+    for (unsigned i = 0; i < KEY_COUNT; i++)
+        if (strcmp(keys[i].section, section) == 0 && strcmp(keys[i].name, name) == 0)
+            return true;
+    return false;
 }
 
 unsigned config_line_of(const struct loading *l, const char *section, const char *name)

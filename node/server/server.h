@@ -65,6 +65,7 @@ struct api {
     struct audit_log *journal;
     struct risk *risk;
     struct validator *validator;
+    struct report_job *report; /* node/report/job.h; NULL: none. */
     struct recent_callers seen;
     struct rights_recheck second_look;
     struct loop_timer dismiss_timer;  /* Runs while a dismissed connection waits for its answers. */

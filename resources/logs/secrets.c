@@ -189,6 +189,56 @@ void log_secrets_mark(const struct log_secrets *set, struct secret_marks *m)
     }
 }
 
+/* The sets that have a piece of one length, chained by filter_of(), which needs no salt. */
+struct holder {
+    const struct log_secrets *set;
+    const struct holder *next;
+};
+
+static void mark_held(const struct holder *const *holders, size_t len, struct secret_marks *m)
+{
+    uint64_t hash = 0, leaving = 1;
+
+    for (size_t i = 0; i < len; i++)
+        leaving *= ROLLING_FACTOR;
+    for (size_t i = 0; i < m->len; i++) {
+        if (i >= len)
+            hash -= (unsigned char)m->text[i - len] * leaving;
+        hash = rolled(hash, m->text[i]);
+        for (const struct holder *h = holders[filter_of(hash)]; h != NULL; h = h->next)
+            if (i + 1 >= len && has(h->set, print_of(h->set, len, hash))) {
+                memset(m->marked + i + 1 - len, true, len);
+                break;
+            }
+    }
+}
+
+void log_secrets_mark_all(const struct log_secrets *sets, size_t count, struct secret_marks *m)
+{
+    const struct holder **by_len[SECRET_PIECE_BYTES_MAX + 1] = {0};
+    struct arena a = {0};
+
+    for (size_t k = 0; k < count; k++)
+        for (size_t i = 0; i < count_of(&sets[k]); i++) {
+            uint64_t print = prints_of(&sets[k])[i];
+            size_t len = len_in(print), filter = print >> CHECK_BITS & ((1 << FILTER_BITS) - 1);
+
+            if (len > SECRET_PIECE_BYTES_MAX)
+                continue;
+            if (by_len[len] == NULL)
+                by_len[len] = arena_alloc(&a, sizeof(void *) << FILTER_BITS);
+            if (by_len[len][filter] != NULL && by_len[len][filter]->set == &sets[k])
+                continue;
+            struct holder *h = arena_alloc(&a, sizeof *h);
+            *h = (struct holder){&sets[k], by_len[len][filter]};
+            by_len[len][filter] = h;
+        }
+    for (size_t len = SECRET_STRUCK_BYTES_MIN; len <= SECRET_PIECE_BYTES_MAX; len++)
+        if (by_len[len] != NULL)
+            mark_held(by_len[len], len, m);
+    arena_release(&a);
+}
+
 /* ------------------------------------------------------------------ the file */
 
 /* *ret_len is the length of the file without a part that a crash or a full disk has left. */

@@ -31,5 +31,7 @@ void log_secrets_add(struct log_secrets *set, const struct secrets *s);
 void log_secrets_release(struct log_secrets *set);
 /* Do what secret_mark() does for each secret of `set`. */
 void log_secrets_mark(const struct log_secrets *set, struct secret_marks *m);
+/* Do the same for `count` sets, with one pass for each length of a piece, however many sets. */
+void log_secrets_mark_all(const struct log_secrets *sets, size_t count, struct secret_marks *m);
 
 #endif

@@ -32,6 +32,7 @@ KINDS = {
     "node.list": Kind.READS,
     "node.get": Kind.READS,
     "node.metrics": Kind.READS,
+    "node.report": Kind.READS,
     "node.pause": Kind.COMMAND,
     "node.resume": Kind.COMMAND,
     "node.evict": Kind.COMMAND,
@@ -188,6 +189,27 @@ class NodeCalls(Family[Read, Changed]):
 
     def metrics(self, *, after: int | None = None, stale: bool | None = None) -> Read:
         return self._read("node.metrics", {"after": after, "stale": stale})
+
+    def report(
+        self,
+        id: int,
+        *,
+        name: str | None = None,
+        offset: int | None = None,
+        since_ms: int | None = None,
+        until_ms: int | None = None,
+        definition: bytes | None = None,
+        stale: bool | None = None,
+    ) -> Read:
+        return self._read("node.report", {
+            "id": id,
+            "name": name,
+            "offset": offset,
+            "since_ms": since_ms,
+            "until_ms": until_ms,
+            "definition": definition,
+            "stale": stale,
+        })
 
     def pause(
         self,

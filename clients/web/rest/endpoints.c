@@ -185,6 +185,7 @@ const struct unrouted unrouted_calls[] = {
     {"witness.step", "formats a disk, as a part of `holdfast cluster witness`"},
     {"attribute.view", "is for a process of the node itself"},
     {"witness.poll", "is for a process of the node itself"},
+    {"node.report", "is a part of `holdfast report`"},
     {"node.rekey", "rotates the key that identifies a node, and has no dry run"},
     {"node.down", "is only a step of POST /whatif"},
     {"resource.predict_guard", "is part of the answers to plans and creations"},

@@ -24,7 +24,7 @@ Test(complete, offers_nouns_verbs_and_options)
            "cluster\nnode\ngroup\nresource\noperation\nwait\nfence\ndisk\naccess\ntoken\nwhoami\n"
            "user\nlogin\nlogout\nnetwork\nattribute\nregistry\ntype\nexport\nimport\n"
            "plan\napply\n"
-           "watch\nevents\nstories\nwhy\nreplay\nwhat-if\n",
+           "watch\nevents\nstories\nwhy\nreport\nreplay\nwhat-if\n",
            "");
     OFFERS(NULL, "group\n", "--json", "g");
     OFFERS(NULL, "online\noffline\n", "group", "o");

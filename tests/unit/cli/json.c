@@ -126,6 +126,8 @@ Test(json, every_command_is_covered_here)
         found = found || strncmp(commands[i].noun, "log", 3) == 0 ||
                 commands[i].run == run_node_invite || commands[i].run == run_user_invite ||
                 commands[i].run == run_node_rekey;
+        /* This one writes a file: tests/system/security/test_report.py. */
+        found = found || strcmp(commands[i].noun, "report") == 0;
         /* These need a file: tests/system/cluster/test_definitions.py. */
         found = found || commands[i].operand == WORD_FILE;
         for (size_t k = 0; k < sizeof lines / sizeof lines[0]; k++)

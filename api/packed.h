@@ -1,0 +1,14 @@
+/* Compresses bytes in memory, in the format of zlib. Any thread. */
+#ifndef HOLDFAST_API_PACKED_H
+#define HOLDFAST_API_PACKED_H
+
+#include <stdbool.h>
+
+#include "base/bytes.h"
+
+/* Append the packed form of `plain`, which is below 2 GiB, to `out`. */
+void packed_write(const struct bytes *plain, struct bytes *out);
+/* Unpack `data` into the empty `out`. False: it is damaged, or longer than `bytes_max`. */
+bool packed_read(const uint8_t *data, size_t len, size_t bytes_max, struct bytes *out);
+
+#endif

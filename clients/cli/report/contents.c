@@ -1,0 +1,173 @@
+/* Turns the nodes' parts into the files of the archive, and lists what is missing. */
+#include <ctype.h>
+
+#include "api/report.h"
+#include "base/clock.h"
+#include "base/error.h"
+#include "api/packed.h"
+#include "base/version.h"
+#include "clients/cli/report/private.h"
+#include "clients/definition/toml.h"
+#include "net/msgpack.h"
+
+static struct value kept_text(struct bug_report *r, const char *text)
+{
+    return tree_text(text != NULL ? arena_printf(&r->cli->arena, "%s", text) : NULL);
+}
+
+static void note(struct bug_report *r, const char *node, const char *reason, const char *subject,
+                 const char *text)
+{
+    struct arena *a = &r->cli->arena;
+    struct value item = tree_map_of(a, "node", kept_text(r, node));
+
+    tree_put(a, &item, "reason", kept_text(r, reason));
+    tree_put(a, &item, "subject", kept_text(r, subject));
+    tree_put(a, &item, "text", kept_text(r, text));
+    tree_append(a, &r->missing, item);
+}
+
+/* Percent-encode `name`, so that no name from a node leads out of the archive's directory. */
+static const char *safe_name(struct arena *a, const char *name, const char *allowed)
+{
+    char *safe = arena_alloc(a, 3 * strlen(name) + 1), *to = safe;
+
+    for (const char *at = name; *at != '\0'; at++) {
+        unsigned char c = (unsigned char)*at;
+        bool is_first = at == name || at[-1] == '/';
+
+        if (c > 0x7f || isalnum(c) || c == '_' || (!is_first && strchr(allowed, c) != NULL))
+            *to++ = *at;
+        else
+            to += snprintf(to, 4, "%%%02X", c);
+    }
+    return safe;
+}
+
+static bool unpack(const struct value *record, const char *key, struct bytes *out)
+{
+    const uint8_t *packed;
+    size_t len;
+
+    bytes_clear(out);
+    return value_get_bin(record, key, &packed, &len) &&
+           packed_read(packed, len, REPORT_FILE_BYTES_MAX, out);
+}
+
+static void add_record(struct bug_report *r, const char *node, const struct value *record,
+                       struct arena *a)
+{
+    const char *file = tree_text_at(record, "file");
+    struct bytes content = BYTES_INIT;
+    const struct value *tree;
+
+    if (file[0] != '\0' && unpack(record, "packed", &content)) {
+        archive_add(&r->archive,
+                    arena_printf(a, "%s/nodes/%s/%s", r->name, safe_name(a, node, ".-"),
+                                 safe_name(a, file, ".-~/")),
+                    &content);
+    } else if (file[0] != '\0') {
+        note(r, node, "unreadable", file, "The node has sent damaged data.");
+    } else if (!r->has_definition && unpack(record, "definition", &content) &&
+               msgpack_read(content.data, content.len, a, &tree) == 0 && tree->type == VALUE_MAP) {
+        bytes_clear(&content);
+        toml_write(tree, &content);
+        archive_add(&r->archive, arena_printf(a, "%s/definition.toml", r->name), &content);
+        r->has_definition = true;
+    } else if (value_get(record, "reason") != NULL) {
+        note(r, node, tree_text_at(record, "reason"), tree_text_at(record, "subject"),
+             tree_text_at(record, "text"));
+    }
+    bytes_release(&content);
+}
+
+/* Without a daemon, only the configuration file shows which nodes are missing. */
+static void add_unasked_peers(struct bug_report *r, const struct value *head)
+{
+    struct value peers = tree_array_at(head, "peers");
+
+    note(r, NULL, "local-only", "nodes",
+         "Only this machine was read. For the other nodes, run `holdfast report` on one whose "
+         "daemon runs this release.");
+    for (uint32_t i = 0; i < peers.len; i++)
+        if (peers.items[i].type == VALUE_STR)
+            tree_put(&r->cli->arena, &r->absent, kept_text(r, peers.items[i].str).str,
+                     tree_uint(ERROR_HOST_NODE_NOT_AVAILABLE));
+}
+
+static const struct value *next_record(const struct bytes *part, size_t *at, struct arena *a)
+{
+    struct msgpack_scan scan = {0};
+    const struct value *record;
+
+    if (*at == part->len ||
+        msgpack_scan(&scan, part->data + *at, part->len - *at, part->len) != MSGPACK_SCAN_DONE ||
+        msgpack_read(part->data + *at, scan.position, a, &record) != 0)
+        return NULL;
+    *at += scan.position;
+    return record;
+}
+
+void contents_add_part(struct bug_report *r, const char *node, const struct bytes *part)
+{
+    struct arena a = {0};
+    size_t at = 0;
+    const struct value *record = next_record(part, &at, &a);
+
+    if (node == NULL && r->nodes.len == 0 && r->absent.len == 0)
+        add_unasked_peers(r, record);
+    if (node == NULL)
+        node = tree_text_at(record, "node");
+    if (!value_has_str(&r->nodes, node)) {
+        tree_append(&r->cli->arena, &r->nodes, kept_text(r, node));
+        for (; record != NULL && !value_is_true(record, "end"); record = next_record(part, &at, &a))
+            add_record(r, node, record, &a);
+        if (record == NULL)
+            note(r, node, "interrupted", node,
+                 "The node has delivered only some of its files. Check that its disks respond, and "
+                 "try again with a shorter span.");
+    }
+    arena_release(&a);
+}
+
+static void note_absent(struct bug_report *r, const char *node, uint32_t code)
+{
+    if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 3) */
+        note(r, node, "older-release", node,
+             "The node's release cannot send a report. Upgrade it, or copy its logs manually.");
+    else if (code == ERROR_HOST_NODE_NOT_AVAILABLE)
+        note(r, node, "unreachable", node,
+             "The node was not reached. Run `holdfast report` there, even if its daemon is down.");
+    else
+        note(r, node, "failed", node,
+             arena_printf(&r->cli->arena,
+                          "The node has sent nothing: %s. Run `holdfast report` there.",
+                          error_text(code)));
+}
+
+struct value contents_finish(struct bug_report *r)
+{
+    struct arena *a = &r->cli->arena;
+    struct value manifest = tree_map_of(a, "version", tree_text(HOLDFAST_VERSION));
+    struct bytes text = BYTES_INIT;
+    struct json_sink j;
+
+    for (uint32_t i = 0; i < r->absent.len; i++)
+        if (!value_has_str(&r->nodes, r->absent.pairs[i].key.str))
+            note_absent(r, r->absent.pairs[i].key.str, (uint32_t)r->absent.pairs[i].value.uint);
+    if (!r->has_definition)
+        note(r, NULL, "no-state", "definition.toml",
+             "The contacted node could not supply the definition. Try another node.");
+    tree_sort(&r->nodes);
+    tree_put(a, &manifest, "since_ms", tree_uint(r->since_ms));
+    tree_put(a, &manifest, "until_ms", tree_uint(r->until_ms != 0 ? r->until_ms : clock_wall_ms()));
+    tree_put(a, &manifest, "nodes", r->nodes);
+    tree_put(a, &manifest, "missing", r->missing);
+    json_sink_init(&j, &text);
+    j.style = JSON_STYLE_INDENTED;
+    sink_value(&j.sink, &manifest);
+    bytes_append(&text, "\n", 1);
+    archive_add(&r->archive, arena_printf(a, "%s/manifest.json", r->name), &text);
+    bytes_release(&text);
+    return manifest;
+}

@@ -1,0 +1,270 @@
+/* Gets the nodes' parts: through the contacted daemon, or from a collector on this machine. */
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#include "api/report.h"
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/file.h"
+#include "api/packed.h"
+#include "base/text.h"
+#include "clients/cli/report/private.h"
+#include "clients/definition/remote.h"
+#include "net/msgpack.h"
+
+enum {
+    POLL_MS = 50,
+    ANSWER_MS = 10000,
+    DIAL_MS = 3000, /* Nodes connect to each other on demand. */
+    DEFINITION_BYTES_MAX = 3 << 20,
+};
+
+/* Make a call with a time limit of its own, so that a hung daemon leaves time for the rest. */
+static uint32_t ask(struct bug_report *r, struct call *call, struct arena *a,
+                    const struct value **ret)
+{
+    uint64_t limit_ms = clock_boot_ms() + ANSWER_MS;
+
+    r->cli->deadline_ms = limit_ms < r->deadline_ms ? limit_ms : r->deadline_ms;
+    r->cli->quiet = true;
+    int status = cli_call(r->cli, call, NULL, a, ret);
+    r->cli->quiet = false;
+    if (status == CLI_DONE || r->cli->refused != 0)
+        return r->cli->refused;
+    return status == CLI_TIMED_OUT ? ERROR_TIMEOUT : RPC_S_SERVER_UNAVAILABLE;
+}
+
+/* ------------------------------------------------------------- the definition */
+
+static bool on_call(struct remote *remote, struct remote_call *wanted, struct arena *a,
+                    const struct value **ret)
+{
+    struct call call;
+
+    call_init(&call, wanted->method, false);
+    for (uint32_t i = 0; i < wanted->params.len; i++)
+        sink_value(call_value(&call, wanted->params.pairs[i].key.str),
+                   &wanted->params.pairs[i].value);
+    uint32_t code = ask(remote->data, &call, a, ret);
+    if (wanted->tolerates != NULL && wanted->tolerates(code))
+        wanted->refused = code;
+    return code == 0;
+}
+
+/* The manifest notes that the definition is missing. */
+static void on_refusal(struct remote *remote, const char *about, uint32_t code, const char *cause,
+                       const char *remedy)
+{
+    (void)remote;
+    (void)about;
+    (void)code;
+    (void)cause;
+    (void)remedy;
+}
+
+static void export_definition(struct bug_report *r)
+{
+    struct remote remote = {
+        .call = on_call, .refuse = on_refusal, .data = r, .arena = &r->cli->arena, .stale = true};
+    struct bytes plain = BYTES_INIT;
+    struct msgpack_sink m;
+    struct value tree;
+
+    if (!remote_export(&remote, NULL, 0, &tree, NULL))
+        return;
+    msgpack_sink_init(&m, &plain);
+    sink_value(&m.sink, &tree);
+    packed_write(&plain, &r->definition);
+    if (r->definition.len > DEFINITION_BYTES_MAX)
+        bytes_clear(&r->definition);
+    bytes_release(&plain);
+}
+
+/* ---------------------------------------------------------------- the cluster */
+
+struct transfer {
+    const char *node; /* NULL: the contacted node, before its first answer. */
+    uint64_t id, failing_since_ms;
+    struct bytes part;
+    bool is_over;
+    struct transfer *next;
+};
+
+static void add_transfer(struct bug_report *r, struct transfer *t, const char *node)
+{
+    struct arena *a = &r->cli->arena;
+
+    for (; !name_equal(t->node, node); t = t->next)
+        if (t->next == NULL) {
+            t->next = arena_alloc(a, sizeof *t);
+            *t->next = (struct transfer){.node = arena_printf(a, "%s", node), .id = t->id};
+        }
+}
+
+/* Any node may know members that the contacted one does not. */
+static void take_piece(struct bug_report *r, struct transfer *first, struct transfer *t,
+                       const struct value *answer)
+{
+    struct value nodes = tree_array_at(answer, "nodes");
+    const uint8_t *data;
+    size_t len;
+
+    if (t->node == NULL)
+        t->node = arena_printf(&r->cli->arena, "%s", tree_text_at(answer, "node"));
+    for (uint32_t i = 0; i < nodes.len; i++)
+        if (nodes.items[i].type == VALUE_STR)
+            add_transfer(r, first, nodes.items[i].str);
+    bool has_data = value_get_bin(answer, "data", &data, &len);
+    if (has_data)
+        bytes_append(&t->part, data, len);
+    t->failing_since_ms = 0;
+    t->is_over = !has_data || value_is_true(answer, "done") || t->part.len > REPORT_PART_BYTES_MAX;
+}
+
+static uint32_t ask_piece(struct bug_report *r, struct transfer *first, struct transfer *t)
+{
+    uint64_t asked_ms = clock_boot_ms();
+    const struct value *answer;
+    struct arena a = {0};
+    struct call call;
+
+    if (asked_ms >= r->deadline_ms) {
+        t->is_over = true;
+        return ERROR_TIMEOUT;
+    }
+    call_init(&call, "node.report", false);
+    call_uint(&call, "id", t->id);
+    call_str(&call, "name", t->node);
+    call_uint(&call, "offset", t->part.len);
+    call_uint(&call, "since_ms", r->since_ms);
+    if (r->until_ms != 0)
+        call_uint(&call, "until_ms", r->until_ms);
+    if (t->node == NULL && r->definition.len > 0)
+        sink_bin(call_value(&call, "definition"), r->definition.data, r->definition.len);
+    uint32_t code = ask(r, &call, &a, &answer);
+    if (code == 0) {
+        take_piece(r, first, t, answer);
+    } else if (code == ERROR_HOST_NODE_NOT_AVAILABLE) {
+        t->failing_since_ms = t->failing_since_ms != 0 ? t->failing_since_ms : asked_ms;
+        t->is_over = clock_boot_ms() - t->failing_since_ms >= DIAL_MS;
+    } else {
+        t->is_over = code != ERROR_BUSY;
+    }
+    arena_release(&a);
+    return code;
+}
+
+static void finish(struct bug_report *r, struct transfer *t, uint32_t code)
+{
+    if (t->part.len > 0)
+        contents_add_part(r, t->node, &t->part);
+    else
+        tree_put(&r->cli->arena, &r->absent, t->node,
+                 tree_uint(code != 0 ? code : ERROR_GEN_FAILURE));
+    bytes_release(&t->part);
+}
+
+/* All nodes collect at the same time, and are asked in turn for one piece each. */
+static uint32_t transfer_all(struct bug_report *r)
+{
+    struct transfer first = {.id = request_new_client_id()};
+
+    for (bool waits = true; waits;) {
+        bool has_progress = false;
+
+        waits = false;
+        for (struct transfer *t = &first; t != NULL; t = t->next) {
+            if (t->is_over)
+                continue;
+            size_t before = t->part.len;
+            uint32_t code = ask_piece(r, &first, t);
+            has_progress |= t->part.len > before;
+            waits |= !t->is_over;
+            if (t->is_over && t->node == NULL)
+                return code;
+            if (t->is_over)
+                finish(r, t, code);
+        }
+        if (waits && !has_progress)
+            sleep_ms(POLL_MS);
+    }
+    return 0;
+}
+
+uint32_t fetch_cluster(struct bug_report *r)
+{
+    const struct value *settings;
+    struct call call;
+
+    call_init(&call, "cluster.get", false);
+    call_true(&call, "stale");
+    uint32_t code = ask(r, &call, &r->cli->arena, &settings);
+    if (code != 0)
+        return code;
+    /* An unread replica would give an empty definition. */
+    if (!replica_is_unread(value_get(settings, "copy")))
+        export_definition(r);
+    return transfer_all(r);
+}
+
+/* --------------------------------------------------------------- this machine */
+
+static bool write_request(const struct bug_report *r, int fd)
+{
+    struct bytes request = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &request);
+    sink_map(&m.sink, r->definition.len > 0 ? 3 : 2);
+    sink_kv_uint(&m.sink, "since_ms", r->since_ms);
+    sink_kv_uint(&m.sink, "until_ms", r->until_ms != 0 ? r->until_ms : UINT64_MAX);
+    if (r->definition.len > 0)
+        sink_kv_bin(&m.sink, "definition", r->definition.data, r->definition.len);
+    bool written = file_write_all(fd, request.data, request.len) && lseek(fd, 0, SEEK_SET) == 0;
+    bytes_release(&request);
+    return written;
+}
+
+/* Returns the exit status, or -1. A collector on a hung disk may not die, so it is not awaited. */
+static int await_collector(pid_t pid, uint64_t deadline_ms)
+{
+    int status = -1;
+
+    while (waitpid(pid, &status, WNOHANG) == 0) {
+        if (clock_boot_ms() >= deadline_ms) {
+            kill(pid, SIGKILL);
+            return -1;
+        }
+        sleep_ms(POLL_MS);
+    }
+    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}
+
+uint32_t fetch_local(struct bug_report *r, const char *holdfastd, const char *config)
+{
+    int input = memfd_create("request", MFD_CLOEXEC), output = memfd_create("part", MFD_CLOEXEC);
+    pid_t pid = input >= 0 && output >= 0 && write_request(r, input) ? fork() : -1;
+    struct bytes part = BYTES_INIT;
+
+    if (pid == 0) {
+        dup2(input, STDIN_FILENO);
+        dup2(output, STDOUT_FILENO);
+        execlp(holdfastd, holdfastd, "--report", "--config", config, (char *)NULL);
+        _exit(EX_UNAVAILABLE);
+    }
+    int status = pid > 0 ? await_collector(pid, r->deadline_ms) : -1;
+    uint32_t code = status == EX_NOPERM ? ERROR_ACCESS_DENIED : ERROR_GEN_FAILURE;
+    if (pid > 0 && lseek(output, 0, SEEK_SET) == 0)
+        file_load_fd(output, REPORT_PART_BYTES_MAX, &part);
+    if (part.len > 0) {
+        contents_add_part(r, NULL, &part);
+        code = 0;
+    }
+    bytes_release(&part);
+    close(input);
+    close(output);
+    return code;
+}

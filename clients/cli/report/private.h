@@ -1,0 +1,32 @@
+#ifndef HOLDFAST_CLIENTS_CLI_REPORT_PRIVATE_H
+#define HOLDFAST_CLIENTS_CLI_REPORT_PRIVATE_H
+
+#include "clients/cli/call/call.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/report/archive.h"
+
+/* One run of the command. Texts and trees are in the arena of `cli`. */
+struct bug_report {
+    struct cli *cli;
+    const char *name;            /* Of the archive's top directory. */
+    uint64_t since_ms, until_ms; /* until_ms 0: the span has no end. */
+    uint64_t deadline_ms;        /* Of clock_boot_ms(). */
+    struct bytes definition;     /* Packed, and not yet redacted; empty: there is none. */
+    struct archive archive;
+    bool has_definition;  /* In the archive. */
+    struct value nodes;   /* The names of the nodes whose part is in the archive. */
+    struct value absent;  /* A map from the names of other nodes to why, as an error code. */
+    struct value missing; /* An array of {node, reason, subject, text}. */
+};
+
+/* contents.c. `node` NULL: the part is of this machine, and names its node. */
+void contents_add_part(struct bug_report *r, const char *node, const struct bytes *part);
+/* Complete `missing`, add the manifest to the archive, and return the manifest. */
+struct value contents_finish(struct bug_report *r);
+
+/* fetch.c. Both report nothing. fetch_cluster() returns 0, or the error of the contacted node.
+ * fetch_local() returns 0, or why the collector has delivered nothing. */
+uint32_t fetch_cluster(struct bug_report *r);
+uint32_t fetch_local(struct bug_report *r, const char *holdfastd, const char *config);
+
+#endif

@@ -1,0 +1,199 @@
+#include "clients/cli/report/report.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/text.h"
+#include "clients/cli/call/connect.h"
+#include "clients/cli/report/private.h"
+#include "clients/cli/setup/join.h"
+
+enum { SPAN_MS = 24 * 3600 * 1000, TIMEOUT_MS = 120000, NOTES_SHOWN = 20 };
+
+static bool read_time(struct cli *cli, enum option_id id, uint64_t *ret_ms)
+{
+    struct moment m;
+
+    if (!cli_has(cli, id))
+        return true;
+    if (moment_parse(cli->options[id], clock_wall_ms(), &m) && !m.is_index) {
+        *ret_ms = m.value;
+        return true;
+    }
+    cli_usage(cli, "--%s %s: not a time like 2026-01-31T15:04:05, 15:04 or -2h",
+              option_specs[id].name, cli->options[id]);
+    return false;
+}
+
+static int read_span(struct bug_report *r)
+{
+    uint64_t now_ms = clock_wall_ms(), end_ms = now_ms;
+
+    if (!read_time(r->cli, OPTION_UNTIL, &end_ms))
+        return CLI_USAGE;
+    /* Without --until the span is open, since a node's clock may be ahead. */
+    r->until_ms = cli_has(r->cli, OPTION_UNTIL) ? end_ms : 0;
+    end_ms = end_ms < now_ms ? end_ms : now_ms;
+    r->since_ms = end_ms > SPAN_MS ? end_ms - SPAN_MS : 0;
+    if (!read_time(r->cli, OPTION_SINCE, &r->since_ms))
+        return CLI_USAGE;
+    return r->since_ms < end_ms
+               ? CLI_DONE
+               : cli_usage(r->cli, "the span is empty: --since must be in the past, before --until");
+}
+
+static int refuse_path(struct cli *cli, const char *path, int error)
+{
+    const char *why = error == EINVAL ? "the path is not a regular file" : strerror(error);
+
+    cli_report(cli, path, error_from_errno(error),
+               arena_printf(&cli->arena, "the report was not written: %s", why),
+               error == EEXIST ? "name another file with --output, or replace this one with --force"
+                               : "name another file with --output");
+    return CLI_FAILED;
+}
+
+/* Refuse before the nodes do any work. Even --force never replaces a device or a link. */
+static int check_path(struct cli *cli, const char *path)
+{
+    struct stat st;
+    bool exists = lstat(path, &st) == 0;
+
+    if (strcmp(path, "-") == 0 || (exists && !S_ISREG(st.st_mode)))
+        return refuse_path(cli, path, EINVAL);
+    if (exists && !cli_has(cli, OPTION_FORCE))
+        return refuse_path(cli, path, EEXIST);
+    if (access(dirname(arena_printf(&cli->arena, "%s", path)), W_OK) != 0)
+        return refuse_path(cli, path, errno);
+    return CLI_DONE;
+}
+
+/* Read this machine's configuration file. Returns whether it belongs to the cluster that is meant:
+ * it was named, or it has the socket that is asked. An invalid file leaves `socket` NULL. */
+static bool find_local_node(struct cli *cli, struct join *local)
+{
+    const struct address *asked = &cli->addresses.items[0];
+
+    join_find_file(local);
+    cli->quiet = true;
+    if (local->file_exists)
+        join_print_file(local);
+    cli->quiet = false;
+    return local->file_exists &&
+           (cli_has(cli, OPTION_CONFIG) ||
+            (asked->is_unix &&
+             strcmp(asked->host, local->socket != NULL ? local->socket : SOCKET_DEFAULT) == 0));
+}
+
+static int refuse(struct cli *cli, uint32_t code)
+{
+    if (code == ERROR_ACCESS_DENIED)
+        cli_report(cli, NULL, code, "a report needs full access",
+                   "run it as root on a node, or with a login that has full access");
+    else if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 3) */
+        cli_report(cli, NULL, code, "the contacted node's release cannot make a report",
+                   "ask an upgraded node with --connect");
+    else
+        cli_report(cli, NULL, code,
+                   arena_printf(&cli->arena, "no report was collected from %s: %s", cli->where,
+                                error_text(code)),
+                   "ask another node with --connect, or name a local node's file with --config");
+    if (code == RPC_S_SERVER_UNAVAILABLE)
+        return CLI_NO_CLUSTER;
+    return code == ERROR_TIMEOUT ? CLI_TIMED_OUT : CLI_FAILED;
+}
+
+static int gather(struct bug_report *r)
+{
+    struct cli *cli = r->cli;
+    struct join local = {.cli = cli};
+    bool is_node = find_local_node(cli, &local), has_address = true;
+
+    if (cli_has(cli, OPTION_CONFIG) && !is_node)
+        return cli_usage(cli, "--config %s: the file cannot be found", local.config);
+    if (cli_has(cli, OPTION_CONFIG) && !cli_has(cli, OPTION_SOCKET) &&
+        !cli_has(cli, OPTION_CONNECT)) {
+        cli->options[OPTION_SOCKET] = local.socket;
+        has_address = local.socket != NULL && connect_take_address(cli) == CLI_DONE;
+    }
+    uint32_t code = has_address ? fetch_cluster(r) : RPC_S_SERVER_UNAVAILABLE;
+    bool lacks_local = code != 0 || (local.name != NULL ? value_get(&r->absent, local.name) != NULL
+                                                        : r->absent.len > 0);
+    if (is_node && lacks_local && code != ERROR_ACCESS_DENIED && clock_boot_ms() < r->deadline_ms)
+        code = fetch_local(r, local.holdfastd, local.config);
+    if (r->nodes.len > 0)
+        return CLI_DONE;
+    return refuse(cli, code != 0 ? code : (uint32_t)r->absent.pairs[0].value.uint);
+}
+
+static void print_summary(const struct bug_report *r, const char *path)
+{
+    struct arena *a = &r->cli->arena;
+    FILE *err = r->cli->io->err;
+    uint32_t cut = 0;
+
+    for (uint32_t i = 0; i < r->missing.len; i++) {
+        const struct value *m = &r->missing.items[i];
+        const char *node = text_field(a, m, "node"), *subject = text_field(a, m, "subject");
+
+        if (value_is_str(value_get(m, "reason"), "size-limit") && ++cut > NOTES_SHOWN)
+            continue;
+        if (text_is_known(node) && strcmp(node, subject) != 0)
+            subject = arena_printf(a, "%s, %s", node, subject);
+        fprintf(err, "! %s: %s\n", subject, text_field(a, m, "text"));
+    }
+    if (cut > NOTES_SHOWN)
+        fputs("! More files are cut. manifest.json lists them.\n", err);
+    fprintf(r->cli->io->out,
+            "Wrote %s (%zu KiB) with node%s %s, since %s.\n"
+            "Secrets and keys are masked. Names, addresses and other output of services are not.\n",
+            path, (r->archive.bytes.len + 1023) >> 10, plural_s(r->nodes.len),
+            text_value(a, &r->nodes), text_time(a, r->since_ms));
+}
+
+static int save(struct bug_report *r, const char *path)
+{
+    struct value manifest = contents_finish(r);
+    int error = archive_save(&r->archive, path, cli_has(r->cli, OPTION_FORCE));
+
+    if (error != 0)
+        return refuse_path(r->cli, path, error);
+    tree_put(&r->cli->arena, &manifest, "file", tree_text(path));
+    if (cli_has(r->cli, OPTION_JSON))
+        return json_print_value(r->cli, &manifest);
+    print_summary(r, path);
+    return CLI_DONE;
+}
+
+int run_report(struct cli *cli)
+{
+    char name[64];
+    struct bug_report r = {
+        .cli = cli,
+        .name = name,
+        .deadline_ms = cli->deadline_ms != 0 ? cli->deadline_ms : clock_boot_ms() + TIMEOUT_MS,
+        .nodes = TREE_ARRAY,
+        .absent = TREE_MAP,
+        .missing = TREE_ARRAY};
+    const char *path = cli->options[OPTION_OUTPUT];
+    time_t now = time(NULL);
+
+    strftime(name, sizeof name, "holdfast-report-%Y%m%dT%H%M%SZ", gmtime_r(&now, &(struct tm){0}));
+    if (path == NULL)
+        path = arena_printf(&cli->arena, "%s.tar.gz", name);
+    int status = read_span(&r);
+    if (status == CLI_DONE)
+        status = check_path(cli, path);
+    if (status == CLI_DONE)
+        status = gather(&r);
+    if (status == CLI_DONE)
+        status = save(&r, path);
+    archive_release(&r.archive);
+    bytes_release(&r.definition);
+    return status;
+}

@@ -1,0 +1,85 @@
+/* node.report and peer.report: a client may ask any node for any node's part of a bug report.
+ * Neither call reads through the Raft log, so both work without a quorum. Loop thread. */
+#include "base/error.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/config/config.h"
+#include "node/peers/peers.h"
+#include "node/report/job.h"
+#include "node/server/server.h"
+
+enum { PEER_TIMEOUT_MS = 5000 };
+
+void serve_own_report(const struct request *r)
+{
+    report_job_serve(r);
+}
+
+static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+{
+    struct bytes answer = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (code == ERROR_TIMEOUT || code == ERROR_CONNECTION_ABORTED || code == ERROR_NOT_READY) {
+        /* The client would take these codes to be about the node that it has called. */
+        rpc_reply_error(data, ERROR_HOST_NODE_NOT_AVAILABLE, "the node does not answer");
+    } else if (code != 0) {
+        rpc_reply_error(data, code, message);
+    } else {
+        msgpack_sink_init(&m, &answer);
+        sink_value(&m.sink, result);
+        rpc_reply(data, &answer);
+        bytes_release(&answer);
+    }
+}
+
+/* Returns 0 if neither the replica nor, before that is read, the file has the node. */
+static uint32_t id_of(const struct api *a, const char *name)
+{
+    const struct node *n = cluster_node_by_name(replica_cluster(a->config.replica), name);
+    const struct config *file = a->config.file;
+
+    if (n != NULL)
+        return n->id;
+    for (unsigned i = 0; !consensus_has_applied(a->consensus) && i < file->peer_count; i++)
+        if (name_equal(file->peers[i].name, name))
+            return file->peers[i].id;
+    return 0;
+}
+
+static void forward(const struct request *r, struct rpc_conn *conn)
+{
+    static const char *const keys[] = {"id", "offset", "since_ms", "until_ms"};
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, sizeof keys / sizeof keys[0]);
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+        const struct value *v = value_get(r->params, keys[i]);
+
+        sink_str(&m.sink, keys[i]);
+        sink_value(&m.sink, v != NULL ? v : &(struct value){0});
+    }
+    rpc_call(conn, "peer.report", &params, PEER_TIMEOUT_MS, on_answer, r->rpc);
+    bytes_release(&params);
+}
+
+void serve_report(const struct request *r)
+{
+    const char *name;
+
+    if (!value_get_str(r->params, "name", NAME_BYTES_MAX, &name) ||
+        name_equal(name, r->api->config.file->node)) {
+        report_job_serve(r);
+        return;
+    }
+    uint32_t id = id_of(r->api, name);
+    struct rpc_conn *conn = id != 0 ? peers_get(r->api->config.peers, id) : NULL;
+    if (conn != NULL)
+        forward(r, conn);
+    else if (id != 0)
+        rpc_reply_error(r->rpc, ERROR_HOST_NODE_NOT_AVAILABLE, "the node is not connected");
+    else
+        rpc_reply_error(r->rpc, ERROR_CLUSTER_NODE_NOT_FOUND, name);
+}

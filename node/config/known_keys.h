@@ -1,0 +1,9 @@
+/* Which keys the daemon's sections of the configuration file have. Any thread. */
+#ifndef HOLDFAST_NODE_CONFIG_KNOWN_KEYS_H
+#define HOLDFAST_NODE_CONFIG_KNOWN_KEYS_H
+
+#include <stdbool.h>
+
+bool config_has_key(const char *section, const char *name);
+
+#endif

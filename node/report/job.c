@@ -1,0 +1,230 @@
+#include "node/report/job.h"
+
+#include <stdlib.h>
+
+#include "api/report.h"
+#include "api/witness.h"
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "net/msgpack.h"
+#include "node/config/config.h"
+#include "node/server/server.h"
+#include "node/types/redact.h"
+#include "resources/os/subprocess.h"
+
+enum {
+    PIECE_BYTES = 64 << 10,
+    YIELD_MS = 10000,         /* A job whose caller is silent this long yields to another caller. */
+    LIST_BYTES_MAX = 4 << 20, /* Bounds what the loop copies. */
+};
+
+struct report_job {
+    struct api *api;
+    uint64_t id, asked_ms;
+    struct subprocess *collector; /* NULL: it has exited. */
+    struct bytes input, output;
+    uv_timer_t expiry;
+    bool is_abandoned;
+};
+
+/* ------------------------------------------------------- the collector's input */
+
+struct list {
+    struct bytes items;
+    struct msgpack_sink m;
+    uint32_t count;
+};
+
+static struct sink *list_add(struct list *l)
+{
+    msgpack_sink_init(&l->m, &l->items);
+    l->count++;
+    return &l->m.sink;
+}
+
+static void list_write(struct list *l, const char *key, struct msgpack_sink *to)
+{
+    sink_kv_array(&to->sink, key, l->count);
+    bytes_append(to->out, l->items.data, l->items.len);
+    bytes_release(&l->items);
+}
+
+static bool list_secret(const struct secret_place *place, void *data)
+{
+    struct list *l = data;
+
+    sink_str(list_add(l), place->value);
+    return l->items.len < LIST_BYTES_MAX;
+}
+
+/* The key `own` has Holdfast's notes about alerts and the witness, which logs rightly repeat. */
+static bool list_registry(struct list *l, const struct registry_key *key,
+                          const struct registry_key *own)
+{
+    if (key == own)
+        return true;
+    for (unsigned i = 0; i < key->value_count && l->items.len < LIST_BYTES_MAX; i++)
+        sink_bin(list_add(l), key->values[i]->data, key->values[i]->len);
+    for (unsigned i = 0; i < key->subkey_count; i++)
+        list_registry(l, key->subkeys[i], own);
+    return l->items.len < LIST_BYTES_MAX;
+}
+
+static void write_input(const struct request *r, struct bytes *out)
+{
+    static const char *const passed[] = {"since_ms", "until_ms", "definition"};
+    const struct cluster *c = replica_cluster(r->api->config.replica);
+    const struct config *file = r->api->config.file;
+    struct list secrets = {0}, registry = {0};
+    struct msgpack_sink m;
+    bool has_secrets = secrets_visit(c, list_secret, &secrets);
+    bool has_registry =
+        list_registry(&registry, cluster_registry_key(c, ""), cluster_registry_key(c, "Holdfast"));
+
+    msgpack_sink_init(&m, out);
+    sink_map(&m.sink, 9);
+    for (size_t i = 0; i < sizeof passed / sizeof passed[0]; i++) {
+        const struct value *v = value_get(r->params, passed[i]);
+
+        sink_str(&m.sink, passed[i]);
+        sink_value(&m.sink, v != NULL ? v : &(struct value){0});
+    }
+    sink_kv_str(&m.sink, "data", file->data_dir);
+    sink_kv_str(&m.sink, "log", file->log);
+    sink_kv_str(&m.sink, "socket", file->socket);
+    list_write(&secrets, "secrets", &m);
+    list_write(&registry, "registry", &m);
+    sink_kv_bool(&m.sink, "knows_secrets",
+                 has_secrets && has_registry && consensus_has_applied(r->api->consensus));
+}
+
+/* -------------------------------------------------------------------- the job */
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct report_job *j = handle->data;
+
+    bytes_release(&j->output);
+    free(j);
+}
+
+void report_job_close(struct api *a)
+{
+    struct report_job *j = a->report;
+
+    if (j == NULL)
+        return;
+    j->is_abandoned = true;
+    if (j->collector != NULL) {
+        subprocess_kill(j->collector);
+        return;
+    }
+    a->report = NULL;
+    uv_close((uv_handle_t *)&j->expiry, on_closed);
+}
+
+static void on_expiry(uv_timer_t *timer)
+{
+    const struct report_job *j = timer->data;
+
+    report_job_close(j->api);
+}
+
+static void on_printed(bool is_error, const char *text, size_t len, void *data)
+{
+    struct report_job *j = data;
+
+    if (!is_error && j->output.len < REPORT_PART_BYTES_MAX)
+        bytes_append(&j->output, text, len);
+}
+
+/* The output itself shows whether it is complete. */
+static void on_done(int end, void *data)
+{
+    struct report_job *j = data;
+
+    (void)end;
+    j->collector = NULL;
+    bytes_release(&j->input);
+    if (j->is_abandoned)
+        report_job_close(j->api);
+}
+
+static struct report_job *job_start(const struct request *r)
+{
+    struct report_job *j = xcalloc(1, sizeof *j);
+    char *args[] = {"/proc/self/exe", "--report", "--config", r->api->config.file->path, NULL};
+    const struct subprocess_plan plan = {.args = args,
+                                         .input = &j->input,
+                                         .timeout_ms = REPORT_COLLECT_MS,
+                                         .printed = on_printed,
+                                         .done = on_done,
+                                         .data = j};
+
+    j->api = r->api;
+    j->id = value_number(r->params, "id");
+    uv_timer_init(r->api->config.loop, &j->expiry);
+    j->expiry.data = j;
+    write_input(r, &j->input);
+    (void)subprocess_start(r->api->config.loop, &plan, &j->collector); /* on_done() follows. */
+    return j;
+}
+
+/* A node that was started without a quorum may know the others only from its file. The disk witness
+ * has no machine of its own. */
+static void write_nodes(const struct api *a, struct msgpack_sink *m)
+{
+    const struct cluster *c = replica_cluster(a->config.replica);
+    const struct config *file = a->config.file;
+    struct list names = {0};
+
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
+        if (!n->witness || strcmp(n->name, WITNESS_NAME) != 0)
+            sink_str(list_add(&names), n->name);
+    for (unsigned i = 0; !consensus_has_applied(a->consensus) && i < file->peer_count; i++)
+        if (cluster_node_by_name(c, file->peers[i].name) == NULL)
+            sink_str(list_add(&names), file->peers[i].name);
+    list_write(&names, "nodes", m);
+}
+
+static void reply_piece(struct report_job *j, struct rpc_request *rpc, size_t offset)
+{
+    size_t len = j->output.len - offset < PIECE_BYTES ? j->output.len - offset : PIECE_BYTES;
+    bool done = j->collector == NULL && offset + len == j->output.len;
+    struct bytes answer = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &answer);
+    sink_map(&m.sink, 4);
+    sink_kv_str(&m.sink, "node", j->api->config.file->node);
+    write_nodes(j->api, &m);
+    sink_kv_bin(&m.sink, "data", len > 0 ? j->output.data + offset : (const uint8_t *)"", len);
+    sink_kv_bool(&m.sink, "done", done);
+    rpc_reply(rpc, &answer);
+    bytes_release(&answer);
+    j->asked_ms = clock_boot_ms();
+    uv_timer_start(&j->expiry, on_expiry, REPORT_COLLECT_MS, 0);
+    if (done)
+        report_job_close(j->api);
+}
+
+void report_job_serve(const struct request *r)
+{
+    uint64_t id = value_number(r->params, "id"), offset = value_number(r->params, "offset");
+    struct api *a = r->api;
+
+    if (a->report != NULL && a->report->id != id &&
+        clock_boot_ms() - a->report->asked_ms >= YIELD_MS)
+        report_job_close(a);
+    if (a->report == NULL && offset == 0)
+        a->report = job_start(r);
+
+    struct report_job *j = a->report;
+    if (j != NULL && j->id == id && !j->is_abandoned && offset <= j->output.len)
+        reply_piece(j, r->rpc, (size_t)offset);
+    else if (offset == 0)
+        rpc_reply_error(r->rpc, ERROR_BUSY, "the node is collecting another report: try again");
+    else
+        rpc_reply_error(r->rpc, ERROR_NOT_FOUND, "the node no longer has this report: start again");
+}

@@ -1,0 +1,265 @@
+/* Finds the logs of a node: files with their rotated predecessors, and systemd's journal. */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "node/report/excerpt.h"
+#include "node/report/private.h"
+#include "resources/logs/name.h"
+#include "resources/logs/owner.h"
+#include "resources/logs/rotate.h"
+
+enum {
+    OWN_LOG_BYTES = 4 << 20,
+    SERVICE_LOG_BYTES = 1 << 20,
+    SERVICE_LOGS_BYTES = 16 << 20, /* All services share these, */
+    SERVICE_LOG_BYTES_MIN = 4096,  /* but each gets its last lines. */
+    JOURNAL_S = 15,
+    NOT_INSTALLED = 127,
+};
+
+static struct excerpt excerpt_of(const struct collector *c, size_t bytes_max)
+{
+    return (struct excerpt){
+        .since_ms = c->since_ms, .until_ms = c->until_ms, .bytes_max = bytes_max};
+}
+
+static void write_excerpt(struct collector *c, const char *file, struct excerpt *e)
+{
+    if (e->is_cut)
+        part_note(c, "size-limit", file,
+                  arena_printf(&c->arena,
+                               "The log is cut to its last %zu KiB in the span, without overlong "
+                               "lines. An earlier --until gets earlier lines with time stamps.",
+                               e->bytes_max >> 10));
+    if (e->text.len > 0)
+        part_text(c, file, &e->text);
+    bytes_release(&e->text);
+}
+
+/* ---------------------------------------------------------------------- files */
+
+static void read_file(struct collector *c, const char *path, int flags, struct excerpt *e)
+{
+    struct stat st;
+    int error = stat(path, &st) != 0 ? errno : 0;
+
+    if (error == 0 && !S_ISREG(st.st_mode))
+        error = EINVAL;
+    if (error == 0 && (uint64_t)st.st_mtime + 1 >= c->since_ms / 1000) {
+        int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC | flags);
+
+        error = fd < 0 ? errno : excerpt_read(e, fd);
+    }
+    if (error != 0)
+        part_unreadable(c, path, error);
+}
+
+static int oldest_first(const void *a, const void *b)
+{
+    struct stat left = {0}, right = {0};
+
+    stat(*(char *const *)a, &left);
+    stat(*(char *const *)b, &right);
+    return (left.st_mtime > right.st_mtime) - (left.st_mtime < right.st_mtime);
+}
+
+/* logrotate appends a number or a date, and may compress. Returns whether the log exists. */
+static bool add_own_log(struct collector *c, const char *path, const char *file)
+{
+    glob_t rotated = collector_find(c, path, "[.-][0-9]*");
+    struct excerpt e = excerpt_of(c, OWN_LOG_BYTES);
+    bool exists = access(path, F_OK) == 0;
+
+    if (rotated.gl_pathc > 0)
+        qsort(rotated.gl_pathv, rotated.gl_pathc, sizeof(char *), oldest_first);
+    for (size_t i = 0; i < rotated.gl_pathc; i++) {
+        const char *suffix = rotated.gl_pathv[i] + strlen(path);
+
+        suffix += strspn(suffix, "0123456789.-");
+        if (*suffix == '\0' || strcmp(suffix, "gz") == 0)
+            read_file(c, rotated.gl_pathv[i], O_NOFOLLOW, &e);
+        else /* The redactor would not see through another compression. */
+            part_unreadable(c, rotated.gl_pathv[i], ENOTSUP);
+    }
+    if (exists)
+        read_file(c, path, 0, &e);
+    write_excerpt(c, file, &e);
+    globfree(&rotated);
+    return exists;
+}
+
+static void add_service_log(struct collector *c, const char *path, size_t bytes_max)
+{
+    const char *rotated = arena_printf(&c->arena, "%s" LOG_ROTATED, path);
+    struct excerpt e = excerpt_of(c, bytes_max);
+    bool was_rotated = access(rotated, F_OK) == 0;
+
+    e.begins_cut = was_rotated || log_has_beside(path, LOG_CUT);
+    e.ends_cut = true;
+    if (was_rotated)
+        read_file(c, rotated, O_NOFOLLOW, &e);
+    e.ends_cut = log_has_beside(path, LOG_FINGERPRINTS);
+    read_file(c, path, O_NOFOLLOW, &e);
+    /* The service may have been restarted with a new secret since the secrets were gathered. */
+    int error = e.text.len > 0 ? redactor_add_fingerprints(&c->redactor, path) : 0;
+    if (error != 0) {
+        part_unreadable(c, path, error);
+        bytes_clear(&e.text);
+    }
+    write_excerpt(c, arena_printf(&c->arena, "services%s", strrchr(path, '/')), &e);
+}
+
+/* ---------------------------------------------------------------- the journal */
+
+/* Read the entries of all boots that fit `matches`, which ends with NULL. Returns the exit status
+ * of journalctl, or -1. */
+static int run_journalctl(struct collector *c, const char *const matches[], struct excerpt *e)
+{
+    const char *args[24] = {"journalctl", "--quiet",
+                            "--no-pager", "--all",
+                            "--utc",      "--output=short-iso-precise",
+                            arena_printf(&c->arena, "--since=@%" PRIu64, c->since_ms / 1000)};
+    int ends[2], status = -1;
+    size_t count = 0;
+
+    while (args[count] != NULL)
+        count++;
+    if (c->until_ms != UINT64_MAX)
+        args[count++] = arena_printf(&c->arena, "--until=@%" PRIu64, c->until_ms / 1000 + 1);
+    while (*matches != NULL)
+        args[count++] = *matches++;
+    if (pipe2(ends, O_CLOEXEC) != 0)
+        return -1;
+    pid_t pid = fork();
+    if (pid == 0) {
+        dup2(ends[1], STDOUT_FILENO);
+        alarm(JOURNAL_S);
+        execvp(args[0], (char *const *)args);
+        _exit(NOT_INSTALLED);
+    }
+    close(ends[1]);
+    e->ends_cut = true;
+    excerpt_read(e, ends[0]);
+    return pid > 0 && waitpid(pid, &status, 0) == pid && WIFEXITED(status) ? WEXITSTATUS(status)
+                                                                           : -1;
+}
+
+/* holdfast-web logs "alerts: ID STATE: PROGRAM FAILURE: OUTPUT". An alert program has its passwords
+ * in files of its own, which the redactor does not know. So its output is dropped. */
+static void drop_alert_output(const struct collector *c, struct bytes *text)
+{
+    struct bytes kept = BYTES_INIT;
+
+    for (size_t at = 0, len; at < text->len; at += len + 1) {
+        char *line = (char *)text->data + at;
+
+        len = (size_t)((char *)rawmemchr(line, '\n') - line);
+        line[len] = '\0';
+        const char *program = strstr(line, " begins: ");
+        program = program != NULL ? program : strstr(line, " ends: ");
+        program = program != NULL ? strchr(program, ':') + 1 : strstr(line, c->alert_folder);
+        const char *output = program != NULL ? strstr(program, ": ") : NULL;
+        if (output != NULL)
+            bytes_printf(&kept, "%.*s: " SECRET_MASK "\n", (int)(output - line), line);
+        else
+            bytes_printf(&kept, "%s\n", line);
+    }
+    bytes_release(text);
+    *text = kept;
+}
+
+static struct excerpt read_journal(struct collector *c, const char *file,
+                                   const char *const matches[], size_t bytes_max)
+{
+    struct excerpt e = excerpt_of(c, bytes_max);
+    int status = run_journalctl(c, matches, &e);
+
+    if (status != 0 && status != NOT_INSTALLED)
+        part_note(c, "unreadable", file, "journalctl has failed or timed out. Try it on the node.");
+    return e;
+}
+
+static void add_own_journals(struct collector *c, bool has_log_file)
+{
+    static const char *const daemon[] = {
+        "_SYSTEMD_UNIT=holdfastd.service",    "+", "UNIT=holdfastd.service",      "+",
+        "COREDUMP_UNIT=holdfastd.service",    "+", "SYSLOG_IDENTIFIER=holdfastd", "+",
+        "SYSLOG_IDENTIFIER=holdfast-monitor", NULL};
+    static const char *const web[] = {"--unit=holdfast-web.service", NULL};
+    struct excerpt e = read_journal(c, "daemon-journal.log", daemon, OWN_LOG_BYTES);
+
+    if (!has_log_file && e.text.len == 0)
+        part_note(c, "no-log", "daemon.log",
+                  "The daemon has no log file, and the journal has no line in the span. If its "
+                  "standard error goes elsewhere, as in a container, get the log there.");
+    else if (!has_log_file && c->since_ms + clock_slewed_ms() < clock_wall_ms() &&
+             access("/var/log/journal", F_OK) != 0)
+        part_note(c, "not-retained", "daemon-journal.log",
+                  "The journal from before the last boot is lost. Create /var/log/journal to keep "
+                  "it in future.");
+    write_excerpt(c, "daemon-journal.log", &e);
+    e = read_journal(c, "web-journal.log", web, SERVICE_LOG_BYTES);
+    drop_alert_output(c, &e.text);
+    write_excerpt(c, "web-journal.log", &e);
+}
+
+/* ------------------------------------------------------------------- services */
+
+/* Find the systemd units that resources run. Returns how many resources have one. */
+static size_t find_units(struct collector *c, struct collected **units)
+{
+    size_t count = 0;
+    const char *unit;
+
+    for (const struct collected *a = c->answers; a != NULL; a = a->next)
+        for (uint32_t i = 0; strcmp(a->name, "resource.list") == 0 && i < a->tree->len; i++)
+            if (value_get_str(value_get(&a->tree->items[i], "properties"), "ServiceName", SIZE_MAX,
+                              &unit)) {
+                collector_keep(c, units, unit, NULL);
+                count++;
+            }
+    return count;
+}
+
+static void add_services(struct collector *c)
+{
+    glob_t logs = collector_find(c, c->data, "/resources/*.log");
+    struct collected *units = NULL;
+    size_t share = SERVICE_LOGS_BYTES / (logs.gl_pathc + find_units(c, &units) + 1);
+
+    share = share < SERVICE_LOG_BYTES ? share : SERVICE_LOG_BYTES;
+    share = share > SERVICE_LOG_BYTES_MIN ? share : SERVICE_LOG_BYTES_MIN;
+    for (size_t i = 0; i < logs.gl_pathc; i++)
+        add_service_log(c, logs.gl_pathv[i], share);
+    for (const struct collected *u = units; u != NULL; u = u->next) {
+        const char *const match[] = {arena_printf(&c->arena, "--unit=%s", u->name), NULL};
+        const char *file =
+            arena_printf(&c->arena, "units/%s", log_file_name(&c->arena, u->name, ".log"));
+        struct excerpt e = read_journal(c, file, match, share);
+
+        write_excerpt(c, file, &e);
+    }
+    globfree(&logs);
+}
+
+void collect_logs(struct collector *c)
+{
+    const char *log = c->log;
+
+    if (log == NULL && c->data != NULL) /* Where `node join` sends it without systemd. */
+        log = arena_printf(&c->arena, "%s/log", c->data);
+    add_own_journals(c, log != NULL && add_own_log(c, log, "daemon.log"));
+    if (c->data == NULL) {
+        part_note(c, "no-log", "services", "The configuration file names no data directory.");
+        return;
+    }
+    add_own_log(c, arena_printf(&c->arena, "%s/monitor.log", c->data), "monitor.log");
+    if (!c->withholds_services)
+        add_services(c);
+}

@@ -1,0 +1,134 @@
+/* Redacts and writes the records of api/report.h. */
+#include <unistd.h>
+
+#include "api/report.h"
+#include "base/file.h"
+#include "base/format/json.h"
+#include "api/packed.h"
+#include "net/msgpack.h"
+#include "node/report/private.h"
+
+enum { NOTES_BYTES = 1 << 20 }; /* Kept free for the notes about files that no longer fit. */
+
+struct record {
+    struct bytes bytes;
+    struct msgpack_sink m;
+};
+
+static struct sink *record_begin(struct record *r, uint32_t pairs)
+{
+    r->bytes = (struct bytes)BYTES_INIT;
+    msgpack_sink_init(&r->m, &r->bytes);
+    sink_map(&r->m.sink, pairs);
+    return &r->m.sink;
+}
+
+static void record_write(struct collector *c, struct record *r)
+{
+    if (!file_write_all(STDOUT_FILENO, r->bytes.data, r->bytes.len))
+        _exit(1); /* The reader is gone. */
+    c->written += r->bytes.len;
+    bytes_release(&r->bytes);
+}
+
+void part_begin(struct collector *c)
+{
+    struct record r;
+    struct sink *s = record_begin(&r, 2);
+    uint32_t count = 0;
+
+    for (const struct collected *p = c->peers; p != NULL; p = p->next)
+        count++;
+    sink_kv_str(s, "node", c->node);
+    sink_kv_array(s, "peers", count);
+    for (const struct collected *p = c->peers; p != NULL; p = p->next)
+        sink_str(s, p->name);
+    record_write(c, &r);
+}
+
+void part_note(struct collector *c, const char *reason, const char *subject, const char *text)
+{
+    struct record r;
+    struct sink *s = record_begin(&r, 3);
+
+    sink_kv_str(s, "reason", reason);
+    sink_kv_str(s, "subject", subject);
+    sink_kv_str(s, "text", text);
+    record_write(c, &r);
+}
+
+void part_unreadable(struct collector *c, const char *path, int error)
+{
+    part_note(c, "unreadable", path,
+              arena_printf(&c->arena, "The file cannot be read: %s.", strerror(error)));
+}
+
+static void write_file(struct collector *c, const char *file, struct bytes *clean)
+{
+    struct bytes packed = BYTES_INIT;
+    struct record r;
+
+    packed_write(clean, &packed);
+    if (clean->len > REPORT_FILE_BYTES_MAX ||
+        c->written + packed.len > REPORT_PART_BYTES_MAX - NOTES_BYTES) {
+        part_note(c, "size-limit", file,
+                  "The file is left out, because the node's part is full. Choose a shorter span.");
+    } else {
+        struct sink *s = record_begin(&r, 2);
+
+        sink_kv_str(s, "file", file);
+        sink_kv_bin(s, "packed", packed.data, packed.len);
+        record_write(c, &r);
+    }
+    bytes_release(&packed);
+    bytes_release(clean);
+}
+
+void part_text(struct collector *c, const char *file, struct bytes *text)
+{
+    redactor_text(&c->redactor, text);
+    write_file(c, file, text);
+}
+
+void part_tree(struct collector *c, const char *file, const struct value *tree)
+{
+    struct bytes text = BYTES_INIT;
+    struct json_sink j;
+
+    json_sink_init(&j, &text);
+    j.style = JSON_STYLE_INDENTED;
+    redactor_tree(&c->redactor, tree, &j.sink);
+    bytes_append(&text, "\n", 1);
+    write_file(c, file, &text);
+}
+
+void part_definition(struct collector *c)
+{
+    struct bytes plain = BYTES_INIT, packed = BYTES_INIT;
+    const struct value *tree;
+    const uint8_t *given;
+    struct msgpack_sink m;
+    struct record r;
+    size_t len;
+
+    if (value_get_bin(c->request, "definition", &given, &len) &&
+        packed_read(given, len, REPORT_PART_BYTES_MAX, &plain) &&
+        msgpack_read(plain.data, plain.len, &c->arena, &tree) == 0) {
+        bytes_clear(&plain);
+        msgpack_sink_init(&m, &plain);
+        redactor_tree(&c->redactor, tree, &m.sink);
+        packed_write(&plain, &packed);
+        sink_kv_bin(record_begin(&r, 1), "definition", packed.data, packed.len);
+        record_write(c, &r);
+    }
+    bytes_release(&plain);
+    bytes_release(&packed);
+}
+
+void part_end(struct collector *c)
+{
+    struct record r;
+
+    sink_kv_bool(record_begin(&r, 1), "end", true);
+    record_write(c, &r);
+}

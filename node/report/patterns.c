@@ -1,0 +1,186 @@
+#include "node/report/patterns.h"
+
+#include <ctype.h>
+#include <strings.h>
+
+#define UPPER "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define LOWER "abcdefghijklmnopqrstuvwxyz"
+#define DIGITS "0123456789"
+#define ALNUM UPPER LOWER DIGITS
+#define VALUE_ENDS " \t\r\n\"'"
+
+enum {
+    NAME_CHARS_MAX = 100,
+    TOKEN_CHARS_MIN = 16,
+    HASH_CHARS_MIN = 20,
+    DIGEST_CHARS_MIN = 48,
+    DIGEST_CHARS_SHOWN = 8, /* Enough to distinguish the public keys of nodes. */
+    KEY_LINE_CHARS_MIN = 60,
+};
+
+/* Each rule examines the text at `at`, and returns how many bytes it need not examine again. */
+typedef size_t rule_fn(struct secret_marks *m, const char *at);
+
+static void mark(struct secret_marks *m, const char *at, size_t len)
+{
+    memset(m->marked + (at - m->text), true, len);
+}
+
+static bool begins(const char *at, const char *prefix)
+{
+    return tolower((unsigned char)*at) == *prefix && strncasecmp(at, prefix, strlen(prefix)) == 0;
+}
+
+static bool follows(const struct secret_marks *m, const char *at, const char *word)
+{
+    return (size_t)(at - m->text) >= strlen(word) && begins(at - strlen(word), word);
+}
+
+bool patterns_name_is_secret(const char *name, size_t len)
+{
+    static const char *const parts[] = {"passw",  "passphrase", "secret",        "token",
+                                        "apikey", "cookie",     "authorization", "_pwd",
+                                        "_pass_", "_key_",      "_pw_",          "_auth_"};
+    char word[NAME_CHARS_MAX + 3] = "_";
+
+    if (len < 3 || len > NAME_CHARS_MAX)
+        return false;
+    for (size_t i = 0; i < len; i++)
+        word[i + 1] = (char)(name[i] == '-' ? '_' : tolower((unsigned char)name[i]));
+    word[len + 1] = '_';
+    if (strcmp(word, "_key_") == 0 || strcmp(word, "_joinsecret_") == 0) /* Holdfast's own. */
+        return false;
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++)
+        if (strstr(word, parts[i]) != NULL)
+            return true;
+    return false;
+}
+
+/* Get the length of the value after the opening quotation mark at `at`. */
+static size_t quoted_len(const char *at)
+{
+    size_t len = 1;
+
+    while (at[len] != '\0' && at[len] != '\n' && (at[len] != *at || at[len - 1] == '\\'))
+        len++;
+    return len - 1;
+}
+
+/* NAME=VALUE, "NAME": "VALUE", --NAME VALUE, NAME 'VALUE', and curl's --user NAME:PASSWORD. */
+static size_t named_value(struct secret_marks *m, const char *at)
+{
+    size_t name = 0;
+
+    while (isalnum((unsigned char)at[name]) || at[name] == '_' || at[name] == '-')
+        name++;
+    bool is_login = begins(at, "-u ") || begins(at, "--user ") || begins(at, "--user=");
+    bool is_bearer = begins(at, "bearer ");
+    if (!is_login && !is_bearer && !patterns_name_is_secret(at, name))
+        return name;
+    const char *value = at + name + strspn(at + name, "\\\"'");
+    value += strspn(value, " \t");
+    bool assigned = *value == '=' || *value == ':';
+    if (assigned)
+        value += 1 + strspn(value + 1, " \t>\\");
+    bool quoted = *value == '"' || *value == '\'';
+    if (!assigned && !quoted && !is_bearer && *at != '-')
+        return name;
+    bool is_header = follows(m, at + name, "authorization") || follows(m, at + name, "cookie");
+    size_t len = quoted ? quoted_len(value++) : strcspn(value, is_header ? "\n" : " \t\r\n");
+    if (secret_path(value) == NULL && (!is_login || memchr(value, ':', len) != NULL))
+        mark(m, value, len);
+    return (size_t)(value - at) + len;
+}
+
+/* The path of a webhook's URL is its password. */
+static size_t url(struct secret_marks *m, const char *at)
+{
+    if (!begins(at, "://"))
+        return 0;
+    const char *host = at + 3, *end = host + strcspn(host, VALUE_ENDS);
+    const char *login_end = memrchr(host, '@', (size_t)(end - host));
+    bool is_web = follows(m, at, "http") || follows(m, at, "https");
+    const char *rest = host + strcspn(host, is_web ? "/?" VALUE_ENDS : "?," VALUE_ENDS);
+
+    if (login_end != NULL)
+        mark(m, host, (size_t)(login_end - host));
+    if (rest < end)
+        mark(m, rest + 1, (size_t)(end - rest) - 1);
+    return (size_t)(end - at);
+}
+
+/* net/auth/api_token.h and net/auth/join_token.h. */
+static size_t token(struct secret_marks *m, const char *at)
+{
+    size_t len = begins(at, "hft_") || begins(at, "hf1-") ? strspn(at + 4, ALNUM) : 0;
+
+    if (len >= TOKEN_CHARS_MIN)
+        mark(m, at + 4, len);
+    return len;
+}
+
+/* The forms of crypt(5), such as $6$SALT$HASH, and that of PostgreSQL. */
+static size_t password_hash(struct secret_marks *m, const char *at)
+{
+    if (*at != '$' || !(at[1 + strspn(at + 1, LOWER DIGITS "-")] == '$' || follows(m, at, "-256")))
+        return 0;
+    size_t len = strspn(at, ALNUM "$./+=,:-");
+    if (len >= HASH_CHARS_MIN)
+        mark(m, at, len);
+    return len;
+}
+
+/* A key without its last line is left to encoded_key(), so that the rest of the log stays. */
+static size_t pem_key(struct secret_marks *m, const char *at)
+{
+    enum { PEM_BYTES_MAX = 16384 };
+    static const char label[] = "private key-----";
+
+    if (!begins(at, label))
+        return 0;
+    const char *body = at + strlen(label);
+    const char *end = memmem(body, strnlen(body, PEM_BYTES_MAX), "-----", 5);
+    if (end != NULL && begins(end, "-----end"))
+        mark(m, body, (size_t)(end - body));
+    return strlen(label);
+}
+
+/* A long run of base64. Paths have the same characters, but few capitals. */
+static size_t encoded_key(struct secret_marks *m, const char *at)
+{
+    size_t len = 0, upper = 0, lower = 0;
+
+    for (; isalnum((unsigned char)at[len]) || at[len] == '+' || at[len] == '/'; len++) {
+        upper += isupper((unsigned char)at[len]) != 0;
+        lower += islower((unsigned char)at[len]) != 0;
+    }
+    if (len < KEY_LINE_CHARS_MIN || upper < len / 6 || lower == 0)
+        return len;
+    size_t last = at[len] == '\n' ? 1 + strspn(at + len + 1, ALNUM "+/=") : 0;
+    mark(m, at, len + (at[len + last] == '\n' || at[len + last] == '\0' ? last : 0));
+    return len;
+}
+
+static size_t digest(struct secret_marks *m, const char *at)
+{
+    size_t len = 0;
+
+    while (isxdigit((unsigned char)at[len]))
+        len++;
+    if (len >= DIGEST_CHARS_MIN) {
+        size_t shown = follows(m, at, "sha256:") ? DIGEST_CHARS_SHOWN : 0;
+
+        mark(m, at + shown, len - shown);
+    }
+    return len;
+}
+
+void patterns_mark(struct secret_marks *m)
+{
+    static rule_fn *const rules[] = {named_value, url,         token, password_hash,
+                                     pem_key,     encoded_key, digest};
+
+    for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++)
+        for (size_t at = 0, len; at < m->len; at += len > 0 ? len : 1)
+            len = rules[i](m, m->text + at);
+}

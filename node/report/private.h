@@ -1,0 +1,51 @@
+/* The steps of the collector: see collector.h. Each blocks, and notes what it cannot get. */
+#ifndef HOLDFAST_NODE_REPORT_PRIVATE_H
+#define HOLDFAST_NODE_REPORT_PRIVATE_H
+
+#include <glob.h>
+
+#include "node/report/redactor.h"
+
+struct collected {
+    const char *name;
+    const struct value *tree;
+    struct collected *next;
+};
+
+struct collector {
+    struct arena arena;
+    const struct value *request;
+    uint64_t since_ms, until_ms;
+    const char *node, *data, *socket, *alert_folder;
+    const char *log;           /* NULL: the daemon writes to standard error. */
+    struct bytes config;       /* The file as it is reported. */
+    struct collected *peers;   /* The names in that file. */
+    struct collected *answers; /* Of the daemon. */
+    struct redactor redactor;
+    bool withholds_services; /* Their logs cannot be redacted. */
+    size_t written;
+};
+
+/* collector.c */
+void collector_keep(struct collector *c, struct collected **list, const char *name,
+                    const struct value *tree);
+/* Find the files whose path is `literal` followed by `pattern`. The caller calls globfree(). */
+glob_t collector_find(struct collector *c, const char *literal, const char *pattern);
+
+/* part.c */
+void part_begin(struct collector *c);
+void part_text(struct collector *c, const char *file, struct bytes *text); /* Releases `text`. */
+void part_tree(struct collector *c, const char *file, const struct value *tree);
+void part_definition(struct collector *c);
+/* Note what is missing or cut. `subject` and `text` must not quote the contents of a file. */
+void part_note(struct collector *c, const char *reason, const char *subject, const char *text);
+void part_unreadable(struct collector *c, const char *path, int error);
+void part_end(struct collector *c);
+
+/* config_file.c. Returns 0 or an errno. */
+int collect_config(struct collector *c, const char *path);
+void collect_state(struct collector *c);   /* state.c */
+void collect_secrets(struct collector *c); /* secrets.c */
+void collect_logs(struct collector *c);    /* logs.c */
+
+#endif

@@ -1,0 +1,264 @@
+#include "node/report/redactor.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "base/text.h"
+#include "node/report/patterns.h"
+
+enum { POSSIBLE_BYTES_MIN = 8, WRAPPED_DIGITS_MIN = 32, BATCH_BYTES = 1 << 20 };
+
+static struct secret_marks marks_of(const char *text, size_t len)
+{
+    return (struct secret_marks){.text = text, .len = len, .marked = xcalloc(len + 1, 1)};
+}
+
+static struct secret_marks marks_of_bytes(struct bytes *text)
+{
+    *bytes_reserve(text, 1) = '\0';
+    return marks_of((const char *)text->data, text->len);
+}
+
+static struct log_secrets *new_set(struct redactor *r)
+{
+    r->sets = xrealloc(r->sets, (r->set_count + 1) * sizeof *r->sets);
+    r->sets[r->set_count] = (struct log_secrets){0};
+    return &r->sets[r->set_count++];
+}
+
+void redactor_release(struct redactor *r)
+{
+    for (size_t i = 0; i < r->set_count; i++)
+        log_secrets_release(&r->sets[i]);
+    free(r->sets);
+    secrets_release(&r->added);
+}
+
+void redactor_add(struct redactor *r, const char *secret, size_t len)
+{
+    secrets_add(&r->added, &(struct secret){.name = "", .bytes = secret, .len = len});
+}
+
+void redactor_add_possible(struct redactor *r, const char *value, size_t len)
+{
+    if (len >= POSSIBLE_BYTES_MIN)
+        redactor_add(r, value, len);
+}
+
+void redactor_add_found(struct redactor *r, const char *text)
+{
+    struct secret_marks m = marks_of(text, strlen(text));
+
+    patterns_mark(&m);
+    for (size_t at = 0, end; at < m.len; at = end + 1) {
+        for (end = at; m.marked[end];)
+            end++;
+        redactor_add_possible(r, text + at, end - at);
+        const char *colon = memchr(text + at, ':', end - at); /* NAME:PASSWORD */
+        if (colon != NULL)
+            redactor_add_possible(r, colon + 1, (size_t)(text + end - colon) - 1);
+    }
+    free(m.marked);
+}
+
+int redactor_add_fingerprints(struct redactor *r, const char *path)
+{
+    return log_secrets_load(new_set(r), path);
+}
+
+static void mark_plain(const struct redactor *r, struct secret_marks *m)
+{
+    log_secrets_mark_all(r->sets, r->set_count, m);
+    patterns_mark(m);
+}
+
+/* ------------------------------------------------------------------ encodings */
+
+/* A fingerprint cannot be encoded, so the text is decoded instead: each run of digits, from each
+ * position at which a byte could begin. A run that holds a secret is masked whole. */
+struct encoding {
+    int (*digit)(unsigned char c); /* -1: it is none. */
+    unsigned bits, phases;
+    bool has_pairs; /* Dumps put a space or colon between bytes. */
+};
+
+struct run {
+    size_t begin, end, decoded_end;
+};
+
+static int hex_digit(unsigned char c)
+{
+    if (!isxdigit(c))
+        return -1;
+    return isdigit(c) ? c - '0' : tolower(c) - 'a' + 10;
+}
+
+static int base64_digit(unsigned char c)
+{
+    if (isalpha(c))
+        return isupper(c) ? c - 'A' : c - 'a' + 26;
+    if (isdigit(c))
+        return c - '0' + 52;
+    if (c == '+' || c == '-')
+        return 62;
+    return c == '/' || c == '_' ? 63 : -1;
+}
+
+/* Read the run that begins at `text` into `digits`, and return its length in the text. */
+static size_t read_run(const struct encoding *e, const char *text, struct bytes *digits)
+{
+    size_t len = 0, in_line = 0;
+
+    bytes_clear(digits);
+    for (size_t at = 0;; at++) {
+        int digit = e->digit((unsigned char)text[at]);
+
+        if (digit >= 0) {
+            bytes_append(digits, &(uint8_t){(uint8_t)digit}, 1);
+            len = at + 1;
+            in_line++;
+        } else if (text[at] == '\n' && in_line >= WRAPPED_DIGITS_MIN) {
+            in_line = 0;
+        } else if (len == 0 || !e->has_pairs || (text[at] != ' ' && text[at] != ':')) {
+            return len;
+        }
+    }
+}
+
+/* Stretches that are too short for a piece of a secret are dropped, which saves searching them. */
+static void decode(const struct encoding *e, const struct bytes *digits, struct bytes *out)
+{
+    for (size_t phase = 0; phase < e->phases; phase++) {
+        unsigned held = 0, bits = 0;
+        size_t begin = out->len;
+
+        for (size_t i = phase; i < digits->len; i++) {
+            held = (held << e->bits | digits->data[i]) & 0xffff;
+            bits += e->bits;
+            if (bits >= 8) {
+                bits -= 8;
+                bytes_append(out, &(uint8_t){(uint8_t)(held >> bits)}, 1);
+            }
+        }
+        if (out->len - begin < SECRET_STRUCK_BYTES_MIN)
+            out->len = begin;
+        else
+            bytes_append(out, "", 1);
+    }
+}
+
+static void mark_runs(const struct redactor *r, struct bytes *runs, struct bytes *decoded,
+                      struct secret_marks *m)
+{
+    const struct run *run = (const void *)runs->data;
+    struct secret_marks found = marks_of_bytes(decoded);
+
+    mark_plain(r, &found);
+    for (size_t i = 0, at = 0; i < runs->len / sizeof *run; at = run[i++].decoded_end)
+        if (memchr(found.marked + at, true, run[i].decoded_end - at) != NULL)
+            memset(m->marked + run[i].begin, true, run[i].end - run[i].begin);
+    free(found.marked);
+    bytes_release(runs);
+    bytes_release(decoded);
+}
+
+static void mark_encoded(const struct redactor *r, const struct encoding *e, struct secret_marks *m)
+{
+    struct bytes digits = BYTES_INIT, decoded = BYTES_INIT, runs = BYTES_INIT;
+
+    for (size_t at = 0, len; at < m->len; at += len + 1) {
+        len = read_run(e, m->text + at, &digits);
+        if (digits.len * e->bits / 8 < SECRET_STRUCK_BYTES_MIN)
+            continue;
+        decode(e, &digits, &decoded);
+        bytes_append(&runs, &(struct run){at, at + len, decoded.len}, sizeof(struct run));
+        if (decoded.len >= BATCH_BYTES)
+            mark_runs(r, &runs, &decoded, m);
+    }
+    mark_runs(r, &runs, &decoded, m);
+    bytes_release(&digits);
+}
+
+/* ------------------------------------------------------------ texts and trees */
+
+void redactor_text(struct redactor *r, struct bytes *text)
+{
+    struct secret_marks m = marks_of_bytes(text);
+    struct bytes clean = BYTES_INIT;
+
+    if (r->added.first != NULL) {
+        log_secrets_add(new_set(r), &r->added);
+        secrets_release(&r->added);
+    }
+    mark_plain(r, &m);
+    mark_encoded(r, &(struct encoding){hex_digit, 4, 2, true}, &m);
+    mark_encoded(r, &(struct encoding){base64_digit, 6, 4, false}, &m);
+    for (size_t i = 0; i < m.len; i++) /* redactor_tree() relies on each NUL. */
+        m.marked[i] = m.marked[i] && m.text[i] != '\0';
+    secret_strike_marked(&m, 0, m.len, &clean);
+    free(m.marked);
+    bytes_release(text);
+    *text = clean;
+}
+
+static void gather_string(const char *key, const char *text, struct bytes *all)
+{
+    const char *equals = strchr(text, '=');
+
+    if (equals != NULL && name_equal(key, "Environment"))
+        bytes_printf(all, "%.*s=" SECRET_MASK, (int)(equals - text), text);
+    else if (text[0] != '\0' && secret_path(text) == NULL && !name_equal(key, "Secrets") &&
+             patterns_name_is_secret(key, strlen(key)))
+        bytes_printf(all, SECRET_MASK);
+    else
+        bytes_append(all, text, strlen(text));
+    bytes_append(all, "", 1);
+}
+
+/* Append the strings of `v`, each with a NUL: one search of all is much faster than one of each. */
+static void gather(const char *key, const struct value *v, struct bytes *all)
+{
+    if (v->type == VALUE_STR)
+        gather_string(key, v->str, all);
+    for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
+        gather(key, &v->items[i], all);
+    for (uint32_t i = 0; v->type == VALUE_MAP && i < v->len; i++)
+        gather(v->pairs[i].key.type == VALUE_STR ? v->pairs[i].key.str : "", &v->pairs[i].value,
+               all);
+}
+
+/* Write `v` with the strings at `next` in place of its own. Returns the first unused string. */
+static const char *rewrite(const struct value *v, const char *next, struct sink *out)
+{
+    if (v->type == VALUE_STR) {
+        sink_str(out, next);
+        next += strlen(next) + 1;
+    } else if (v->type == VALUE_BIN) {
+        sink_str(out, SECRET_MASK);
+    } else if (v->type == VALUE_ARRAY) {
+        sink_array(out, v->len);
+        for (uint32_t i = 0; i < v->len; i++)
+            next = rewrite(&v->items[i], next, out);
+    } else if (v->type == VALUE_MAP) {
+        sink_map(out, v->len);
+        for (uint32_t i = 0; i < v->len; i++) {
+            sink_value(out, &v->pairs[i].key);
+            next = rewrite(&v->pairs[i].value, next, out);
+        }
+    } else {
+        sink_value(out, v);
+    }
+    return next;
+}
+
+void redactor_tree(struct redactor *r, const struct value *tree, struct sink *out)
+{
+    struct bytes all = BYTES_INIT;
+
+    gather("", tree, &all);
+    redactor_text(r, &all);
+    bytes_append(&all, "", 1);
+    rewrite(tree, (const char *)all.data, out);
+    bytes_release(&all);
+}

@@ -1,0 +1,30 @@
+/* Removes secrets from texts and trees. A secret is found by its value, by its fingerprint
+ * (resources/logs/secrets.h) or by its form (patterns.h), also within base64 and hexadecimal. Every
+ * secret is searched for in every text, whichever resource it belongs to. */
+#ifndef HOLDFAST_NODE_REPORT_REDACTOR_H
+#define HOLDFAST_NODE_REPORT_REDACTOR_H
+
+#include "resources/logs/secrets.h"
+
+/* A zeroed struct knows no secret. */
+struct redactor {
+    struct secrets added; /* Not yet in `sets`. */
+    struct log_secrets *sets;
+    size_t set_count;
+};
+
+void redactor_release(struct redactor *r);
+void redactor_add(struct redactor *r, const char *secret, size_t len);
+/* Add a value that may be a secret, unless it is so short that it is likely to be a common word. */
+void redactor_add_possible(struct redactor *r, const char *value, size_t len);
+/* Add what patterns.h finds in `text`, since a log may repeat it without its context. */
+void redactor_add_found(struct redactor *r, const char *text);
+/* Add the fingerprints of the service log at `path`. Returns 0 or an errno. */
+int redactor_add_fingerprints(struct redactor *r, const char *path);
+
+void redactor_text(struct redactor *r, struct bytes *text);
+/* Write `tree` with its strings redacted. Binary data, the values of Environment and values under a
+ * secret name are masked whole. The keys of maps are names, and stay. */
+void redactor_tree(struct redactor *r, const struct value *tree, struct sink *out);
+
+#endif

@@ -1,0 +1,156 @@
+/* Gathers the secrets that this node can know, for the redactor. */
+#include <errno.h>
+
+#include "base/proplist_text.h"
+#include "base/text.h"
+#include "node/report/patterns.h"
+#include "node/report/private.h"
+#include "resources/os/environment_text.h"
+
+static void withhold_services(struct collector *c, const char *path, int error)
+{
+    c->withholds_services = true;
+    part_note(c, "withheld", path,
+              arena_printf(&c->arena,
+                           "The services' logs are left out, because the secrets of this file "
+                           "cannot be read to redact them: %s.",
+                           strerror(error)));
+}
+
+/* Get the text of a file; "" if it cannot be read. */
+static const char *text_of(struct collector *c, const char *path)
+{
+    struct secrets file = {0};
+    const char *text = secrets_read(&file, "", arena_printf(&c->arena, "file:%s", path))
+                           ? arena_strndup(&c->arena, file.first->bytes, file.first->len)
+                           : "";
+
+    secrets_release(&file);
+    return text;
+}
+
+/* Paths and addresses are common in variables, and a log is of little use without them. */
+static void on_variable(const char *name, const char *value, void *data)
+{
+    struct collector *c = data;
+
+    if (patterns_name_is_secret(name, strlen(name)))
+        redactor_add(&c->redactor, value, strlen(value));
+    else if (value[0] != '/' && value[strspn(value, "0123456789.:/")] != '\0')
+        redactor_add_possible(&c->redactor, value, strlen(value));
+    redactor_add_found(&c->redactor, value);
+}
+
+static void on_problem(unsigned line, const char *text, bool is_error, void *data)
+{
+    (void)line;
+    (void)text;
+    (void)is_error;
+    (void)data;
+}
+
+static void take_property(struct collector *c, const char *name, const char *value)
+{
+    const char *equals = strchr(value, '=');
+
+    if (name_equal(name, "Environment") && equals != NULL) {
+        on_variable(arena_strndup(&c->arena, value, (size_t)(equals - value)), equals + 1, c);
+    } else if (name_equal(name, "EnvironmentFiles")) {
+        const char *text = text_of(c, value + (value[0] == '-'));
+
+        environment_text_parse(text, strlen(text),
+                               &(struct environment_listener){on_variable, on_problem, c});
+    } else {
+        redactor_add_found(&c->redactor, value);
+    }
+}
+
+static void take_properties(struct collector *c, const struct value *map)
+{
+    for (uint32_t i = 0; map != NULL && i < map->len; i++) {
+        const struct value *v = &map->pairs[i].value;
+        const struct value *items = v->type == VALUE_ARRAY ? v->items : v;
+
+        for (uint32_t k = 0; k < (v->type == VALUE_ARRAY ? v->len : 1); k++)
+            if (items[k].type == VALUE_STR)
+                take_property(c, map->pairs[i].key.str, items[k].str);
+    }
+}
+
+/* Find passwords that were not declared as secrets, in properties and attributes. */
+static void take_answer(struct collector *c, const struct value *v)
+{
+    const char *name, *value;
+
+    take_properties(c, value_get_map(v, "properties"));
+    take_properties(c, value_get_map(v, "pending_properties"));
+    if (value_get_str(v, "name", SIZE_MAX, &name) && value_get_str(v, "value", SIZE_MAX, &value) &&
+        patterns_name_is_secret(name, strlen(name)))
+        redactor_add(&c->redactor, value, strlen(value));
+    for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
+        take_answer(c, &v->items[i]);
+    for (uint32_t i = 0; v->type == VALUE_MAP && i < v->len; i++)
+        take_answer(c, &v->pairs[i].value);
+}
+
+/* The registry does not interpret its data. Strings are mostly UTF-16. */
+static void take_registry_data(struct collector *c, const uint8_t *data, size_t size)
+{
+    redactor_add_possible(&c->redactor, (const char *)data, size);
+    for (size_t at = 0, len; at < size; at += len + PROPLIST_UTF16) {
+        len = proplist_text_len(data + at, size - at, PROPLIST_UTF16);
+        const char *text = proplist_text_to_utf8(data + at, len, PROPLIST_UTF16, &c->arena);
+        if (text != NULL)
+            redactor_add_possible(&c->redactor, text, strlen(text));
+    }
+}
+
+static void take_request(struct collector *c)
+{
+    const struct value *set = value_get_array(c->request, "secrets");
+    const struct value *registry = value_get_array(c->request, "registry");
+
+    /* A file that cannot be read is no risk: a service that once got it has left fingerprints. */
+    for (uint32_t i = 0; set != NULL && i < set->len; i++)
+        if (set->items[i].type == VALUE_STR)
+            secrets_read(&c->redactor.added, "", set->items[i].str);
+    for (uint32_t i = 0; registry != NULL && i < registry->len; i++)
+        if (registry->items[i].type == VALUE_BIN)
+            take_registry_data(c, registry->items[i].bin, registry->items[i].len);
+    if (!value_is_true(c->request, "knows_secrets"))
+        part_note(c, "partly-redacted", "logs",
+                  "The node's state could not be searched for all secrets. Keys, tokens and the "
+                  "secrets that this release gave to services are masked. Check the logs for "
+                  "others, such as registry values, before you share them.");
+}
+
+static void take_data_directory(struct collector *c)
+{
+    glob_t keys = collector_find(c, c->data, "/keys/*.pem");
+    glob_t logs = collector_find(c, c->data, "/resources/*.log");
+
+    for (size_t i = 0; i < keys.gl_pathc; i++)
+        redactor_add_found(&c->redactor, text_of(c, keys.gl_pathv[i]));
+    for (size_t i = 0; i < logs.gl_pathc; i++) {
+        int error = redactor_add_fingerprints(&c->redactor, logs.gl_pathv[i]);
+
+        if (error != 0)
+            withhold_services(c, logs.gl_pathv[i], error);
+    }
+    globfree(&keys);
+    globfree(&logs);
+}
+
+void collect_secrets(struct collector *c)
+{
+    glob_t programs = collector_find(c, c->alert_folder, "/*");
+
+    for (size_t i = 0; i < programs.gl_pathc; i++)
+        redactor_add_found(&c->redactor, text_of(c, programs.gl_pathv[i]));
+    globfree(&programs);
+    take_request(c);
+    for (const struct collected *a = c->answers; a != NULL; a = a->next)
+        take_answer(c, a->tree);
+    if (c->data != NULL)
+        take_data_directory(c);
+}

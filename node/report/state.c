@@ -1,0 +1,146 @@
+/* Reads this node's own replica through the daemon's socket, as any client with --stale does. The
+ * nodes' views differ just when a report is needed, so each node reports its own. */
+#include "base/error.h"
+#include "net/client/client.h"
+#include "net/msgpack.h"
+#include "node/report/private.h"
+
+enum { ANSWER_MS = 10000, PAGE_ITEMS = 1000 };
+
+struct session {
+    struct collector *c;
+    struct client *client; /* NULL: the connection has failed. */
+};
+
+/* Call `method` with `count` further parameters. Returns NULL after noting a failure. */
+static const struct value *ask(struct session *s, const char *method, const char *const keys[],
+                               const struct value values[], uint32_t count)
+{
+    const struct value *answer = NULL;
+    struct bytes params = BYTES_INIT;
+    uint32_t code = RPC_S_CALL_FAILED;
+    struct msgpack_sink m;
+    const char *message;
+
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, count + 1);
+    sink_kv_bool(&m.sink, "stale", true);
+    for (uint32_t i = 0; i < count; i++) {
+        sink_str(&m.sink, keys[i]);
+        sink_value(&m.sink, &values[i]);
+    }
+    if (s->client != NULL)
+        code = client_call(s->client, method, &params, ANSWER_MS, &s->c->arena, &answer, &message);
+    bytes_release(&params);
+    if (code != 0 && code != ERROR_CLUSTER_INCOMPATIBLE_VERSIONS)
+        part_note(s->c, "no-state", method,
+                  arena_printf(&s->c->arena, "The call has failed: %s.", error_text(code)));
+    if (code == ERROR_TIMEOUT || code == RPC_S_CALL_FAILED) {
+        client_close(s->client);
+        s->client = NULL;
+    }
+    return code == 0 ? answer : NULL;
+}
+
+/* Keep the values in `items` as one array, and release `items`. */
+static void keep_items(struct collector *c, const char *method, struct bytes *items)
+{
+    struct value *list = arena_alloc(&c->arena, sizeof *list + items->len);
+
+    *list = (struct value){
+        .type = VALUE_ARRAY, .len = (uint32_t)(items->len / sizeof *list), .items = list + 1};
+    if (items->len > 0)
+        memcpy(list + 1, items->data, items->len);
+    collector_keep(c, &c->answers, method, list);
+    bytes_release(items);
+}
+
+static void read_list(struct session *s, const char *method)
+{
+    static const char *const keys[] = {"limit", "after", "sets"};
+    struct value values[] = {
+        {VALUE_UINT, .uint = PAGE_ITEMS}, {.type = VALUE_NIL}, {VALUE_BOOL, .boolean = true}};
+    /* COMPAT(level 3): a daemon that has not started this process may be too old for `sets`. */
+    uint32_t count = value_get(s->c->request, "data") != NULL ? 3 : 2;
+    struct bytes items = BYTES_INIT;
+
+    do {
+        const struct value *page = ask(s, method, keys, values, count);
+        const struct value *list = value_get_array(page, "items"), *next = value_get(page, "next");
+
+        if (list == NULL || next == NULL) {
+            bytes_release(&items);
+            return;
+        }
+        bytes_append(&items, list->items, list->len * sizeof *list);
+        values[1] = *next;
+    } while (values[1].type == VALUE_STR);
+    keep_items(s->c, method, &items);
+}
+
+static void reverse(struct bytes *items)
+{
+    struct value *v = (void *)items->data;
+
+    for (size_t i = 0, count = items->len / sizeof *v; i < count / 2; i++) {
+        struct value first = v[i];
+
+        v[i] = v[count - 1 - i];
+        v[count - 1 - i] = first;
+    }
+}
+
+/* Go back page by page to the beginning of the span. */
+static void read_events(struct session *s)
+{
+    static const char *const keys[] = {"limit", "candidates", "before"};
+    struct value values[] = {
+        {VALUE_UINT, .uint = PAGE_ITEMS}, {VALUE_BOOL, .boolean = true}, {.type = VALUE_UINT}};
+    uint64_t *oldest = &values[2].uint, stamp_ms = UINT64_MAX;
+    struct bytes items = BYTES_INIT;
+    const struct value *page;
+
+    do {
+        page = ask(s, "events.list", keys, values, *oldest == 0 ? 2 : 3);
+        if (page == NULL || page->type != VALUE_ARRAY)
+            break;
+        for (uint32_t i = page->len; i-- > 0;) {
+            *oldest = value_number(&page->items[i], "number");
+            stamp_ms = value_number(&page->items[i], "stamp_ms");
+            if (stamp_ms >= s->c->since_ms && stamp_ms <= s->c->until_ms)
+                bytes_append(&items, &page->items[i], sizeof *page);
+        }
+    } while (page->len == PAGE_ITEMS && *oldest > 1 && stamp_ms >= s->c->since_ms);
+    if (*oldest > 1 && stamp_ms >= s->c->since_ms)
+        part_note(s->c, "not-retained", "events.list",
+                  "The node no longer has the events from the beginning of the span.");
+    reverse(&items);
+    if (page != NULL || items.len > 0)
+        keep_items(s->c, "events.list", &items);
+}
+
+void collect_state(struct collector *c)
+{
+    static const char *const methods[] = {
+        "cluster.status", "cluster.get",    "cluster.attention", "node.metrics", "network.list",
+        "fence.list",     "operation.list", "attribute.list",    "stories.list"};
+    struct address address = {.is_unix = true};
+    struct session s = {.c = c};
+
+    strncpy(address.host, c->socket, sizeof address.host - 1);
+    if (client_open(&address, ANSWER_MS, &s.client, NULL) != 0) {
+        part_note(c, "daemon-down", "state",
+                  "The daemon does not answer, so its state and events are missing.");
+        return;
+    }
+    for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++) {
+        const struct value *answer = ask(&s, methods[i], NULL, NULL, 0);
+
+        if (answer != NULL)
+            collector_keep(c, &c->answers, methods[i], answer);
+    }
+    read_list(&s, "group.list");
+    read_list(&s, "resource.list");
+    read_events(&s);
+    client_close(s.client);
+}
