@@ -85,7 +85,9 @@ static bool warn_of_nodes(const struct schedule *s)
 
         if (value_is_true(n, "witness") || !value_is_str(value_get(n, "state"), "Down"))
             continue;
-        routine_say(s->cli, "! node %s is Down: its groups would start elsewhere, except primaries",
+        routine_say(s->cli,
+                    "! node %s is Down: its groups would start elsewhere, but a primary that was "
+                    "stopped there would stay offline",
                     tree_text_at(n, "name"));
         any = true;
     }
@@ -131,7 +133,8 @@ static bool begin_start(struct schedule *s, struct scheduled_call *call, uint64_
                     action->setback.text);
         action->node = NULL;
         action->setback = (struct setback){0};
-        return strcmp(action->method, "group.move") == 0 && is_up(s, tree_text_at(g->view, "owner"));
+        return strcmp(action->method, "group.move") == 0 &&
+               is_up(s, tree_text_at(g->view, "owner"));
     }
     return true;
 }
@@ -176,8 +179,9 @@ int run_cluster_start(struct cli *cli)
     }
     return schedule_end(
         &s,
-        s.call_count > 0 ? "all groups that were stopped are online again"
-                         : "nothing was started: `holdfast cluster stop` has left no group to start",
+        s.call_count > 0
+            ? "all groups that were stopped are online again"
+            : "nothing was started: `holdfast cluster stop` has left no group to start",
         "The cluster still remembers which groups should be online",
         "holdfast cluster status; fix the cause, and repeat holdfast cluster start");
 }

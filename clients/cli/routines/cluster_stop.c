@@ -58,7 +58,8 @@ static enum extent extent_of(const struct schedule *s, const struct scheduled_gr
         count_wanted(g) == (is_desired(g->view) ? g->resources.len : 0) ? WHOLE : BY_RESOURCE;
 
     for (uint32_t i = 0; i < members.len; i++) {
-        const struct scheduled_group *m = schedule_group(s, tree_text_at(&members.items[i], "name"));
+        const struct scheduled_group *m =
+            schedule_group(s, tree_text_at(&members.items[i], "name"));
         enum extent needed = m != NULL && m->set == g ? extent_for_member(m) : WHOLE;
 
         extent = needed > extent ? needed : extent;
@@ -85,18 +86,19 @@ static struct value wanted_resources(struct arena *a, const struct scheduled_gro
     return wanted;
 }
 
-static bool is_spare(const struct scheduled_group *g)
+/* Get the node that runs `group`, or "". A node that only owns it may lack a primary's data. */
+static const char *running_on(const struct value *group)
 {
-    return tree_text_at(g->view, "spare")[0] != '\0';
+    return state_is_running(tree_text_at(group, "state")) ? tree_text_at(group, "owner") : "";
 }
 
+/* `node` is where the group runs; "" if it does not. */
 static void add_entries(const struct schedule *s, const struct scheduled_group *g,
-                        enum extent extent, struct value *entries)
+                        enum extent extent, const char *node, struct value *entries)
 {
     struct arena *a = &s->cli->arena;
     struct value nodes = tree_array_at(s->status, "nodes"), wanted = wanted_resources(a, g);
-    const struct value *owner = tree_find_named(&nodes, tree_text_at(g->view, "owner"));
-    struct value id = tree_uint(is_spare(g) ? 0 : value_number(owner, "id"));
+    struct value id = tree_uint(value_number(tree_find_named(&nodes, node), "id"));
 
     if (extent == WHOLE && wanted.len > 0)
         tree_put(a, entries, schedule_entry(s, g, g->view), id);
@@ -121,21 +123,22 @@ static void add_calls(struct schedule *s, struct scheduled_group *g, enum extent
 }
 
 /* Read the cluster, schedule the calls, and get the entries for the record. */
-static int plan(struct schedule *s, struct value *ret_entries)
+static int plan(struct schedule *s)
 {
     int status = schedule_read(s);
 
-    *ret_entries = TREE_MAP;
+    s->entries = TREE_MAP;
     for (unsigned i = 0; status == CLI_DONE && i < s->group_count; i++) {
         struct scheduled_group *g = &s->groups[i];
         enum extent of_set = g->set != NULL ? extent_of(s, g->set) : BY_MEMBER;
 
         if (of_set == BY_MEMBER) {
-            add_entries(s, g, extent_of(s, g), ret_entries);
+            add_entries(s, g, extent_of(s, g), running_on(g->view), &s->entries);
             add_calls(s, g, extent_of(s, g));
-        } else if (!is_spare(g) && value_number(g->set->view, "copies") <
-                                       tree_array_at(g->set->view, "members").len) {
-            add_entries(s, g, of_set, ret_entries); /* These members have the data, spares do not. */
+        } else if (!is_offline(g->view) && value_number(g->set->view, "copies") <
+                                               tree_array_at(g->set->view, "members").len) {
+            /* These members have the data, and spares do not. */
+            add_entries(s, g, of_set, running_on(g->view), &s->entries);
         }
     }
     return status;
@@ -176,7 +179,7 @@ static void announce(const struct schedule *s)
 }
 
 /* Store the entries. An older entry stays, unless a client has decided otherwise since. */
-static void write_record(struct schedule *s, const struct value *entries)
+static void write_record(struct schedule *s)
 {
     struct arena *a = &s->cli->arena;
     struct value outdated = TREE_MAP;
@@ -188,11 +191,14 @@ static void write_record(struct schedule *s, const struct value *entries)
             continue;
         tree_put(a, &outdated, entry, TREE_NIL);
         if (g->calls == 0 && g->set == NULL)
-            routine_say(s->cli, "! group %s was taken offline manually since the last stop, so `holdfast cluster start` will leave it offline", g->name);
+            routine_say(s->cli,
+                        "! group %s was taken offline manually since the last stop, so `holdfast "
+                        "cluster start` will leave it offline",
+                        g->name);
     }
     tree_put(a, &outdated, RECORD_STOPPED, TREE_NIL);
     if (stop_record_write(&s->routine, s->run, &outdated) != 0)
-        stop_record_write(&s->routine, s->run, entries);
+        stop_record_write(&s->routine, s->run, &s->entries);
 }
 
 /* Find a dependent of `g` that could not be stopped. The provider's stop might kill it. */
@@ -203,17 +209,36 @@ static const char *find_running_dependent(struct schedule *s, const struct sched
             continue;
         struct value providers = tree_array_at(d->view, "providers");
         if (tree_find_named(&providers, g->set != NULL ? g->set->name : g->name) != NULL &&
-            !value_is_str(value_get(routine_read_group(&s->routine, d->name, &s->cli->arena), "state"),
-                          "Offline"))
+            !value_is_str(
+                value_get(routine_read_group(&s->routine, d->name, &s->cli->arena), "state"),
+                "Offline"))
             return d->name;
     }
     return NULL;
+}
+
+/* A group may fail over while its dependents stop. A start on its former node would then promote
+ * an outdated copy. If the stop has `waited`, the entries may have changed once already. */
+static void follow_owner(struct schedule *s, const struct scheduled_group *g, bool waited)
+{
+    struct value changes = TREE_MAP;
+    struct arena a = {0};
+    const struct value *now = routine_read_group(&s->routine, g->name, &a);
+
+    if (now != NULL && (strcmp(running_on(now), running_on(g->view)) != 0 || waited))
+        add_entries(s, g, extent_of(s, g), running_on(now), &changes);
+    arena_release(&a);
+    for (uint32_t i = 0; i < changes.len; i++)
+        tree_put(&s->cli->arena, &s->entries, changes.pairs[i].key.str, changes.pairs[i].value);
+    if (changes.len > 0)
+        stop_record_write(&s->routine, s->run, &changes);
 }
 
 static bool begin_stop(struct schedule *s, struct scheduled_call *call, uint64_t waited_ms)
 {
     const char *dependent = find_running_dependent(s, call->group);
     struct action *action = &call->action;
+    bool waited = action->setback.reason != NULL;
 
     if (dependent != NULL) {
         action->setback = (struct setback){
@@ -222,6 +247,8 @@ static bool begin_stop(struct schedule *s, struct scheduled_call *call, uint64_t
             ERROR_DEPENDENT_RESOURCE_EXISTS};
         return true;
     }
+    if (call->group->calls_done == 0)
+        follow_owner(s, call->group, waited);
     action->flags = cli_has(s->cli, OPTION_IGNORE_LOCKED) ? FLAG_IGNORE_LOCKED : 0;
     return action_begin(&s->routine, action) || action->setback.code != ERROR_INVALID_STATE ||
            waited_ms >= BUSY_MS_MAX;
@@ -241,10 +268,10 @@ static void verify(struct schedule *s)
         struct setback *setback = g != NULL ? &g->setback : &s->routine.halt;
 
         if (!is_offline(now) && setback->reason == NULL && value_get(now, "set") == NULL)
-            *setback = (struct setback){"not-offline",
-                                        arena_printf(a, "%s is %s", tree_text_at(now, "name"),
-                                                     text_state(a, now, "state")),
-                                        ERROR_INVALID_STATE};
+            *setback = (struct setback){
+                "not-offline",
+                arena_printf(a, "%s is %s", tree_text_at(now, "name"), text_state(a, now, "state")),
+                ERROR_INVALID_STATE};
     }
 }
 
@@ -252,8 +279,7 @@ int run_cluster_stop(struct cli *cli)
 {
     struct schedule s = {.cli = cli};
     struct routine *r = &s.routine;
-    struct value entries;
-    int status = plan(&s, &entries);
+    int status = plan(&s);
 
     if (status == CLI_DONE)
         status = check_locks(&s);
@@ -261,27 +287,28 @@ int run_cluster_stop(struct cli *cli)
         announce(&s);
         status = cli_confirm(cli, "Stop all services of the cluster?");
         if (status == CLI_DONE && !cli_has(cli, OPTION_YES))
-            status = plan(&s, &entries); /* The answer may have taken long. */
+            status = plan(&s); /* The answer may have taken long. */
     }
     if (status != CLI_DONE)
         return status;
     routine_begin(r, cli);
     s.run = stop_record_claim(r);
     if (r->halt.reason == NULL)
-        write_record(&s, &entries);
+        write_record(&s);
     if (r->halt.reason != NULL)
         return routine_end(r, NULL, &r->halt, "Nothing was stopped", NULL);
     schedule_run(&s, begin_stop, "stopped");
     if (r->halt.reason == NULL)
         verify(&s);
     uint64_t index = stop_record_write(r, s.run, &TREE_MAP);
-    if (index == 0 && entries.len > 0)
-        stop_record_write(r, 0, &entries);
+    if (index == 0 && s.entries.len > 0)
+        stop_record_write(r, 0, &s.entries);
     else if (r->halt.reason == NULL)
         stop_record_write(r, s.run, TREE_OF(TREE_PAIR(RECORD_STOPPED, tree_uint(index))));
     return schedule_end(
-        &s, "all groups are offline, and stay so until `holdfast cluster start`; the nodes can be "
-            "powered off",
+        &s,
+        "all groups are offline, and stay so until `holdfast cluster start`; the nodes can be "
+        "powered off",
         "Services may still run. The cluster remembers which groups were online",
         "holdfast cluster stop, to continue; or holdfast cluster start, to go back");
 }

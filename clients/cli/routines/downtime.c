@@ -26,7 +26,8 @@ struct value downtime_read_events(struct routine *r, uint64_t index)
             if (value_number(e, "index") < index)
                 return events;
             if (value_is_str(value_get(e, "object"), "group") &&
-                state_is_running(tree_text_at(e, "from")) != state_is_running(tree_text_at(e, "to")))
+                state_is_running(tree_text_at(e, "from")) !=
+                    state_is_running(tree_text_at(e, "to")))
                 tree_append(a, &events, *e);
             before = number;
         }

@@ -202,7 +202,8 @@ static void observe_away(struct drill *d)
     struct arena *a = &d->cli->arena;
 
     for (uint32_t i = 0; i < d->before.len; i++)
-        if (state_is_running(tree_text_at(find_in(d->plan, "groups", &d->before.items[i]), "state")))
+        if (state_is_running(
+                tree_text_at(find_in(d->plan, "groups", &d->before.items[i]), "state")))
             tree_append(a, &expected, d->before.items[i]);
     routine_await_groups(&d->routine, &expected, false);
     if (d->routine.halt.reason != NULL)
@@ -262,11 +263,12 @@ static struct setback assess(const struct drill *d, const struct value *before,
     if (!group_runs_as_before(now, before))
         return (struct setback){"not-running", "it does not run again", ERROR_RESOURCE_FAILED};
     if (!name_equal(tree_text_at(now, "owner"), tree_text_at(before, "owner")))
-        return (struct setback){"not-back",
-                                tree_text_at(now, "drained_from")[0] != '\0'
-                                    ? "it has not moved back yet, and will when the node can take it"
-                                    : "it has not moved back",
-                                ERROR_OPERATION_ABORTED};
+        return (struct setback){
+            "not-back",
+            tree_text_at(now, "drained_from")[0] != '\0'
+                ? "it has not moved back yet, and will when the node can take it"
+                : "it has not moved back",
+            ERROR_OPERATION_ABORTED};
     if (stayed != NULL)
         return (struct setback){"stayed", tree_text_at(stayed, "text"), ERROR_OPERATION_ABORTED};
     if (!is_copy && !group_runs_as_before(away, before))
@@ -360,7 +362,8 @@ static int report(struct drill *d)
     struct arena *a = &d->cli->arena;
     struct value results = TREE_ARRAY;
     struct value events = d->drain.index != 0 ? downtime_read_events(r, d->drain.index) : TREE_NIL;
-    struct setback failure = d->resume.setback.reason != NULL ? d->resume.setback : d->drain.setback;
+    struct setback failure =
+        d->resume.setback.reason != NULL ? d->resume.setback : d->drain.setback;
     const char *advice = "holdfast cluster status", *standing = "Nothing was changed";
     unsigned failed = 0;
 
@@ -376,7 +379,8 @@ static int report(struct drill *d)
                                           : "The node is resumed";
         if (failed > 0)
             failure = (struct setback){
-                "drill-failed", arena_printf(a, "%u of %u groups failed the drill", failed, results.len),
+                "drill-failed",
+                arena_printf(a, "%u of %u groups failed the drill", failed, results.len),
                 ERROR_OPERATION_ABORTED};
     } else if (d->drain.index != 0 || r->halt.reason != NULL) {
         standing = d->drain.index != 0
@@ -408,9 +412,7 @@ int run_cluster_drill(struct cli *cli)
         .way_back = arena_printf(&cli->arena, "holdfast node resume %s",
                                  shell_operand_with(name, "--failback", "now").text),
         .away = TREE_ARRAY,
-        .drain = {.method = "node.pause",
-                  .name = name,
-                  .flags = FLAG_PAUSE_REMAIN},
+        .drain = {.method = "node.pause", .name = name, .flags = FLAG_PAUSE_REMAIN},
         .resume = {.method = "node.resume", .name = name, .flags = FLAG_FAILBACK_NOW}};
     int status = prepare(&d);
 

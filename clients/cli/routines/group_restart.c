@@ -199,7 +199,8 @@ static int report(struct restart *s, uint64_t elapsed_ms)
                                     : s->routine.halt.reason != NULL
                                         ? "; the cluster finishes a restart that has begun"
                                         : ""),
-                       arena_printf(a, is_abandoned ? "holdfast group online %s" : "holdfast why %s",
+                       arena_printf(a,
+                                    is_abandoned ? "holdfast group online %s" : "holdfast why %s",
                                     shell_operand(s->name).text));
 }
 

@@ -127,7 +127,9 @@ const struct value *routine_call(struct routine *r, struct call *call, struct ar
         arena_printf(a, "%s%s%s", error_text(o->code), detail[0] != '\0' ? ": " : "", detail);
 
     if (!o->from_node || o->code == ERROR_TIMEOUT || code_is_of_node_state(o->code))
-        r->halt = setback_of(r, o->code == ERROR_TIMEOUT && r->deadline_ms != 0 ? "timeout" : "unreachable", text, o->code);
+        r->halt = setback_of(
+            r, o->code == ERROR_TIMEOUT && r->deadline_ms != 0 ? "timeout" : "unreachable", text,
+            o->code);
     else if (refusal != NULL)
         *refusal = setback_of(r, o->reason.word, text, o->code);
     else if (r->halt.reason == NULL)

@@ -24,7 +24,8 @@ static unsigned find_depth(const struct schedule *s, struct scheduled_group *g)
     struct value providers = tree_array_at(g->view, "providers");
     g->depth = 1;
     for (uint32_t i = 0; i < providers.len; i++) {
-        unsigned below = find_depth(s, schedule_group(s, tree_text_at(&providers.items[i], "name")));
+        unsigned below =
+            find_depth(s, schedule_group(s, tree_text_at(&providers.items[i], "name")));
 
         g->depth = below >= g->depth ? below + 1 : g->depth;
     }
@@ -98,7 +99,8 @@ struct scheduled_call *schedule_add(struct schedule *s, struct scheduled_group *
 
     s->calls = tree_grow(a, s->calls, s->call_count, sizeof *s->calls);
     s->calls[s->call_count] = (struct scheduled_call){
-        .action = {.method = arena_printf(a, "%s.%s", object == g->view ? "group" : "resource", verb),
+        .action = {.method =
+                       arena_printf(a, "%s.%s", object == g->view ? "group" : "resource", verb),
                    .name = tree_text_at(object, "name"),
                    .group = g->name},
         .group = g,

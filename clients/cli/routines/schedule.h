@@ -31,6 +31,7 @@ struct schedule {
     uint64_t run;               /* Of stop_record_claim(). */
     const struct value *status; /* cluster.status */
     struct value record;        /* Of stop_record_read(). */
+    struct value entries;       /* What a stop has added to the record, in order. */
     struct scheduled_group *groups;
     struct scheduled_call *calls;
     unsigned group_count, call_count;

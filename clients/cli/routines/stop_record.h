@@ -2,7 +2,7 @@
  *
  * The key Holdfast\ClusterStop has a number for each name:
  *
- *     group ID, resource ID   An entry: the id of the object's owner; 0 for a set or a spare.
+ *     group ID, resource ID   An entry: the id of the node that ran the object, or 0.
  *     Run                     Identifies the stop or start that began last.
  *     Stopped                 The command index at which the last stop finished.
  *

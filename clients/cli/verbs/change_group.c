@@ -33,32 +33,33 @@ int run_group_create(struct cli *cli)
             .kind = "group", .name = cli->operand, .doing = "being created", .done = "created"});
 }
 
-static bool explain_not_empty(struct cli *cli, uint32_t code)
+static bool is_not_empty(uint32_t code)
 {
-    struct arena *a = &cli->arena;
-
-    if (code != ERROR_DIR_NOT_EMPTY)
-        return explain_busy(cli, code);
-    cli_report(cli, arena_printf(a, "group %s", cli->operand), code,
-               "it is not empty: the group still has resources",
-               arena_printf(a, "holdfast group delete --with-resources %s",
-                            shell_operand(cli->operand).text));
-    return true;
+    return code == ERROR_DIR_NOT_EMPTY;
 }
 
 int run_group_delete(struct cli *cli)
 {
+    struct arena *a = &cli->arena;
     struct call call;
 
     if (cli_has(cli, OPTION_WITH_RESOURCES))
         return run_group_delete_with_resources(cli);
     call_init(&call, "group.delete", true);
-    call.explain = explain_not_empty;
+    call.tolerates = is_not_empty;
     call_str(&call, "name", cli->operand);
-    return cli_change(
+    int status = cli_change(
         cli, &call, CLI_DONE,
         &(struct change){
             .kind = "group", .name = cli->operand, .doing = "being deleted", .done = "deleted"});
+    if (is_not_empty(call.outcome.code))
+        cli_report_refusal(
+            cli, arena_printf(a, "group %s", cli->operand), &call.outcome,
+            arena_printf(a, "%s: %s", error_text(ERROR_DIR_NOT_EMPTY),
+                         message_without_meaning(ERROR_DIR_NOT_EMPTY, call.outcome.message)),
+            arena_printf(a, "holdfast group delete --with-resources %s",
+                         shell_operand(cli->operand).text));
+    return status;
 }
 
 int run_group_set(struct cli *cli)

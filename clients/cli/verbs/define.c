@@ -185,7 +185,8 @@ static int plan_deletion(struct connection *c, struct planned *p)
     struct cli *cli = c->cli;
     struct arena *a = &cli->arena;
     const struct value *group;
-    int status = cli_read(cli, "group.get", cli->operand, p->path, &group);
+    int status =
+        cli_read(cli, "group.get", cli->operand, planned_object(a, "group", cli->operand), &group);
 
     if (status != CLI_DONE)
         return status;
@@ -197,7 +198,7 @@ static int plan_deletion(struct connection *c, struct planned *p)
 
 int run_group_delete_with_resources(struct cli *cli)
 {
-    struct planned p = {.path = arena_printf(&cli->arena, "group %s", cli->operand)};
+    struct planned p = {.path = "nothing was deleted"};
     bool json = cli_has(cli, OPTION_JSON);
     struct connection c;
 
@@ -216,6 +217,7 @@ int run_group_delete_with_resources(struct cli *cli)
         return status;
     if (json)
         return print_json(cli, &p, true);
-    fprintf(cli->io->out, "%s: deleted\n", text_clean(&cli->arena, p.path, strlen(p.path)));
+    fprintf(cli->io->out, "group %s: deleted\n",
+            text_clean(&cli->arena, cli->operand, strlen(cli->operand)));
     return CLI_DONE;
 }

@@ -109,7 +109,8 @@ struct value drain_report_read(struct cli *cli, const char *node, const struct v
     tree_put(a, &report, "moved", groups != NULL ? moved : TREE_NIL);
     tree_put(a, &report, "stayed", groups != NULL ? stayed : TREE_NIL);
     tree_put(a, &report, "stopped",
-             groups != NULL && since_ms != 0 ? read_stopped(cli, groups, since_ms, events) : TREE_NIL);
+             groups != NULL && since_ms != 0 ? read_stopped(cli, groups, since_ms, events)
+                                             : TREE_NIL);
     return report;
 }
 

@@ -8,8 +8,8 @@
  * state}; the last two also have `reason` and `text`. `stopped` has the copies of `node`, and the
  * groups elsewhere that the drain has left offline. A list that cannot be read is nil.
  *
- * `groups` is that field of why.get for the node; NULL: read it now. `outcome` is the drain's answer
- * to operation.get, or NULL. The result borrows from `groups`. Reports no errors. */
+ * `groups` is that field of why.get for the node; NULL: read it now. `outcome` is the drain's
+ * answer to operation.get, or NULL. The result borrows from `groups`. Reports no errors. */
 struct value drain_report_read(struct cli *cli, const char *node, const struct value *groups,
                                const struct value *outcome);
 /* Print an indented line for each group. Only the first of many successful moves are listed. */

@@ -158,10 +158,10 @@ static int drain_failed(const struct drain *d, const char *staying)
     uint32_t code = ERROR_OPERATION_ABORTED;
 
     value_get_u32(outcome, "code", &code);
-    cli_report_outcome(
-        cli, d->wait.about, outcome != NULL ? text_field(a, outcome, "outcome") : "failed", code,
-        arena_printf(a, "%s owns %s%s", what, text_group_count(a, d->node), staying),
-        arena_printf(a, "holdfast why %s", shell_operand(d->name).text));
+    cli_report_outcome(cli, d->wait.about,
+                       outcome != NULL ? text_field(a, outcome, "outcome") : "failed", code,
+                       arena_printf(a, "%s owns %s%s", what, text_group_count(a, d->node), staying),
+                       arena_printf(a, "holdfast why %s", shell_operand(d->name).text));
     return CLI_FAILED;
 }
 

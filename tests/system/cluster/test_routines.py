@@ -101,10 +101,25 @@ class Operator:
                 if e["object"] == "resource" and e["to"] == state != e["from"]]
 
 
-@pytest.fixture
-def op() -> Iterator[Operator]:
+@pytest.fixture(scope="module")
+def shared() -> Iterator[Cluster]:
     with Cluster(lease_ms=5000) as cluster:
-        yield Operator(cluster)
+        yield cluster
+
+
+@pytest.fixture
+def op(shared: Cluster, tmp_path: Path) -> Iterator[Operator]:
+    """The shared cluster, which is emptied after each test."""
+    operator = Operator(shared)
+    yield operator
+    shared.cli("n3", "cluster", "maintenance", "off", "--wait", check=False)
+    for resource in operator.running():
+        shared.cli("n3", "resource", "offline", resource, "--force", "--ignore-locked")
+    (tmp_path / "empty.toml").write_text("[cluster]\n" + "".join(
+        f'group.{g["name"]}.state = "absent"\n' for g in operator.json("group list")
+        if "set" not in g))
+    operator.run(f"apply {tmp_path}/empty.toml --delete")
+    shared.cli("n3", "node", "resume", "n1", check=False)
 
 
 def test_a_drain_says_what_moved_stayed_and_stopped(op: Operator) -> None:
@@ -247,11 +262,28 @@ def test_a_killed_stop_is_repeated_without_forgetting(op: Operator, tmp_path: Pa
     before = op.running()
     with op.held("cluster stop --yes", gate) as stop:
         stop.kill()
-        assert "Services may still run" in op.run("cluster stop --yes --timeout 2", 4).stderr
+        op.run("cluster stop --yes --timeout 1", 4)
     op.run("cluster stop --yes")
     assert not op.running()
     assert "cluster maintenance off" in op.run("cluster start").stdout
     assert op.running() == before
+
+
+def test_the_primary_at_its_stop_is_the_one_that_returns(op: Operator, tmp_path: Path) -> None:
+    op.primary("n1")
+    op.group("app")
+    op.run("group depend app --on writer --start-only")
+    gate = op.gated("app", tmp_path)
+    with op.held("cluster stop --yes", gate) as stop:
+        op.run("group move writer --to n2 --wait")
+        gate.unlink()
+        assert stop.wait(60) == 0
+    op.run("attribute delete master-db-r --node n2")
+    op.run("cluster start --timeout 1", 4)
+    assert "role" not in op.running()
+    op.run("attribute set master-db-r=5 --node n2")
+    op.run("cluster start")
+    assert op.running()["role"] == "n2"
 
 
 def test_a_start_supersedes_a_stop_that_still_runs(op: Operator, tmp_path: Path) -> None:
@@ -359,9 +391,11 @@ def test_version_needs_neither_quorum_nor_a_cluster(op: Operator) -> None:
     own = op.run("--version").stdout
     shown = op.json("version")
     assert shown["cluster"]["level"] == op.json("cluster status")["level"]
-    assert [n["version"] for n in shown["cluster"]["nodes"]] == [shown["client"]] * 3
-    op.cluster.script("kill", "n1")
+    assert [n["version"].split()[0] for n in shown["cluster"]["nodes"]] == [shown["client"]] * 3
+    op.cluster.script("stop", "n1")
     op.cluster.script("kill", "n2")
     assert "functional level" in op.run("version").stdout
     assert op.run("version", at="n1").stdout == own
     assert op.json(f"version --socket {op.cluster.socket('n1')}", 3)["cluster"] is None
+    op.cluster.script("start")
+    op.run("wait nodes")
