@@ -35,6 +35,7 @@ CASES = {"gro\tonl\t": "group|online|",
          "report --config a\t": "report|--config|a file.toml|",
          "report --config=a\t": "report|--config=a file.toml|",
          "group show a\t": "group|show|a|",
+         'group show "Bob\t': "group|show|Bob's $x *|",
          'group show "My G\t': "group|show|My Group|",
          "group show 'My G\t": "group|show|My Group|"}
 

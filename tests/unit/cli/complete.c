@@ -139,7 +139,7 @@ Test(complete, bash_asks_with_the_words_as_typed)
     expect_bash("holdfast gr", "group\n", "[--complete][gr]", "{group}");
     expect_bash("holdfast group ", "list\nshow\n", "[--complete][group][]", "{list} {show}");
     expect_bash("holdfast group show \"My Gr", "My Group\n", "[--complete][group][show][My Gr]",
-                "{My\\ Group}");
+                "{My Group}");
     expect_bash("holdfast group show My\\ Gr", "My Group\n", "[--complete][group][show][My Gr]",
                 "{My\\ Group}");
     expect_bash("holdfast group move x --to=n", "--to=n1\n", "[--complete][group][move][x][--to=n]",
