@@ -16,7 +16,7 @@
 enum {
     PIECE_BYTES = 64 << 10,
     YIELD_MS = 10000,         /* A job whose caller is silent this long yields to another caller. */
-    LIST_BYTES_MAX = 4 << 20, /* Bounds what the loop copies. */
+    LIST_BYTES_MAX = REGISTRY_BYTES_MAX, /* Bounds what the loop copies. */
 };
 
 struct report_job {

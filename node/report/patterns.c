@@ -73,6 +73,8 @@ static size_t named_value(struct secret_marks *m, const char *at)
 
     while (isalnum((unsigned char)at[name]) || at[name] == '_' || at[name] == '-')
         name++;
+    if (begins(at, "token:") && isalnum((unsigned char)at[name + 1])) /* An API token's name. */
+        return name;
     bool is_login = begins(at, "-u ") || begins(at, "--user ") || begins(at, "--user=");
     bool is_bearer = begins(at, "bearer ");
     if (!is_login && !is_bearer && !patterns_name_is_secret(at, name))

@@ -96,7 +96,9 @@ static void take_answer(struct collector *c, const struct value *v)
 /* The registry does not interpret its data. Strings are mostly UTF-16. */
 static void take_registry_data(struct collector *c, const uint8_t *data, size_t size)
 {
-    redactor_add_possible(&c->redactor, (const char *)data, size);
+    /* A large blob would give so many short pieces that the search took minutes. */
+    if (size <= SECRET_ESCAPED_BYTES_MAX || utf8_is_valid((const char *)data, size))
+        redactor_add_possible(&c->redactor, (const char *)data, size);
     for (size_t at = 0, len; at < size; at += len + PROPLIST_UTF16) {
         len = proplist_text_len(data + at, size - at, PROPLIST_UTF16);
         const char *text = proplist_text_to_utf8(data + at, len, PROPLIST_UTF16, &c->arena);
@@ -117,11 +119,12 @@ static void take_request(struct collector *c)
     for (uint32_t i = 0; registry != NULL && i < registry->len; i++)
         if (registry->items[i].type == VALUE_BIN)
             take_registry_data(c, registry->items[i].bin, registry->items[i].len);
-    if (!value_is_true(c->request, "knows_secrets"))
-        part_note(c, "partly-redacted", "logs",
-                  "The node's state could not be searched for all secrets. Keys, tokens and the "
-                  "secrets that this release gave to services are masked. Check the logs for "
-                  "others, such as registry values, before you share them.");
+    if (value_is_true(c->request, "knows_secrets"))
+        return;
+    c->withholds_services = true;
+    part_note(c, "withheld", "services",
+              "The services' logs are left out, because redacting them needs the cluster's state. "
+              "Repeat the report when this release's daemon has started with a quorum.");
 }
 
 static void take_data_directory(struct collector *c)

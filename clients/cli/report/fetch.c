@@ -26,9 +26,10 @@ enum {
 static uint32_t ask(struct bug_report *r, struct call *call, struct arena *a,
                     const struct value **ret)
 {
-    uint64_t limit_ms = clock_boot_ms() + ANSWER_MS;
+    uint64_t now_ms = clock_boot_ms();
+    uint64_t half_ms = now_ms < r->deadline_ms ? (r->deadline_ms - now_ms) / 2 : 0;
 
-    r->cli->deadline_ms = limit_ms < r->deadline_ms ? limit_ms : r->deadline_ms;
+    r->cli->deadline_ms = now_ms + (half_ms < ANSWER_MS ? half_ms : ANSWER_MS);
     r->cli->quiet = true;
     int status = cli_call(r->cli, call, NULL, a, ret);
     r->cli->quiet = false;

@@ -50,6 +50,25 @@ case $* in
 *--unit=shop*) cat "$0.shop" ;;
 esac
 """
+JOURNALD = "/lib/systemd/systemd-journald"
+TWO_BOOTS = f"""
+for directory in /run /var/log /etc; do mount -t tmpfs none $directory; done
+mkdir -p /var/log/journal /etc/systemd
+printf '[Journal]\\nReadKMsg=no\\nAudit=\\n' >/etc/systemd/journald.conf
+tr -d - </proc/sys/kernel/random/uuid >/etc/machine-id
+for boot in 1 2; do
+    mount -t tmpfs none /run
+    mkdir -p /run/systemd/journal && touch /run/systemd/journal/flushed
+    cat /proc/sys/kernel/random/uuid >/run/id
+    mount --bind /run/id /proc/sys/kernel/random/boot_id
+    SYSTEMD_LOG_TARGET=null {JOURNALD} &
+    until systemd-cat -t other echo foreign; do sleep 0.1; done
+    systemd-cat -t holdfastd echo boot $boot
+    until journalctl -q | grep -q "boot $boot"; do sleep 0.1; done
+    kill $! && wait
+done
+holdfast report --config conf --output report
+"""
 
 
 def forms(secret: str) -> dict[str, list[bytes]]:
@@ -184,7 +203,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
 
 
 def test_the_search_finds_each_secret_in_each_form_on_the_nodes(site: Site) -> None:
-    logs = b"".join(log.read_bytes() for log in site.cluster.dir.glob("n*/resources/*.log"))
+    logs = b"".join(log.read_bytes() for log in site.cluster.dir.glob("n*/resources/[!.]*.log"))
     others = {"alert output", "comment", "bare comment", "remark", "environment"}
     assert site.found_in(logs) == {(kind, form) for kind in site.planted.keys() - others
                                    for form in forms("")}
@@ -310,7 +329,27 @@ def test_a_dead_node_with_an_invalid_file_reports_its_own_logs(site: Site) -> No
     config.write_text(f"{config.read_text()}{site.plant('stray line')}\n")
     r = site.report("--config", str(config))
     assert r.nodes == ["n1"] and site.found_in(r.raw) == set()
-    assert r.missing >= {("n1", "daemon-down", "state"), ("n1", "partly-redacted", "logs"),
+    assert r.missing >= {("n1", "daemon-down", "state"), ("n1", "withheld", "services"),
                          ("n2", "unreachable", "n2"), (None, "no-state", "definition.toml")}
-    assert "has printed all" in r.files["nodes/n1/services/db.log"]
     assert " INFO n1 " in r.files["nodes/n1/daemon.log"]
+
+
+def test_a_node_that_starts_without_a_quorum_withholds_what_it_cannot_redact(site: Site) -> None:
+    site.cluster.end_daemon("n2")
+    site.cluster.script("start", "n2", "--no-wait")
+    wait_for(lambda: site.cluster.cli("n2", "cluster", "get", "--stale", check=False).stdout)
+    r = site.report(at="n2")
+    assert site.found_in(r.raw) == set() and "talker" in r.files["nodes/n2/daemon.log"]
+    assert r.missing >= {("n2", "withheld", "services"), ("n3", "unreachable", "n3"),
+                         (None, "no-state", "definition.toml")}
+
+
+@pytest.mark.skipif(os.geteuid() != 0 or not os.path.exists(JOURNALD), reason="runs a journald")
+def test_the_real_journal_is_read_across_a_reboot(tmp_path: pathlib.Path) -> None:
+    (tmp_path / "conf").write_text(f"[node]\nname = n1\ndata = {tmp_path}\n"
+                                   f"socket = {tmp_path}/api.sock\n")
+    subprocess.run(["unshare", "--mount", "--net", "--pid", "--kill-child", "--mount-proc", "sh",
+                    "-ec", TWO_BOOTS], cwd=tmp_path, env={"PATH": f"{BIN}:/usr/bin:/bin"},
+                   check=True, timeout=120)
+    lines = Report(tmp_path / "report").files["nodes/n1/daemon-journal.log"].splitlines()
+    assert [line.partition(": ")[2] for line in lines] == ["boot 1", "boot 2"]
