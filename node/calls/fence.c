@@ -43,6 +43,13 @@ struct agent_search {
     uv_timer_t timer;        /* Runs while connections are made. */
 };
 
+static bool names_program(const char *agent)
+{
+    return agent[0] != '\0' && strpbrk(agent, " \t") == NULL &&
+           strlen(agent) <= FENCE_VALUE_BYTES_MAX &&
+           (agent[0] == '/' || strchr(agent, '/') == NULL);
+}
+
 /* Get the property `agent`. Returns NULL if it is missing or cannot name a program: the rules of
  * the replicated state decide about such a call. */
 static const char *agent_of(const struct value *params)
@@ -54,10 +61,7 @@ static const char *agent_of(const struct value *params)
         if (map->pairs[i].key.type == VALUE_STR && name_equal(map->pairs[i].key.str, "agent") &&
             map->pairs[i].value.type == VALUE_STR)
             agent = map->pairs[i].value.str;
-    if (agent == NULL || agent[0] == '\0' || strpbrk(agent, " \t") != NULL ||
-        strlen(agent) > FENCE_VALUE_BYTES_MAX || (agent[0] != '/' && strchr(agent, '/') != NULL))
-        return NULL;
-    return agent;
+    return agent != NULL && names_program(agent) ? agent : NULL;
 }
 
 /* ----------------------------------------------------------------- the answer */
@@ -238,6 +242,38 @@ void serve_fence_create(const struct request *r)
     s->agent = xstrdup(agent);
     value_get_bool(r->params, "force", &s->force);
     fence_agents_check(fence_agents_of(s->api->config.fence), s->agent, on_checked_here, s);
+}
+
+static void on_described(uint32_t code, const char *text, void *data)
+{
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (code == ERROR_FILE_NOT_FOUND)
+        text = "this node has no such fence agent: check the name, or install it on every node";
+    if (code != 0) {
+        rpc_reply_error(data, code, text);
+        return;
+    }
+    bool is_metadata = text != NULL && strstr(text, "<resource-agent") != NULL &&
+                       utf8_is_valid(text, strlen(text));
+    msgpack_sink_init(&m, &result);
+    sink_map(&m.sink, 1);
+    sink_kv_str(&m.sink, "metadata", is_metadata ? text : NULL);
+    rpc_reply(data, &result);
+    bytes_release(&result);
+}
+
+void serve_fence_describe(const struct request *r)
+{
+    const char *agent;
+
+    if (value_get_str(r->params, "agent", SIZE_MAX, &agent) && names_program(agent))
+        fence_agents_check(fence_agents_of(r->api->config.fence), agent, on_described, r->rpc);
+    else
+        rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER,
+                        "the agent must be a program in /usr/sbin, or an absolute path, without "
+                        "spaces");
 }
 
 struct device_test {

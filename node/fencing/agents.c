@@ -79,12 +79,12 @@ static const struct agent *agent_note(struct fence_agents *a, const char *name, 
 
 /* -------------------------------------------------------------------- asking */
 
-static void tell(const struct agent *g, fence_agents_checked done, void *data)
+static void tell(const struct agent *g, const char *metadata, fence_agents_checked done, void *data)
 {
     char why[300];
 
     if (!g->metadata.on_target) {
-        done(0, NULL, data);
+        done(0, metadata, data);
         return;
     }
     snprintf(why, sizeof why,
@@ -106,13 +106,14 @@ static void question_free(struct question *q)
 static void on_answer(enum fence_outcome outcome, const char *text, void *data)
 {
     struct question *q = data;
-    const struct agent *g = agent_note(q->agents, q->name, outcome == FENCE_DONE ? text : NULL);
+    const char *metadata = outcome == FENCE_DONE ? text : NULL;
+    const struct agent *g = agent_note(q->agents, q->name, metadata);
     fence_agents_checked done = q->done;
     void *waiting = q->data;
 
     question_free(q);
     if (done != NULL)
-        tell(g, done, waiting);
+        tell(g, metadata, done, waiting);
 }
 
 static void ask(struct fence_agents *a, const char *name, fence_agents_checked done, void *data)

@@ -35,7 +35,7 @@ unsigned fence_agents_call_ms(struct fence_agents *a, const struct fence_device 
 
 /* Find out whether `agent` can be used from this node. `done` is called exactly once, maybe before
  * this returns: with 0, ERROR_FILE_NOT_FOUND, or ERROR_NOT_SUPPORTED and the reason. An agent
- * without metadata can be used. */
+ * without metadata can be used. With 0, `why` is the output of its action `metadata`, or NULL. */
 typedef void (*fence_agents_checked)(uint32_t code, const char *why, void *data);
 void fence_agents_check(struct fence_agents *a, const char *agent, fence_agents_checked done,
                         void *data);

@@ -41,6 +41,7 @@ KINDS = {
     "fence.create": Kind.COMMAND,
     "fence.delete": Kind.COMMAND,
     "fence.agents": Kind.READS,
+    "fence.describe": Kind.READS,
     "fence.level": Kind.COMMAND,
     "fence.node": Kind.COMMAND,
     "fence.confirm": Kind.COMMAND,
@@ -276,6 +277,9 @@ class FenceCalls(Family[Read, Changed]):
 
     def agents(self, *, stale: bool | None = None) -> Read:
         return self._read("fence.agents", {"stale": stale})
+
+    def describe(self, agent: str, *, stale: bool | None = None) -> Read:
+        return self._read("fence.describe", {"agent": agent, "stale": stale})
 
     def level(self, name: str, level: int, devices: Texts, *, expect: int | None = None) -> Changed:
         return self._change("fence.level", {

@@ -46,6 +46,10 @@ declare namespace answers {
         password?: string;
         token?: string;
     }
+    interface UserInvitation {
+        name?: string;
+        access?: string;
+    }
     interface Session {
         name?: string;
         node?: string;

@@ -1,4 +1,5 @@
 /* The table of endpoint.h. A new call for clients gets a row here, or one in `unrouted_calls`. */
+#include "clients/web/rest/access.h"
 #include "clients/web/rest/request.h"
 
 #define ROW(method, at, operation, name, text, ...)                                             \
@@ -155,6 +156,8 @@ static const struct endpoint endpoints[] = {
 
     GET("/fencing", "getFencing", "fence.list", "Fence devices, and the levels of nodes", "map"),
     GET("/fencing/agents", "listFenceAgents", "fence.agents", "This node's fence agents", "[map]"),
+    ASK("/fencing/describe", "describeFenceAgent", "fence.describe", "A fence agent's metadata",
+        "map"),
     PUT("/fencing/devices/{name}", "setFenceDevice", "fence.create",
         "Create a fence device, or change it"),
     DELETE("/fencing/devices/{name}", "deleteFenceDevice", "fence.delete", "Delete a fence device"),
@@ -165,11 +168,20 @@ static const struct endpoint endpoints[] = {
     POST("/registry/write", "writeRegistry", "registry.write", "Change the registry"),
 
     GET("/identity", "getIdentity", "identity.get", "Identify the caller and the cluster", "map"),
-    GET("/access", "listAccess", "access.list", "List permissions", "map"),
-    PUT("/access/{name}", "grantAccess", "access.grant", "Grant a permission"),
-    DELETE("/access/{name}", "removeAccess", "access.remove", "Remove an entry"),
-    POST("/access/{name}/deny", "denyAccess", "access.deny", "Block a user"),
-    POST("/access/{name}/undeny", "undenyAccess", "access.undeny", "Unblock a user"),
+    GET("/access", "listAccess", "access.list", "List permissions", "map",
+        .serve = rest_read_access),
+    PUT("/access/{name}", "grantAccess", "access.grant", "Grant a permission",
+        .serve = rest_change_access),
+    DELETE("/access/{name}", "removeAccess", "access.remove", "Remove an entry",
+           .serve = rest_change_access),
+    POST("/access/{name}/deny", "denyAccess", "access.deny", "Block a user",
+         .serve = rest_change_access),
+    POST("/access/{name}/undeny", "undenyAccess", "access.undeny", "Unblock a user",
+         .serve = rest_change_access),
+    POST("/tokens", "createToken", "token.create",
+         "Add an API token (hft_ and 40 random hexadecimal digits) by its SHA-256"),
+    ROW("POST", "/invitations", "inviteUser", "invitation.create", "Invite a user", .answer = "map",
+        .serve = rest_invite_user, .body = "UserInvitation"),
     GET("/invitations", "listInvitations", "invitation.list", "All invitations", "[map]"),
     DELETE("/invitations/{id}", "revokeInvitation", "invitation.revoke", "Revoke an invitation"),
 };
@@ -191,8 +203,6 @@ const struct unrouted unrouted_calls[] = {
     {"resource.predict_guard", "is part of the answers to plans and creations"},
     {"resource.control", "carries the binary control codes of the C API, and has no dry run"},
     {"events.follow", "is GET /events with Accept: text/event-stream"},
-    {"invitation.create", "needs a token that the caller makes, as `holdfast node invite` does"},
-    {"token.create", "needs a token that the caller makes, as `holdfast token create` does"},
     {"node.metrics", "is GET /metrics, outside of /api"},
     {"identity.assume", "is used by holdfast-web to act for a web user"},
     {"identity.prove", "belongs to joining, and needs the caller's own TLS key"},

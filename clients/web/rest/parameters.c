@@ -159,8 +159,9 @@ static bool read_conditions(struct rest *r)
         return REST_REFUSE(r, "If-None-Match must be *, on a PUT of a group or resource");
     /* The steps of a plan are many calls, and the cluster remembers no answer for all of them. With
      * a condition, the repetition of a plan that has changed something is refused. */
-    if (e->body != NULL && http_header(r->x, "Idempotency-Key") != NULL && r->expect == 0 &&
-        !r->must_be_new && !value_is_true(&r->options, "dry_run"))
+    if (e->body != NULL && strcmp(e->verb, "PUT") == 0 &&
+        http_header(r->x, "Idempotency-Key") != NULL && r->expect == 0 && !r->must_be_new &&
+        !value_is_true(&r->options, "dry_run"))
         return REST_REFUSE(r,
                            "PUT %s needs no Idempotency-Key: it is idempotent. To keep a retry "
                            "from undoing a later change, send If-Match with an ETag",

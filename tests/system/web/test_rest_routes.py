@@ -193,7 +193,13 @@ def walk_cluster(api, change, cluster, agent):
     change("POST", "/access/uid:4242/deny")
     change("POST", "/access/uid:4242/undeny")
     change("DELETE", "/access/uid:4242")
-    cluster.invite("user", "guest")
+    change("POST", "/tokens", {"name": "made", "digest": "sha256:" + "ab" * 32})
+    change("POST", "/invitations", {"name": "guest", "access": "read"})
+    api("POST", "/invitations", {"name": "n9", "access": "node"}, status=400)
+    api("PUT", "/access/uid:no-such-account", {"access": "read"}, status=400)
+    assert api("POST", "/fencing/describe", {"agent": agent}).json == {"metadata": None}
+    api("POST", "/fencing/describe", {"agent": "../true"}, status=400)
+    api("POST", "/fencing/describe", {"agent": "fence_missing"}, status=400)
     invitation = next(i for i in api.get("/invitations") if i["name"] == "guest")
     change("DELETE", f"/invitations/{invitation['id']}")
 
