@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "clients/cli/routines/commands.h"
 
 /* Verbs of other tools (`there`), and the verbs of this command that do the same (`here`). If a
  * verb has several rows, take the first row with a `here` that is a verb of the noun. */
@@ -39,6 +40,9 @@ static void find_verb(struct arena *a, const char *noun, const char *verb, struc
         if (c->verb == NULL || strcmp(c->verb, verb) != 0 ||
             (noun != NULL ? strcmp(c->noun, noun) != 0
                           : strcmp(c->noun, "what-if") == 0 || strcmp(c->noun, "wait") == 0))
+            continue;
+        /* `holdfast stop web` is about one service, and must not lead to stopping all. */
+        if (noun == NULL && (c->run == run_cluster_stop || c->run == run_cluster_start))
             continue;
         if (f->count++ < NAMED_MAX)
             f->list = arena_printf(a, "%s%s`holdfast %s %s%s`", f->list, f->count > 1 ? " or " : "",

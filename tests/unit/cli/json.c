@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "clients/cli/output/output.h"
+#include "clients/cli/routines/commands.h"
 #include "tests/unit/cli/fake.h"
 
 /* Every command that asks or changes, with --json. */
@@ -109,6 +110,7 @@ static const char *const lines[][8] = {
     {"token", "list"},
     {"token", "revoke", "ci"},
     {"whoami"},
+    {"version"},
     {"type", "list"},
     {"type", "show", "process"},
     {"events"},
@@ -128,6 +130,10 @@ Test(json, every_command_is_covered_here)
                 commands[i].run == run_node_rekey;
         /* This one writes a file: tests/system/security/test_report.py. */
         found = found || strcmp(commands[i].noun, "report") == 0;
+        /* These follow a real cluster through several steps: test_routines.py. */
+        found = found || commands[i].run == run_cluster_drill ||
+                commands[i].run == run_cluster_stop || commands[i].run == run_cluster_start ||
+                commands[i].run == run_group_restart;
         /* These need a file: tests/system/cluster/test_definitions.py. */
         found = found || commands[i].operand == WORD_FILE;
         for (size_t k = 0; k < sizeof lines / sizeof lines[0]; k++)
