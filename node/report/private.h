@@ -22,6 +22,7 @@ struct collector {
     struct collected *peers;   /* The names in that file. */
     struct collected *answers; /* Of the daemon. */
     struct redactor redactor;
+    bool lacks_properties;   /* `answers` may lack resources, and so their variables. */
     bool withholds_services; /* Their logs cannot be redacted. */
     size_t written;
 };

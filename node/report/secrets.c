@@ -119,7 +119,7 @@ static void take_request(struct collector *c)
     for (uint32_t i = 0; registry != NULL && i < registry->len; i++)
         if (registry->items[i].type == VALUE_BIN)
             take_registry_data(c, registry->items[i].bin, registry->items[i].len);
-    if (value_is_true(c->request, "knows_secrets"))
+    if (value_is_true(c->request, "knows_secrets") && !c->lacks_properties)
         return;
     c->withholds_services = true;
     part_note(c, "withheld", "services",

@@ -12,16 +12,26 @@ struct session {
     struct client *client; /* NULL: the connection has failed. */
 };
 
+static void give_up(struct session *s)
+{
+    part_note(s->c, "daemon-down", "state",
+              "The daemon does not answer, so state and events are missing.");
+    s->c->lacks_properties = true;
+    client_close(s->client);
+    s->client = NULL;
+}
+
 /* Call `method` with `count` further parameters. Returns NULL after noting a failure. */
 static const struct value *ask(struct session *s, const char *method, const char *const keys[],
                                const struct value values[], uint32_t count)
 {
     const struct value *answer = NULL;
     struct bytes params = BYTES_INIT;
-    uint32_t code = RPC_S_CALL_FAILED;
     struct msgpack_sink m;
     const char *message;
 
+    if (s->client == NULL)
+        return NULL;
     msgpack_sink_init(&m, &params);
     sink_map(&m.sink, count + 1);
     sink_kv_bool(&m.sink, "stale", true);
@@ -29,16 +39,14 @@ static const struct value *ask(struct session *s, const char *method, const char
         sink_str(&m.sink, keys[i]);
         sink_value(&m.sink, &values[i]);
     }
-    if (s->client != NULL)
-        code = client_call(s->client, method, &params, ANSWER_MS, &s->c->arena, &answer, &message);
+    uint32_t code =
+        client_call(s->client, method, &params, ANSWER_MS, &s->c->arena, &answer, &message);
     bytes_release(&params);
-    if (code != 0 && code != ERROR_CLUSTER_INCOMPATIBLE_VERSIONS)
+    if (code == ERROR_TIMEOUT || code == RPC_S_CALL_FAILED)
+        give_up(s);
+    else if (code != 0 && code != ERROR_CLUSTER_INCOMPATIBLE_VERSIONS)
         part_note(s->c, "no-state", method,
                   arena_printf(&s->c->arena, "The call has failed: %s.", error_text(code)));
-    if (code == ERROR_TIMEOUT || code == RPC_S_CALL_FAILED) {
-        client_close(s->client);
-        s->client = NULL;
-    }
     return code == 0 ? answer : NULL;
 }
 
@@ -69,6 +77,7 @@ static void read_list(struct session *s, const char *method)
         const struct value *list = value_get_array(page, "items"), *next = value_get(page, "next");
 
         if (list == NULL || next == NULL) {
+            s->c->lacks_properties = true;
             bytes_release(&items);
             return;
         }
@@ -129,8 +138,7 @@ void collect_state(struct collector *c)
 
     strncpy(address.host, c->socket, sizeof address.host - 1);
     if (client_open(&address, ANSWER_MS, &s.client, NULL) != 0) {
-        part_note(c, "daemon-down", "state",
-                  "The daemon does not answer, so its state and events are missing.");
+        give_up(&s);
         return;
     }
     for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++) {
