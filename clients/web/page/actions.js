@@ -15,6 +15,8 @@ import { hasRole, isLive } from './state.js';
  * @property {Option[]} [options]
  * @property {(params: Params) => string} [means] What the rehearsal does not show.
  * @property {boolean} [dangerous] It cannot be taken back.
+ * @property {(params: Params) => string[]} [destroys] What is lost permanently. The user must then
+ *     type the object's name.
  */
 
 /** @type {Option} */
@@ -120,7 +122,12 @@ const ACTIONS = {
         route: 'nodes/evict',
         role: 'full',
         says: p => `Evict ${p.name}`,
-        means: p => `${p.name} leaves the cluster permanently. To return, it must join again.`,
+        destroys: p => [
+            `${p.name} leaves the cluster permanently. To return, it must join again.`,
+            'Its vote, key, properties and fence levels are deleted. No group can fail over to it.',
+            'If its daemon runs, let it exit first: the cluster may need its vote until then.',
+            'Its disk keeps the secrets of the cluster until you erase it.',
+        ],
         options: [{
             flag: 1,
             text: 'Force: evict the node even if it owns stopped groups. Other nodes get them ' +

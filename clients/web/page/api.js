@@ -4,6 +4,8 @@ import { send, state } from './state.js';
 const PATIENCE_MS = 40000;
 const PEEK_MS = 8000;
 const SESSION_ELSEWHERE = 6;
+/** A load balancer may lead to a node that cannot check the session, and next time to another. */
+const ELSEWHERE_TRIES = 8;
 const NOT_READY = 21;
 const DAEMON_GONE = 1722;
 
@@ -72,11 +74,14 @@ export async function open(method, target, body, signal, more = {}) {
         ...more,
     };
     const options = { method, headers, signal, body: isToml ? body : body && JSON.stringify(body) };
-    const response = await fetch(`api/v1${target}`, options).catch(unanswered);
+    let problem, tries = 0;
 
-    if (response.ok && !response.headers.get('Content-Type')?.includes('problem+json'))
-        return response;
-    const problem = new Problem(await response.json().catch(unanswered));
+    do {
+        const response = await fetch(`api/v1${target}`, options).catch(unanswered);
+        if (response.ok && !response.headers.get('Content-Type')?.includes('problem+json'))
+            return response;
+        problem = new Problem(await response.json().catch(unanswered));
+    } while (problem.status === 401 && problem.elsewhere && ++tries < ELSEWHERE_TRIES);
     if (problem.status === 401)
         state.elsewhere = problem.elsewhere ? problem.message : '';
     if (problem.status === 401 && target !== '/session')

@@ -28,6 +28,8 @@ function reserveView(nodes, up) {
     const spare = Math.min(up, voters) - (voters + 1) / 2;
     const left = `That leaves ${counted(nodes, 'node')}, ${up} of them up`;
 
+    if (spare < 0)
+        return note('critical', h('strong', {}, `${left}: `), 'that is too few for quorum.');
     if (spare > 0)
         return h('p', {}, `${left}: with automatic voters, ${spare} more may fail.`);
     return note('warning', h('strong', {}, `${left}, and no spare vote: `),
@@ -38,7 +40,10 @@ function reserveView(nodes, up) {
 async function evictCaution(name) {
     const others = (state.overview?.nodes ?? []).filter(node => node.name !== name);
 
-    return others.length > 0 && reserveView(others.length, others.filter(n => !n.down).length);
+    return others.length > 0 && [
+        h('h3', {}, 'Quorum afterwards'),
+        reserveView(others.length, others.filter(n => !n.down).length),
+    ];
 }
 
 /** @type {(name: string) => Promise<View>} */

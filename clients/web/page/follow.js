@@ -11,6 +11,10 @@ import { isLive, on, redraw, send, state } from './state.js';
 /** A machine that loses its power breaks no stream: only a question without an answer shows it. */
 const ASK_EVERY_MS = 5000;
 const PATIENCE_MS = 8000;
+/** An awake page has had an answer or a failure within this time. */
+const ASLEEP_MS = 20000;
+
+let answeredMs = Date.now();
 
 const fetchRisk = oneAtATime(async () => {
     if (!isLive() || document.hidden)
@@ -80,6 +84,7 @@ const fetchOverview = oneAtATime(async () => {
         error => diagnose(problemOf(error)).then(link => () => miss(error, link)));
     if (atMs !== state.atMs || state.login !== null)
         return;
+    answeredMs = Date.now();
     answer();
     redraw();
     send('changed');
@@ -107,7 +112,18 @@ function hear(daemonGone) {
 /** Starts or ends the stream, as the session and the tab's visibility ask. */
 export const follow = () => void followChanges(hear);
 
+/** After the computer or the tab has slept, the last answer is old although nothing has failed. */
+function noticeSleep() {
+    if (document.hidden || !state.overview || !isLive() || Date.now() - answeredMs < ASLEEP_MS)
+        return;
+    Object.assign(state, { trouble: 'This page was asleep, and is asking again.', risk: null });
+    redraw();
+    send('changed');
+    refresh();
+}
+
 export function startFollowing() {
+    setInterval(noticeSleep, 1000);
     on('ask', fetchOverview);
     on('changed', fetchRisk);
     document.addEventListener('visibilitychange', follow);

@@ -2,6 +2,7 @@
 import { ago } from './clock.js';
 import { h } from './dom.js';
 import { visitorView } from './login.js';
+import { navigationView } from './navigation.js';
 import { button, counted, figure, knownMark, mark, MARKS } from './parts.js';
 import { showMoment } from './past.js';
 import { isSilent } from './shown.js';
@@ -25,6 +26,7 @@ export function barView({ name, node, leader, index }) {
         h('strong', {}, name ?? 'Holdfast'),
         h('span.quiet.speaker', {}, node && `as ${node} sees it`,
             h('span.wide', {}, leader && ` · ${leader} leads`, index && ` · index ${index}`)),
+        present && state.session && navigationView(),
         present && h('span.quiet', { id: 'live' },
             isLive() ? [mark('ok'), 'live'] : [mark('warning'), 'not live']),
         present && !isSilent() && button('As it was…', () => showMoment(state.heardMs)),

@@ -105,12 +105,17 @@ export async function checkSession() {
 }
 
 async function logOut() {
+    state.session = null; // The stream breaks now, and that is no news.
     forgetPeers();
     try {
         await request('DELETE', '/session');
-        showForm('');
+        // COMPAT(e6146c99): a node of that release leaves the cookies of other nodes.
+        /** @type {Session|null} */
+        const left = await request('GET', '/session').catch(error => problemOf(error) && null);
+        showForm(left?.kind === 'password' || left?.kind === 'token' ?
+            `You are still logged in on ${left.node}. Reload the page, and log out again.` : '');
     } catch (error) {
-        showForm(`The session may still be valid. ${problemOf(error).message}`);
+        showForm(`The session may still be valid. ${sentence(problemOf(error).message)}`);
     }
 }
 

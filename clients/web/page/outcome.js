@@ -5,7 +5,7 @@ import { timeOfDay } from './clock.js';
 import { h } from './dom.js';
 import { button, counted, ended, mark } from './parts.js';
 import { shown, shownGroup } from './shown.js';
-import { redraw } from './state.js';
+import { isLive, redraw } from './state.js';
 
 /**
  * @typedef {{mark: Mark, text: string, group?: string, doneMs?: number, drained?: string}} Progress
@@ -103,6 +103,10 @@ async function progress({ method, params }, { code, index }) {
  * @type {(outcome: Outcome) => Outcome}
  */
 function afterDrain(outcome) {
+    if (!isLive()) {
+        const text = `${outcome.drained} was drained. The current state is unknown`;
+        return { ...outcome, mark: 'notice', text };
+    }
     const story = shown().stories?.find(
         ({ kind, name }) => kind === 'node-drained' && name === outcome.drained);
     const worst = story?.effects?.[0];
@@ -120,6 +124,8 @@ function afterDrain(outcome) {
 function current(outcome) {
     const { doneMs } = outcome, now = doneMs && shownGroup(outcome.group);
 
+    if (outcome.mark === 'busy' && !isLive())
+        return { ...outcome, mark: 'unknown', text: 'The outcome is not known yet' };
     if (outcome.drained)
         return afterDrain(outcome);
     if (!now || (shown().quorum !== false && now.group.mark !== 'unknown' &&

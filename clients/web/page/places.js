@@ -39,6 +39,8 @@ function summary(node) {
 function emptyText(node) {
     if (node.witness)
         return 'A witness runs no groups.';
+    if (!isLive() && state.atMs === null)
+        return 'No group was here.';
     return node.paused ? 'It takes no groups until it is resumed.' : 'No group is here.';
 }
 

@@ -7,7 +7,7 @@ import { h } from './dom.js';
 import { carryOut } from './outcome.js';
 import { button, note } from './parts.js';
 import { forecastView, refusalOf, rehearser } from './rehearsal.js';
-import { isLive, state } from './state.js';
+import { isLive, redraw, state } from './state.js';
 
 /** @typedef {import('./dom.js').View} View */
 
@@ -59,11 +59,28 @@ function rehearsalOf(call) {
     return ['/whatif', { steps: methods.map(method => ({ method, name })) }];
 }
 
+/** @type {(losses: string[]) => View} */
+const lossesView = losses => h('div.irreversible', {},
+    h('strong', {}, 'This cannot be undone.'), h('ul', {}, losses.map(text => h('li', {}, text))));
+
+/** @type {(name: string, typed: {text: string}) => View} */
+function typedView(name, typed) {
+    /** @type {(event: {target: HTMLInputElement}) => void} */
+    const oninput = ({ target }) => {
+        typed.text = target.value.trim();
+        redraw();
+    };
+
+    return h('label.typed', {}, h('span', {}, 'To confirm, type ', h('strong', {}, name)),
+        h('input', { oninput, autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false' }));
+}
+
 /** @type {(offered: Call) => void} */
 function showPreview(offered) {
     const call = { method: offered.method, params: { ...offered.params } },
         { params } = call;
-    const { says, means, dangerous, options } = actionOf(call), rehearse = rehearser(true);
+    const { says, means, dangerous, destroys, options } = actionOf(call), rehearse = rehearser(true);
+    const typed = { text: '' };
     const isDangerous = () =>
         dangerous || options?.some(option => option.dangerous && (params.flags ?? 0) & option.flag);
 
@@ -86,22 +103,27 @@ function showPreview(offered) {
         title: () => `${says(params)}?`,
         load,
         top: () => [
+            destroys && lossesView(destroys(params)),
             means && h('p', {}, means(params)),
             call.method === 'node.pause' && rebootWarning(params.name),
             call.method === 'group.move' && targetView(params, reload),
             optionsView(call, reload),
         ],
         body: forecast => [
-            forecastView(forecast, params.drain ? params.name : undefined),
-            !refusalOf(forecast) && forecast.caution,
+            isLive() && forecastView(forecast, params.drain ? params.name : undefined),
+            isLive() && !refusalOf(forecast) && forecast.caution,
             !isOffered(call) && note('warning', isLive() ?
                 'Your role does not allow this any more.' :
                 'Actions are disabled while the page is not live.'),
         ],
-        buttons: forecast => button(says(params), confirm, isDangerous() ? 'danger' : 'main', {
-            key: 'confirm',
-            disabled: !forecast || !!refusalOf(forecast) || !isOffered(call),
-        }),
+        buttons: forecast => [
+            destroys && typedView(params.name, typed),
+            button(says(params), confirm, isDangerous() ? 'danger' : 'main', {
+                key: 'confirm',
+                disabled: !forecast || !!refusalOf(forecast) || !isOffered(call) ||
+                    (!!destroys && typed.text !== params.name.trim()),
+            }),
+        ],
         leave: 'Leave it as it is',
         bottom: () => commandOf(call),
     });

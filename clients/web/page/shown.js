@@ -17,6 +17,17 @@ const doubt = thing => ({
 /** @type {(groups?: GroupBrief[]) => GroupBrief[]} */
 const doubtGroups = groups => (groups ?? []).map(group => ({ ...doubt(group), resources: [] }));
 
+/**
+ * An effect without an end tells how its group stands now.
+ * @type {(story: Story) => Story}
+ */
+export const doubtStory = story => !story.effects?.some(effect => effect.away_ms === null) ? story : {
+    ...story,
+    mark: 'unknown',
+    effects: story.effects.map(effect => effect.away_ms !== null ? effect :
+        { ...effect, mark: 'unknown', text: `(last known) ${effect.text}` }),
+};
+
 /** @type {(node: string) => Item} */
 function silence(node) {
     const item = { key: 'silence', severity: 'critical', since_ms: state.heardMs };

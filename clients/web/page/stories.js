@@ -3,8 +3,8 @@ import { path, problemOf, read } from './api.js';
 import { ago } from './clock.js';
 import { h } from './dom.js';
 import { button, counted, mark, prose, sentence } from './parts.js';
-import { isSilent } from './shown.js';
-import { redraw, state } from './state.js';
+import { doubtStory, isSilent } from './shown.js';
+import { isLive, redraw, state } from './state.js';
 import { effectText, showStory } from './story.js';
 
 /** @typedef {import('./dom.js').View} View */
@@ -79,7 +79,7 @@ export function storiesView({ stories }) {
     const all = listed(stories),
         present = state.atMs === null && !isSilent();
     return [
-        h('ol.stack', {}, all.map(storyView)),
+        h('ol.stack', {}, (isLive() || state.atMs !== null ? all : all.map(doubtStory)).map(storyView)),
         present && all.length >= NEWEST && !end.reached &&
         button('Earlier…', () => fetchEarlier(all), 'link more'),
         present && end.text && h('p.quiet.more', {}, end.text),

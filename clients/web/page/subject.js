@@ -1,6 +1,7 @@
 // Opens the dialog that the address names, as #why=KIND:NAME.
 import { addressed, addressWith } from './address.js';
 import { dropDialogs } from './dialog.js';
+import { showPage } from './navigation.js';
 import { state } from './state.js';
 import { showGroup } from './why_group.js';
 import { showNode } from './why_node.js';
@@ -17,7 +18,7 @@ export const SHOW = new Map([
 /** Before a login this does nothing, and the address keeps its wish. */
 export function readSubject() {
     const [, kind, name] = addressed('why')?.match(/^(\w+):(.+)$/s) ?? [];
-    const show = SHOW.get(kind);
+    const show = kind === 'page' && state.atMs === null ? showPage : SHOW.get(kind);
 
     if (!state.session)
         return;

@@ -117,9 +117,8 @@ function body(answer) {
         !isOld(answer) && !isPlain && because(`It is ${node.state}`, node.why),
         itemNotes(shown(), item => item.object === 'node' && !TOLD.includes(item.kind ?? ''),
             node.name),
-        quarantineView(node),
-        troubleView(node),
-        groups.filter(group => group.stays).slice(0, STAYING_TOLD).map(group =>
+        !isOld(answer) && [quarantineView(node), troubleView(node)],
+        !isOld(answer) && groups.filter(group => group.stays).slice(0, STAYING_TOLD).map(group =>
             note('warning', `The drain has left ${group.name} here: ${ended(group.stays)}`)),
         !isLost && lapseView(node),
         node.fencing_why && h('p', {}, `Fencing, ${ago(node.fencing_why.stamp_ms)}: `,
@@ -153,8 +152,8 @@ function buttons({ name, state, paused, witness, fenceable, quarantined_until_ms
         !witness && (isUp || held) && maintenanceButton(name, held, 'Drain for maintenance'),
         isUp && isLive() && button('If it fails now…', () => showNodeLoss(name),
             '', { key: 'loss' }),
-        fenceable && actionButton('Fence', { method: 'fence.node', params }),
-        actionButton('Evict', { method: 'node.evict', params }),
+        fenceable && actionButton('Fence', { method: 'fence.node', params }, 'danger'),
+        actionButton('Evict', { method: 'node.evict', params }, 'danger'),
     ];
 }
 

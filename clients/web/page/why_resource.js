@@ -81,10 +81,12 @@ function body(answer) {
             possible && ` It may run only on ${possible.join(', ') || 'no node'}.`),
         !isOld(answer) && resource.role_text &&
         h('p', {}, resource.role ? 'Role: ' : 'Promotion: ', ended(resource.role_text)),
-        maintenance && note('warning', 'It is in maintenance: Holdfast does not act if it fails.'),
+        !isOld(answer) && maintenance &&
+        note('warning', 'It is in maintenance: Holdfast does not act if it fails.'),
         !isOld(answer) && noticeView(resource),
-        locked && note('busy', 'It is locked: it asks not to be stopped or moved now.'),
-        state === 'Failed' ? failureView(resource) :
+        !isOld(answer) && locked &&
+        note('busy', 'It is locked: it asks not to be stopped or moved now.'),
+        state === 'Failed' && !isOld(answer) ? failureView(resource) :
         why?.cause !== 'reported' && because(`It ${isOld(answer) ? word : `is ${word}`}`, why),
         !isOld(answer) && diskGuardsView([resource.disk_guard]),
         propertiesView(resource, answer.settings?.properties),

@@ -323,6 +323,7 @@ class Tour(Visitor):
         self.page.press("n1", within="#places")
         self.page.press("Evict…")
         self.tick_all("node evict n1 --force")
+        self.page.element(".typed input").send_keys("n1")
         self.confirm("Evict n1")
         self.page.wait_text("2 of 2 nodes up", within="header")
 
