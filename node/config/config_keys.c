@@ -8,8 +8,8 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "groupmgr/groupmgr.h"
-#include "node/config/known_keys.h"
 #include "node/config/config_private.h"
+#include "node/config/known_keys.h"
 #include "resources/os/watchdog_list.h"
 
 /* ------------------------------------------------------------------ profiles */

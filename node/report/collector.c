@@ -38,8 +38,8 @@ glob_t collector_find(struct collector *c, const char *literal, const char *patt
     for (const char *at = literal; *at != '\0'; *to++ = *at++)
         if (strchr("*?[\\", *at) != NULL)
             *to++ = '\\';
-    if (glob(arena_printf(&c->arena, "%s%s", escaped, pattern), GLOB_ERR, NULL,
-             &found) == GLOB_ABORTED &&
+    if (glob(arena_printf(&c->arena, "%s%s", escaped, pattern), GLOB_ERR, NULL, &found) ==
+            GLOB_ABORTED &&
         errno != ENOENT)
         part_unreadable(c, literal, errno);
     return found;
@@ -47,10 +47,9 @@ glob_t collector_find(struct collector *c, const char *literal, const char *patt
 
 static void describe_machine(struct collector *c)
 {
-    static const char *const files[] = {"/etc/os-release",    "/proc/version",
-                                        "/proc/uptime",       "/proc/loadavg",
-                                        "/proc/pressure/cpu", "/proc/pressure/io",
-                                        "/proc/meminfo"};
+    static const char *const files[] = {
+        "/etc/os-release",    "/proc/version",     "/proc/uptime", "/proc/loadavg",
+        "/proc/pressure/cpu", "/proc/pressure/io", "/proc/meminfo"};
     char version[VERSION_BYTES_MAX + 1], content[4096];
     struct bytes text = BYTES_INIT;
     struct statvfs disk;
@@ -79,7 +78,8 @@ static void step_back(void)
 static bool read_request(struct collector *c)
 {
     struct bytes input = BYTES_INIT;
-    bool good = !isatty(STDIN_FILENO) && file_load_fd(STDIN_FILENO, REPORT_FILE_BYTES_MAX, &input) &&
+    bool good = !isatty(STDIN_FILENO) &&
+                file_load_fd(STDIN_FILENO, REPORT_FILE_BYTES_MAX, &input) &&
                 msgpack_read(input.data, input.len, &c->arena, &c->request) == 0;
 
     bytes_release(&input);

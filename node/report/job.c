@@ -15,7 +15,7 @@
 
 enum {
     PIECE_BYTES = 64 << 10,
-    YIELD_MS = 10000,         /* A job whose caller is silent this long yields to another caller. */
+    YIELD_MS = 10000, /* A job whose caller is silent this long yields to another caller. */
     LIST_BYTES_MAX = REGISTRY_BYTES_MAX, /* Bounds what the loop copies. */
 };
 

@@ -121,9 +121,12 @@ static void add_service_log(struct collector *c, const char *path, size_t bytes_
  * of journalctl, or -1. */
 static int run_journalctl(struct collector *c, const char *const matches[], struct excerpt *e)
 {
-    const char *args[24] = {"journalctl", "--quiet",
-                            "--no-pager", "--all",
-                            "--utc",      "--output=short-iso-precise",
+    const char *args[24] = {"journalctl",
+                            "--quiet",
+                            "--no-pager",
+                            "--all",
+                            "--utc",
+                            "--output=short-iso-precise",
                             arena_printf(&c->arena, "--since=@%" PRIu64, c->since_ms / 1000)};
     int ends[2], status = -1;
     size_t count = 0;

@@ -1,10 +1,10 @@
 /* Redacts and writes the records of api/report.h. */
 #include <unistd.h>
 
+#include "api/packed.h"
 #include "api/report.h"
 #include "base/file.h"
 #include "base/format/json.h"
-#include "api/packed.h"
 #include "net/msgpack.h"
 #include "node/report/private.h"
 

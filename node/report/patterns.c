@@ -183,6 +183,6 @@ void patterns_mark(struct secret_marks *m)
                                      pem_key,     encoded_key, digest};
 
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++)
-        for (size_t at = 0, len; at < m->len; at += len > 0 ? len : 1)
+        for (size_t at = 0, len; at<m->len; at += len> 0 ? len : 1)
             len = rules[i](m, m->text + at);
 }

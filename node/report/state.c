@@ -130,9 +130,9 @@ static void read_events(struct session *s)
 
 void collect_state(struct collector *c)
 {
-    static const char *const methods[] = {
-        "cluster.status", "cluster.get",    "cluster.attention", "node.metrics", "network.list",
-        "fence.list",     "operation.list", "attribute.list",    "stories.list"};
+    static const char *const methods[] = {"cluster.status", "cluster.get",    "cluster.attention",
+                                          "node.metrics",   "network.list",   "fence.list",
+                                          "operation.list", "attribute.list", "stories.list"};
     struct address address = {.is_unix = true};
     struct session s = {.c = c};
 

@@ -1,10 +1,10 @@
 /* Turns the nodes' parts into the files of the archive, and lists what is missing. */
 #include <ctype.h>
 
+#include "api/packed.h"
 #include "api/report.h"
 #include "base/clock.h"
 #include "base/error.h"
-#include "api/packed.h"
 #include "base/version.h"
 #include "clients/cli/report/private.h"
 #include "clients/definition/toml.h"

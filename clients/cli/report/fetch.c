@@ -5,11 +5,11 @@
 #include <sysexits.h>
 #include <unistd.h>
 
+#include "api/packed.h"
 #include "api/report.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/file.h"
-#include "api/packed.h"
 #include "base/text.h"
 #include "clients/cli/report/private.h"
 #include "clients/definition/remote.h"

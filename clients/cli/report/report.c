@@ -44,7 +44,8 @@ static int read_span(struct bug_report *r)
         return CLI_USAGE;
     return r->since_ms < end_ms
                ? CLI_DONE
-               : cli_usage(r->cli, "the span is empty: --since must be in the past, before --until");
+               : cli_usage(r->cli,
+                           "the span is empty: --since must be in the past, before --until");
 }
 
 static int refuse_path(struct cli *cli, const char *path, int error)
@@ -173,13 +174,13 @@ static int save(struct bug_report *r, const char *path)
 int run_report(struct cli *cli)
 {
     char name[64];
-    struct bug_report r = {
-        .cli = cli,
-        .name = name,
-        .deadline_ms = cli->deadline_ms != 0 ? cli->deadline_ms : clock_boot_ms() + TIMEOUT_MS,
-        .nodes = TREE_ARRAY,
-        .absent = TREE_MAP,
-        .missing = TREE_ARRAY};
+    struct bug_report r = {.cli = cli,
+                           .name = name,
+                           .deadline_ms = cli->deadline_ms != 0 ? cli->deadline_ms
+                                                                : clock_boot_ms() + TIMEOUT_MS,
+                           .nodes = TREE_ARRAY,
+                           .absent = TREE_MAP,
+                           .missing = TREE_ARRAY};
     const char *path = cli->options[OPTION_OUTPUT];
     time_t now = time(NULL);
 
