@@ -25,6 +25,7 @@
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/server/server.h"
+#include "node/validate/validate.h"
 
 enum { TEXT_BYTES_MAX = 300, REFUSAL_LOGGED_EVERY_MS = 60000 };
 
@@ -428,4 +429,21 @@ void hear_exposed(const struct request *r)
 void hear_majority_ends(const struct request *r)
 {
     r->api->config.majority_ends(r->caller->node_id, r->api->config.data);
+}
+
+void serve_own_validate(const struct request *r)
+{
+    validate_node(r);
+}
+
+void serve_clock(const struct request *r)
+{
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &result);
+    sink_map(&m.sink, 1);
+    sink_kv_uint(&m.sink, "wall_ms", clock_wall_ms());
+    rpc_reply(r->rpc, &result);
+    bytes_release(&result);
 }

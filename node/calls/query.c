@@ -21,6 +21,7 @@
 #include "node/server/limits.h"
 #include "node/server/rights.h"
 #include "node/server/server.h"
+#include "node/validate/validate.h"
 #include "node/views/attributes.h"
 #include "node/views/quorum.h"
 
@@ -485,4 +486,9 @@ void serve_groups(const struct request *r)
 void serve_resources(const struct request *r)
 {
     serve_list(r, true);
+}
+
+void serve_validate(const struct request *r)
+{
+    validate_cluster(r);
 }

@@ -112,6 +112,12 @@ def test_the_format_ignores_the_defaults_of_the_distribution(nodes, disk, pair):
     assert "has_journal" in shown and "inline_data" not in shown
 
 
+def test_a_validation_includes_the_witness(pair):
+    for node in pair:
+        answer = wait_for(lambda: node.ask("cluster", "validate"), "the validation passes")
+        assert [n["checked"] for n in answer["nodes"]] == [True] * 3
+
+
 def test_the_witness_disk_is_not_released(nodes, disk, pair):
     for node, path in zip(nodes, (disk.path, "/dev/sdq")):
         done = node.machine.try_run("holdfast", "disk", "release", path, "--force",

@@ -237,6 +237,7 @@ static const struct {
      "{\"node\":\"n1\",\"position\":61,\"index\":50,\"digest\":"
      "\"00112233aabbccdd\",\"bytes\":\"ffeeddcc00112233\",\"objects\":6040964537479319051}"},
     {"cluster.overview", "{\"quorum\":true}"},
+    {"cluster.validate", "{\"ok\":true,\"findings\":[],\"nodes\":[]}"},
     {"cluster.risk", "{\"quorum\":true}"},
     {"cluster.attention", "{\"items\":[]}"},
     {"node.list", NODES},

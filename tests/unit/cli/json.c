@@ -12,6 +12,7 @@ static const char *const lines[][8] = {
     {"cluster", "status"},
     {"cluster", "witness"},
     {"cluster", "digest"},
+    {"cluster", "validate"},
     {"node", "list"},
     {"node", "show", "n1"},
     {"group", "list"},
