@@ -45,6 +45,7 @@ def prepare(host: Machine) -> None:
         "Subsystem sftp internal-sftp\n")
     host.run("sh", "-ec", """mount --make-rshared /
         rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*
+        mkdir -p /var/lib/apt/lists/partial
         ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/site
         cp /shared/key.pub /etc/ssh/controller.pub
         systemctl start ssh""")
@@ -77,7 +78,7 @@ class Controller:
             "hosts": "holdfast", "gather_facts": False, "serial": serial, "roles": ["holdfast"]}]))
         done = self.machine.try_run(PLAYBOOK, "/root/play.yml", *options)
         output = done.stdout + done.stderr
-        assert (done.returncode != 0) == fails, output[-6000:]
+        assert (done.returncode != 0) == fails, output[-3000:]
         assert "hf1-" not in output, "a token is shown"
         assert "DEPRECATION" not in output, done.stderr
         recap = re.findall(r"^(\S+) +: ok=\d+ +changed=(\d+) .* failed=(\d+)", output, re.M)

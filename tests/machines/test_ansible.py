@@ -48,7 +48,7 @@ def is_bare(host: Machine) -> bool:
 def move_libraft_to_backports(host: Machine) -> None:
     host.run("sh", "-ec", """mkdir -p /shared/backports /tmp/raft/DEBIAN; cd /shared/backports
         dpkg --status libraft0 | grep -v ^Status: >/tmp/raft/DEBIAN/control
-        cp -a --parents $(dpkg --listfiles libraft0 | grep libraft.so) /tmp/raft
+        dpkg --listfiles libraft0 | grep libraft.so | tar -c -T - | tar -x -C /tmp/raft
         dpkg-deb --build /tmp/raft .; dpkg-scanpackages . >Packages
         dpkg --purge libraft-dev libraft0""")
 
