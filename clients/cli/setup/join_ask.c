@@ -217,6 +217,19 @@ static int find_member(struct join *j)
     return CLI_NO_CLUSTER;
 }
 
+/* The replacement of a witness is a witness, even without --witness: as an ordinary node it would
+ * receive groups. An existing configuration file decides for itself. */
+static void inherit_witness(struct join *j)
+{
+    if (j->file_exists || !cli_has(j->cli, OPTION_REPLACE) || cli_has(j->cli, OPTION_WITNESS) ||
+        j->member == NULL || !value_is_true(j->member, "witness"))
+        return;
+    j->address = arena_printf(&j->cli->arena, "%s/witness", j->address);
+    if (!cli_has(j->cli, OPTION_JSON))
+        fprintf(j->cli->io->err, "%s: the old node is a witness, so its replacement is one too\n",
+                j->about);
+}
+
 int join_ask(struct join *j)
 {
     int status = find_member(j);
@@ -229,6 +242,8 @@ int join_ask(struct join *j)
         status = check_room(j);
     if (status == CLI_DONE && j->address == NULL)
         status = find_address(j);
+    if (status == CLI_DONE)
+        inherit_witness(j);
     return status != CLI_DONE || j->running ? status : join_check_address(j);
 }
 

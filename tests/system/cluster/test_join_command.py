@@ -9,6 +9,7 @@ import shutil
 import signal
 import subprocess
 
+import pytest
 from faults.processes import is_alive
 from harness import BIN, ROOMY_LEASE_MS, SLOW, Cluster, wait_for
 from joining import add, join, member, replace, seed, words_for
@@ -45,6 +46,17 @@ def test_a_machine_joins_by_one_command():
         assert member(c, "n4")["witness"] is True
         assert member(c, "n3")["witness"] is False
         c.assert_equal_copies()
+
+
+@pytest.mark.parametrize("secured", [False, True])
+def test_the_replacement_of_a_witness_is_a_witness(secured):
+    with Cluster(2, profile="fast", secured=secured) as c:
+        add(c, "n3", "--witness")
+        c.script("stop", "n3")
+        c.names.remove("n3")
+        shutil.rmtree(c.dir / "n3")
+        assert "is a witness" in add(c, "n3", "--replace").stderr
+        assert member(c, "n3")["witness"] is True
 
 
 def test_a_node_that_was_recovered_by_mistake_comes_back_to_the_others():
