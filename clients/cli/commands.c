@@ -469,7 +469,7 @@ const struct command commands[] = {
      REST_NONE, OPTIONS(OPTION_VERBOSE, OPTION_WITH_SECRETS), NULL, import_notes,
      run_import_pacemaker},
     {"plan", NULL, "show what applying a definition file would change", WORD_FILE, REST_NONE,
-     OPTIONS(OPTION_DELETE, OPTION_RISK_TWICE), NULL, definition_notes, run_plan},
+     OPTIONS(OPTION_DELETE, OPTION_STRICT, OPTION_RISK_TWICE), NULL, definition_notes, run_plan},
     {"apply", NULL, "change the cluster to match a definition file", WORD_FILE, REST_NONE,
      OPTIONS(OPTION_DELETE, OPTION_INDEX, OPTION_YES, OPTION_WAIT, OPTION_RISK_TWICE), NULL,
      definition_notes, run_apply},

@@ -127,6 +127,8 @@ int run_plan(struct cli *cli)
                 p.index);
     if (!cli_has(cli, OPTION_JSON))
         plan_print_warnings(cli, &p);
+    if (cli_has(cli, OPTION_STRICT) && planned_unmet(&cli->arena, &p).len > 0)
+        return CLI_DIFFERS;
     return p.plan.difference_count > 0 ? CLI_DIFFERS : CLI_DONE;
 }
 

@@ -394,11 +394,14 @@ def test_waiting_tells_of_a_start_that_fails(site):
                 "but the state is Failed and not Online") in out
     site.run("group", "online", "f", "--wait")
     site.apply(mended)
+    site.run("plan", "-", "--strict", text=mended)
 
     slower = mended.replace("}", ", OnlineDelay = 1}")
     for _ in "with a step", "without one":
         unmet = json.loads(site.run("apply", "-", "--wait", "--json", text=slower))["unmet"]
         assert [(u["name"], u["kind"]) for u in unmet] == [("f", "not-restarted")]
+    site.run("plan", "-", text=slower)
+    site.run("plan", "-", "--strict", status=5, text=slower)
     back = site.plan(mended)
     assert back["unmet"] == [] and not back["differences"][0]["at_next_start"]
     assert site.plan(slower.replace("= 1}", "= 2}"))["unmet"]
