@@ -285,6 +285,7 @@ help:
 	@echo "make test-times     check the documented timings and leases; needs a quiet machine"
 	@echo "make test-web   the console, REST and metrics, including slow tests"
 	@echo "make test-kernel  out-of-memory killer, watchdogs, frozen disks, on Debian's kernel, emulated"
+	@echo "make test-ansible the Ansible role, against machines in namespaces"
 	@echo "make test-agents  Redis, PostgreSQL and Galera under Debian's OCF agents, under faults"
 	@echo "make test-storage PostgreSQL and a witness on iSCSI disks of emulated guests, under faults"
 	@echo "make pictures   retake the pictures of docs/how-to/console.md"
