@@ -317,7 +317,14 @@ def test_two_nodes_need_a_witness_or_consent() -> None:
         site.cluster.script("join", "n2")
         wait_for(lambda: site.ask("node", "show", "n2")["role"])
         site.quick("--", *NOTHING).fails("sole-voter")
-        assert site.quick("--ignore", "sole-voter", "--", *NOTHING).finishes() == ["n2", "n1"]
+        roll = site.roll("--until", "restart", "--ignore", "sole-voter", "--", *PLAYED)
+        for node, other in (("n2", "n1"), ("n1", "n2")):
+            assert roll.command() == node
+            site.cluster.script("stop", node)
+            assert site.cluster.json(other, "cluster", "status")["quorum"]
+            site.cluster.script("start", node)
+            roll.exit(0)
+        roll.finishes()
         site.cluster.script("join", "n3", "--witness")
         wait_for(lambda: site.ask("cluster", "status")["voters_up"] == 3)
         assert sorted(site.quick("--", *NOTHING).finishes()) == ["n1", "n2", "n3"]
