@@ -101,16 +101,18 @@ def test_every_page_named_in_the_sources_exists():
 def holdfast_commands(page):
     """Yields the arguments of each `holdfast` command in a page's code blocks and inline code."""
     text = page.read_text().replace("\\\n", " ")
-    for block, inline in re.findall(r"(?m)(?:^ *|&& )holdfast ([^\n|&<>]+)|`holdfast ([^`|<>]+)",
-                                    text):
+    for block, inline in re.findall(
+            r"(?m)(?:^ *|&& )holdfast ((?:'[^'\n]*'|[^\n|&<>])+)|`holdfast ([^`|<>]+)", text):
         yield shlex.split(block or inline, comments=True)
 
 
 def is_accepted(arguments):
     """Parses a command without running it. The parser checks --timeout after the command, options
     and operands, so it reports an invalid timeout only if those are valid."""
-    done = subprocess.run([BIN / "holdfast", *arguments, "--timeout", "do-not-run"], text=True,
-                          stdin=subprocess.DEVNULL, capture_output=True, check=False)
+    end = [*arguments, "--"].index("--")
+    words = [*arguments[:end], "--timeout", "do-not-run", *arguments[end:]]
+    done = subprocess.run([BIN / "holdfast", *words], text=True, stdin=subprocess.DEVNULL,
+                          capture_output=True, check=False)
     return done.returncode == 2 and "do-not-run" in done.stderr
 
 

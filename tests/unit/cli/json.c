@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "clients/cli/output/output.h"
+#include "clients/cli/roll/roll.h"
 #include "clients/cli/routines/commands.h"
 #include "tests/unit/cli/fake.h"
 
@@ -135,6 +136,8 @@ Test(json, every_command_is_covered_here)
         found = found || commands[i].run == run_cluster_drill ||
                 commands[i].run == run_cluster_stop || commands[i].run == run_cluster_start ||
                 commands[i].run == run_group_restart;
+        /* This one prints a document per line: test_roll.py. */
+        found = found || commands[i].run == run_cluster_roll;
         /* These need a file: tests/system/cluster/test_definitions.py. */
         found = found || commands[i].operand == WORD_FILE;
         for (size_t k = 0; k < sizeof lines / sizeof lines[0]; k++)
