@@ -115,7 +115,7 @@ def op(shared: Cluster, tmp_path: Path) -> Iterator[Operator]:
     shared.cli("n3", "cluster", "maintenance", "off", "--wait", check=False)
     for resource in operator.running():
         shared.cli("n3", "resource", "offline", resource, "--force", "--ignore-locked")
-    (tmp_path / "empty.toml").write_text("[cluster]\n" + "".join(
+    (tmp_path / "empty.toml").write_text('group.none.state = "absent"\n' + "".join(
         f'group.{g["name"]}.state = "absent"\n' for g in operator.json("group list")
         if "set" not in g))
     operator.run(f"apply {tmp_path}/empty.toml --delete")
