@@ -21,8 +21,8 @@ static void expect_offers(const struct fake *f, const char *expected, const char
 Test(complete, offers_nouns_verbs_and_options)
 {
     OFFERS(NULL,
-           "cluster\nnode\ngroup\nresource\noperation\nwait\nfence\ndisk\naccess\ntoken\nwhoami\n"
-           "user\nlogin\nlogout\nnetwork\nattribute\nregistry\ntype\nexport\nimport\n"
+           "cluster\nnode\ngroup\nresource\noperation\nwait\nfence\ndisk\naccess\ntoken\nversion\n"
+           "whoami\nuser\nlogin\nlogout\nnetwork\nattribute\nregistry\ntype\nexport\nimport\n"
            "plan\napply\n"
            "watch\nevents\nstories\nwhy\nreport\nreplay\nwhat-if\n",
            "");
