@@ -1,8 +1,7 @@
-/* node.report and peer.report: a client may ask any node for any node's part of a bug report.
- * Neither call reads through the Raft log, so both work without a quorum. Loop thread. */
+#include "node/report/calls.h"
+
 #include "base/error.h"
 #include "net/msgpack.h"
-#include "node/calls/handlers.h"
 #include "node/config/config.h"
 #include "node/peers/peers.h"
 #include "node/report/job.h"
