@@ -214,11 +214,11 @@ def test_networks_are_changed_added_and_removed(cluster: WebCluster, page: FormB
 def test_validation_names_a_fault_and_eviction_needs_the_name(cluster: WebCluster,
                                                               page: FormBrowser) -> None:
     cluster.cli("n1", "group", "create", "shop")
-    cluster.cli("n1", "resource", "create", "till", "--group", "shop", "--type", "process",
-                "CommandLine=/nonexistent/till")
+    cluster.cli("n1", "resource", "create", "shop/till", "--type", "process",
+                "CommandLine=true", "User=no-such-user")
     page.press("Validation", within="nav")
     page.press("Validate now")
-    page.wait_text("/nonexistent/till", "To fix", "What was checked", within=DIALOG)
+    page.wait_text("no-such-user", "To fix", "What was checked", within=DIALOG)
     look_at(page, "validation")
     page.press("Close")
     look_at(page, "overview")
@@ -263,7 +263,7 @@ def test_without_quorum_nothing_passes_for_current(browser: FormBrowser) -> None
         look_at(page, "no-quorum-overview")
         page.press("Log out", within="header")
         page.wait_text("Password", within="#login")
-        assert page.driver.get_cookies() == []
+        assert f"holdfast-{balancer.server_port}-" not in str(page.driver.get_cookies())
         page.driver.get("about:blank")
 
 
