@@ -1,17 +1,10 @@
 // The pages Users and Tokens: the two halves of the access list.
 import { path, Problem, request } from './api.js';
 import { duration } from './clock.js';
+import { openDialog } from './dialog.js';
 import { h } from './dom.js';
 import { Form } from './form.js';
-import {
-    listView,
-    openPage,
-    pageButton,
-    readLatest,
-    rowButton,
-    showChange,
-    showMessage,
-} from './manage.js';
+import { listView, openPage, pageButton, readLatest, rowButton, showChange } from './manage.js';
 import { button, mark, note, prose } from './parts.js';
 import { isLive, redraw } from './state.js';
 
@@ -80,9 +73,19 @@ function showSecret(title, text, secret) {
         redraw();
     };
 
-    showMessage(title, note('warning', 'Copy it now. It is shown only once.'), h('p', {}, text),
-        h('p.command', {}, h('code', {}, secret)),
-        () => h('p', {}, button('Copy', copy, 'main'), ' ', h('span', { role: 'status' }, copied)));
+    openDialog({
+        title: () => title,
+        load: async () => true,
+        once: true,
+        body: () => [
+            note('warning', 'Copy it now. It is shown only once.'),
+            h('p', {}, text),
+            h('p.command', {}, h('code', {}, secret)),
+            h('p', { role: 'status' }, copied),
+        ],
+        // A second press of Enter must not close the dialog.
+        buttons: () => button('Copy', copy, 'main', { autofocus: true }),
+    });
 }
 
 /** @type {(list: AccessList, entry: Entry) => void} */
@@ -139,7 +142,8 @@ function remove(list, entry) {
 
 /** @type {(list: AccessList) => void} */
 function addUser({ entries }) {
-    const form = new Form({ kind: 'uid', access: 'read' }), { values } = form;
+    const form = new Form({ kind: 'uid', access: 'read' }),
+        { values } = form;
     const entryName = () => (values.kind === 'key' ? '' : `${values.kind}:`) + values.name.trim();
     const check = () => entries.some(e => e.name.toLowerCase() === entryName().toLowerCase() ||
         `${e.kind}:${e.account}` === entryName()) ? 'The list has this entry. Change it there.' : '';
@@ -171,7 +175,8 @@ const hex = bytes => [...bytes].map(byte => byte.toString(16).padStart(2, '0')).
 
 /** The browser makes the token, as net/auth/api_token.h describes it, and sends only its digest. */
 function createToken() {
-    const form = new Form({ access: 'read' }), { values } = form;
+    const form = new Form({ access: 'read' }),
+        { values } = form;
     const token = `hft_${hex(crypto.getRandomValues(new Uint8Array(20)))}`;
 
     showChange({

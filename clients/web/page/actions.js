@@ -125,7 +125,7 @@ const ACTIONS = {
         destroys: p => [
             `${p.name} leaves the cluster permanently. To return, it must join again.`,
             'Its vote, key, properties and fence levels are deleted. No group can fail over to it.',
-            'If its daemon runs, let it exit first: the cluster may need its vote until then.',
+            'Do not switch it off before its daemon exits: quorum may need its vote until then.',
             'Its disk keeps the secrets of the cluster until you erase it.',
         ],
         options: [{

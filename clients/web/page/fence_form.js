@@ -37,8 +37,7 @@ const OTHERS_FIELD = {
     label: 'Other parameters',
     kind: 'lines',
     help: 'One NAME=VALUE on each line.',
-    check: text => linesOf(text).every(line => /^[\w.-]+=/.test(line)) ? '' :
-        'Each line must be NAME=VALUE.',
+    check: text => linesOf(text).every(line => /^[\w.-]+=/.test(line)) ? '' : 'Each line must be NAME=VALUE.',
 };
 
 /** @type {(parameter: Element, set: Record<string, string>) => Field} */
@@ -51,12 +50,16 @@ function fieldOf(parameter, set) {
     const required = parameter.getAttribute('required') === '1' && !placeholder;
     const field = { name, label: name, help, placeholder, required };
     /** @type {Map<string, string>} */
-    const choices = new Map([['', placeholder ? `default: ${placeholder}` : 'not set']]);
+    const choices = new Map([
+        ['', 'not set']
+    ]);
 
     if (content?.getAttribute('type') === 'boolean')
         choices.set('1', 'yes').set('0', 'no');
     for (const option of Array.from(parameter.querySelectorAll('option')))
         choices.set(option.getAttribute('value') ?? '', option.getAttribute('value') ?? '');
+    if (placeholder)
+        choices.set('', `default: ${choices.get(placeholder) ?? placeholder}`);
     if (choices.size === 1)
         return field;
     if (name in set && !choices.has(set[name]))
@@ -96,7 +99,9 @@ function showForm({ name, agent, parameters }, xml, index, trouble) {
 
     function make() {
         const properties = Object.fromEntries([
-            ...isNew ? [['agent', agent]] : [],
+            ...isNew ? [
+                ['agent', agent]
+            ] : [],
             ...all.filter(f => form.isChanged(f.name)).map(f => [f.name, form.values[f.name]]),
             ...linesOf(form.values[OTHERS]).map(line => line.split(/=(.*)/)),
         ]);
@@ -108,7 +113,7 @@ function showForm({ name, agent, parameters }, xml, index, trouble) {
         label: isNew ? 'Add' : 'Save',
         form,
         above: [
-            h('p.quiet', {}, h('code', {}, agent), ' ',
+            h('p.quiet', {}, h('code', {}, agent), ': ',
                 sentence(xml?.documentElement.getAttribute('shortdesc') ?? ''),
                 isNew ? ' Outlets come next, in the levels of each node.' :
                 ' Hidden values stay unless you change them. An emptied field is removed.'),
@@ -132,7 +137,8 @@ export const changeDevice = (device, index) => describe(device.agent).then(
 export async function addDevice(devices, index) {
     /** @type {{name: string}[]} */
     const agents = await read('/fencing/agents').catch(error => problemOf(error) && []);
-    const form = new Form(), { values } = form;
+    const form = new Form(),
+        { values } = form;
     /** @type {Document|null} */
     let xml = null;
     /** @type {(name: string) => string} */

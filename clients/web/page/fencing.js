@@ -43,17 +43,20 @@ const usersOf = (nodes, device) => nodes
 
 /** @type {(node: FencedNode, devices: Device[]) => void} */
 function changeLevel(node, devices) {
-    const levels = levelsOf(node), names = devices.map(({ name }) => name);
+    const levels = levelsOf(node),
+        names = devices.map(({ name }) => name);
     /** @type {(level: string) => Record<string, unknown>} */
     const valuesOf = level => {
         const items = levels.get(level) ?? [];
         const outlets = names.map(name => [`:${name}`, items
             .filter(item => deviceOf(item) === deviceOf(name))
-            .map(item => item.slice(name.length + 1)).join(', ')]);
+            .map(item => item.slice(name.length + 1)).join(', ')
+        ]);
         const used = items.map(item => names.find(name => deviceOf(name) === deviceOf(item)));
         return { level, devices: [...new Set(used)], ...Object.fromEntries(outlets) };
     };
-    const form = new Form(valuesOf([...levels.keys()][0] ?? '1')), { values } = form;
+    const form = new Form(valuesOf([...levels.keys()][0] ?? '1')),
+        { values } = form;
     /** @type {(name: string) => Field} */
     const outletField = name => ({
         name: `:${name}`,
@@ -85,8 +88,7 @@ function changeLevel(node, devices) {
         danger: () => values.devices.length > 0 || levels.size !== 1 || !levels.has(values.level) ?
             '' : `${node.name} then cannot be fenced.${node.fencing_required ?
                 ' If it is lost, its groups wait until you run `holdfast fence confirm`.' : ''}`,
-        make: () => request('PUT', path`/nodes/${node.name}/fence-levels/${values.level}`,
-            { devices: values.devices.flatMap(itemsOf) }),
+        make: () => request('PUT', path`/nodes/${node.name}/fence-levels/${values.level}`, { devices: values.devices.flatMap(itemsOf) }),
     });
 }
 
@@ -95,8 +97,7 @@ const testedRow = ({ level, device, plug, result, text }) => [
     plug ? `${device}:${plug}` : device,
     level,
     result === 'on' ? [mark('ok'), 'The power was on.'] :
-    result === 'off' ? [mark('warning'), 'The power was off. If the node runs, check the outlet.'] :
-    [mark('critical'), `The test has failed: ${sentence(text || result)}`],
+    result === 'off' ? [mark('warning'), 'The power was off. If the node runs, check the outlet.'] : [mark('critical'), `The test has failed: ${sentence(text || result)}`],
 ];
 
 /** @type {(name: string) => void} */
@@ -150,8 +151,7 @@ const levelsView = ({ devices, nodes }) => listView(['Node', 'Levels'], nodes.ma
     name: node.name,
     cells: [
         node.name,
-        node.levels.length > 0 ?
-        [...levelsOf(node)].map(([level, items]) => h('p', {}, `${level}. ${items.join(' and ')}`)) :
+        node.levels.length > 0 ? [...levelsOf(node)].map(([level, items]) => h('p', {}, `${level}. ${items.join(' and ')}`)) :
         node.fencing_required ? [mark('warning'), 'none, although fencing is required'] : 'none',
     ],
     buttons: [

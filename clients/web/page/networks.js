@@ -31,6 +31,9 @@ const MARK_OF_STATE = { Up: 'ok', Unavailable: 'off', Down: 'critical', Failed: 
 /** @type {(network: answers.Network) => string} */
 const subnetOf = ({ address, prefix_length: length }) => `${address}/${length}`;
 
+/** @type {(a: answers.Interface, b: answers.Interface) => number} */
+const byName = (a, b) => String(a.name).localeCompare(String(b.name), 'en', { numeric: true });
+
 /** @type {(state?: string) => View} */
 const stateView = (state = '') =>
     isLive() ? [mark(MARK_OF_STATE[state] ?? 'warning'), state] : [mark('unknown'), `was ${state}`];
@@ -116,7 +119,7 @@ const networksView = ({ networks, index }) => listView(
                     isLive() && network.carries_cluster && h('p.quiet', {}, 'carries the cluster'),
                 ],
                 ROLES.get(String(role)) ?? role,
-                interfaces?.map(one => h('p', {}, stateView(one.state), `: ${one.name} `,
+                [...interfaces ?? []].sort(byName).map(one => h('p', {}, stateView(one.state), `: ${one.name} `,
                     h('span.quiet', {}, one.address))),
             ],
             buttons: [

@@ -24,8 +24,7 @@ const doubtGroups = groups => (groups ?? []).map(group => ({ ...doubt(group), re
 export const doubtStory = story => !story.effects?.some(effect => effect.away_ms === null) ? story : {
     ...story,
     mark: 'unknown',
-    effects: story.effects.map(effect => effect.away_ms !== null ? effect :
-        { ...effect, mark: 'unknown', text: `(last known) ${effect.text}` }),
+    effects: story.effects.map(effect => effect.away_ms !== null ? effect : { ...effect, mark: 'unknown', text: `(last known) ${effect.text}` }),
 };
 
 /** @type {(node: string) => Item} */

@@ -24,7 +24,7 @@ function folded(findings) {
     const all = new Map();
 
     for (const one of findings) {
-        const key = JSON.stringify([one.severity, one.subject, one.text, one.fix]);
+        const key = JSON.stringify([one.severity, one.text, one.fix]);
         all.set(key, { ...one, node: [all.get(key)?.node, one.node].filter(Boolean).join(', ') });
     }
     return [...all.values()];
@@ -36,10 +36,10 @@ function resultView({ ok, text, findings = [], nodes = [], omitted }, atMs) {
 
     return [
         note(verdict, h('strong', {}, sentence(text)), ` As of ${timeOfDay(atMs)}, ${ago(atMs)}.`),
-        h('ul.stack', {}, folded(findings).map(({ severity, node, subject, text: found, fix }) =>
+        h('ul.stack', {}, folded(findings).map(({ severity, object, node, subject, text: found, fix }) =>
             h('li.card.item', { 'data-mark': severityMark(severity) }, mark(severityMark(severity)),
                 h('div.words', {},
-                    h('strong', {}, subject, node && node !== subject && ` on ${node}`),
+                    h('strong', {}, object === 'node' && node ? node : [subject, node && ` on ${node}`]),
                     h('p', {}, prose(sentence(found))),
                     h('p', {}, h('strong', {}, 'To fix: '), prose(sentence(fix))))))),
         omitted && h('p.quiet', {}, `And ${omitted} more.`),
@@ -66,7 +66,8 @@ export function showValidation() {
         [running, view] = [true, note('busy', 'Validating. This can take 30 seconds…')];
         redraw();
         try {
-            const result = await request('POST', '/validate', {}), atMs = presentMs();
+            const result = await request('POST', '/validate', {}),
+                atMs = presentMs();
             view = () => resultView(result, atMs);
         } catch (error) {
             view = note('critical', 'The validation has no result. ',
