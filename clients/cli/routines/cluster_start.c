@@ -52,7 +52,9 @@ static void add_if_recorded(struct schedule *s, struct scheduled_group *g,
         return;
     /* The members that ran go before their set and its spares, and so are chosen again. */
     unsigned stage = 2 * g->depth + (g->set == NULL || owner.uint == 0);
-    const char *node = former_node(s, g, owner.uint);
+    /* A group that the stop has not reached may have failed over since. */
+    bool was_stopped = value_is_str(value_get(object, "persistent"), "Offline");
+    const char *node = was_stopped ? former_node(s, g, owner.uint) : NULL;
 
     if (object != g->view && g->calls == 0 && node != NULL)
         schedule_add(s, g, g->view, "move", stage)->action.node = node;
@@ -106,15 +108,59 @@ static void explain_primary(struct schedule *s, struct scheduled_call *call)
         action->node, action->setback.text, shell_operand(call->group->name).text);
 }
 
+/* Find a provider for which the start of `g` would be queued. Returns its view in `a`, or NULL. */
+static const struct value *find_awaited(struct schedule *s, const struct scheduled_group *g,
+                                        struct arena *a)
+{
+    struct value providers =
+        tree_array_at(routine_read_group(&s->routine, g->name, a), "providers");
+
+    for (uint32_t i = 0; i < providers.len; i++) {
+        const struct value *need = &providers.items[i];
+        const struct value *provider =
+            routine_read_group(&s->routine, tree_text_at(need, "name"), a);
+
+        /* For the same node, `met` is about the present owner, which the start changes. */
+        if (value_is_str(value_get(need, "kind"), "same-node")
+                ? !state_is_running(tree_text_at(provider, "state"))
+                : !value_is_true(need, "met"))
+            return provider;
+    }
+    return NULL;
+}
+
+/* A queued start forgets its node, so a primary must not be queued. Returns whether the call is
+ * held back; *ret_is_coming says whether the provider is starting. */
+static bool hold_primary(struct schedule *s, struct scheduled_call *call, bool *ret_is_coming)
+{
+    struct arena a = {0};
+    const struct value *provider = find_awaited(s, call->group, &a);
+    bool is_held = provider != NULL;
+
+    *ret_is_coming = value_is_str(value_get(provider, "state"), "Pending");
+    if (is_held)
+        call->action.setback = (struct setback){
+            "waits-for-provider",
+            arena_printf(&s->cli->arena,
+                         "it stays offline, because it depends on %s, which is not online",
+                         tree_text_at(provider, "name")),
+            ERROR_GROUP_NOT_ONLINE};
+    arena_release(&a);
+    return is_held;
+}
+
 static bool begin_start(struct schedule *s, struct scheduled_call *call, uint64_t waited_ms)
 {
     const struct scheduled_group *g = call->group;
     struct action *action = &call->action;
+    bool is_coming;
 
     if (is_primary(g) && g->setback.reason != NULL) {
         action->setback = g->setback;
         return true;
     }
+    if (is_primary(g) && action->node != NULL && hold_primary(s, call, &is_coming))
+        return !is_coming || waited_ms >= SCORE_MS_MAX;
     if (action_begin(&s->routine, action) || s->routine.halt.reason != NULL)
         return true;
     if (action->setback.code == ERROR_INVALID_STATE)

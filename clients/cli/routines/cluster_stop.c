@@ -178,27 +178,58 @@ static void announce(const struct schedule *s)
         routine_say(s->cli, "! the cluster is in maintenance, and stays so");
 }
 
-/* Store the entries. An older entry stays, unless a client has decided otherwise since. */
+/* Add to `changes` the deletion of the older entries of `g`, if a client has decided otherwise
+ * since. A group that is partly wanted keeps those of its resources: a start was interrupted. */
+static void drop_outdated(const struct schedule *s, const struct scheduled_group *g,
+                          struct value *changes)
+{
+    uint32_t count_before = changes->len;
+
+    if (!schedule_is_touched(s, g))
+        return;
+    bool keeps_resources = count_wanted(g) > 0 && extent_of(s, g) == BY_RESOURCE;
+    for (uint32_t i = 0; i <= (keeps_resources ? 0 : g->resources.len); i++) {
+        const char *entry = schedule_entry(s, g, i == 0 ? g->view : &g->resources.items[i - 1]);
+
+        if (tree_find_sorted(&s->record, entry).type != VALUE_NIL)
+            tree_put(&s->cli->arena, changes, entry, TREE_NIL);
+    }
+    if (changes->len > count_before && g->calls == 0 && g->set == NULL)
+        routine_say(s->cli,
+                    "! group %s was taken offline manually since the last stop, so `holdfast "
+                    "cluster start` will leave it offline",
+                    g->name);
+}
+
 static void write_record(struct schedule *s)
 {
-    struct arena *a = &s->cli->arena;
-    struct value outdated = TREE_MAP;
+    struct value changes = TREE_MAP;
 
     for (const struct scheduled_group *g = s->groups; g < s->groups + s->group_count; g++) {
-        const char *entry = schedule_entry(s, g, g->view);
-
-        if (!schedule_is_touched(s, g) || tree_find_sorted(&s->record, entry).type == VALUE_NIL)
-            continue;
-        tree_put(a, &outdated, entry, TREE_NIL);
-        if (g->calls == 0 && g->set == NULL)
-            routine_say(s->cli,
-                        "! group %s was taken offline manually since the last stop, so `holdfast "
-                        "cluster start` will leave it offline",
-                        g->name);
+        drop_outdated(s, g, &changes);
+        tree_put(&s->cli->arena, &changes, schedule_seen(s, g),
+                 tree_uint(value_number(g->view, "wanted_index")));
     }
-    tree_put(a, &outdated, RECORD_STOPPED, TREE_NIL);
-    if (stop_record_write(&s->routine, s->run, &outdated) != 0)
+    if (stop_record_write(&s->routine, s->run, &changes) != 0)
         stop_record_write(&s->routine, s->run, &s->entries);
+}
+
+/* Record the present `wanted_index` of `g` and its members, or without `is_known` delete it. It is
+ * absent during the stop's own call, so that a repeat never takes that call for a client's. */
+static void note_seen(struct schedule *s, const struct scheduled_group *g, bool is_known)
+{
+    struct value changes = TREE_MAP;
+    struct arena a = {0};
+
+    for (const struct scheduled_group *m = s->groups; m < s->groups + s->group_count; m++) {
+        if (m != g && m->set != g)
+            continue;
+        const struct value *now = is_known ? routine_read_group(&s->routine, m->name, &a) : NULL;
+        tree_put(&a, &changes, schedule_seen(s, m),
+                 now != NULL ? tree_uint(value_number(now, "wanted_index")) : TREE_NIL);
+    }
+    stop_record_write(&s->routine, s->run, &changes);
+    arena_release(&a);
 }
 
 /* Find a dependent of `g` that could not be stopped. The provider's stop might kill it. */
@@ -250,8 +281,11 @@ static bool begin_stop(struct schedule *s, struct scheduled_call *call, uint64_t
     if (call->group->calls_done == 0)
         follow_owner(s, call->group, waited);
     action->flags = cli_has(s->cli, OPTION_IGNORE_LOCKED) ? FLAG_IGNORE_LOCKED : 0;
-    return action_begin(&s->routine, action) || action->setback.code != ERROR_INVALID_STATE ||
-           waited_ms >= BUSY_MS_MAX;
+    note_seen(s, call->group, false);
+    bool is_accepted = action_begin(&s->routine, action);
+    if (s->routine.halt.code != ERROR_TIMEOUT) /* Otherwise the call may yet be applied. */
+        note_seen(s, call->group, true);
+    return is_accepted || action->setback.code != ERROR_INVALID_STATE || waited_ms >= BUSY_MS_MAX;
 }
 
 /* The operator is about to cut the power, so do not rely on the outcomes alone. */
@@ -300,11 +334,8 @@ int run_cluster_stop(struct cli *cli)
     schedule_run(&s, begin_stop, "stopped");
     if (r->halt.reason == NULL)
         verify(&s);
-    uint64_t index = stop_record_write(r, s.run, &TREE_MAP);
-    if (index == 0 && s.entries.len > 0)
+    if (stop_record_write(r, s.run, &TREE_MAP) == 0 && s.entries.len > 0)
         stop_record_write(r, 0, &s.entries);
-    else if (r->halt.reason == NULL)
-        stop_record_write(r, s.run, TREE_OF(TREE_PAIR(RECORD_STOPPED, tree_uint(index))));
     return schedule_end(
         &s,
         "all groups are offline, and stay so until `holdfast cluster start`; the nodes can be "

@@ -105,23 +105,38 @@ static bool can_start_roots(struct restart *s)
            value_number(node, "quarantined_until_ms") == 0;
 }
 
+/* Fail if another client has changed desired states during the restart, and return whether
+ * `resource` is now to stay offline. */
+static bool is_overruled(struct restart *s, const struct value *group, const struct value *resource)
+{
+    bool inherits = value_is_str(value_get(resource, "persistent"), "inherited");
+
+    if (value_number(group, "wanted_index") == value_number(s->before, "wanted_index"))
+        return false;
+    fail(s, (struct setback){"superseded",
+                             "another client has stopped or started the group's resources",
+                             ERROR_OPERATION_ABORTED});
+    return value_is_str(value_get(inherits ? group : resource, "persistent"), "Offline");
+}
+
 /* Start what ran before and is Offline now. After a failure, the cluster recovers the dependents.
  */
 static void start_stopped(struct restart *s)
 {
-    struct value now = TREE_NIL;
+    const struct value *group = NULL;
 
     for (uint32_t i = 0; i < s->resources.len && s->routine.halt.reason == NULL; i++) {
         const char *name = tree_text_at(&s->resources.items[i], "name");
 
-        if (now.type == VALUE_NIL)
-            now = tree_array_at(routine_read_group(&s->routine, s->name, &s->routine.cli->arena),
-                                "resources");
-        if (!value_is_str(value_get(tree_find_named(&now, name), "state"), "Offline") ||
+        if (group == NULL)
+            group = routine_read_group(&s->routine, s->name, &s->routine.cli->arena);
+        struct value all = tree_array_at(group, "resources");
+        const struct value *now = tree_find_named(&all, name);
+        if (!value_is_str(value_get(now, "state"), "Offline") || is_overruled(s, group, now) ||
             (s->failure.reason != NULL && !value_has_str(&s->roots, name)))
             continue;
         operate(s, "resource.online", name, FLAG_ONLINE_TEMPORARY);
-        now = TREE_NIL;
+        group = NULL;
     }
 }
 

@@ -85,11 +85,16 @@ const char *schedule_entry(const struct schedule *s, const struct scheduled_grou
                         value_number(object, "id"));
 }
 
+const char *schedule_seen(const struct schedule *s, const struct scheduled_group *g)
+{
+    return arena_printf(&s->cli->arena, "seen %" PRIu64, value_number(g->view, "id"));
+}
+
 bool schedule_is_touched(const struct schedule *s, const struct scheduled_group *g)
 {
-    struct value stopped = tree_find_sorted(&s->record, RECORD_STOPPED);
+    struct value seen = tree_find_sorted(&s->record, schedule_seen(s, g));
 
-    return stopped.type == VALUE_UINT && value_number(g->view, "wanted_index") > stopped.uint;
+    return seen.type == VALUE_UINT && value_number(g->view, "wanted_index") != seen.uint;
 }
 
 struct scheduled_call *schedule_add(struct schedule *s, struct scheduled_group *g,

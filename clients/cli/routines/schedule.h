@@ -45,7 +45,9 @@ struct scheduled_group *schedule_group(const struct schedule *s, const char *nam
 /* Get the name in the record of `object`, which is the view of `g` or one of its resources. */
 const char *schedule_entry(const struct schedule *s, const struct scheduled_group *g,
                            const struct value *object);
-/* Return whether a client has started or stopped `g` since the last stop finished. */
+/* Get the name under which the record has the `wanted_index` of `g`. */
+const char *schedule_seen(const struct schedule *s, const struct scheduled_group *g);
+/* Return whether anything but `cluster stop` has changed a desired state in `g` since a stop. */
 bool schedule_is_touched(const struct schedule *s, const struct scheduled_group *g);
 /* Add the call `verb` ("online") for `object`, after the group's other calls. Lower stages go
  * first. The result is valid until the next call is added. */

@@ -4,7 +4,7 @@
  *
  *     group ID, resource ID   An entry: the id of the node that ran the object, or 0.
  *     Run                     Identifies the stop or start that began last.
- *     Stopped                 The command index at which the last stop finished.
+ *     seen ID                 The `wanted_index` with which a stop left the group.
  *
  * Invariant: an object that a stop has taken offline has an entry until it has been started
  * again. A stop writes all entries before its first call, and a start deletes only the entries
@@ -14,8 +14,6 @@
 #define HOLDFAST_CLIENTS_CLI_ROUTINES_STOP_RECORD_H
 
 #include "clients/cli/routines/routine.h"
-
-#define RECORD_STOPPED "Stopped"
 
 /* Read the record as a sorted map, which is empty if there is none. Returns as cli_call(). */
 int stop_record_read(struct cli *cli, struct value *ret);

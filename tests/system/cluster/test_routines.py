@@ -286,6 +286,34 @@ def test_the_primary_at_its_stop_is_the_one_that_returns(op: Operator, tmp_path:
     assert op.running()["role"] == "n2"
 
 
+def test_manual_decisions_after_a_killed_stop_stand(op: Operator, tmp_path: Path) -> None:
+    op.group("base")
+    op.run("resource create base/off --type dummy")
+    op.run("resource offline off --wait")
+    op.group("app")
+    op.run("group depend app --on base --start-only")
+    with op.held("cluster stop --yes", op.gated("app", tmp_path)) as stop:
+        stop.kill()
+    op.run("group offline base --wait")
+    assert "base was taken offline manually" in op.run("cluster stop --yes").stdout
+    op.run("cluster start")
+    assert set(op.running()) == {"app-r", "gated"}
+
+
+def test_a_primary_keeps_its_node_while_a_provider_fails(op: Operator) -> None:
+    op.primary("n1")
+    op.group("base")
+    op.run("group depend writer --on base")
+    op.run("cluster stop --yes")
+    op.run("attribute set master-db-r=20 --node n3")
+    op.run("resource set base-r FailOnline=5 RestartAction=0")
+    op.run("cluster start", 1)
+    op.run("cluster stop --yes")
+    op.run("resource set base-r FailOnline=0")
+    op.run("cluster start")
+    assert op.running()["role"] == "n1"
+
+
 def test_a_start_supersedes_a_stop_that_still_runs(op: Operator, tmp_path: Path) -> None:
     op.group("base")
     op.group("app")
@@ -367,6 +395,14 @@ def test_an_interrupted_restart_finishes_or_is_reported(op: Operator, tmp_path: 
     op.run("wait idle")
     status = op.json("cluster status")
     assert any("web" in w["text"] for w in status["warnings"]), status["warnings"]
+
+
+def test_a_restart_does_not_undo_an_offline(op: Operator, tmp_path: Path) -> None:
+    op.run("group create web")
+    with op.held("group restart web", op.gated("web", tmp_path)) as restart:
+        op.run("resource offline gated --force")
+        assert restart.wait(60) == 1
+    assert not op.running()
 
 
 def test_a_group_is_deleted_with_its_resources_only_on_request(op: Operator) -> None:
