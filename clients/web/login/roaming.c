@@ -7,6 +7,8 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/log/log.h"
+#include "clients/web/core/config.h"
 #include "clients/web/daemon/change_feed.h"
 #include "clients/web/login/helper.h"
 #include "clients/web/login/private.h"
@@ -199,11 +201,66 @@ static bool pause_ms(const struct web *web, unsigned ms)
     return false;
 }
 
+/* Drop the cached sessions that the replica has removed: the cache must not bring them back when
+ * the daemon is down. `all` only saves reads; it is also empty if the daemon has not answered. */
+static void drop_removed(const struct web *web, const struct shared_session *all, unsigned count,
+                         struct arena *a)
+{
+    struct sessions *cached = web->login->cached;
+    struct key_id ids[SESSIONS_MAX];
+    struct shared_session shared;
+    struct session s;
+
+    for (unsigned i = sessions_ids(cached, ids); i-- > 0 && pause_ms(web, 0);) {
+        unsigned at = 0;
+
+        while (at < count && !key_id_equal(&all[at].id, &ids[i]))
+            at++;
+        if (at == count && sessions_get(cached, &ids[i], clock_boot_ms(), &s) &&
+            s.seen_index != 0 && shared_replica(web->link).index >= s.seen_index &&
+            shared_get(web->link, &ids[i], false, a, &shared) == ERROR_NOT_FOUND) {
+            sessions_remove(cached, &ids[i]);
+            session_notes_put(web->login->notes,
+                              (struct session_note){s.id, SESSION_CLOSED, 0, s.expires_ms});
+        }
+    }
+}
+
+/* Close the sessions whose password has changed here, even if they are used only elsewhere: a node
+ * that was down at the login has no earlier password to compare. Each account is checked once. */
+static void check_passwords(const struct web *web, const struct shared_session *all, unsigned count,
+                            struct arena *a)
+{
+    struct session_note *notes = arena_alloc(a, (count + 1) * sizeof *notes);
+    struct helper_answer now;
+
+    for (unsigned i = 0; i < count; i++)
+        notes[i] = session_notes_get(web->login->notes, &all[i].id);
+    for (unsigned i = 0; i < count && pause_ms(web, 0); i++) {
+        if (notes[i].standing != SESSION_ACCEPTED || all[i].expires_ms <= clock_wall_ms())
+            continue;
+        if (helper_ask(web->login->helper, all[i].account, NULL, all[i].peer, a, &now) != NULL)
+            return;
+        for (unsigned j = i; j < count && now.refusal[0] == '\0'; j++) {
+            if (notes[j].standing != SESSION_ACCEPTED ||
+                strcmp(all[j].account, all[i].account) != 0)
+                continue;
+            notes[j].standing = SESSION_CLOSED; /* In this copy, it also marks the note as done. */
+            if (notes[j].stamp == now.account.stamp)
+                continue;
+            session_notes_put(web->login->notes, notes[j]);
+            log_info("login", "session ended: %s: the password was changed or locked",
+                     now.account.name);
+        }
+    }
+}
+
 /* An account is noted soon after the login, and not at the session's first request here: otherwise
  * a password that was changed in between would go unnoticed. */
 void *roaming_sweep(void *data)
 {
     const struct web *web = data;
+    uint64_t check_ms = 0;
 
     while (pause_ms(web, SWEEP_MS)) {
         struct shared_session *all;
@@ -211,6 +268,11 @@ void *roaming_sweep(void *data)
         unsigned count = shared_list(web->link, &a, &all);
         bool helper_works = true;
 
+        drop_removed(web, all, count, &a);
+        if (clock_boot_ms() >= check_ms) {
+            check_passwords(web, all, count, &a);
+            check_ms = clock_boot_ms() + web->config->recheck_s * UINT64_C(1000);
+        }
         for (unsigned i = 0; i < count && pause_ms(web, 0); i++) {
             if (standing_of(web, &all[i].id) == SESSION_CLOSED)
                 shared_remove(web->link, &all[i].id);

@@ -92,6 +92,16 @@ void sessions_update(struct sessions *s, const struct session *session)
     pthread_mutex_unlock(&s->lock);
 }
 
+unsigned sessions_ids(struct sessions *s, struct key_id ret[SESSIONS_MAX])
+{
+    pthread_mutex_lock(&s->lock);
+    unsigned count = s->count;
+    for (unsigned i = 0; i < count; i++)
+        ret[i] = s->all[i]->id;
+    pthread_mutex_unlock(&s->lock);
+    return count;
+}
+
 void sessions_remove(struct sessions *s, const struct key_id *id)
 {
     pthread_mutex_lock(&s->lock);

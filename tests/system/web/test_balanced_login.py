@@ -126,9 +126,12 @@ def test_each_node_checks_its_own_account(cluster: WebCluster, tmp_path: pathlib
         webs[1].stop()
         machines[1].change("ada", hash=hashed("new"))
         webs[1].start()
-        assert ada.roles()[:2] == ["full", 401]
-        catch_up(cluster)
-        assert ada.roles() == [401] * 3
+        assert ada.roles()[1] == 401
+        wait_for(lambda: ada.roles() == [401] * 3)
+
+        idle = User(balancer).log_in(name="ada", password=PASSWORD)
+        machines[0].change("ada", hash="!")
+        wait_for(lambda: digest(idle) not in stored(cluster))
 
 
 def test_a_login_outlasts_its_node_and_the_quorum() -> None:
@@ -137,6 +140,10 @@ def test_a_login_outlasts_its_node_and_the_quorum() -> None:
         first, second, third = balancer.webs
         secret = token(cluster, "ops")
         user, idle = (User(balancer).log_in(token=secret) for _ in range(2))
+        gone = User(balancer).log_in(token=secret)
+        assert gone.roles() == ["full"] * 3
+        assert User(balancer, gone.cookies).request("DELETE", "/session").status == 204
+        wait_for((second.dir / "sessions").exists)
         catch_up(cluster)
         first.stop()
         cluster.script("kill", "n1")
@@ -144,6 +151,7 @@ def test_a_login_outlasts_its_node_and_the_quorum() -> None:
         assert user.roles() == ["full"] * 2
 
         cluster.script("kill", "n2")
+        assert (user.roles()[0], gone.roles()[0]) == ("full", 401)
         wait_for(lambda: not third.get("/health").json["quorum"])
         balancer.webs = [third]
         late = User(balancer).log_in(token=secret)
