@@ -11,8 +11,8 @@ import { isLive, redraw } from './state.js';
 /**
  * @typedef {import('./dom.js').View} View
  * @typedef {import('./form.js').Field} Field
- * @typedef {{name: string, kind: string, access: Role, denied: boolean, by?: string, yours: boolean,
- *     account?: string, last_seen?: {ago_ms: number, node: string}}} Entry
+ * @typedef {{name: string, kind: string, access: Role, denied: boolean, by?: string,
+ *     yours: boolean, account?: string, last_seen?: {ago_ms: number, node: string}}} Entry
  * @typedef {{secured: boolean, own_role: Role, entries: Entry[], unanswered: string[]}} AccessList
  * @typedef {{id: string, name: string, role: string, state: string, left_ms: number}} Invitation
  */
@@ -96,7 +96,8 @@ function changeRole(list, entry) {
         title: `Change the role of ${nameOf(entry)}`,
         label: 'Save',
         form,
-        above: entry.kind === 'token' && h('p.quiet', {}, 'Only a new token can get the role operate.'),
+        above: entry.kind === 'token' &&
+            h('p.quiet', {}, 'Only a new token can get the role operate.'),
         fields: () => [roleField('read', entry.access, 'full')],
         danger: () => lockout(list, entry, form.values.access),
         make: async () => form.isChanged('access') ?
@@ -146,7 +147,7 @@ function addUser({ entries }) {
         { values } = form;
     const entryName = () => (values.kind === 'key' ? '' : `${values.kind}:`) + values.name.trim();
     const check = () => entries.some(e => e.name.toLowerCase() === entryName().toLowerCase() ||
-        `${e.kind}:${e.account}` === entryName()) ? 'The list has this entry. Change it there.' : '';
+        `${e.kind}:${e.account}` === entryName()) ? 'The list has this entry.' : '';
     let token = '';
 
     showChange({
@@ -189,13 +190,13 @@ function createToken() {
         ],
         make: async () => {
             if (!crypto.subtle)
-                throw new Problem({ status: 400, detail: 'Open this page by HTTPS to create a token.' });
+                throw new Problem({ status: 400, detail: 'Creating a token needs HTTPS.' });
             const hash = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(token));
             const digest = `sha256:${hex(new Uint8Array(hash))}`;
             return request('POST', '/tokens', { ...values, name: values.name.trim(), digest });
         },
         after: () => showSecret(`The token ${values.name}`,
-            'Send it in the header "Authorization: Bearer", or log in to this page with it.', token),
+            'Send it in the header "Authorization: Bearer", or log in here with it.', token),
     });
 }
 
@@ -221,7 +222,8 @@ const entriesView = (list, tokens, empty) => listView(['Name', 'Role', 'Granted 
         ],
         buttons: [
             !entry.denied && rowButton('Change', nameOf(entry), () => changeRole(list, entry)),
-            rowButton(entry.denied ? 'Unblock' : 'Block', nameOf(entry), () => toggleBlock(list, entry)),
+            rowButton(entry.denied ? 'Unblock' : 'Block', nameOf(entry),
+                () => toggleBlock(list, entry)),
             rowButton(removalVerb(entry), nameOf(entry), () => remove(list, entry), true),
         ],
     })), empty);

@@ -26,7 +26,8 @@ const OWN_FIELDS = [
     ['FenceTimeout', 'Milliseconds before a call of the agent is killed.', 'computed'],
     ['FenceRetries', 'Additional attempts.', '1'],
     ['FenceDelay', 'Milliseconds to wait before the device is used.', '0'],
-].map(([name, help, placeholder]) => ({ name, label: name, help, placeholder, check: checkNumber }));
+].map(([name, help, placeholder]) =>
+    ({ name, label: name, help, placeholder, check: checkNumber }));
 
 /** @type {(text?: string) => string[]} */
 const linesOf = (text = '') => text.split('\n').map(line => line.trim()).filter(Boolean);
@@ -37,7 +38,7 @@ const OTHERS_FIELD = {
     label: 'Other parameters',
     kind: 'lines',
     help: 'One NAME=VALUE on each line.',
-    check: text => linesOf(text).every(line => /^[\w.-]+=/.test(line)) ? '' : 'Each line must be NAME=VALUE.',
+    check: text => linesOf(text).every(line => /^[\w.-]+=/.test(line)) ? '' : 'Use NAME=VALUE.',
 };
 
 /** @type {(parameter: Element, set: Record<string, string>) => Field} */
@@ -83,7 +84,7 @@ async function describe(agent) {
 }
 
 /** @type {(device: Device, xml: Document|null, index?: number, trouble?: string) => void} */
-function showForm({ name, agent, parameters }, xml, index, trouble) {
+function showForm({ name, agent, parameters }, xml, index, trouble = '') {
     const isNew = Object.keys(parameters).length === 0;
     const described = Array.from(xml?.querySelectorAll('parameter:not([deprecated="1"])') ?? [])
         .map(parameter => fieldOf(parameter, parameters)).filter(f => !UNUSED.includes(f.name));
@@ -117,7 +118,7 @@ function showForm({ name, agent, parameters }, xml, index, trouble) {
                 sentence(xml?.documentElement.getAttribute('shortdesc') ?? ''),
                 isNew ? ' Outlets come next, in the levels of each node.' :
                 ' Hidden values stay unless you change them. An emptied field is removed.'),
-            !xml && note('warning', sentence(trouble ?? 'The agent does not describe its parameters')),
+            !xml && note('warning', sentence(trouble || 'The agent lists no parameters')),
         ],
         fields: () => first,
         moreFields: () => [...all, OTHERS_FIELD].filter(field => !first.includes(field)),
@@ -144,6 +145,7 @@ export async function addDevice(devices, index) {
     /** @type {(name: string) => string} */
     const check = name => /[\s:,=]/.test(name) ? 'A name has no spaces, and none of ":,=".' :
         devices.some(d => d.name.toLowerCase() === name.toLowerCase()) ? 'This name is taken.' : '';
+    const choices = agents.map(agent => agent.name);
     const help = agents.length > 0 ? 'Choose an installed agent, or enter an absolute path.' :
         'This node has no agents. Install the package fence-agents, or enter an absolute path.';
 
@@ -153,11 +155,12 @@ export async function addDevice(devices, index) {
         form,
         fields: () => [
             { name: 'name', label: 'Name', required: true, check },
-            { name: 'agent', label: 'Agent', required: true, help, choices: agents.map(a => a.name) },
+            { name: 'agent', label: 'Agent', required: true, help, choices },
         ],
         make: async () => {
             xml = await describe(values.agent);
         },
-        after: () => showForm({ name: values.name, agent: values.agent, parameters: {} }, xml, index),
+        after: () =>
+            showForm({ name: values.name, agent: values.agent, parameters: {} }, xml, index),
     });
 }

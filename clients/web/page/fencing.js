@@ -88,17 +88,23 @@ function changeLevel(node, devices) {
         danger: () => values.devices.length > 0 || levels.size !== 1 || !levels.has(values.level) ?
             '' : `${node.name} then cannot be fenced.${node.fencing_required ?
                 ' If it is lost, its groups wait until you run `holdfast fence confirm`.' : ''}`,
-        make: () => request('PUT', path`/nodes/${node.name}/fence-levels/${values.level}`, { devices: values.devices.flatMap(itemsOf) }),
+        make: () => request('PUT', path`/nodes/${node.name}/fence-levels/${values.level}`, {
+            devices: values.devices.flatMap(itemsOf),
+        }),
     });
 }
 
+/** @type {(row: Tested) => View} */
+function resultView({ result, text }) {
+    if (result === 'on')
+        return [mark('ok'), 'The power was on.'];
+    if (result === 'off')
+        return [mark('warning'), 'The power was off. If the node runs, check the outlet.'];
+    return [mark('critical'), `The test has failed: ${sentence(text || result)}`];
+}
+
 /** @type {(row: Tested) => View[]} */
-const testedRow = ({ level, device, plug, result, text }) => [
-    plug ? `${device}:${plug}` : device,
-    level,
-    result === 'on' ? [mark('ok'), 'The power was on.'] :
-    result === 'off' ? [mark('warning'), 'The power was off. If the node runs, check the outlet.'] : [mark('critical'), `The test has failed: ${sentence(text || result)}`],
-];
+const testedRow = row => [row.device + (row.plug && `:${row.plug}`), row.level, resultView(row)];
 
 /** @type {(name: string) => void} */
 function showTest(name) {
@@ -146,14 +152,18 @@ const devicesView = ({ devices, nodes, index }) => listView(['Device', 'Agent', 
         };
     }), 'There is no fence device.');
 
+/** @type {(node: FencedNode) => View} */
+function ownLevelsView(node) {
+    if (node.levels.length === 0)
+        return node.fencing_required ? [mark('warning'), 'none, but fencing is required'] : 'none';
+    return [...levelsOf(node)]
+        .map(([level, items]) => h('p', {}, `${level}. ${items.join(' and ')}`));
+}
+
 /** @type {(fencing: Fencing) => View} */
 const levelsView = ({ devices, nodes }) => listView(['Node', 'Levels'], nodes.map(node => ({
     name: node.name,
-    cells: [
-        node.name,
-        node.levels.length > 0 ? [...levelsOf(node)].map(([level, items]) => h('p', {}, `${level}. ${items.join(' and ')}`)) :
-        node.fencing_required ? [mark('warning'), 'none, although fencing is required'] : 'none',
-    ],
+    cells: [node.name, ownLevelsView(node)],
     buttons: [
         node.levels.length > 0 && rowButton('Test', node.name, () => showTest(node.name)),
         devices.length > 0 && rowButton('Set a level', node.name, () => changeLevel(node, devices)),

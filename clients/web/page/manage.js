@@ -50,7 +50,8 @@ export function listView(titles, rows, empty) {
         h('thead', {}, h('tr', {}, titles.map(title => h('th', { scope: 'col' }, title)), h('td'))),
         h('tbody', {}, rows.map(({ name, cells: [first, ...others], buttons }) =>
             h('tr', { 'key': name, 'data-name': name }, h('th', { scope: 'row' }, first),
-                others.map((cell, i) => h('td', { 'data-title': titles[i + 1] }, h('div', {}, cell))),
+                others.map((cell, i) =>
+                    h('td', { 'data-title': titles[i + 1] }, h('div', {}, cell))),
                 h('td.row-buttons', {}, buttons)))));
 }
 
@@ -69,7 +70,8 @@ export function openPage(name, title, about, content) {
         notLiveNote(),
     ];
 
-    reloadPage = openDialog({ subject: `page:${name}`, title: () => title, top, ...content }).reload;
+    const subject = `page:${name}`;
+    reloadPage = openDialog({ subject, title: () => title, top, ...content }).reload;
 }
 
 /** @type {(title: string, ...body: View[]) => void} */
@@ -93,7 +95,8 @@ export const showMessage = (title, ...body) =>
 /** @type {(change: Change) => void} */
 export function showChange({ form = new Form(), fields, moreFields, danger, ...change }) {
     /** @type {() => Field[]} */
-    const consent = () => danger?.() ? [{ name: danger(), label: 'Do it anyway', kind: 'check' }] : [];
+    const consent = () =>
+        danger?.() ? [{ name: danger(), label: 'Do it anyway', kind: 'check' }] : [];
     const isBlocked = () => !mayChange() || consent().some(({ name }) => !form.values[name]);
 
     async function submit() {
@@ -105,7 +108,7 @@ export function showChange({ form = new Form(), fields, moreFields, danger, ...c
             reloadPage();
             change.after?.();
             if (answer?.warning)
-                showMessage('Saved, with a warning', note('warning', prose(sentence(answer.warning))));
+                showMessage('Saved', note('warning', prose(sentence(answer.warning))));
         } catch (error) {
             const { status, message } = problemOf(error);
             form.fail(status === 412 ?

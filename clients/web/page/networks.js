@@ -59,7 +59,7 @@ function change({ name = '', role, properties }, index) {
 /** @type {(name: string) => void} */
 function rename(name) {
     const form = new Form({ new_name: name });
-    const help = 'A floating IP whose property Network has the old name then ignores that property.';
+    const help = 'A floating IP whose property Network has the old name then ignores it.';
 
     showChange({
         title: `Rename the network ${name}`,
@@ -119,7 +119,8 @@ const networksView = ({ networks, index }) => listView(
                     isLive() && network.carries_cluster && h('p.quiet', {}, 'carries the cluster'),
                 ],
                 ROLES.get(String(role)) ?? role,
-                [...interfaces ?? []].sort(byName).map(one => h('p', {}, stateView(one.state), `: ${one.name} `,
+                [...interfaces ?? []].sort(byName)
+                .map(one => h('p', {}, stateView(one.state), `: ${one.name} `,
                     h('span.quiet', {}, one.address))),
             ],
             buttons: [
@@ -149,7 +150,7 @@ export function showNetworks() {
         return { networks, added: properties.ClusterNetworks ?? [], index };
     }
 
-    openPage('networks', 'Networks', 'A network is listed as long as a node has an address in it.', {
+    openPage('networks', 'Networks', 'A network is listed while a node has an address in it.', {
         load,
         body: all => [
             networksView(all), h('h3', {}, 'Further networks for cluster traffic'), addedView(all),

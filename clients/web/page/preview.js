@@ -79,7 +79,8 @@ function typedView(name, typed) {
 function showPreview(offered) {
     const call = { method: offered.method, params: { ...offered.params } },
         { params } = call;
-    const { says, means, dangerous, destroys, options } = actionOf(call), rehearse = rehearser(true);
+    const { says, means, dangerous, destroys, options } = actionOf(call);
+    const rehearse = rehearser(true);
     const typed = { text: '' };
     const isDangerous = () =>
         dangerous || options?.some(option => option.dangerous && (params.flags ?? 0) & option.flag);

@@ -27,7 +27,7 @@ export const copiesView = (answer, { set, copies, members }) => [
     set && h('p', {}, 'It is a copy of ', link(set), ', and never moves.'),
     members && h('h3', {}, `Copies: ${copies === ALL_NODES ? 'one on each node' : copies}`),
     members && table(['Copy', 'State', 'Reason'], members.map(
-        ({ name, state, reason }) => [markedLink(name), stateWord(answer, state), !isOld(answer) && reason])),
+        one => [markedLink(one.name), stateWord(answer, one.state), !isOld(answer) && one.reason])),
 ];
 
 /** @type {(answer: WhyAnswer, group: Group) => View} */

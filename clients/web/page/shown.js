@@ -19,13 +19,30 @@ const doubtGroups = groups => (groups ?? []).map(group => ({ ...doubt(group), re
 
 /**
  * An effect without an end tells how its group stands now.
- * @type {(story: Story) => Story}
+ * @type {(effect: Effect) => boolean}
  */
-export const doubtStory = story => !story.effects?.some(effect => effect.away_ms === null) ? story : {
-    ...story,
-    mark: 'unknown',
-    effects: story.effects.map(effect => effect.away_ms !== null ? effect : { ...effect, mark: 'unknown', text: `(last known) ${effect.text}` }),
-};
+const isOpen = effect => effect.away_ms === null;
+
+/** @type {(effect: Effect) => Effect} */
+const doubtEffect = effect =>
+    isOpen(effect) ? { ...effect, mark: 'unknown', text: `(last known) ${effect.text}` } : effect;
+
+/** @type {(story: Story) => Story} */
+export function doubtStory(story) {
+    if (!story.effects?.some(isOpen))
+        return story;
+    return { ...story, mark: 'unknown', effects: story.effects.map(doubtEffect) };
+}
+
+/**
+ * A node without quorum keeps its items, although the others may have resolved them.
+ * @type {(item: Item) => Item}
+ */
+function doubtItem(item) {
+    if (item.kind === 'no-quorum' || item.kind === 'refused-by')
+        return item;
+    return { ...item, since_ms: 0, title: `Last known: ${item.title ?? item.text}` };
+}
 
 /** @type {(node: string) => Item} */
 function silence(node) {
@@ -71,6 +88,8 @@ export const isSilent = () => state.link.startsWith('no-') || state.trouble !== 
 export function shown() {
     const last = state.overview ?? {};
 
+    if (!isSilent() && last.quorum === false && state.atMs === null)
+        return { ...last, attention: last.attention?.map(doubtItem) };
     if (!isSilent())
         return last;
     if (!doubted.has(last)) {

@@ -79,7 +79,8 @@ export function storiesView({ stories }) {
     const all = listed(stories),
         present = state.atMs === null && !isSilent();
     return [
-        h('ol.stack', {}, (isLive() || state.atMs !== null ? all : all.map(doubtStory)).map(storyView)),
+        h('ol.stack', {},
+            (isLive() || state.atMs !== null ? all : all.map(doubtStory)).map(storyView)),
         present && all.length >= NEWEST && !end.reached &&
         button('Earlier…', () => fetchEarlier(all), 'link more'),
         present && end.text && h('p.quiet.more', {}, end.text),

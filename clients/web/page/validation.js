@@ -12,6 +12,8 @@ const ABOUT = 'Would this cluster survive a failure? Every node checks its versi
     'network paths, disk and fence devices, and whether it could start each resource. Nothing is ' +
     'started or changed.';
 
+const TITLES = ['Node', 'Version', 'Clock', 'Disk sync', 'Paths', 'Fence devices', 'Resources'];
+
 /** @type {(ms?: number) => string} */
 const millis = ms => typeof ms === 'number' ? `${ms} ms` : '–';
 
@@ -30,21 +32,24 @@ function folded(findings) {
     return [...all.values()];
 }
 
+/** @type {(finding: answers.Finding) => View} */
+const findingView = ({ severity, object, node, subject, text, fix }) =>
+    h('li.card.item', { 'data-mark': severityMark(severity) }, mark(severityMark(severity)),
+        h('div.words', {},
+            h('strong', {}, object === 'node' && node ? node : [subject, node && ` on ${node}`]),
+            h('p', {}, prose(sentence(text))),
+            h('p', {}, h('strong', {}, 'To fix: '), prose(sentence(fix)))));
+
 /** @type {(result: answers.Validation, atMs: number) => View} */
 function resultView({ ok, text, findings = [], nodes = [], omitted }, atMs) {
     const verdict = !ok ? severityMark(findings[0]?.severity) : isLive() ? 'ok' : 'unknown';
 
     return [
         note(verdict, h('strong', {}, sentence(text)), ` As of ${timeOfDay(atMs)}, ${ago(atMs)}.`),
-        h('ul.stack', {}, folded(findings).map(({ severity, object, node, subject, text: found, fix }) =>
-            h('li.card.item', { 'data-mark': severityMark(severity) }, mark(severityMark(severity)),
-                h('div.words', {},
-                    h('strong', {}, object === 'node' && node ? node : [subject, node && ` on ${node}`]),
-                    h('p', {}, prose(sentence(found))),
-                    h('p', {}, h('strong', {}, 'To fix: '), prose(sentence(fix))))))),
+        h('ul.stack', {}, folded(findings).map(findingView)),
         omitted && h('p.quiet', {}, `And ${omitted} more.`),
         nodes.length > 0 && h('h3', {}, 'What was checked'),
-        listView(['Node', 'Version', 'Clock offset', 'Disk sync', 'Paths', 'Fence devices', 'Resources'],
+        listView(TITLES,
             nodes.map(node => ({
                 name: node.name ?? '',
                 cells: node.checked ? [

@@ -100,6 +100,7 @@ def test_a_token_is_created_changed_and_revoked(cluster: WebCluster, page: FormB
     page.wait_text("Your session has ended", within="#login")
 
 
+@long
 def test_a_fence_device_is_made_from_its_agent_and_tested(page: FormBrowser,
                                                           tmp_path: pathlib.Path) -> None:
     agent = tmp_path / "fence_strip"
@@ -260,6 +261,8 @@ def test_without_quorum_nothing_passes_for_current(browser: FormBrowser) -> None
         page.open(balancer, f"#token={secret}&why=page:tokens")
         page.wait_text("not known", within=row("token:ops"))
         page.press("Close")
+        page.press("Show", within="#care")
+        page.wait_text("Last known: n3", within="#care")
         look_at(page, "no-quorum-overview")
         page.press("Log out", within="header")
         page.wait_text("Password", within="#login")
