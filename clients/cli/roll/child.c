@@ -1,15 +1,15 @@
 /* Runs the operator's command. It shares the terminal, so that ssh and sudo can ask questions. */
 #include <errno.h>
 #include <stdlib.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/format/shell_quote.h"
+#include "clients/cli/roll/keeper.h"
 #include "clients/cli/roll/private.h"
 
-enum { STOP_MS = 5000, STOP_POLL_MS = 20, STATUS_NOT_RUN = 127, STATUS_SIGNALLED = 128 };
+enum { STOP_MS = 2 * KEEPER_STOP_MS, STOP_POLL_MS = 20 };
 
 static bool program_exists(struct arena *a, const char *name)
 {
@@ -106,17 +106,11 @@ bool roll_child_start(struct roll *r, const struct value *node)
     r->child = pid;
     if (pid > 0)
         return true;
-    /* A script that outlived a killed roll could reboot its node after the roll has moved on. */
-    if (prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent)
-        _exit(STATUS_NOT_RUN);
-    sigprocmask(SIG_UNBLOCK, &r->signals, NULL);
     if (cli_has(r->cli, OPTION_JSON))
         dup2(STDERR_FILENO, STDOUT_FILENO);
     setenv("HOLDFAST_ROLL_NODE", tree_text_at(node, "name"), 1);
     setenv("HOLDFAST_ROLL_ADDRESS", host_of(&r->poll, node), 1);
-    execvp(r->cli->rest[0], words);
-    perror(r->cli->rest[0]);
-    _exit(STATUS_NOT_RUN);
+    keeper_run(parent, &r->signals, r->cli->rest[0], words);
 }
 
 int roll_child_poll(struct roll *r)
@@ -126,7 +120,7 @@ int roll_child_poll(struct roll *r)
     if (waitpid(r->child, &status, WNOHANG) != r->child)
         return -1;
     r->child = 0;
-    return WIFEXITED(status) ? WEXITSTATUS(status) : STATUS_SIGNALLED + WTERMSIG(status);
+    return keeper_exit_status(status);
 }
 
 void roll_child_stop(struct roll *r)

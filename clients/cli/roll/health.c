@@ -120,7 +120,7 @@ bool roll_had_no_failure(struct roll *r)
 {
     const struct value *events =
         roll_call(r, "events.list", false,
-                  TREE_OF(TREE_PAIR("since", tree_uint(r->record.node.index)),
+                  TREE_OF(TREE_PAIR("since", tree_uint(r->record.index)),
                           TREE_PAIR("limit", tree_uint(EVENTS_LIMIT_MAX))));
 
     for (uint32_t i = 0; events != NULL && events->type == VALUE_ARRAY && i < events->len; i++) {
@@ -138,6 +138,8 @@ bool roll_had_no_failure(struct roll *r)
         f.weight = FINDING_STOPS;
         return is_ignored(r, f);
     }
+    if (events != NULL)
+        r->record.index = value_number(r->status, "index");
     return events != NULL;
 }
 
@@ -197,6 +199,22 @@ static bool find_staying(struct roll *r, const struct value *group, const struct
     return roll_find(r, f);
 }
 
+/* A drain stops a group that it preempts, and a dependent that cannot follow its provider. */
+static bool keeps_running(struct roll *r, const struct value *group, const struct value *after,
+                          const struct value *node)
+{
+    if (!has(after, "state", "Offline") || value_get(group, "set") != NULL ||
+        !(has(group, "state", "Online") || has(group, "state", "PartialOnline")))
+        return true;
+    const char *name = tree_text_at(node, "name");
+    struct roll_finding f = about(r, "group-offline", "group", group,
+                                  arena_printf(&r->poll, "would stop if %s were drained", name));
+
+    f.weight = FINDING_LASTS;
+    f.advice = "take the group offline, or leave the node out with --nodes";
+    return is_ignored(r, f);
+}
+
 bool roll_can_drain(struct roll *r, const struct value *node)
 {
     const struct value *step =
@@ -213,12 +231,12 @@ bool roll_can_drain(struct roll *r, const struct value *node)
     /* A dry run that was cut short proves nothing. The real drain is checked in any case. */
     for (uint32_t i = 0; answer != NULL && !has(answer, "end", "limit") && i < r->groups.len; i++) {
         const struct value *group = &r->groups.items[i];
-
-        if (!runs_on(group, node))
-            continue;
         const struct value *after = tree_find_named(&effects, tree_text_at(group, "name"));
-        if (after == NULL || runs_on(after, node))
+
+        if (runs_on(group, node) && (after == NULL || runs_on(after, node)))
             return find_staying(r, after != NULL ? after : group, node);
+        if (!keeps_running(r, group, after, node))
+            return false;
     }
     return answer != NULL;
 }

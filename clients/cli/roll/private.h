@@ -10,7 +10,7 @@
 #include "clients/cli/output/output.h"
 
 /* Flags of node.pause and node.resume. */
-enum { PAUSE_REMAIN = 1, RESUME_FAILBACK_NONE = 0, RESUME_FAILBACK_NOW = 1 };
+enum { PAUSE_REMAIN = 1, PAUSE_AVOID = 2, RESUME_FAILBACK_NONE = 0, RESUME_FAILBACK_NOW = 1 };
 
 enum roll_step { ROLL_CHOOSE, ROLL_DRAIN, ROLL_COMMAND, ROLL_RETURN, ROLL_RESUME };
 enum roll_until { UNTIL_REBOOT, UNTIL_RESTART, UNTIL_EXIT };
@@ -26,13 +26,14 @@ struct roll_record {
     unsigned failback;          /* The flags of node.resume. */
     struct value pending, done; /* Names. The current node is pending. */
     struct value holder;        /* The process that runs the roll; nil if that has stopped. */
+    uint64_t index;             /* The events up to this command have been searched for failures. */
     enum roll_step step;
     struct roll_node {
         const char *name;     /* "" in ROLL_CHOOSE. */
         const char *boot;     /* The boot id before the command; "" unless UNTIL_REBOOT. */
         uint64_t incarnation; /* Before the command; 0: the command has never started. */
-        uint64_t index;       /* Failures of resources after this command stop the roll. */
         bool was_paused;      /* The operator had paused the node. */
+        bool was_avoided;     /* The node had AvoidPlacement, which a resume clears. */
         bool is_local;        /* The holder runs on this node, and dies in its reboot. */
         bool is_cut;          /* The command's result is unknown; only a reboot speaks for it. */
         bool stays_up;        /* The command has reported that no reboot or restart follows. */
@@ -52,7 +53,7 @@ struct roll {
     const char *own_node;        /* The node on this machine, if it will be rebooted; or "". */
     sigset_t signals;            /* The signals that stop the roll. They are blocked. */
     int signal;                  /* The one that has arrived, or 0. */
-    pid_t child;                 /* The running command, or 0. */
+    pid_t child;                 /* The keeper of the running command, or 0. */
 
     struct roll_record record;
     struct value stored; /* The record's bytes in the registry; nil if there is no roll. */
@@ -114,10 +115,10 @@ bool roll_lists(const char *list, const char *name);
 bool roll_is_healthy(struct roll *r);
 /* Check that the cluster would keep its quorum without `node`. */
 bool roll_can_spare(struct roll *r, const struct value *node);
-/* Check by a dry run that a drain would leave nothing running on `node`. */
+/* Check by a dry run that a drain would leave nothing running on `node`, and stop no service. */
 bool roll_can_drain(struct roll *r, const struct value *node);
 bool roll_is_drained(struct roll *r, const struct value *node);
-/* Check that no resource has failed during this step on a node that the command has changed. */
+/* Check that no resource has failed since the last check on a node that the command has changed. */
 bool roll_had_no_failure(struct roll *r);
 
 /* ---------------------------------------------------------------- child.c */

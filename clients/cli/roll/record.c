@@ -51,8 +51,9 @@ static struct value encode(struct arena *a, const struct roll_record *record)
     tree_put(a, &map, "node", tree_text(record->node.name));
     tree_put(a, &map, "boot", tree_text(record->node.boot));
     tree_put(a, &map, "incarnation", tree_uint(record->node.incarnation));
-    tree_put(a, &map, "index", tree_uint(record->node.index));
+    tree_put(a, &map, "index", tree_uint(record->index));
     tree_put(a, &map, "was_paused", tree_bool(record->node.was_paused));
+    tree_put(a, &map, "was_avoided", tree_bool(record->node.was_avoided));
     tree_put(a, &map, "is_local", tree_bool(record->node.is_local));
     tree_put(a, &map, "is_cut", tree_bool(record->node.is_cut));
     tree_put(a, &map, "stays_up", tree_bool(record->node.stays_up));
@@ -84,12 +85,13 @@ static bool decode(struct arena *a, const struct value *data, struct roll_record
                                 .pending = tree_array_at(map, "pending"),
                                 .done = tree_array_at(map, "done"),
                                 .holder = tree_or_nil(value_get_map(map, "holder")),
+                                .index = value_number(map, "index"),
                                 .step = (enum roll_step)step,
                                 .node = {.name = tree_text_at(map, "node"),
                                          .boot = tree_text_at(map, "boot"),
                                          .incarnation = value_number(map, "incarnation"),
-                                         .index = value_number(map, "index"),
                                          .was_paused = value_is_true(map, "was_paused"),
+                                         .was_avoided = value_is_true(map, "was_avoided"),
                                          .is_local = value_is_true(map, "is_local"),
                                          .is_cut = value_is_true(map, "is_cut"),
                                          .stays_up = value_is_true(map, "stays_up")}};

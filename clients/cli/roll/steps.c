@@ -129,6 +129,14 @@ static bool resume_node(struct roll *r, unsigned failback)
                              TREE_PAIR("flags", tree_uint(failback)))) != NULL;
 }
 
+static bool restore_avoidance(struct roll *r)
+{
+    return !r->record.node.was_avoided ||
+           roll_call(r, "node.pause", true,
+                     TREE_OF(TREE_PAIR("name", tree_text(r->record.node.name)),
+                             TREE_PAIR("flags", tree_uint(PAUSE_AVOID)))) != NULL;
+}
+
 static void leave_node(struct roll_record *record)
 {
     record->step = ROLL_CHOOSE;
@@ -146,9 +154,10 @@ static bool step_choose(struct roll *r)
         return roll_save(r, NULL);
     next.step = ROLL_DRAIN;
     next.node.name = tree_text_at(node, "name");
-    next.node.index = value_number(r->status, "index");
     next.node.was_paused = value_is_true(node, "paused");
-    return roll_is_healthy(r) && roll_save(r, &next);
+    node = roll_call(r, "node.get", false, TREE_OF(TREE_PAIR("name", tree_text(next.node.name))));
+    next.node.was_avoided = value_number(value_get_map(node, "properties"), "AvoidPlacement") != 0;
+    return node != NULL && roll_is_healthy(r) && roll_save(r, &next);
 }
 
 static bool request_drain(struct roll *r, const struct value *node)
@@ -173,6 +182,10 @@ static bool step_drain(struct roll *r, struct attempt *t, const struct value *no
 
     if (!roll_had_no_failure(r) || !roll_is_healthy(r) || !roll_can_spare(r, node))
         return false;
+    if (!t->acted && next.node.was_paused && !value_is_true(node, "paused")) {
+        next.node.was_paused = false; /* The operator has resumed it since. */
+        return roll_save(r, &next);
+    }
     if (!t->acted) {
         t->acted = request_drain(r, node);
         return t->acted && waits(r, "node-draining", "the node is being drained", NULL);
@@ -260,8 +273,7 @@ static bool step_return(struct roll *r, struct attempt *t, const struct value *n
     struct roll_record next = r->record;
 
     next.step = ROLL_RESUME;
-    next.node.index = value_number(r->status, "index");
-    if (!has_restarted(r, t, node))
+    if (!has_restarted(r, t, node) || !roll_had_no_failure(r))
         return false;
     /* The groups of another node that is down may need this one. The next step waits for both. */
     bool is_fit = roll_is_healthy(r) || (found(r, "node-down") && roll_node_is_up(node));
@@ -307,7 +319,7 @@ static bool step_resume(struct roll *r, struct attempt *t, const struct value *n
     }
     t->acted = true; /* A later pause is the operator's. */
     return roll_had_no_failure(r) && roll_is_healthy(r) && has_settled(r, t) &&
-           finish_node(r, true);
+           (value_is_true(node, "paused") || restore_avoidance(r)) && finish_node(r, true);
 }
 
 static bool poll_step(struct roll *r, struct attempt *t)
@@ -387,6 +399,18 @@ static int run_step(struct roll *r, struct attempt *t)
     return CLI_FAILED;
 }
 
+/* Resume a node whose command has never started. Its groups return only if a service is down,
+ * which may be able to run nowhere else. */
+static bool undo_drain(struct roll *r)
+{
+    bool is_down = found(r, "group-offline") || found(r, "group-failed");
+
+    if (!resume_node(r, is_down ? RESUME_FAILBACK_NOW : RESUME_FAILBACK_NONE) &&
+        r->cli->refused != ERROR_CLUSTER_NODE_NOT_PAUSED)
+        return false;
+    return restore_avoidance(r);
+}
+
 /* Leave the record to the next process, and report why the roll has stopped. */
 static int stop(struct roll *r, const struct attempt *t, int status)
 {
@@ -401,13 +425,12 @@ static int stop(struct roll *r, const struct attempt *t, int status)
     if ((next.step == ROLL_COMMAND && !shuts_down) || (t->unchanged && r->signal == 0))
         next.step = ROLL_DRAIN; /* The command must run again. */
     if (next.step == ROLL_DRAIN && next.node.incarnation == 0 && r->signal == 0 &&
-        (next.node.was_paused || resume_node(r, RESUME_FAILBACK_NONE) ||
-         r->cli->refused == ERROR_CLUSTER_NODE_NOT_PAUSED))
+        (next.node.was_paused || undo_drain(r)))
         leave_node(&next);
     if (next.step != ROLL_CHOOSE && value_is_true(roll_current(r), "paused"))
         state = ", and the node stays paused";
     if (strcmp(finding.reason, "resource-failed") == 0) /* Each failure stops the roll once. */
-        next.node.index = value_number(roll_call(r, "cluster.get", false, NULL), "index");
+        next.index = value_number(roll_call(r, "cluster.get", false, NULL), "index");
     next.holder = TREE_NIL;
     roll_save(r, &next); /* If this fails, the record is that of a killed process. */
     r->finding = finding;

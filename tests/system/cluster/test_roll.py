@@ -249,6 +249,55 @@ def test_it_stops_if_the_command_has_broken_a_service(site: Site) -> None:
     assert roll.fails("resource-failed") == "server"
 
 
+def test_a_failure_during_the_next_command_stops_it_once(site: Site) -> None:
+    site.serve("n3")
+    roll = site.quick("--nodes", "n1,n2", "--", *PLAYED)
+    changed = roll.command()
+    roll.exit(0)
+    second = roll.command()
+    site.ask("group", "move", "web", "--to", changed, "--wait")
+    site.ask("resource", "fail", "server")
+    roll.exit(0)
+    assert roll.fails("resource-failed") == "server"
+    assert site.quick("--", *PLAYED).finishes() == [changed, second]
+
+
+def test_no_process_of_the_command_outlives_it(site: Site) -> None:
+    for number in (signal.SIGKILL, signal.SIGTERM):
+        roll = site.quick("--", "sh", "-c", "sh -c 'echo $$; read -r line'; echo {node}")
+        assert roll.process.stderr
+        inner = pathlib.Path(f"/proc/{int(roll.process.stderr.readline())}")
+        roll.process.send_signal(number)
+        roll.process.wait(60)
+        wait_for(lambda: not inner.exists())  # noqa: B023
+
+
+def test_it_leaves_a_node_as_the_operator_has_set_it(site: Site) -> None:
+    site.ask("node", "pause", "n1", "--avoid")
+    site.ask("node", "pause", "n2")
+    site.quick("--nodes", "n1,n2", "--", "false", "{node}").fails("command-failed")
+    site.ask("node", "resume", "n2")
+    site.quick("--", *NOTHING).finishes()
+    assert site.paused() == []
+    assert site.ask("node", "show", "n1")["properties"]["AvoidPlacement"] == 1
+
+
+@pytest.mark.parametrize("foreseen", [True, pytest.param(False, marks=long)])
+def test_it_strands_no_dependent_that_cannot_follow(site: Site, foreseen: bool) -> None:
+    site.serve("n2")
+    for line in ("group create guest",
+                 "resource create guest/vm --type dummy CannotOnlineOn=n1 CannotOnlineOn=n3",
+                 "group depend guest --on web --same-node", "group online guest --node n2 --wait"):
+        site.ask(*line.split())
+    if foreseen:
+        site.ask("resource", "owners", "vm", "set", "n2")
+    since_ms = site.ask("group", "show", "guest")["since_ms"]
+    roll = site.quick("--nodes", "n2", "--", *NOTHING)
+    assert roll.fails("group-offline" if foreseen else "group-failed") == "guest"
+    wait_for(lambda: site.ask("group", "show", "guest")["state"] == "Online")
+    assert (site.ask("group", "show", "guest")["since_ms"] == since_ms) == foreseen
+
+
 def test_it_refuses_what_it_could_not_finish(site: Site) -> None:
     for words in (["--", "true"], ["--", "no-such-program", "{node}"], ["--dry-run"],
                   ["--nodes", "n9", "--", *NOTHING], ["--until", "noon", "--", *NOTHING]):
