@@ -25,7 +25,7 @@ export const definingView = () => [
 /** @type {() => View} */
 export function firstStepView() {
     if (!mayDefine())
-        return note('notice', 'There is no group yet. A user with full access can create one here.');
+        return note('notice', 'There is no group yet. An administrator can create one here.');
     return h('div.card.first-step', {},
         h('h3', {}, 'There is no group yet'),
         h('p', {}, 'To keep a service running, create a group, add its resources, such as a ',

@@ -5,7 +5,14 @@ import { h } from './dom.js';
 import { openEditor, readGroup, refuseConflicts } from './editing.js';
 import { Form } from './form.js';
 import { askPlan, showPlan } from './plan.js';
-import { fill, foldedView, namesSetting, ownerNames, propertySetting, withChanges } from './settings.js';
+import {
+    fill,
+    foldedView,
+    namesSetting,
+    ownerNames,
+    propertySetting,
+    withChanges,
+} from './settings.js';
 import { placedGroups, shown } from './shown.js';
 
 /**
@@ -53,8 +60,11 @@ function creation(form, settings) {
 
     return {
         says: `Create ${name}`,
-        definition: { group: {
-                [name]: withChanges({}, form, settings) } },
+        definition: {
+            group: {
+                [name]: withChanges({}, form, settings)
+            }
+        },
         check: ({ differences }) => {
             if (!differences?.some(({ action }) => action === 'create'))
                 throw new Problem({ key: name, detail: `A group named ${name} exists already.` });
@@ -84,7 +94,8 @@ export function editGroup(name, created = () => {}) {
         const { table, tag } = await readGroup(name);
         refuseConflicts(form, sections.flat(), table);
         const group = {
-            [name]: withChanges(table, form, sections.flat()) };
+            [name]: withChanges(table, form, sections.flat())
+        };
         return { says: `Save ${name}`, definition: { group }, tag };
     }
 
@@ -110,7 +121,8 @@ export function editGroup(name, created = () => {}) {
 export function deleteGroup(name) {
     const says = `Delete ${name}`;
     const group = {
-        [name]: { state: 'absent' } };
+        [name]: { state: 'absent' }
+    };
 
     showPlan(says, () => askPlan({ says, definition: { group }, deletes: true }), closeDialogs);
 }

@@ -40,8 +40,11 @@ const allOf = (names = []) => names.map(name => `[${name}]`).join(' and ');
 const namesIn = (expression = '') => [...expression.matchAll(/\[(.*?)\]/g)].map(found => found[1]);
 
 /** @type {(group: string, table: Table, resource: Table) => object} */
-const definitionOf = (group, table, resource) => ({ group: {
-        [group]: { ...table, resource } } });
+const definitionOf = (group, table, resource) => ({
+    group: {
+        [group]: { ...table, resource }
+    }
+});
 
 /** @type {(name: string) => Promise<number>} */
 const changedIndex = async name => (await request('GET', path`/resources/${name}`)).changed_index;
@@ -139,7 +142,9 @@ function typeFields(form, types) {
         ],
     });
     /** @type {(type: ResourceType) => [string, string]} */
-    const choiceOf = ({ alias = '', description, member_of }) => [alias, member_of ? alias : `${alias}: ${description}`];
+    const choiceOf = ({ alias = '', description, member_of }) => [
+        alias, member_of ? alias : `${alias}: ${description}`,
+    ];
 
     async function changed() {
         const name = chosen();
@@ -189,7 +194,7 @@ export function addResource(group) {
         if (Object.keys(table.resource).some(other => other.toLowerCase() === name.toLowerCase()))
             throw new Problem({ key: name, detail: `A resource named ${name} exists already.` });
         if (!form.type)
-            throw new Problem({ detail: 'The type is not described yet. Wait, or choose it again.' });
+            throw new Problem({ detail: 'The type has not loaded. Wait, or choose it again.' });
         const made = withChanges({ type: form.type.alias, state }, form, form.sections().flat());
         const definition = definitionOf(group, table, { ...table.resource, [name]: made });
         return { says: `Create ${name}`, definition, tag };

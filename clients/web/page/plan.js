@@ -83,7 +83,8 @@ function planView(plan) {
     const where = (state, owner) => state ? [stateText(state), owner && ` on ${owner}`] : 'New';
     /** @type {(difference: answers.Difference) => number} */
     const gravity = ({ action }) => +(action === 'delete');
-    const moved = groups.filter(g => g.state !== 'Offline' || (g.state_before ?? g.state) !== g.state);
+    const moved = groups.filter(
+        g => g.state !== 'Offline' || (g.state_before ?? g.state) !== g.state);
     const stops = resources.filter(({ action }) => action === 'stop').length;
 
     return [

@@ -125,9 +125,13 @@ export function propertySetting(property, table) {
     if (secret && !stored.startsWith('file:'))
         return { ...setting, kind: 'password' };
     if (type === 'DWORD' && (words.length > max - min || words.join() === 'off,on'))
-        return { ...setting, kind: 'select', choices: [
+        return {
+            ...setting,
+            kind: 'select',
+            choices: [
                 ['', preset || 'Not set'], ...words
-            ] };
+            ]
+        };
     if (type === 'DWORD')
         return { ...setting, choices: words, take: text => text.trim().replace(/ +(?=[a-z])/, '') };
     return setting;
