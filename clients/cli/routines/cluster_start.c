@@ -20,10 +20,22 @@ static bool is_primary(const struct scheduled_group *g)
     return false;
 }
 
-/* Get the node to start `g` on; NULL: the cluster chooses. The record is outdated for a group that
- * has run since the stop. */
-static const char *former_node(const struct schedule *s, const struct scheduled_group *g,
-                               uint64_t id)
+/* Get the setback of a group that stays offline so that no other copy is promoted. */
+static struct setback primary_unavailable(struct schedule *s, const struct scheduled_group *g,
+                                          const char *why, uint32_t code)
+{
+    const char *text = arena_printf(
+        &s->cli->arena,
+        "it was not started, because %s. To use another copy, which may lack data, run "
+        "`holdfast group online %s`",
+        why, shell_operand(g->name).text);
+
+    return (struct setback){"primary-unavailable", text, code};
+}
+
+/* Get the node to start `g` on; NULL: the cluster chooses, unless `g` gets a setback. The record is
+ * outdated for a group that has run since the stop. */
+static const char *former_node(struct schedule *s, struct scheduled_group *g, uint64_t id)
 {
     struct value nodes = tree_array_at(s->status, "nodes");
 
@@ -33,6 +45,9 @@ static const char *former_node(const struct schedule *s, const struct scheduled_
     for (uint32_t i = 0; i < nodes.len; i++)
         if (value_number(&nodes.items[i], "id") == id)
             return tree_text_at(&nodes.items[i], "name");
+    if (id != 0 && is_primary(g))
+        g->setback = primary_unavailable(s, g, "the former primary's node was evicted",
+                                         ERROR_CLUSTER_NODE_NOT_FOUND);
     return NULL;
 }
 
@@ -99,13 +114,40 @@ static bool warn_of_nodes(const struct schedule *s)
 static void explain_primary(struct schedule *s, struct scheduled_call *call)
 {
     struct action *action = &call->action;
+    const char *why = arena_printf(&s->cli->arena, "%s cannot be the primary again (%s)",
+                                   action->node, action->setback.text);
 
-    action->setback.reason = "primary-unavailable";
-    action->setback.text = arena_printf(
-        &s->cli->arena,
-        "it stays offline, because %s cannot be the primary again (%s). To promote another copy, "
-        "which may lack data, run `holdfast group online %s`",
-        action->node, action->setback.text, shell_operand(call->group->name).text);
+    action->setback = primary_unavailable(s, call->group, why, action->setback.code);
+}
+
+/* Return whether a primary returns only with `member`. A spare would keep that member's place. */
+static bool carries_primary(const struct schedule *s, const struct scheduled_group *member)
+{
+    if (!value_is_str(value_get(member->set->view, "persistent"), "Offline"))
+        return false; /* The operator has started the set. */
+    for (const struct scheduled_call *c = s->calls; c < s->calls + s->call_count; c++) {
+        struct value providers = tree_array_at(c->group->view, "providers");
+
+        if (c->action.node != NULL && is_primary(c->group) &&
+            value_is_str(value_get(member->view, "owner"), c->action.node) &&
+            tree_find_named(&providers, member->set->name) != NULL)
+            return true;
+    }
+    return is_primary(member);
+}
+
+/* Return whether the start of a set is held back, because a spare would replace such a member. */
+static bool hold_spares(struct schedule *s, struct scheduled_call *call)
+{
+    for (const struct scheduled_group *m = s->groups; m < s->groups + s->group_count; m++) {
+        if (m->set != call->group || m->setback.reason == NULL || !carries_primary(s, m))
+            continue;
+        const char *why = arena_printf(
+            &s->cli->arena, "a spare would replace %s on the former primary's node", m->name);
+        call->action.setback = primary_unavailable(s, call->group, why, ERROR_GROUP_NOT_ONLINE);
+        return true;
+    }
+    return false;
 }
 
 /* Find a provider for which the start of `g` would be queued. Returns its view in `a`, or NULL. */
@@ -159,6 +201,8 @@ static bool begin_start(struct schedule *s, struct scheduled_call *call, uint64_
         action->setback = g->setback;
         return true;
     }
+    if (hold_spares(s, call))
+        return true;
     if (is_primary(g) && action->node != NULL && hold_primary(s, call, &is_coming))
         return !is_coming || waited_ms >= SCORE_MS_MAX;
     if (action_begin(&s->routine, action) || s->routine.halt.reason != NULL)
@@ -168,7 +212,7 @@ static bool begin_start(struct schedule *s, struct scheduled_call *call, uint64_
     if (is_primary(g) && waited_ms < SCORE_MS_MAX &&
         is_up(s, action->node != NULL ? action->node : tree_text_at(g->view, "owner")))
         return false;
-    if (g->set != NULL && g->set->calls > 0) {
+    if (g->set != NULL && g->set->calls > 0 && !carries_primary(s, g)) {
         routine_say(s->cli, "! group %s cannot start, so a spare may take its place: %s", g->name,
                     action->setback.text);
         action->setback = (struct setback){0};

@@ -7,6 +7,7 @@
 #include "clients/cli/output/output.h"
 #include "clients/cli/routines/commands.h"
 #include "clients/cli/routines/schedule.h"
+#include "groupmgr/promotion.h"
 
 enum extent { WHOLE, BY_RESOURCE, BY_MEMBER };
 
@@ -86,10 +87,17 @@ static struct value wanted_resources(struct arena *a, const struct scheduled_gro
     return wanted;
 }
 
-/* Get the node that runs `group`, or "". A node that only owns it may lack a primary's data. */
+/* Get the node that runs `group`, or "". A node that only owns it may lack a primary's data.
+ * A primary still runs if another resource has made its group Failed. */
 static const char *running_on(const struct value *group)
 {
-    return state_is_running(tree_text_at(group, "state")) ? tree_text_at(group, "owner") : "";
+    struct value resources = tree_array_at(group, "resources");
+    bool runs = state_is_running(tree_text_at(group, "state"));
+
+    for (uint32_t i = 0; i < resources.len; i++)
+        runs |= value_is_str(value_get(&resources.items[i], "type"), PROMOTION_TYPE) &&
+                value_is_str(value_get(&resources.items[i], "state"), "Online");
+    return runs ? tree_text_at(group, "owner") : "";
 }
 
 /* `node` is where the group runs; "" if it does not. */

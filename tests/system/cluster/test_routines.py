@@ -253,6 +253,54 @@ def test_start_promotes_no_other_copy_while_the_primary_is_down(op: Operator) ->
     assert op.running()["role"] == "n1"
 
 
+def test_a_primary_returns_although_its_group_was_failed(op: Operator) -> None:
+    op.primary("n1")
+    op.run("resource create writer/exporter --type dummy RestartAction=0")
+    op.run("group online writer --wait")
+    op.run("resource fail exporter")
+    op.run("wait idle")
+    op.run("cluster stop --yes")
+    op.run("attribute set master-db-r=20 --node n3")
+    op.run("cluster start")
+    assert op.running()["role"] == "n1"
+
+
+def test_no_spare_replaces_a_primary_whose_node_is_late(op: Operator) -> None:
+    op.primary("n1")
+    for line in ("group set db Copies=2",
+                 "group create cache --copies all", "resource create cache/cache-r --type dummy",
+                 "group create heads --copies 1",
+                 "resource create heads/head --type promotion Of=cache-r",
+                 *(f"attribute set master-cache-r={10 - n} --node n{n}" for n in (1, 2, 3)),
+                 "group online cache --wait", "group online heads --wait", "wait idle"):
+        op.run(line)
+    before = op.running()
+    op.run("cluster stop --yes")
+    op.cluster.script("stop", "n1")
+    op.run("wait node n1 down")
+    op.run("cluster start --yes", 1)
+    without = op.running()
+    op.cluster.script("start", "n1")
+    op.run("wait nodes")
+    assert without == {name: node for name, node in before.items() if node != "n1"}
+    op.run("cluster start")
+    assert op.running() == before
+
+
+def test_only_the_operator_replaces_an_evicted_primary() -> None:
+    with Cluster(lease_ms=5000) as cluster:
+        op = Operator(cluster)
+        op.primary("n1")
+        op.run("cluster stop --yes")
+        cluster.script("stop", "n1")
+        op.run("wait node n1 down")
+        op.run("node evict n1 --force")
+        assert "holdfast group online writer" in op.run("cluster start", 1).stdout
+        assert "role" not in op.running()
+        op.run("group online writer --wait")
+        op.run("cluster start")
+
+
 def test_a_killed_stop_is_repeated_without_forgetting(op: Operator, tmp_path: Path) -> None:
     op.group("base")
     op.group("app", "n2")
