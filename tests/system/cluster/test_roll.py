@@ -272,6 +272,7 @@ def test_no_process_of_the_command_outlives_it(site: Site) -> None:
         wait_for(lambda: not inner.exists())  # noqa: B023
 
 
+@long
 def test_it_leaves_a_node_as_the_operator_has_set_it(site: Site) -> None:
     site.ask("node", "pause", "n1", "--avoid")
     site.ask("node", "pause", "n2")
