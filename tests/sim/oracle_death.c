@@ -200,6 +200,9 @@ void oracle_judge_death(const struct cluster *c, const struct command *cmd, uint
     /* The node's last renewal may have come to this leader late, through another leader. */
     if (due < leader->sent_entries_ns + patience)
         due = leader->sent_entries_ns + patience;
+    /* A voter grants a request that the network has held back for seconds, too. */
+    if (due < sim.datagram_ns[m->id] + patience)
+        due = sim.datagram_ns[m->id] + patience;
     if (since.woke_ns > gone && due < since.woke_ns + patience)
         due = since.woke_ns + patience;
     /* Leases that were granted two configurations ago are waited out (node/lease/direct.h). */

@@ -179,6 +179,9 @@ struct sim {
         hosts[NODE_IDS_MAX]; /* By the id of a node: its machine. One that joins gets a new id. */
     struct rng net;
     bool bad_network; /* Loses, repeats and reorders. */
+
+    uint64_t datagram_ns[MACHINES_MAX + 1]; /* When a datagram from each machine last arrived. */
+
     bool calm;        /* Faults are over: from now on everything goes well. */
     uint64_t calm_ns; /* Since then. */
     bool divided;     /* Nodes that were left behind are a majority of theirs, and go on. */

@@ -34,6 +34,7 @@ static void arrive(void *arg)
     if (o->to->closed)
         return;
     trace(3, "%s <- %s UDP", o->to->owner->machine->name, o->from->owner->machine->name);
+    sim.datagram_ns[o->from->owner->machine->id] = sim.now_ns;
     o->to->receiver(&(struct udp_arrival){o->bytes, o->len, o}, o->to->data);
 }
 
