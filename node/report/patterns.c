@@ -40,7 +40,8 @@ bool patterns_name_is_secret(const char *name, size_t len)
 {
     static const char *const parts[] = {"passw",  "passphrase", "secret",        "token",
                                         "apikey", "cookie",     "authorization", "_pwd",
-                                        "_pass_", "_key_",      "_pw_",          "_auth_"};
+                                        "_pass_", "_key_",      "_pw_",          "_auth_",
+ "requirepass", "masterauth"};
     char word[NAME_CHARS_MAX + 3] = "_";
 
     if (len < 3 || len > NAME_CHARS_MAX)
@@ -56,6 +57,15 @@ bool patterns_name_is_secret(const char *name, size_t len)
     return false;
 }
 
+static size_t name_len(const char *at)
+{
+    size_t len = 0;
+
+    while (isalnum((unsigned char)at[len]) || at[len] == '_' || at[len] == '-')
+        len++;
+    return len;
+}
+
 /* Get the length of the value after the opening quotation mark at `at`. */
 static size_t quoted_len(const char *at)
 {
@@ -69,10 +79,8 @@ static size_t quoted_len(const char *at)
 /* NAME=VALUE, "NAME": "VALUE", --NAME VALUE, NAME 'VALUE', and curl's --user NAME:PASSWORD. */
 static size_t named_value(struct secret_marks *m, const char *at)
 {
-    size_t name = 0;
+    size_t name = name_len(at);
 
-    while (isalnum((unsigned char)at[name]) || at[name] == '_' || at[name] == '-')
-        name++;
     if (begins(at, "token:") && isalnum((unsigned char)at[name + 1])) /* An API token's name. */
         return name;
     bool is_login = begins(at, "-u ") || begins(at, "--user ") || begins(at, "--user=");
@@ -85,13 +93,30 @@ static size_t named_value(struct secret_marks *m, const char *at)
     if (assigned)
         value += 1 + strspn(value + 1, " \t>\\");
     bool quoted = *value == '"' || *value == '\'';
-    if (!assigned && !quoted && !is_bearer && *at != '-')
+    /* Redis quotes lines of its configuration. These names are no words of a sentence. */
+    bool is_directive = begins(at, "requirepass ") || begins(at, "masterauth ");
+    if (!assigned && !quoted && !is_bearer && !is_directive && *at != '-')
         return name;
     bool is_header = follows(m, at + name, "authorization") || follows(m, at + name, "cookie");
     size_t len = quoted ? quoted_len(value++) : strcspn(value, is_header ? "\n" : " \t\r\n");
     if (secret_path(value) == NULL && (!is_login || memchr(value, ':', len) != NULL))
         mark(m, value, len);
     return (size_t)(value - at) + len;
+}
+
+/* XML's name="NAME" value="VALUE", and Erlang's {NAME, <<"VALUE">>}. */
+static size_t paired_value(struct secret_marks *m, const char *at)
+{
+    static const char *const links[] = {"\" value=\"", ", <<\"", ",<<\""};
+    size_t name = name_len(at);
+
+    for (size_t i = 0; i < sizeof links / sizeof links[0]; i++) {
+        if (!begins(at + name, links[i]) || !patterns_name_is_secret(at, name))
+            continue;
+        const char *value = at + name + strlen(links[i]);
+        mark(m, value, quoted_len(value - 1));
+    }
+    return name;
 }
 
 /* The path of a webhook's URL is its password. */
@@ -179,7 +204,7 @@ static size_t digest(struct secret_marks *m, const char *at)
 
 void patterns_mark(struct secret_marks *m)
 {
-    static rule_fn *const rules[] = {named_value, url,         token, password_hash,
+    static rule_fn *const rules[] = {named_value, paired_value, url,         token, password_hash,
                                      pem_key,     encoded_key, digest};
 
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++)

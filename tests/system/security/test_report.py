@@ -231,6 +231,18 @@ def test_a_report_has_all_nodes_and_no_secret(site: Site) -> None:
     assert "repeats ********" in str(tomllib.loads(r.files["definition.toml"]))
 
 
+def test_passwords_in_the_notations_of_common_services_are_redacted(site: Site) -> None:
+    text = """redis-server --requirepass SECRET --masterauth SECRET --port 1
+        masterauth SECRET
+        {default_pass, <<"SECRET">>}, {default_user, <<"guest">>}
+        <nvpair name="passwd" value="SECRET"/> <nvpair name="port" value="1"/>\n"""
+    log = site.home("n2") / "resources/notations.log"
+    log.write_text(text.replace("SECRET", "hunter2"))
+    r = site.report()
+    log.unlink()
+    assert r.files["nodes/n2/services/notations.log"] == text.replace("SECRET", "********")
+
+
 def test_the_span_selects_from_rotated_logs_and_keeps_a_crash(site: Site) -> None:
     inside = ('crash before\n2020-01-02T00:00:00.000Z INFO text\n'
               '{"time":"2020-01-02T01:00:00.000Z"}\ncrash after\n')
