@@ -131,6 +131,7 @@ void inspection_start(struct validator *v, const struct value *params, inspectio
         /* A disk witness uses the network of the node that runs it. */
         in->checks[1] = config->file->witness_host == 0 ? &check_paths : NULL;
         in->checks[2] = !config->witness ? &check_resources : NULL;
+        in->checks[3] = config->file->witness_host == 0 ? &check_boot : NULL;
         standby_hurry_clock(config->standby);
     }
     LL_PREPEND(v->inspections, in);

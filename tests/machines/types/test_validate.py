@@ -109,6 +109,27 @@ def test_a_missing_file(site: list[Host], path: str, resource: str, words: str) 
     assert seen == {("cannot-start", "n2", resource)} and not found(n1)
 
 
+@pytest.mark.parametrize("lines", ["[node]\nlisen = x",
+                                   "[tls]\nkey = /no\ncertificate = /no\nauthority = /no"],
+                         ids=["typo", "tls"])
+def test_a_configuration_that_would_not_start_again(site: list[Host], lines: str) -> None:
+    n1, n2, _ = site
+    file = n2.path("/etc/holdfast/holdfast.conf")
+    good = file.read_text()
+    file.write_text(f"{good}{lines}\n")
+    seen = found(n1)
+    file.write_text(good)
+    assert seen == {("config-invalid", "n2", "n2")}
+
+
+def test_a_unit_that_would_not_start_again(site: list[Host]) -> None:
+    n1, n2, _ = site
+    n2.sh("systemctl disable --no-reload holdfastd")
+    seen = found(n1)
+    n2.sh("systemctl enable --no-reload holdfastd")
+    assert seen == {("not-enabled", "n2", "n2")} and not found(n1)
+
+
 def test_a_missing_user(site: list[Host]) -> None:
     n1, n2, _ = site
     n2.sh("userdel -f app")
