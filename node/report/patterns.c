@@ -38,10 +38,9 @@ static bool follows(const struct secret_marks *m, const char *at, const char *wo
 
 bool patterns_name_is_secret(const char *name, size_t len)
 {
-    static const char *const parts[] = {"passw",  "passphrase", "secret",        "token",
-                                        "apikey", "cookie",     "authorization", "_pwd",
-                                        "_pass_", "_key_",      "_pw_",          "_auth_",
- "requirepass", "masterauth"};
+    static const char *const parts[] = {
+        "passw", "passphrase", "secret", "token", "apikey", "cookie",      "authorization",
+        "_pwd",  "_pass_",     "_key_",  "_pw_",  "_auth_", "requirepass", "masterauth"};
     char word[NAME_CHARS_MAX + 3] = "_";
 
     if (len < 3 || len > NAME_CHARS_MAX)
@@ -204,8 +203,8 @@ static size_t digest(struct secret_marks *m, const char *at)
 
 void patterns_mark(struct secret_marks *m)
 {
-    static rule_fn *const rules[] = {named_value, paired_value, url,         token, password_hash,
-                                     pem_key,     encoded_key, digest};
+    static rule_fn *const rules[] = {named_value,   paired_value, url,         token,
+                                     password_hash, pem_key,      encoded_key, digest};
 
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++)
         for (size_t at = 0, len; at<m->len; at += len> 0 ? len : 1)
