@@ -1,5 +1,6 @@
 /* Decides whether the cluster is fit to lose a node. */
 #include "base/format/shell_quote.h"
+#include "clients/cli/call/copy_scores.h"
 #include "clients/cli/roll/private.h"
 
 /* The attention items that hold a roll up, besides the critical ones. */
@@ -88,12 +89,11 @@ static bool group_is_at_rest(struct roll *r, const struct value *group)
            is_ignored(r, about(r, "group-pending", "group", group, "is starting or stopping"));
 }
 
-/* A copy is Online long before its data is current. Only its score shows that. */
 static bool copy_is_current(struct roll *r, const struct value *copy)
 {
     const char *score = tree_text_at(copy, "score");
 
-    if (!has(copy, "role", "unpromoted") || (score[0] >= '0' && score[0] <= '9'))
+    if (!copy_is_behind(copy))
         return true;
     const char *rest = arena_printf(&r->poll, "could not be promoted: its score is %s", score);
     return is_ignored(r, about(r, "copy-behind", "copy", copy, rest));

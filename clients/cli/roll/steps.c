@@ -1,6 +1,7 @@
 /* The steps of a roll. Each is a function that is polled until it has entered the next step. */
 #include "base/clock.h"
 #include "base/error.h"
+#include "clients/cli/call/copy_scores.h"
 #include "clients/cli/roll/private.h"
 #include "groupmgr/objects.h"
 
@@ -129,12 +130,42 @@ static bool resume_node(struct roll *r, unsigned failback)
                              TREE_PAIR("flags", tree_uint(failback)))) != NULL;
 }
 
-static bool restore_avoidance(struct roll *r)
+static bool avoid_node(struct roll *r)
 {
-    return !r->record.node.was_avoided ||
-           roll_call(r, "node.pause", true,
+    return roll_call(r, "node.pause", true,
                      TREE_OF(TREE_PAIR("name", tree_text(r->record.node.name)),
                              TREE_PAIR("flags", tree_uint(PAUSE_AVOID)))) != NULL;
+}
+
+static bool restore_avoidance(struct roll *r)
+{
+    return !r->record.node.was_avoided || avoid_node(r);
+}
+
+/* Only a resume cancels a failback, and only a paused or avoided node can be resumed. */
+static bool cancel_outscored_failback(struct roll *r)
+{
+    const char *node = r->record.node.name;
+
+    for (uint32_t i = 0; i < r->groups.len; i++) {
+        const char *name = tree_text_at(&r->groups.items[i], "name");
+
+        if (!failback_is_outscored(&r->groups, &r->resources, &r->groups.items[i], node))
+            continue;
+        const struct value *group =
+            roll_call(r, "group.get", false, TREE_OF(TREE_PAIR("name", tree_text(name))));
+        if (group != NULL && !value_is_str(value_get(group, "drained_from"), node))
+            continue;
+        if (group == NULL || !avoid_node(r) || !resume_node(r, RESUME_FAILBACK_NONE))
+            return false;
+        roll_print(
+            r, "stays", &(struct roll_finding){.reason = "outscored", .subject = name},
+            arena_printf(
+                &r->poll,
+                "group %s stays on %s, since another standby has a higher promotion score than %s",
+                name, tree_text_at(group, "owner"), node));
+    }
+    return true;
 }
 
 static void leave_node(struct roll_record *record)
@@ -319,7 +350,9 @@ static bool step_resume(struct roll *r, struct attempt *t, const struct value *n
     }
     t->acted = true; /* A later pause is the operator's. */
     return roll_had_no_failure(r) && roll_is_healthy(r) && has_settled(r, t) &&
-           (value_is_true(node, "paused") || restore_avoidance(r)) && finish_node(r, true);
+           (value_is_true(node, "paused") ||
+            (cancel_outscored_failback(r) && restore_avoidance(r))) &&
+           finish_node(r, true);
 }
 
 static bool poll_step(struct roll *r, struct attempt *t)

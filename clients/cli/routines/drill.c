@@ -3,16 +3,21 @@
  * The cluster itself remembers which groups were drained. So wherever the drill stops, one
  * `node resume --failback now` undoes it. The drain leaves locked groups alone, and takes back a
  * group that fails on its target. */
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "clients/cli/call/confirm.h"
+#include "clients/cli/call/copy_scores.h"
 #include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/routines/commands.h"
 #include "clients/cli/routines/downtime.h"
 #include "clients/cli/wait/drain_report.h"
 #include "clients/cli/wait/wait.h"
+
+/* Agents rate a returned standby at their next health check. */
+enum { CATCH_UP_MS = 2 * 60 * 1000, SCORE_POLL_MS = 500 };
 
 struct drill {
     struct cli *cli;
@@ -23,6 +28,9 @@ struct drill {
     /* Arrays in one order: the running groups concerned before the drill, and after the drain. */
     struct value before, away;
     struct value drained; /* Of drain_report_read(). */
+    struct value groups;  /* All, before the drill. */
+    /* All resources before the drain, and after the resume. Empty if the node has no copies. */
+    struct value resources_before, resources;
     struct action drain, resume;
 };
 
@@ -83,6 +91,7 @@ static int find_groups(struct drill *d, const struct value *status)
     uint32_t code = replies.len > 0 ? (uint32_t)value_number(&replies.items[0], "code") : 0;
     struct arena *a = &d->cli->arena;
 
+    d->groups = groups;
     d->before = TREE_ARRAY;
     for (uint32_t i = 0; i < groups.len; i++) {
         const struct value *g = &groups.items[i], *planned = find_in(d->plan, "groups", g);
@@ -216,23 +225,111 @@ static void observe_away(struct drill *d)
     }
 }
 
-/* A resume clears AvoidPlacement. */
-static void restore_avoidance(struct drill *d)
+static void avoid_node(struct drill *d)
 {
     struct call call;
 
-    if (value_number(value_get_map(d->node, "properties"), "AvoidPlacement") == 0)
-        return;
     call_init(&call, "node.pause", true);
     call_str(&call, "name", d->name);
     call_uint(&call, "flags", FLAG_PAUSE_AVOID);
     routine_call(&d->routine, &call, &d->cli->arena, NULL);
 }
 
+static struct value read_resources(struct drill *d, struct arena *a)
+{
+    struct call call;
+
+    call_init(&call, "resource.list", false);
+    call_str(&call, "detail", "state");
+    const struct value *list = routine_call(&d->routine, &call, a, NULL);
+    return list != NULL && list->type == VALUE_ARRAY ? *list : TREE_ARRAY;
+}
+
+static bool has_copies(const struct drill *d)
+{
+    for (uint32_t i = 0; i < d->before.len; i++)
+        if (value_get(&d->before.items[i], "set") != NULL)
+            return true;
+    return false;
+}
+
+/* Return whether a copy on the node has lost its score in the drill. `group` NULL: in any group. */
+static bool has_fallen_behind(const struct drill *d, const struct value *resources,
+                              const char *group)
+{
+    for (uint32_t i = 0; i < resources->len; i++) {
+        const struct value *copy = &resources->items[i];
+
+        if (is_on_node(d, copy) && copy_is_behind(copy) &&
+            (group == NULL || value_is_str(value_get(copy, "group"), group)) &&
+            copy_score(tree_find_named(&d->resources_before, tree_text_at(copy, "name"))) >= 0)
+            return true;
+    }
+    return false;
+}
+
+static void await_copies(struct drill *d)
+{
+    routine_await_groups(&d->routine, &d->before, false);
+    for (uint64_t end_ms = clock_boot_ms() + CATCH_UP_MS, polls = 0; clock_boot_ms() < end_ms;) {
+        struct arena a = {0};
+        struct value resources = read_resources(d, &a);
+        bool is_behind = has_fallen_behind(d, &resources, NULL);
+
+        arena_release(&a);
+        if (!is_behind || !routine_pause(&d->routine, SCORE_POLL_MS))
+            break;
+        if (polls++ == 0)
+            routine_say(d->cli, "waiting until the copies on %s could be promoted again", d->name);
+    }
+    d->resources = read_resources(d, &d->cli->arena);
+}
+
+static bool is_outscored(const struct drill *d, const struct value *before)
+{
+    return is_on_node(d, before) &&
+           failback_is_outscored(&d->groups, &d->resources, before, d->name);
+}
+
+/* Only a resume cancels a failback, and only a paused or avoided node can be resumed. */
+static void cancel_failback(struct drill *d)
+{
+    struct arena *a = &d->cli->arena;
+    struct call call;
+
+    call_init(&call, "node.get", false);
+    call_str(&call, "name", d->name);
+    const struct value *node = routine_call(&d->routine, &call, a, NULL);
+    if (!value_is_str(value_get(node, "state"), "Up") ||
+        value_number(node, "quarantined_until_ms") != 0)
+        return;
+    avoid_node(d);
+    call_init(&call, "node.resume", true);
+    call_str(&call, "name", d->name);
+    call_uint(&call, "flags", 0);
+    routine_call(&d->routine, &call, a, NULL);
+}
+
+static void await_failback(struct drill *d)
+{
+    struct value returning = TREE_ARRAY;
+
+    for (uint32_t i = 0; i < d->before.len; i++)
+        if (!is_outscored(d, &d->before.items[i]))
+            tree_append(&d->cli->arena, &returning, d->before.items[i]);
+    routine_await_groups(&d->routine, &returning, true);
+    if (returning.len == d->before.len || d->routine.halt.reason != NULL)
+        return;
+    cancel_failback(d);
+    routine_await_groups(&d->routine, &d->before, false); /* It may just have begun. */
+}
+
 static void move_away_and_back(struct drill *d)
 {
     struct routine *r = &d->routine;
 
+    if (has_copies(d))
+        d->resources_before = read_resources(d, &d->cli->arena);
     if (!action_begin(r, &d->drain))
         return;
     routine_say(d->cli, "draining %s; if the drill is interrupted, run `%s`", d->name, d->way_back);
@@ -241,10 +338,13 @@ static void move_away_and_back(struct drill *d)
     if (!action_begin(r, &d->resume))
         return;
     routine_say(d->cli, "%s is resumed; its groups move back", d->name);
-    routine_await_groups(r, &d->before, true);
+    if (has_copies(d))
+        await_copies(d);
+    await_failback(d);
     /* A failback has no outcome. Give a service that is Online once spawned the time to fail. */
     routine_pause(r, OLD_MOVE_PROOF_MS);
-    restore_avoidance(d);
+    if (value_number(value_get_map(d->node, "properties"), "AvoidPlacement") != 0)
+        avoid_node(d); /* A resume clears it. */
 }
 
 /* -------------------------------------------------------------- reporting */
@@ -262,7 +362,11 @@ static struct setback assess(const struct drill *d, const struct value *before,
         return (struct setback){"replaced", "a spare has taken over, and keeps running", 0};
     if (!group_runs_as_before(now, before))
         return (struct setback){"not-running", "it does not run again", ERROR_RESOURCE_FAILED};
-    if (!name_equal(tree_text_at(now, "owner"), tree_text_at(before, "owner")))
+    if (has_fallen_behind(d, &d->resources, tree_text_at(before, "name")))
+        return (struct setback){"copy-behind", "it runs again, but could not be promoted yet",
+                                ERROR_OPERATION_ABORTED};
+    bool is_back = name_equal(tree_text_at(now, "owner"), tree_text_at(before, "owner"));
+    if (!is_back && !is_outscored(d, before))
         return (struct setback){
             "not-back",
             tree_text_at(now, "drained_from")[0] != '\0'
@@ -278,6 +382,11 @@ static struct setback assess(const struct drill *d, const struct value *before,
         return (struct setback){"would-not-fail-over",
                                 "it would not run again automatically after a real loss",
                                 ERROR_OPERATION_ABORTED};
+    if (!is_back)
+        return (struct setback){"outscored",
+                                "it stays on its new node, since another standby has a higher "
+                                "promotion score than its former node",
+                                0};
     return (struct setback){"passed", NULL, 0};
 }
 

@@ -184,6 +184,37 @@ def test_a_drill_fails_for_groups_that_cannot_move_and_keeps_them_running(op: Op
     assert op.running() == before and "locked-r" not in op.became("Offline", index)
 
 
+@pytest.mark.parametrize("routine", ["drill n1 --yes",
+                                     "roll --nodes n1 --until exit --settle 0 -- true {node}"],
+                         ids=["drill", "roll"])
+def test_an_outscored_primary_stays_away_and_no_failback_lingers(op: Operator,
+                                                                 routine: str) -> None:
+    op.primary("n1")
+    op.group("web")
+    op.group("app")
+    op.run("group depend app --on writer --same-node")
+    op.run("attribute set master-db-r=9 --node n1")
+    assert "higher promotion score" in op.run(f"cluster {routine}").stdout
+    after = op.running()
+    assert after["role"] == after["app-r"] != "n1" == after["web-r"]
+    assert op.json("node show n1")["properties"]["AvoidPlacement"] == 0
+    op.run("attribute set master-db-r=10 --node n1")
+    op.run("wait idle")
+    assert op.running() == after
+
+
+def test_a_drill_waits_until_the_standby_has_caught_up(op: Operator, tmp_path: Path) -> None:
+    op.primary("n2")
+    op.group("web")
+    gate = op.gated("web", tmp_path)
+    with op.held("cluster drill n1 --yes", gate) as drill:
+        op.run("attribute set master-db-r=-1000 --node n1")
+        gate.unlink()
+        assert drill.stdout and any("could be promoted again" in line for line in drill.stdout)
+        op.run("attribute set master-db-r=10 --node n1")
+        assert drill.wait(60) == 0
+
+
 def test_an_interrupted_drill_names_the_way_back(op: Operator, tmp_path: Path) -> None:
     op.group("web")
     with op.held("--json cluster drill n1 --yes", op.gated("web", tmp_path)) as drill:

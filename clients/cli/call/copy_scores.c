@@ -1,0 +1,74 @@
+#include "clients/cli/call/copy_scores.h"
+
+#include <stdlib.h>
+
+#include "base/text.h"
+
+int64_t copy_score(const struct value *copy)
+{
+    const char *score = tree_text_at(copy, "score");
+
+    return score[0] >= '0' && score[0] <= '9' ? strtoll(score, NULL, 10) : -1;
+}
+
+static bool is_standby(const struct value *copy)
+{
+    return value_is_str(value_get(copy, "role"), "unpromoted");
+}
+
+bool copy_is_behind(const struct value *copy)
+{
+    return is_standby(copy) && copy_score(copy) < 0;
+}
+
+/* Return whether two names are equal up to their "@NODE". */
+static bool have_same_stem(const char *first, const char *second)
+{
+    size_t len = strcspn(first, "@");
+
+    return len == strcspn(second, "@") && strncmp(first, second, len) == 0;
+}
+
+static bool has_better_standby(const struct value *resources, const struct value *copy)
+{
+    for (uint32_t i = 0; i < resources->len; i++) {
+        const struct value *other = &resources->items[i];
+
+        if (is_standby(other) && copy_score(other) > copy_score(copy) &&
+            have_same_stem(tree_text_at(other, "name"), tree_text_at(copy, "name")))
+            return true;
+    }
+    return false;
+}
+
+static bool set_is_outscored(const struct value *resources, const char *set, const char *node)
+{
+    for (uint32_t i = 0; i < resources->len; i++) {
+        const struct value *copy = &resources->items[i];
+
+        if (is_standby(copy) && copy_score(copy) >= 0 &&
+            name_equal(tree_text_at(copy, "owner"), node) &&
+            have_same_stem(tree_text_at(copy, "group"), set) && has_better_standby(resources, copy))
+            return true;
+    }
+    return false;
+}
+
+bool failback_is_outscored(const struct value *groups, const struct value *resources,
+                           const struct value *group, const char *node)
+{
+    struct value providers = tree_array_at(group, "providers");
+
+    for (uint32_t i = 0; value_get(group, "set") == NULL && i < providers.len; i++) {
+        const struct value *p = &providers.items[i];
+        const char *name = tree_text_at(p, "name");
+
+        if (!value_is_str(value_get(p, "kind"), "same-node"))
+            continue;
+        if (value_is_true(p, "implied")
+                ? set_is_outscored(resources, name, node)
+                : failback_is_outscored(groups, resources, tree_find_named(groups, name), node))
+            return true;
+    }
+    return false;
+}
