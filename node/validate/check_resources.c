@@ -85,6 +85,33 @@ static void add_refusal(struct inspection *in, const struct resource *r)
                  r->name);
 }
 
+/* This is a notice, since some agents give only one standby a score. */
+static void check_score(struct inspection *in, const struct resource *r)
+{
+    int64_t score;
+
+    if (r->original == NULL || resource_promotion(r) == NULL || r->state != RESOURCE_ONLINE ||
+        copy_is_promoted(r))
+        return;
+    if (!promotion_is_outdated(r->original, in->config->self) &&
+        promotion_score(r->original, in->config->self, &score) && score >= 0)
+        return;
+    const struct validation_finding f = {
+        "copy-behind",
+        SEVERITY_NOTICE,
+        in->node,
+        "resource",
+        r->name,
+        .fix = arena_printf(in->a,
+                            "Check its replication. `holdfast resource show %s` lists the scores.",
+                            shell_operand(resource_promotion(r)->name).text)};
+
+    findings_add(
+        &in->findings, f,
+        "Copy %s runs, but could not be promoted: its agent does not rate its data as current.",
+        r->name);
+}
+
 /* `lack` is "" if there is none. */
 static void note_result(struct inspection *in, const struct resource *r, const char *lack)
 {
@@ -165,6 +192,7 @@ static void check(struct resources_check *k, const struct resource *r, struct sl
     const char *fault = t != NULL ? startable_fault(t, r, &a) : NULL;
     const char *lack = standby_check_settings(&k->config, r, &a);
 
+    check_score(in, r);
     if (fault != NULL) {
         const struct validation_finding f = {
             "misconfigured",

@@ -253,10 +253,22 @@ static bool has_copies(const struct drill *d)
     return false;
 }
 
+static unsigned count_behind(const struct value *resources)
+{
+    unsigned count = 0;
+
+    for (uint32_t i = 0; i < resources->len; i++)
+        count += copy_is_behind(&resources->items[i]);
+    return count;
+}
+
 /* Return whether a copy on the node has lost its score in the drill. `group` NULL: in any group. */
 static bool has_fallen_behind(const struct drill *d, const struct value *resources,
                               const char *group)
 {
+    /* Some agents give only one standby a score, and that may now be another. */
+    if (count_behind(resources) <= count_behind(&d->resources_before))
+        return false;
     for (uint32_t i = 0; i < resources->len; i++) {
         const struct value *copy = &resources->items[i];
 

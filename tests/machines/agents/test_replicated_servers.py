@@ -169,3 +169,18 @@ def test_the_how_to():
         with trial.step("all stop and start"):
             n1.sh("holdfast group offline servers --wait; holdfast group online servers --wait")
         trial.lose_primary(killed)
+
+
+def test_the_routines():
+    """Pgsqlms ranks equal standbys by name, so a primary does not fail back to n3."""
+    with trial_of(Pgsqlms) as trial:
+        n1 = trial.hosts[0]
+        with trial.step("start"):
+            n1.sh(how_to("--copies"))
+        for command in ("cluster validate", "group move db --to n3 --wait",
+                        "cluster drill n3 --yes", "group move db --to n3 --wait",
+                        "cluster roll --nodes n3 --until exit -- true {node}",
+                        "cluster stop --yes; holdfast cluster start"):
+            n1.sh(f"holdfast {command}")
+            with trial.step(f"after {command}"):
+                assert n1.ask("group", "show", "db")["drained_from"] is None

@@ -215,6 +215,20 @@ def test_a_drill_waits_until_the_standby_has_caught_up(op: Operator, tmp_path: P
         assert drill.wait(60) == 0
 
 
+def test_standbys_may_trade_their_only_score(op: Operator, tmp_path: Path) -> None:
+    op.primary("n2")
+    op.group("web")
+    op.run("attribute set master-db-r=-1000 --node n3")
+    answer = json.loads(op.cluster.cli("n3", "--json", "cluster", "validate", check=False).stdout)
+    assert [f["subject"] for f in answer["findings"] if f["reason"] == "copy-behind"] == ["db-r@n3"]
+    gate = op.gated("web", tmp_path)
+    with op.held("cluster drill n1 --yes", gate) as drill:
+        op.run("attribute set master-db-r=-1000 --node n1")
+        op.run("attribute set master-db-r=10 --node n3")
+        gate.unlink()
+        assert drill.wait(60) == 0
+
+
 def test_an_interrupted_drill_names_the_way_back(op: Operator, tmp_path: Path) -> None:
     op.group("web")
     with op.held("--json cluster drill n1 --yes", op.gated("web", tmp_path)) as drill:
