@@ -71,7 +71,7 @@ def test_bare_machines_become_a_cluster_and_a_second_run_changes_nothing(lab: La
     wait_for_three_voters(n1)
     for host in hosts:
         ansible.machine.run("curl", "-fk", "--noproxy", "*", f"https://{host.address}:7443/ready")
-        journal = host.run("journalctl", "--output=export")
+        journal = host.run("journalctl", "--all", "--output=json")
         assert "Invoked with" in journal and "hf1-" not in journal
 
     before = [(daemon_of(host), service_on(host)) for host in hosts]
@@ -186,7 +186,7 @@ def test_failures_are_explained_without_secrets(lab: Lab, package: pathlib.Path)
         resource.a = {type = "dummy", FailOnline = 1, RestartAction = "none"}
         resource.b = {type = "process", CommandLine = "sleep 99", Secrets = ["key=swordfish"]}""")
     assert "resource a failed" in run.output
-    assert "swordfish" not in run.output + n1.run("journalctl", "--output=export")
+    assert "swordfish" not in run.output + n1.run("journalctl", "--all", "--output=json")
 
 
 def test_the_console_gets_only_valid_settings(lab: Lab, package: pathlib.Path) -> None:

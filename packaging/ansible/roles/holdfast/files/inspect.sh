@@ -56,5 +56,6 @@ boolean has_data has_data
 boolean creating test -e "$data/found"
 boolean running is_running
 boolean data_rejected test "$(unit holdfastd ExecMainStatus)" = 71
+boolean console_is_managed grep '^# BEGIN holdfast_console' $config
 boolean console_is_current console_is_current
 printf '"status": %s}\n' "$status"

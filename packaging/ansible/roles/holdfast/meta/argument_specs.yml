@@ -4,7 +4,7 @@ argument_specs:
     short_description: Set up a Holdfast high-availability cluster
     description:
       - Installs Holdfast, creates a secured cluster or joins the existing one, and applies a definition.
-      - Never upgrades, restarts or removes a node. Needs root and systemd on the hosts.
+      - Never upgrades, restarts or removes a node. Needs root and systemd on the hosts, and the linear strategy.
     options:
       holdfast_group:
         type: str

@@ -5,15 +5,17 @@
   changed_when: true
   when: ansible_check_mode and not holdfast_host.configured and holdfast_console | length > 0
 
+# The block stays when its last setting goes, so that the next run notices a missed restart.
 - name: Update the console
-  when: holdfast_host.configured or not ansible_check_mode
+  when:
+    - holdfast_console | length > 0 or holdfast_host.console_is_managed
+    - holdfast_host.configured or not ansible_check_mode
   block:
     # Both programs read the file. An error in it would keep the daemon from its next start.
     - name: Write the console's settings
       ansible.builtin.blockinfile:
         path: /etc/holdfast/holdfast.conf
         marker: "# {mark} holdfast_console, managed by Ansible"
-        state: "{{ 'present' if holdfast_console else 'absent' }}"
         block: |
           [web]
           {% for key, value in holdfast_console | dictsort %}
@@ -30,17 +32,15 @@
         enabled: true
         state: restarted
       throttle: 1
-      when: holdfast_settings is changed or (holdfast_console | length > 0 and not holdfast_host.console_is_current)
+      when: holdfast_settings is changed or not holdfast_host.console_is_current
 
     - name: Wait until the console answers
       ansible.builtin.uri:
-        url: https://{{ holdfast_listen }}{{ '' if holdfast_listen is search(':[0-9]+$') else ':7443' }}/health
+        url: https://{{ holdfast_console.listen }}{{ '' if holdfast_console.listen is search(':[0-9]+$') else ':7443' }}/health
         validate_certs: false  # Self-signed by default. The request stays on the host.
         use_proxy: false
-      vars:
-        holdfast_listen: "{{ holdfast_console.listen | default('127.0.0.1') }}"
       register: holdfast_health
       until: holdfast_health is success
       retries: 15
       delay: 2
-      when: holdfast_console | length > 0 and not ansible_check_mode
+      when: holdfast_console.listen is defined and not ansible_check_mode

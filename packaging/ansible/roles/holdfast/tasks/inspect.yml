@@ -17,33 +17,36 @@
          | reject('in', groups[holdfast_group] | default([])) | list }}
   when: holdfast_outsiders | length > 0
 
-- name: Inspect the group  # noqa: run-once[task]
+# With run_once, an unreachable host would end the play despite ignore_unreachable.
+- name: Inspect every host of the group
+  ansible.builtin.command:
+    cmd: sh -s
+    stdin: "{{ lookup('ansible.builtin.file', role_path ~ '/files/inspect.sh') }}"
+  delegate_to: "{{ holdfast_peer }}"
+  loop: "{{ groups[holdfast_group] | sort(case_sensitive=true) if inventory_hostname == ansible_play_batch[0] else [] }}"
+  loop_control:
+    loop_var: holdfast_peer
+  register: holdfast_inspection
+  check_mode: false
+  changed_when: false
+  failed_when: false
+  ignore_unreachable: true
+
+- name: Decide for the whole group  # noqa: run-once[task]
   run_once: true
   vars:
     holdfast_quorate: "{{ holdfast_hosts | dict2items | selectattr('value.status.quorum') | map(attribute='key') | list }}"
     holdfast_status: "{{ holdfast_hosts[holdfast_quorate[0]].status if holdfast_quorate else {'nodes': []} }}"
   block:
-    - name: Inspect every host of the group
-      ansible.builtin.command:
-        cmd: sh -s
-        stdin: "{{ lookup('ansible.builtin.file', role_path ~ '/files/inspect.sh') }}"
-      delegate_to: "{{ holdfast_peer }}"
-      loop: "{{ groups[holdfast_group] | sort(case_sensitive=true) }}"
-      loop_control:
-        loop_var: holdfast_peer
-      register: holdfast_inspection
-      check_mode: false
-      changed_when: false
-      failed_when: false
-      ignore_unreachable: true
-
     - name: Read the answers
       ansible.builtin.set_fact:
+        holdfast_uninspected: "{{ holdfast_results | reject('in', holdfast_answers) | list }}"
         holdfast_hosts: >-
           {{ dict(holdfast_answers | map(attribute='holdfast_peer')
                   | zip(holdfast_answers | map(attribute='stdout') | map('from_json'))) }}
       vars:
-        holdfast_answers: "{{ holdfast_inspection.results | selectattr('rc', 'defined') | selectattr('rc', 'eq', 0) | list }}"
+        holdfast_results: "{{ hostvars[ansible_play_batch[0]].holdfast_inspection.results }}"
+        holdfast_answers: "{{ holdfast_results | selectattr('rc', 'defined') | selectattr('rc', 'eq', 0) | list }}"
 
     - name: Choose the host that invites the others
       ansible.builtin.set_fact:
