@@ -85,20 +85,40 @@ static void add_refusal(struct inspection *in, const struct resource *r)
                  r->name);
 }
 
-/* This is a notice, since some agents give only one standby a score. */
-static void check_score(struct inspection *in, const struct resource *r)
+static bool is_promotable(const struct resource *copy)
 {
     int64_t score;
 
+    return copy->state == RESOURCE_ONLINE &&
+           !promotion_is_outdated(copy->original, copy->group->owner) &&
+           promotion_score(copy->original, copy->group->owner, &score) && score >= 0;
+}
+
+/* Count the copies of the same original that are primaries, or could be. */
+static unsigned count_promotable(const struct resource *copy)
+{
+    const struct group *set = copy->group->set;
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < set->member_count; i++) {
+        for (unsigned k = 0; k < set->members[i]->resource_count; k++) {
+            const struct resource *other = set->members[i]->resources[k];
+
+            count += other->original == copy->original && is_promotable(other);
+        }
+    }
+    return count;
+}
+
+/* Some agents give only one standby a score, so this is a notice while another could take over. */
+static void check_score(struct inspection *in, const struct resource *r)
+{
     if (r->original == NULL || resource_promotion(r) == NULL || r->state != RESOURCE_ONLINE ||
-        copy_is_promoted(r))
-        return;
-    if (!promotion_is_outdated(r->original, in->config->self) &&
-        promotion_score(r->original, in->config->self, &score) && score >= 0)
+        copy_is_promoted(r) || is_promotable(r))
         return;
     const struct validation_finding f = {
         "copy-behind",
-        SEVERITY_NOTICE,
+        count_promotable(r) > 1 ? SEVERITY_NOTICE : SEVERITY_WARNING,
         in->node,
         "resource",
         r->name,

@@ -215,12 +215,20 @@ def test_a_drill_waits_until_the_standby_has_caught_up(op: Operator, tmp_path: P
         assert drill.wait(60) == 0
 
 
+def test_the_validation_names_standbys_that_do_not_replicate(op: Operator) -> None:
+    op.primary("n2")
+    for node, expected in (("n3", {"db-r@n3": "notice"}),
+                           ("n1", {"db-r@n1": "warning", "db-r@n3": "warning"})):
+        op.run(f"attribute set master-db-r=-1000 --node {node}")
+        done = op.cluster.cli("n3", "--json", "cluster", "validate", check=False)
+        assert {f["subject"]: f["severity"] for f in json.loads(done.stdout)["findings"]
+                if f["reason"] == "copy-behind"} == expected
+
+
 def test_standbys_may_trade_their_only_score(op: Operator, tmp_path: Path) -> None:
     op.primary("n2")
     op.group("web")
     op.run("attribute set master-db-r=-1000 --node n3")
-    answer = json.loads(op.cluster.cli("n3", "--json", "cluster", "validate", check=False).stdout)
-    assert [f["subject"] for f in answer["findings"] if f["reason"] == "copy-behind"] == ["db-r@n3"]
     gate = op.gated("web", tmp_path)
     with op.held("cluster drill n1 --yes", gate) as drill:
         op.run("attribute set master-db-r=-1000 --node n1")
