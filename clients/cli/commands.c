@@ -1,9 +1,9 @@
 #include <string.h>
 
 #include "clients/cli/cli.h"
+#include "clients/cli/report/report.h"
 #include "clients/cli/roll/roll.h"
 #include "clients/cli/routines/commands.h"
-#include "clients/cli/report/report.h"
 #include "clients/cli/verbs/attribute.h"
 #include "clients/cli/verbs/disk.h"
 #include "clients/cli/verbs/validate.h"
@@ -119,7 +119,7 @@ static const char recover_notes[] =
     "Use this only if a majority of the voters is permanently lost. Run it as root on the\n"
     "surviving node with the newest Raft log. It shows what would be lost and asks for\n"
     "confirmation. The daemon then restarts as a one-node cluster. Other nodes must rejoin with\n"
-    "`holdfast node join --replace`. See docs/how-to/troubleshooting.md.\n";
+    "`holdfast node join --replace`. See docs/how-to/recover-quorum.md.\n";
 
 static const char group_depend_notes[] =
     "The group starts after OTHER, stops before it, and comes back with it. It never keeps OTHER\n"

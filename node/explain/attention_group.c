@@ -120,7 +120,7 @@ static bool is_offline(const struct finder *f, struct finding *found)
     found->cause = g->why.cause;
     found->since_ms = g->since_ms;
     return g->state == GROUP_OFFLINE && group_should_run(g) && !member_stands_by(g) &&
-           !may_still_run(f, g);
+           !may_still_run(f, g) && !badge_is_stopped_by_parts(f->facts->cluster, g);
 }
 
 /* Get a node that was passed over for `g` because it is paused, and still is; NULL: none. */

@@ -1,14 +1,15 @@
 /* The rule for group sets that run fewer copies than they should. */
 #include "groupmgr/set_state.h"
 #include "node/explain/attention_private.h"
+#include "node/views/badge.h"
 
 static bool lacks_copies(const struct finder *f, struct finding *found)
 {
     const struct group *set = found->group;
     unsigned running = 0;
 
-    (void)f;
-    if (!group_is_set(set) || !set->persistent_online || set->state == GROUP_PENDING)
+    if (!group_is_set(set) || !set->persistent_online || set->state == GROUP_PENDING ||
+        badge_is_stopped_by_parts(f->facts->cluster, set))
         return false;
     for (unsigned i = 0; i < set->member_count; i++)
         running += set->members[i]->state == GROUP_ONLINE ||

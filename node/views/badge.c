@@ -1,11 +1,29 @@
 #include "node/views/badge.h"
 
+#include "api/cluster_stop.h"
 #include "groupmgr/group_dependencies.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/set_state.h"
 #include "node/views/parts.h"
 
 /* ----------------------------------------------------------------- groups */
+
+static bool wants_any_start(const struct group *g)
+{
+    for (unsigned i = 0; i < g->member_count; i++)
+        if (wants_any_start(g->members[i]))
+            return true;
+    for (unsigned i = 0; g->member_count == 0 && i < g->resource_count; i++)
+        if (g->resources[i]->provider_count == 0 && view_resource_is_wanted(g->resources[i]))
+            return true;
+    return false;
+}
+
+bool badge_is_stopped_by_parts(const struct cluster *c, const struct group *g)
+{
+    return g->state == GROUP_OFFLINE && g->persistent_online && !wants_any_start(g) &&
+           cluster_registry_key(c, CLUSTER_STOP_KEY) != NULL;
+}
 
 static struct badge without_quorum(const struct group *g)
 {
@@ -112,6 +130,8 @@ struct badge badge_of_group(const struct view *v, const struct group *g, bool qu
                                          : (struct badge){SIGN_CRITICAL, "Failed"};
     if (g->state == GROUP_PENDING)
         return (struct badge){SIGN_BUSY, "restarting"};
+    if (badge_is_stopped_by_parts(v->cluster, g) && !view_group_may_still_run(v, g))
+        return (struct badge){SIGN_OFF, "Offline, as desired"};
     if (g->state == GROUP_OFFLINE && g->persistent_online &&
         (g->spare != CAUSE_NONE || member_stands_by(g)) && !view_group_may_still_run(v, g))
         return (struct badge){SIGN_OFF, "spare"};
@@ -142,6 +162,8 @@ struct badge badge_of_set(const struct view *v, const struct group *set, bool qu
 
     if (!quorum || (set->state == GROUP_OFFLINE && !set->persistent_online))
         return without_quorum(set);
+    if (badge_is_stopped_by_parts(v->cluster, set))
+        return (struct badge){SIGN_OFF, "Offline, as desired"};
     for (unsigned i = 0; i < set->member_count; i++)
         if (member_is_promoted(set->members[i]) && promoted++ == 0)
             node = view_node_name(v, set->members[i]->owner);

@@ -25,6 +25,9 @@ enum sign badge_of_resource(const struct resource *r, bool quorum);
 bool badge_has_failed_as_planned(const struct group *g);
 /* Return whether `g` has been so for BADGE_OVERDUE_MS: the maintenance may be forgotten. */
 bool badge_is_overdue(const struct group *g, uint64_t now_ms);
+/* Return whether `cluster stop` has taken the resources or members of `g` offline one by one, which
+ * leaves the desired state of `g` itself Online. */
+bool badge_is_stopped_by_parts(const struct cluster *c, const struct group *g);
 /* Get the first resource of `g` that is not as desired; NULL: all are. */
 const struct resource *badge_culprit(const struct group *g);
 /* Get the first resource of `g` that has lost its state; NULL: none has. */

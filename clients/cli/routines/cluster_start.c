@@ -191,6 +191,25 @@ static bool hold_primary(struct schedule *s, struct scheduled_call *call, bool *
     return is_held;
 }
 
+/* The set has enough copies. Only a call for the whole set makes a member a spare again, and that
+ * call would also start the copies that the operator has taken offline. */
+static void explain_spare(struct schedule *s, struct scheduled_call *call)
+{
+    const struct scheduled_group *g = call->group;
+    struct setback *setback = &call->action.setback;
+
+    if (schedule_is_touched(s, g)) {
+        *setback = (struct setback){0};
+        return;
+    }
+    setback->reason = "spare-offline";
+    setback->text = arena_printf(
+        &s->cli->arena,
+        "it cannot take over until you run `holdfast group online %s`, which also starts the "
+        "copies that were taken offline manually",
+        shell_operand(g->set->name).text);
+}
+
 static bool begin_start(struct schedule *s, struct scheduled_call *call, uint64_t waited_ms)
 {
     const struct scheduled_group *g = call->group;
@@ -209,6 +228,10 @@ static bool begin_start(struct schedule *s, struct scheduled_call *call, uint64_
         return true;
     if (action->setback.code == ERROR_INVALID_STATE)
         return waited_ms >= BUSY_MS_MAX;
+    if (action->setback.code == ERROR_INVALID_PARAMETER && g->set != NULL && g->set->calls == 0) {
+        explain_spare(s, call);
+        return true;
+    }
     if (is_primary(g) && waited_ms < SCORE_MS_MAX &&
         is_up(s, action->node != NULL ? action->node : tree_text_at(g->view, "owner")))
         return false;

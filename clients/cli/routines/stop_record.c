@@ -2,9 +2,9 @@
 
 #include <endian.h>
 
+#include "api/cluster_stop.h"
 #include "base/error.h"
 
-#define RECORD_KEY "Holdfast\\ClusterStop"
 #define RECORD_RUN "Run"
 
 enum { TYPE_QWORD = 11, STEPS_MAX = 1000 };
@@ -20,7 +20,7 @@ int stop_record_read(struct cli *cli, struct value *ret)
     struct call call;
 
     call_init(&call, "registry.get", false);
-    call_str(&call, "key", RECORD_KEY);
+    call_str(&call, "key", CLUSTER_STOP_KEY);
     call.tolerates = is_absent;
     int status = cli_call(cli, &call, NULL, &cli->arena, &answer);
     *ret = TREE_MAP;
@@ -48,7 +48,7 @@ static void write_step(struct sink *s, const char *verb, const char *name, struc
 
     sink_map(s, has_data ? 5 : name != NULL ? 3 : 2);
     sink_kv_str(s, "do", verb);
-    sink_kv_str(s, "key", RECORD_KEY);
+    sink_kv_str(s, "key", CLUSTER_STOP_KEY);
     if (name != NULL)
         sink_kv_str(s, "value", name);
     if (has_data) {

@@ -275,6 +275,7 @@ def test_start_brings_back_exactly_what_ran_before_the_power_off(op: Operator) -
     order = op.became("Offline", index)
     assert order.index("app-r") < order.index("role") < order.index("db-r@n1")
     assert op.json("cluster stop") == {"outcome": "done", "groups": []}
+    assert not [w for w in op.json("cluster status")["warnings"] if "group" in w["text"]]
     op.run("attribute set master-db-r=20 --node n3")
     op.cluster.script("stop", "n1")  # Its offline groups get other owners.
     op.cluster.script("kill")
@@ -338,6 +339,22 @@ def test_no_spare_replaces_a_primary_whose_node_is_late(op: Operator) -> None:
     assert without == {name: node for name, node in before.items() if node != "n1"}
     op.run("cluster start")
     assert op.running() == before
+
+
+def test_spares_that_cannot_return_are_named_with_the_fix(op: Operator) -> None:
+    op.copies("pool", "1")
+    op.run("resource create pool/extra --type dummy")
+    op.run("group online pool --wait")
+    node, = op.json("group show pool")["runs_on"]
+    op.run(f"resource offline extra@{node} --wait")
+    before = op.running()
+    assert "a spare again" in op.run("cluster stop --yes").stdout
+    assert "`holdfast group online pool`" in op.run("cluster start", 1).stdout
+    assert op.running() == before
+    op.run("group online pool --wait")
+    op.run("cluster start")
+    op.run(f"group offline pool@{node} --wait")
+    wait_for(op.running)
 
 
 def test_only_the_operator_replaces_an_evicted_primary() -> None:
