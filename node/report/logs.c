@@ -188,12 +188,21 @@ static struct excerpt read_journal(struct collector *c, const char *file,
     return e;
 }
 
+/* Resources run in the daemon's unit, and their syslog lines may hold secrets that are no longer
+ * known. So of the whole unit only standard output and error are read, which no resource shares. */
 static void add_own_journals(struct collector *c, bool has_log_file)
 {
-    static const char *const daemon[] = {
-        "_SYSTEMD_UNIT=holdfastd.service",    "+", "UNIT=holdfastd.service",      "+",
-        "COREDUMP_UNIT=holdfastd.service",    "+", "SYSLOG_IDENTIFIER=holdfastd", "+",
-        "SYSLOG_IDENTIFIER=holdfast-monitor", NULL};
+    static const char *const daemon[] = {"_SYSTEMD_UNIT=holdfastd.service",
+                                         "_TRANSPORT=stdout",
+                                         "+",
+                                         "UNIT=holdfastd.service",
+                                         "+",
+                                         "COREDUMP_UNIT=holdfastd.service",
+                                         "+",
+                                         "SYSLOG_IDENTIFIER=holdfastd",
+                                         "+",
+                                         "SYSLOG_IDENTIFIER=holdfast-monitor",
+                                         NULL};
     static const char *const web[] = {"--unit=holdfast-web.service", NULL};
     struct excerpt e = read_journal(c, "daemon-journal.log", daemon, OWN_LOG_BYTES);
 
