@@ -57,8 +57,7 @@ static const char *resolve(const char *path, struct arena *a)
     return done[0] != '\0' ? done : "/";
 }
 
-/* Return whether `path` is where only packages and administrators put programs. */
-static bool is_installed_program(const char *path)
+bool standby_is_system_program(const char *path)
 {
     static const char *const places[] = {"/bin",      "/sbin",          "/usr/bin",
                                          "/usr/sbin", "/usr/local/bin", "/usr/local/sbin"};
@@ -78,7 +77,7 @@ bool standby_may_be_provided(const struct value *question, const char *path)
     if (path == NULL)
         return provided;
     path = resolve(path, &a);
-    provided = provided && !is_installed_program(path);
+    provided = provided && !standby_is_system_program(path);
     for (uint32_t i = 0; !provided && mounts != NULL && i < mounts->len; i++)
         provided = mounts->items[i].type == VALUE_STR &&
                    path_is_within(path, resolve(mounts->items[i].str, &a));

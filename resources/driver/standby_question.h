@@ -21,11 +21,14 @@
 
 /* The answer to a thorough question may begin with one of these. It is then a doubt, not a lack. */
 #define STANDBY_UNCHECKED "unchecked=" /* Something has not answered. */
-#define STANDBY_UNSURE "unsure=" /* A check has failed, perhaps only for want of a provider. */
-#define STANDBY_PULLS "pulls="   /* The start would depend on an image registry. */
+#define STANDBY_UNSURE "unsure="   /* A check has failed, perhaps only for want of a provider. */
+#define STANDBY_SKIPPED "skipped=" /* A check would have changed the node. */
+#define STANDBY_PULLS "pulls="     /* The start would depend on an image registry. */
 
 /* Read the question from standard input into `a`; NULL if it is malformed. */
 const struct value *standby_read_question(struct arena *a);
+/* Return whether `path` is where only packages and administrators put programs. */
+bool standby_is_system_program(const char *path);
 /* Return whether another resource may provide `path`, or the target of a symbolic link in it. NULL
  * stands for something without a path. */
 bool standby_may_be_provided(const struct value *question, const char *path);

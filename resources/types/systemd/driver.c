@@ -19,6 +19,7 @@
 #include "resources/types/systemd/given.h"
 #include "resources/types/systemd/handover.h"
 #include "resources/types/systemd/refusal.h"
+#include "resources/types/systemd/standby.h"
 #include "resources/types/systemd/strays.h"
 #include "resources/types/systemd/unit_cgroup.h"
 
@@ -389,7 +390,8 @@ static enum driver_outcome systemd_could_start(struct driver *d)
                    ? driver_fail(ERROR_NOT_READY, STANDBY_UNCHECKED "systemd did not describe %s",
                                  given_name(d))
                    : DRIVER_DONE;
-    return refusal_foresee(d, &manager, &s);
+    enum driver_outcome outcome = refusal_foresee(d, &manager, &s);
+    return outcome == DRIVER_DONE ? unit_check_needs(d, &s) : outcome;
 }
 
 static enum driver_outcome systemd_online(struct driver *d)

@@ -48,6 +48,19 @@ static const struct field {
     {"ActiveEnterTimestampMonotonic", "t", AT(active_enter_us)},
     {"RemainAfterExit", "b", AT(remain_after_exit)},
     {"NeedDaemonReload", "b", AT(need_daemon_reload)},
+    {"User", "s", AT(user)},
+    {"Group", "s", AT(group)},
+    {"DynamicUser", "b", AT(dynamic_user)},
+    {"RootDirectory", "s", AT(root_directory)},
+    {"RootImage", "s", AT(root_image)},
+    {"BindPaths", "a(ssbt)", AT(has_own_mounts)},
+    {"BindReadOnlyPaths", "a(ssbt)", AT(has_own_mounts)},
+    {"MountImages", "a(ssba(ss))", AT(has_own_mounts)},
+    {"ExtensionImages", "a(sba(ss))", AT(has_own_mounts)},
+    {"ExtensionDirectories", "as", AT(extension_directories)},
+    {"ExecSearchPath", "as", AT(exec_search_path)},
+    {"ExecStartPre", COMMANDS, AT(exec_start_pre)},
+    {"ExecStart", COMMANDS, AT(exec_start)},
     {"ExecStop", COMMANDS, AT(exec_stop)},
     {"ExecStopPost", COMMANDS, AT(exec_stop_post)},
     {"KillSignal", "i", AT(kill_signal)},
@@ -93,27 +106,46 @@ static int read_texts(sd_bus_message *reply, struct arena *a, const char ***ret)
 
 /* A command has its path and arguments, whether its failure is ignored, and of its last run four
  * times, the process id, and the code and status of waitid(2). */
-static int read_command(sd_bus_message *reply, struct service_commands *commands)
+static int read_command(sd_bus_message *reply, struct arena *a, struct service_commands *commands)
 {
+    const char *program = "";
     int32_t ignored = 0, status = 0;
     int rc = sd_bus_message_enter_container(reply, 'r', "sasbttttuii");
 
     if (rc >= 0)
-        rc = sd_bus_message_skip(reply, "sas");
+        rc = sd_bus_message_read(reply, "s", &program);
+    if (rc >= 0)
+        rc = sd_bus_message_skip(reply, "as");
     if (rc >= 0)
         rc = sd_bus_message_read(reply, "bttttuii", &ignored, NULL, NULL, NULL, NULL, NULL, NULL,
                                  &status);
+    if (commands->program == NULL && ignored == 0) {
+        commands->program = arena_printf(a, "%s", program);
+        commands->has_optional_before = commands->any;
+    }
     commands->any = true;
     commands->failed |= ignored == 0 && status != 0;
     return rc < 0 ? rc : sd_bus_message_exit_container(reply);
 }
 
-static int read_commands(sd_bus_message *reply, struct service_commands *commands)
+static int read_commands(sd_bus_message *reply, struct arena *a, struct service_commands *commands)
 {
     int rc = sd_bus_message_enter_container(reply, 'a', &COMMANDS[1]);
 
     while (rc >= 0 && sd_bus_message_at_end(reply, false) == 0)
-        rc = read_command(reply, commands);
+        rc = read_command(reply, a, commands);
+    return rc < 0 ? rc : sd_bus_message_exit_container(reply);
+}
+
+/* Skip an array of `item`, and set `*any` unless it is empty. */
+static int note_any(sd_bus_message *reply, const char *item, bool *any)
+{
+    int rc = sd_bus_message_enter_container(reply, 'a', item);
+
+    while (rc >= 0 && sd_bus_message_at_end(reply, false) == 0) {
+        *any = true;
+        rc = sd_bus_message_skip(reply, item);
+    }
     return rc < 0 ? rc : sd_bus_message_exit_container(reply);
 }
 
@@ -127,7 +159,9 @@ static int read_value(sd_bus_message *reply, const char *signature, struct arena
     if (strcmp(signature, "ay") == 0)
         return read_id(reply, to);
     if (strcmp(signature, COMMANDS) == 0)
-        return read_commands(reply, to);
+        return read_commands(reply, a, to);
+    if (signature[0] == 'a')
+        return note_any(reply, signature + 1, to);
     if (strcmp(signature, "s") != 0) /* A number; of a job, its path is passed over. */
         return sd_bus_message_read(reply, signature, to, NULL);
     rc = sd_bus_message_read(reply, "s", &text);

@@ -8,6 +8,8 @@
 struct service_commands {
     bool any;
     bool failed; /* One has failed in its last run, and the unit does not ignore that. */
+    const char *program;      /* Of the first command that must succeed; NULL: there is none. */
+    bool has_optional_before; /* A command that may fail comes before `program`. */
 };
 
 /* Members are named after systemd's properties. No text or list is NULL; lists end with NULL. */
@@ -25,7 +27,11 @@ struct service {
     int32_t kill_signal;
     uint64_t inactive_exit_us, active_enter_us, timeout_stop_us, watchdog_us;
     int remain_after_exit, need_daemon_reload;
-    struct service_commands exec_stop, exec_stop_post;
+    const char *user, *group, *root_directory, *root_image;
+    const char **exec_search_path, **extension_directories;
+    int dynamic_user;
+    bool has_own_mounts; /* BindPaths, MountImages or the like. */
+    struct service_commands exec_start_pre, exec_start, exec_stop, exec_stop_post;
 };
 
 /* Return whether a unit's name has a suffix such as ".scope". */

@@ -5,6 +5,7 @@ import json
 import os
 import re
 import signal
+import zlib
 
 import msgpack
 import pytest
@@ -457,6 +458,33 @@ def test_a_standby_check_finds_a_missing_or_masked_unit(node):
     assert lack("later") == ""
     node.sh("systemctl mask later")
     assert "is masked" in lack("later")
+
+
+@pytest.mark.parametrize("lines, expected", [
+    ("ExecStart=/srv/absent", "the program /srv/absent does not exist"),
+    ("ExecStart=absent", "the program /usr/bin/absent does not exist"),
+    ("ExecStart=/etc/passwd", "the program /etc/passwd is not executable"),
+    ("ExecStartPre=true ExecStart=/usr/sbin/absent", "the program /usr/sbin/absent does not exist"),
+    ("ExecStartPre=/srv/absent ExecStart=true", "the program /srv/absent does not exist"),
+    ("ExecStart=true User=absent", "the user absent does not exist"),
+    ("ExecStart=true Group=absent", "the user group absent does not exist"),
+    ("ExecStartPre=true ExecStart=/srv/made", "unsure=the program /srv/made does not exist"),
+    ("ExecStart=/srv/made [Unit] Wants=srv.mount", "unsure=the program /srv/made does not exist"),
+    ("ExecStartPre=-/srv/absent ExecStart=true User=1 Group=daemon", ""),
+    ("ExecStart=true User=absent DynamicUser=yes", ""),
+    ("ExecStart=/mnt/shared/server", ""),
+    ("ExecStart=/server RootDirectory=/srv", ""),
+    ("ExecStart=/srv/true BindReadOnlyPaths=/bin:/srv", "")])
+def test_a_standby_check_finds_what_a_unit_lacks(node, lines: str, expected: str) -> None:
+    unit = f"lacking{zlib.crc32(lines.encode())}.service"
+    node.write(f"/etc/systemd/system/{unit}", "\n".join(["[Service]", *lines.split(), ""]))
+    for thorough in (True, False):
+        node.path("/tmp/question").write_bytes(msgpack.packb(
+            {"type": "systemd", "dir": "/tmp", "mounts": ["/mnt/shared"], "thorough": thorough,
+             "properties": {"ServiceName": unit}}))
+        lack = node.sh("/usr/local/lib/holdfast/drivers/systemd could-start </tmp/question")
+        is_told = expected and (thorough or not expected.startswith("unsure="))
+        assert lack == (f"{expected}, but {unit} needs it" if is_told else "")
 
 
 def test_a_shutdown_keeps_its_order_whatever_the_units_are_ordered_after():
