@@ -1,12 +1,14 @@
 /* Asks the fence devices of all other nodes for their status.
  *
  * Many devices allow only one session. So nodes that share a device are tested one after the other,
- * and all tests give way as soon as a node is being fenced. */
+ * and all tests give way as soon as a node is being fenced. A node without quorum would not learn
+ * of that, so it tests nothing. */
 #include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "node/fencing/fence.h"
 #include "node/fencing/fence_devices.h"
 #include "node/validate/inspection.h"
+#include "node/views/quorum.h"
 
 enum { RUNNING_MAX = 8, DEVICES_MAX = FENCE_LEVELS_MAX * FENCE_ITEMS_MAX };
 
@@ -23,7 +25,7 @@ struct fencing_check {
     struct inspection *in;
     struct target targets[NODES_MAX];
     unsigned count;
-    bool gives_way;
+    const char *gives_way; /* The reason, as the end of a sentence; NULL: it does not. */
 };
 
 static void on_told(unsigned level, const struct fence_item *item, enum fence_outcome outcome,
@@ -131,15 +133,26 @@ static void start(struct target *t)
         t->work = fence_devices_start(&plan, n);
 }
 
+static const char *reason_to_give_way(const struct inspection *in)
+{
+    const struct view v = api_view(in->validator->api, replica_cluster(in->config->replica));
+
+    for (const struct node *n = NULL; (n = cluster_next_node(v.cluster, n)) != NULL;)
+        if (n->fencing.state == FENCING_UNDER_WAY)
+            return ", because a node is being fenced";
+    return quorum_stands(&v)
+               ? NULL
+               : ", because it has no quorum, and the other nodes may need the device";
+}
+
 static bool step(void *state, uint64_t elapsed_ms)
 {
     struct fencing_check *k = state;
     bool is_done = true;
 
     (void)elapsed_ms;
-    for (const struct node *n = NULL; (n = cluster_next_node(inspection_state(k->in), n)) != NULL;)
-        k->gives_way |= n->fencing.state == FENCING_UNDER_WAY;
-    for (struct target *t = k->targets; !k->gives_way && t < k->targets + k->count; t++) {
+    k->gives_way = reason_to_give_way(k->in);
+    for (struct target *t = k->targets; k->gives_way == NULL && t < k->targets + k->count; t++) {
         if (!t->is_done && t->work == NULL && may_start(k, t))
             start(t);
         is_done &= t->is_done;
@@ -157,12 +170,13 @@ static void end(void *state)
         for (unsigned i = t->answered; !t->is_done && i < t->count; i++) {
             struct validation_finding f = finding_not_checked(t->node, "device", t->devices[i]);
 
-            f.fix = k->gives_way ? "Validate again when the fencing has finished."
-                                 : "Check the device's power and network. If it is only slow, "
-                                   "validate with a longer --timeout.";
+            f.fix = k->gives_way != NULL
+                        ? "Validate again when there is a quorum, and no node is being fenced."
+                        : "Check the device's power and network. If it is only slow, "
+                          "validate with a longer --timeout.";
             findings_add(&k->in->findings, f, "Node %s got no status of %s from fence device %s%s.",
                          k->in->node, t->node, t->devices[i],
-                         k->gives_way ? ", because a node is being fenced" : " in time");
+                         k->gives_way != NULL ? k->gives_way : " in time");
         }
     }
 }

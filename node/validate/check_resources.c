@@ -17,13 +17,15 @@ enum { RUNNING_MAX = 8, VISITS_PER_STEP = 50, TYPES_MS = 3000 };
 struct resources_check {
     struct inspection *in;
     struct standby_config config;
-    bool knows_types, has_ended;
+    bool knows_types;
     uint64_t *ids;
     unsigned count, next;
     struct slot {
         struct resources_check *of;
         struct standby_check *check; /* NULL: this slot is free. */
         uint64_t id;
+        bool is_standby; /* The driver was told that the resource does not run here. */
+        bool is_killed;  /* Its finding has been added. */
     } slots[RUNNING_MAX];
 };
 
@@ -52,6 +54,11 @@ static void add_lack(struct inspection *in, const struct resource *r, const char
         f.fix = "Fix that, unless a dependency of the resource provides it. Only a start on that "
                 "node can show this.";
         verb = "may be unable to start";
+    } else if (skip_prefix(&lack, STANDBY_SKIPPED)) {
+        f.reason = "inconclusive";
+        f.severity = SEVERITY_NOTICE;
+        f.fix = "To test the resource, start it on that node.";
+        verb = "skipped a check of";
     } else if (skip_prefix(&lack, STANDBY_PULLS)) {
         f.reason = "image-missing";
         f.fix = arena_printf(in->a, "Pull or load the image on %s.", in->node);
@@ -148,7 +155,7 @@ static void note_result(struct inspection *in, const struct resource *r, const c
 static const struct resource *vacate(struct slot *slot)
 {
     slot->check = NULL;
-    return slot->of->has_ended ? NULL : cluster_resource(inspection_state(slot->of->in), slot->id);
+    return slot->is_killed ? NULL : cluster_resource(inspection_state(slot->of->in), slot->id);
 }
 
 static void on_checked_without_makers(const char *lack, const struct disk_report *disk, void *data)
@@ -229,8 +236,9 @@ static void check(struct resources_check *k, const struct resource *r, struct sl
         note_result(in, r, lack != NULL ? lack : "");
     } else {
         in->holds++;
-        *slot = (struct slot){
-            k, standby_check_start(&k->config, r, STANDBY_THOROUGH, on_checked, slot), r->id};
+        *slot =
+            (struct slot){.of = k, .id = r->id, .is_standby = !standby_runs_on(r, k->config.self)};
+        slot->check = standby_check_start(&k->config, r, STANDBY_THOROUGH, on_checked, slot);
     }
     arena_release(&a);
 }
@@ -275,6 +283,29 @@ static void *begin(struct inspection *in)
     return k;
 }
 
+static void kill_check(struct slot *slot, const char *lack)
+{
+    const struct resource *r = cluster_resource(inspection_state(slot->of->in), slot->id);
+
+    if (slot->is_killed)
+        return;
+    slot->is_killed = true;
+    standby_check_kill(slot->check);
+    if (r != NULL)
+        add_lack(slot->of->in, r, lack);
+}
+
+/* Invariant: a check lasts at most one step into a start of its resource, because the replica
+ * shows the resource as pending before it is started. The check's agent might hold a lock that the
+ * start needs. */
+static void give_way_to_start(struct slot *slot)
+{
+    const struct resource *r = cluster_resource(inspection_state(slot->of->in), slot->id);
+
+    if (slot->is_standby && r != NULL && standby_runs_on(r, slot->of->config.self))
+        kill_check(slot, STANDBY_UNCHECKED "the resource began to start there");
+}
+
 /* A step starts at most one process, so that the loop stays punctual. */
 static bool step(void *state, uint64_t elapsed_ms)
 {
@@ -283,6 +314,8 @@ static bool step(void *state, uint64_t elapsed_ms)
     bool is_done = k->next == k->count;
 
     for (struct slot *slot = k->slots; slot < k->slots + RUNNING_MAX; slot++) {
+        if (slot->check != NULL)
+            give_way_to_start(slot);
         is_done &= slot->check == NULL;
         idle = slot->check == NULL ? slot : idle;
     }
@@ -302,16 +335,9 @@ static void end(void *state)
     struct resources_check *k = state;
     struct inspection *in = k->in;
 
-    k->has_ended = true;
-    for (const struct slot *slot = k->slots; slot < k->slots + RUNNING_MAX; slot++) {
-        if (slot->check == NULL)
-            continue;
-        const struct resource *r = cluster_resource(inspection_state(in), slot->id);
-
-        standby_check_kill(slot->check);
-        if (r != NULL)
-            add_lack(in, r, STANDBY_UNCHECKED "the validation timed out");
-    }
+    for (struct slot *slot = k->slots; slot < k->slots + RUNNING_MAX; slot++)
+        if (slot->check != NULL)
+            kill_check(slot, STANDBY_UNCHECKED "the validation timed out");
     if (k->next < k->count)
         findings_add(&in->findings, finding_not_checked(in->node, "node", in->node),
                      "Node %s had no time to check %u of %u resources.", in->node,

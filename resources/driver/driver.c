@@ -16,6 +16,7 @@
 #include "base/memory.h"
 #include "net/msgpack.h"
 #include "resources/driver/private.h"
+#include "resources/driver/program.h"
 #include "resources/driver/secrets.h"
 #include "resources/driver/standby_question.h"
 #include "resources/guardian/guardian.h"
@@ -560,6 +561,7 @@ static int answer_standby(struct driver *d, const struct driver_ops *ops)
         errno != EINVAL)
         return 2;
     d->holds = -1;
+    program_share_group();
     d->question = standby_read_question(&d->arena);
     if (d->question == NULL || !take_order(d, d->question, true))
         return 2;

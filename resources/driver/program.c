@@ -21,6 +21,13 @@
 
 enum { PROGRESS_MS = 60000, BUDGET_LOOK_MS = 50 };
 
+static bool shares_group;
+
+void program_share_group(void)
+{
+    shares_group = true;
+}
+
 /* Replace this process by the program, which ends with `parent`. Returns only on failure. */
 static void execute(const struct program *p, pid_t parent)
 {
@@ -41,7 +48,8 @@ static void execute(const struct program *p, pid_t parent)
 
 static _Noreturn void become(const struct program *p, int report, pid_t driver)
 {
-    setpgid(0, 0);
+    if (!shares_group)
+        setpgid(0, 0);
     holds_note_program(GUARDIAN_DRIVER_HOLDS, getpid());
     execute(p, driver);
     int error = errno;

@@ -42,6 +42,9 @@ struct program_result {
 /* The program's output goes straight to the driver's standard error, the resource's log: a daemon
  * that inherits it must be able to write on when the driver is replaced. */
 void program_run(const struct program *p, struct program_result *ret);
+/* Keep all later programs in the driver's process group. For a driver without a guardian, whose
+ * parent kills that group: the programs' children would otherwise outlive the driver. */
+void program_share_group(void);
 /* Replace this process by the program, for control() of struct driver_ops. Only `argv`,
  * `environment` and `user` count. If that fails, log why and return an exit status. */
 int program_become(const struct program *p);

@@ -610,6 +610,10 @@ static enum driver_outcome validate_on_standby(struct driver *d)
         return driver_fail(ERROR_NOT_FOUND, "%s%s", doubt, unread);
     if (check_properties(d) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
+    const char *harm = ocf_validation_harm(&resource);
+    if (harm != NULL && setting("Validate") != 0)
+        return driver_fail(ERROR_NOT_SUPPORTED, STANDBY_SKIPPED "the agent's validate-all could %s",
+                           harm);
     if (is_valid(MIN(setting("MonitorTimeout"), DRIVER_PATIENCE_MS * 4 / 5), &e))
         return DRIVER_DONE;
     if (e.code == ERROR_RESOURCE_CALL_TIMED_OUT)

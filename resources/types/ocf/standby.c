@@ -61,6 +61,23 @@ enum driver_outcome ocf_check_files(struct driver *d)
     return lack == NULL ? DRIVER_DONE : driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND, "%s", lack);
 }
 
+const char *ocf_validation_harm(const struct instance *in)
+{
+    const char *name = in->agent.name, *mode = action_parameter(in, "rep_mode");
+
+    if (strcmp(in->agent.provider, "heartbeat") != 0)
+        return NULL;
+    /* PostgreSQL then cannot start until the agent's start has written the included file. */
+    if (strcmp(name, "pgsql") == 0 && mode[0] != '\0' && strcmp(mode, "none") != 0)
+        return "add an include to postgresql.conf";
+    if (strcmp(name, "rabbitmq-server-ha") == 0)
+        return "replace the Erlang cookie, and change the owner of files";
+    if ((strcmp(name, "anything") == 0 || strcmp(name, "slapd") == 0) &&
+        driver_may_be_provided(in->d, NULL))
+        return "create directories where a dependency may need to put a link";
+    return NULL;
+}
+
 /* Without the socket and the node's directory, the tools can write no attribute. */
 static void isolate_environment(struct driver *d)
 {

@@ -1,4 +1,7 @@
 """A node that could not take over needs attention before it is needed."""
+import os
+import pathlib
+import socket
 import subprocess
 
 import msgpack
@@ -57,6 +60,35 @@ def test_scripts_and_agents_are_checked_without_a_run(tmp_path):
     assert "/dev/absent/lv" in lack(*agent)
     assert "secret file /absent" in lack(*script, secret_files=["/absent"])
     assert not (tmp_path / "ran").exists()
+
+
+@pytest.mark.skipif(not (BUILD / "drivers/vm").exists(), reason="needs libvirt")
+def test_a_silent_libvirtd_does_not_pass_a_validation(tmp_path: pathlib.Path) -> None:
+    vm = ("drivers/vm", "vm", {"Domain": "guest", "StatePath": str(tmp_path),
+                               "Uri": f"qemu+unix:///system?socket={tmp_path}/s"})
+    assert not lack(*vm, node="n1", has_maker=True)
+    assert lack(*vm, node="n1", has_maker=True, thorough=True).startswith("unsure=")
+    with socket.socket(socket.AF_UNIX) as silent:
+        silent.bind(f"{tmp_path}/s")
+        silent.listen()
+        assert lack(*vm, node="n1", thorough=True) == "unchecked=libvirtd does not answer\n"
+
+
+@pytest.mark.skipif(os.geteuid() != 0 or not os.path.exists("/usr/lib/ocf/resource.d/heartbeat"),
+                    reason="needs root and resource-agents")
+def test_a_validation_runs_no_agent_that_would_change_the_node(tmp_path: pathlib.Path) -> None:
+    def answer(agent: str, **properties: str) -> str:
+        return str(lack("drivers/ocf", f"ocf:heartbeat:{agent}", properties, node="n1", group="g",
+                        resource="r", dir=str(tmp_path), thorough=True, has_maker=True))
+
+    (tmp_path / "PG_VERSION").write_text("15\n")
+    (config := tmp_path / "postgresql.conf").touch()
+    pgsql = {"pgdata": str(tmp_path), "pgdba": "root", "pgctl": "/bin/true", "psql": "/bin/true"}
+    assert not answer("pgsql", **pgsql)
+    skipped = [answer("pgsql", **pgsql, rep_mode="slave", master_ip="127.0.0.1"),
+               answer("anything", binfile="/bin/true", logfile=f"{tmp_path}/link/log")]
+    assert (config.read_text(), (tmp_path / "link").exists()) == ("", False)
+    assert all(text.startswith("skipped=") for text in skipped)
 
 
 def test_a_missing_program_needs_attention_until_it_is_installed():

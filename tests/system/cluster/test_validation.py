@@ -5,7 +5,10 @@ tests/machines/types/test_validate.py plants the faults.
 import concurrent.futures
 import contextlib
 import json
+import pathlib
+import subprocess
 import time
+from collections.abc import Iterator
 from typing import Any
 
 import pytest
@@ -17,6 +20,25 @@ long = pytest.mark.skipif(not QUIET, reason="only with HOLDFAST_TEST_LONG")
 ONE_SESSION = """#!/bin/sh
 grep -q action=status || exit 0
 mkdir $0.session && sleep 0.1 && rmdir $0.session
+"""
+# Each action keeps the only session, and leaves a file once it has got it.
+BUSY_DEVICE = """#!/bin/sh
+action=$(sed -n s/^action=//p)
+[ $action = metadata ] || flock $0 sh -c ">$0.$action; while [ -e $0 ]; do sleep 1; done"
+"""
+# The first validate-all on n2 waits for a child, which holds the lock that a start needs.
+SLOW_AGENT = """#!/bin/sh
+own=$OCF_ROOT/$HOLDFAST_NODE
+case $1 in
+meta-data) echo '<resource-agent name="slow"><parameters/>
+    <actions><action name="validate-all" timeout="20s"/></actions></resource-agent>' ;;
+validate-all)
+    [ $HOLDFAST_NODE != n2 ] || [ -e $own.busy ] || flock $own.lock sh -c ">$own.busy; sleep 60"
+    exit 0 ;;
+start) flock -w 20 $own.lock touch $own.runs ;;
+stop) rm -f $own.runs ;;
+monitor) [ -e $own.runs ] || exit 7 ;;
+esac
 """
 
 
@@ -75,3 +97,62 @@ def test_what_does_not_answer_does_not_pass() -> None:
             assert {("not-checked", n, n) for n in ("n2", "n3")} <= problems(running.result())
         answer = wait_for(lambda: (a := validate(c))["findings"][0]["reason"] == "no-quorum" and a)
         assert [n["checked"] for n in answer["nodes"]] == [True, False, False]
+
+
+@pytest.fixture
+def slow(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Cluster]:
+    agent = tmp_path / "resource.d/site/slow"
+    agent.parent.mkdir(parents=True)
+    agent.write_text(SLOW_AGENT)
+    agent.chmod(0o755)
+    monkeypatch.setenv("OCF_ROOT", str(tmp_path))
+    with Cluster(lease_ms=10000) as c:
+        wait_for_reports(c)
+        c.cli("n1", "group", "create", "web")
+        c.cli("n1", "resource", "create", "web/app", "--type", "ocf:site:slow")
+        yield c
+
+
+def test_an_agent_and_its_children_give_way_to_a_start(slow: Cluster,
+                                                       tmp_path: pathlib.Path) -> None:
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        running = pool.submit(validate, slow)
+        wait_for((tmp_path / "n2.busy").exists)
+        slow.cli("n1", "group", "online", "web", "--node", "n2", "--wait")
+        assert (tmp_path / "n2.runs").exists()
+        (text,) = (f["text"] for f in running.result()["findings"] if f["subject"] == "app")
+        # On a slow machine, the agent's time may be over before the start.
+        assert "began to start" in text or not QUIET
+
+
+@long
+def test_a_daemon_stops_in_order_during_its_own_validation(slow: Cluster,
+                                                           tmp_path: pathlib.Path) -> None:
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        pool.submit(slow.cli, "n2", "--timeout", "10", "cluster", "validate", check=False)
+        wait_for((tmp_path / "n2.busy").exists)
+        slow.script("stop", "n2")
+    subprocess.run(["flock", "-w", "20", tmp_path / "n2.lock", "true"], check=True)
+
+
+@pytest.mark.parametrize("cause", ["is being fenced", pytest.param("no quorum", marks=long)])
+def test_a_status_request_gives_way_to_fencing(cause: str) -> None:
+    """A node without quorum would not learn that the others have begun to fence."""
+    with Cluster(lease_ms=10000) as c, concurrent.futures.ThreadPoolExecutor() as pool:
+        wait_for_reports(c)
+        agent = c.dir / "fence_busy"
+        agent.write_text(BUSY_DEVICE)
+        agent.chmod(0o755)
+        c.cli("n1", "fence", "create", "pdu", f"agent={agent}", "FenceTimeout=200000")
+        target = max(c.followers())  # An election would also interrupt the request.
+        c.cli("n1", "fence", "level", target, "1", "pdu")
+        running = pool.submit(validate, c)
+        wait_for(agent.with_suffix(".status").exists)
+        if cause == "no quorum":
+            c.script("kill", "n2")
+            c.script("kill", "n3")
+        else:
+            c.cli("n1", "fence", "node", target)
+            wait_for(agent.with_suffix(".off").exists)
+        texts = [f["text"] for f in running.result()["findings"] if f["subject"] == "pdu"]
+        assert texts and all((cause if QUIET else "because") in text for text in texts)
