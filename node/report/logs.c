@@ -202,6 +202,8 @@ static void add_own_journals(struct collector *c, bool has_log_file)
                                          "SYSLOG_IDENTIFIER=holdfastd",
                                          "+",
                                          "SYSLOG_IDENTIFIER=holdfast-monitor",
+                                         "+",
+                                         "SYSLOG_IDENTIFIER=holdfast-drbd",
                                          NULL};
     static const char *const web[] = {"--unit=holdfast-web.service", NULL};
     struct excerpt e = read_journal(c, "daemon-journal.log", daemon, OWN_LOG_BYTES);

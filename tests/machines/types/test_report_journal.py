@@ -8,7 +8,7 @@ def test_a_report_that_withholds_the_logs_of_services_has_no_syslog_of_theirs() 
     password = f"z{secrets.token_hex(8)}"
     report = "holdfast report --force --output /tmp/report; tar -xOzf /tmp/report"
     with cluster(1) as (n1,):
-        n1.write("/srv/app", "#!/bin/sh\n{ echo app says $PASSWORD; sleep 9999; } | logger\n", 0o755)
+        n1.write("/srv/app", "#!/bin/sh\n{ echo says $PASSWORD; sleep 9999; } | logger\n", 0o755)
         n1.sh(f"""holdfast group create web
             holdfast resource create web/app --type process CommandLine=/srv/app \\
                 Environment=PASSWORD={password}
