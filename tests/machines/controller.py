@@ -78,7 +78,7 @@ class Controller:
             "hosts": "holdfast", "gather_facts": False, "serial": serial, "roles": ["holdfast"]}]))
         done = self.machine.try_run(PLAYBOOK, "/root/play.yml", *options)
         output = done.stdout + done.stderr
-        assert (done.returncode != 0) == fails, output[-3000:]
+        assert (done.returncode != 0) == fails, output[max(output.find("fatal:"), 0):][:5000]
         assert "hf1-" not in output, "a token is shown"
         assert "DEPRECATION" not in output, done.stderr
         recap = re.findall(r"^(\S+) +: ok=\d+ +changed=(\d+) .* failed=(\d+)", output, re.M)
