@@ -1,4 +1,4 @@
-#!/bin/sh
+# shellcheck shell=sh
 # Prints the state of Holdfast on this machine as one JSON object. Changes nothing, and works where
 # Holdfast is not installed.
 set -eu
