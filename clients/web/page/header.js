@@ -63,6 +63,7 @@ export function factsView({ counts, quorum, node, copy }) {
             copy?.as_of_ms && `, ${ago(copy.as_of_ms)}`);
     }
     return counts && [
+        counts.groups === 0 ? h('li', {}, 'No groups') :
         h('li', {}, share(counts.groups_as_wanted, counts.groups, 'group'), ' healthy'),
         h('li', {}, share(counts.nodes_up, counts.nodes, 'node'), ' up'),
         isLive() && riskView(),

@@ -3,7 +3,7 @@ import { actionOf, requestOf } from './actions.js';
 import { path, problemOf, request, sleep } from './api.js';
 import { timeOfDay } from './clock.js';
 import { h } from './dom.js';
-import { button, counted, ended, mark } from './parts.js';
+import { button, counted, ended, mark, prose } from './parts.js';
 import { shown, shownGroup } from './shown.js';
 import { isLive, redraw } from './state.js';
 
@@ -222,5 +222,5 @@ export const outcomesView = () => [...outcomes].map(current).map(
     outcome => h('div.card.outcome', { 'key': outcome.id, 'data-mark': outcome.mark },
         mark(outcome.mark),
         h('div', {}, h('strong', {}, outcome.title), h('p', {}, ended(outcome.text)),
-            outcome.warning && h('p', {}, `Mind: ${ended(outcome.warning)}`)),
+            outcome.warning && h('p', {}, 'Note: ', prose(ended(outcome.warning)))),
         button('Dismiss', () => dismiss(outcome.id), 'link')));

@@ -80,7 +80,7 @@ export const sentence = text => ended(text).replace(
     word => word[0].toUpperCase() + word.slice(1));
 
 /** A command between backquotes. Its quoted words may contain backquotes of their own. */
-const COMMAND = /`((?:holdfast|systemctl|journalctl)(?:\\.|'[^']*'|[^`'\\])*)`/;
+const COMMAND = /`((?:holdfast|systemctl|journalctl|mount -|rm -f )(?:\\.|'[^']*'|[^`'\\])*)`/;
 
 /**
  * Shows a text of the daemon with its commands marked. Other backquotes stay, since they may be
@@ -161,6 +161,6 @@ export function commandLine(verb, name, ...more) {
     const operands = [name || [], more.splice(0, options < 0 ? more.length : options)].flat();
     const words = name.startsWith('-') ? [...more, '--', ...operands] : [...operands, ...more];
 
-    return h('p.command', {}, h('span.unseen', {}, 'The same in a shell: '),
+    return h('p.command', {}, h('small.quiet', {}, 'The same in a shell: '),
         h('code', {}, ['holdfast', verb, ...words.map(quoted)].join(' ')));
 }

@@ -12,7 +12,9 @@ const ABOUT = 'Would this cluster survive a failure? Every node checks its versi
     'network paths, disk and fence devices, and whether it could start each resource. Nothing is ' +
     'started or changed.';
 
-const TITLES = ['Node', 'Version', 'Clock', 'Disk sync', 'Paths', 'Fence devices', 'Resources'];
+const TITLES = [
+    'Node', 'Version', 'Clock offset', 'Disk sync', 'Network paths', 'Fence devices', 'Resources',
+];
 
 /** @type {(ms?: number) => string} */
 const millis = ms => typeof ms === 'number' ? `${ms} ms` : '–';

@@ -22,7 +22,13 @@ import { conditionsView, copiesView, dependenciesView } from './relations.js';
 import { shown, shownGroup } from './shown.js';
 import { typeName } from './types.js';
 import { askedView, askWhyWithTypes, isOld, itemNotes, oldNote, stateWord } from './why.js';
-import { failureView, noticeView, resourceMark, showResource } from './why_resource.js';
+import {
+    failureView,
+    noticeView,
+    pendingView,
+    resourceMark,
+    showResource,
+} from './why_resource.js';
 
 /** @typedef {import('./dom.js').View} View */
 
@@ -87,9 +93,12 @@ function resourcesView(answer, resources) {
     ];
 
     if (resources.length === 0)
-        return h('p.quiet', {}, 'It has no resources.');
+        return h('p', {}, 'It has no resources.');
+    const ordered = resources.some(({ providers }) => providers?.length);
     return [
-        h('h3', {}, 'Resources, in start order'),
+        h('h3', {}, 'Resources', ordered && ', in start order'),
+        !ordered && resources.length > 1 &&
+        h('p.quiet', {}, 'They start at the same time, because none depends on another.'),
         cutTable(['Resource', 'State', 'Type', 'Depends on'], resources, row),
     ];
 }
@@ -102,6 +111,7 @@ function body(answer) {
         return null;
     const { state, owner, placement, nowhere } = group, resources = inStartOrder(group.resources);
     const explained = state === 'Online' || state === 'Failed' || old || group.members;
+    const isNew = state === 'Offline' && group.why?.cause === 'created';
     const moves = !group.set && !group.members;
     return [
         oldNote(answer),
@@ -114,7 +124,9 @@ function body(answer) {
             .includes(item.kind ?? ''),
             group.name),
         !old && [resources.map(failureView), resources.map(noticeView), nextView(group)],
-        !explained && because(`It is ${stateText(state)}`, group.why),
+        !old && resources.map(pendingView),
+        !explained && (isNew ? h('p', {}, 'It has not been started yet.') :
+            because(`It is ${stateText(state)}`, group.why)),
         copiesView(answer, group),
         conditionsView(old ? { ...group, unmet: [] } : group),
         !old && moves && answer.stays &&
@@ -122,10 +134,10 @@ function body(answer) {
         !old && diskGuardsView(resources.map(resource => resource.disk_guard)),
         !old && nowhere?.candidates?.length && h('h3', {}, 'No node can take it'),
         !old && candidateTable(nowhere?.candidates),
+        resourcesView(answer, resources),
         moves && because(`It ${old ? 'was' : 'is'} on ${owner}`, placement?.why),
         moves && candidateTable(placement?.candidates),
         dependenciesView(answer, group),
-        resourcesView(answer, resources),
         askedView(answer),
     ];
 }

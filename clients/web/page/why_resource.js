@@ -51,6 +51,14 @@ export function failureView({ name, state, text, code, verdict, restart_at_ms, r
 export const noticeView = ({ name, notice }) => notice &&
     note(notice.warning ? 'warning' : 'notice', h('strong', {}, name), `: ${ended(notice.text)}`);
 
+/** @type {(resource: Resource) => View} */
+export function pendingView({ name, state, pending_properties }) {
+    const changed = Object.keys(pending_properties ?? {}).join(', ');
+
+    return state === 'Online' && changed && note('warning', h('strong', {}, name),
+        ` still runs with its former settings (${changed}). Restart it to apply the change.`);
+}
+
 /** @type {(resource: Resource, set?: Resource['properties']) => View} */
 function propertiesView(resource, set) {
     const pending = h('span.quiet', {}, ' from the next start');
@@ -83,7 +91,7 @@ function body(answer) {
         h('p', {}, resource.role ? 'Role: ' : 'Promotion: ', ended(resource.role_text)),
         !isOld(answer) && maintenance &&
         note('warning', 'It is in maintenance: Holdfast does not act if it fails.'),
-        !isOld(answer) && noticeView(resource),
+        !isOld(answer) && [noticeView(resource), pendingView(resource)],
         !isOld(answer) && locked &&
         note('busy', 'It is locked: it asks not to be stopped or moved now.'),
         state === 'Failed' && !isOld(answer) ? failureView(resource) :
