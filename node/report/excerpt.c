@@ -68,7 +68,7 @@ static void read_lines(struct excerpt *e, gzFile file, bool is_broken)
 {
     struct bytes line = BYTES_INIT;
     char block[LINE_BYTES_MAX];
-    int len;
+    int len, error;
 
     while ((len = gzread(file, block, sizeof block)) > 0) {
         for (const char *at = block, *end = block + len; at < end;) {
@@ -83,8 +83,9 @@ static void read_lines(struct excerpt *e, gzFile file, bool is_broken)
             at = newline + 1;
         }
     }
+    gzerror(file, &error); /* gzread() does not fail for a truncated file. */
     if (line.len > 0)
-        take_line(e, &line, is_broken || e->ends_cut);
+        take_line(e, &line, is_broken || e->ends_cut || error != Z_OK);
     bytes_release(&line);
 }
 
@@ -107,4 +108,49 @@ int excerpt_read(struct excerpt *e, int fd)
     gzerror(file, &error);
     gzclose(file);
     return error == Z_OK ? 0 : EIO;
+}
+
+/* ---------------------------------------------------------------- the journal */
+
+static void take_entry(struct excerpt *e, const uint8_t *at, const uint8_t *end)
+{
+    struct bytes line = BYTES_INIT;
+
+    while (at < end) {
+        const uint8_t *newline = memchr(at, '\n', (size_t)(end - at));
+
+        bytes_append(&line, at, (size_t)((newline != NULL ? newline : end) - at));
+        take_line(e, &line, newline == NULL);
+        at = newline != NULL ? newline + 1 : end;
+    }
+    bytes_release(&line);
+}
+
+/* journalctl indents the further lines of an entry. */
+static bool begins_entry(const struct bytes *text, size_t at)
+{
+    return at == 0 || (text->data[at - 1] == '\n' && text->data[at] != ' ');
+}
+
+bool excerpt_read_reversed(struct excerpt *e, int fd)
+{
+    size_t enough = 2 * e->bytes_max + LINE_BYTES_MAX; /* Not all that is read is kept. */
+    struct bytes text = BYTES_INIT;
+    ssize_t len;
+
+    while (text.len < enough &&
+           (len = read(fd, bytes_reserve(&text, LINE_BYTES_MAX), LINE_BYTES_MAX)) > 0)
+        text.len += (size_t)len;
+    close(fd);
+    for (size_t end = text.len, at = end; at-- > 0;) {
+        if (begins_entry(&text, at)) {
+            take_entry(e, text.data + at, text.data + end);
+            end = at;
+        }
+    }
+    drop_oldest(e);
+    bool is_full = text.len >= enough;
+    e->is_cut |= is_full;
+    bytes_release(&text);
+    return is_full;
 }

@@ -23,5 +23,8 @@ struct excerpt {
 /* Add the lines of `fd`, plain or gzip, and close it. A line without a time stamp, such as the
  * message of a crash, is kept unless the stamps around it exclude it. Returns 0 or an errno. */
 int excerpt_read(struct excerpt *e, int fd);
+/* Fill an empty excerpt from the output of `journalctl --reverse`, and close `fd`. Returns whether
+ * it stopped reading because the excerpt is full. */
+bool excerpt_read_reversed(struct excerpt *e, int fd);
 
 #endif

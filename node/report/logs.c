@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -117,8 +118,8 @@ static void add_service_log(struct collector *c, const char *path, size_t bytes_
 
 /* ---------------------------------------------------------------- the journal */
 
-/* Read the entries of all boots that fit `matches`, which ends with NULL. Returns the exit status
- * of journalctl, or -1. */
+/* Read the entries of all boots that fit `matches`, which ends with NULL. The newest come first,
+ * since a busy unit has more than journalctl can print in time. Returns its exit status, or -1. */
 static int run_journalctl(struct collector *c, const char *const matches[], struct excerpt *e)
 {
     const char *args[24] = {"journalctl",
@@ -126,6 +127,8 @@ static int run_journalctl(struct collector *c, const char *const matches[], stru
                             "--no-pager",
                             "--all",
                             "--utc",
+                            "--reverse",
+                            "--namespace=*",
                             "--output=short-iso-precise",
                             arena_printf(&c->arena, "--since=@%" PRIu64, c->since_ms / 1000)};
     int ends[2], status = -1;
@@ -134,7 +137,8 @@ static int run_journalctl(struct collector *c, const char *const matches[], stru
     while (args[count] != NULL)
         count++;
     if (c->until_ms != UINT64_MAX)
-        args[count++] = arena_printf(&c->arena, "--until=@%" PRIu64, c->until_ms / 1000 + 1);
+        args[count++] = arena_printf(&c->arena, "--until=@%" PRIu64 ".%03u999", c->until_ms / 1000,
+                                     (unsigned)(c->until_ms % 1000));
     while (*matches != NULL)
         args[count++] = *matches++;
     if (pipe2(ends, O_CLOEXEC) != 0)
@@ -147,10 +151,14 @@ static int run_journalctl(struct collector *c, const char *const matches[], stru
         _exit(NOT_INSTALLED);
     }
     close(ends[1]);
-    e->ends_cut = true;
-    excerpt_read(e, ends[0]);
-    return pid > 0 && waitpid(pid, &status, 0) == pid && WIFEXITED(status) ? WEXITSTATUS(status)
-                                                                           : -1;
+    bool is_full = excerpt_read_reversed(e, ends[0]);
+    if (pid > 0 && is_full)
+        kill(pid, SIGKILL);
+    if (pid < 0 || waitpid(pid, &status, 0) != pid)
+        return -1;
+    if (is_full)
+        return 0;
+    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
 /* holdfast-web logs "alerts: ID STATE: PROGRAM FAILURE: OUTPUT". An alert program has its passwords

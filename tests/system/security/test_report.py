@@ -47,7 +47,7 @@ JOURNALCTL = """#!/bin/sh
 case $* in
 *holdfast-web*) cat "$0.web" ;;
 *holdfastd.service*) echo "the journal of the daemon" ;;
-*--unit=shop*) cat "$0.shop" ;;
+*--unit=shop*) cat "$0.shop"; [ ! -e "$0.endless" ] || exec yes older ;;
 esac
 """
 JOURNALD = "/lib/systemd/systemd-journald"
@@ -271,6 +271,24 @@ def test_cuts_are_listed_and_show_no_part_of_a_secret(site: Site) -> None:
     assert r.files["nodes/n3/services/cut.log"].replace("*", "").split() == ["first", "end"]
 
 
+def test_a_journal_that_is_too_long_to_read_keeps_its_newest_lines(site: Site) -> None:
+    switch = site.write("bin/journalctl.endless", "")
+    r = site.report()
+    switch.unlink()
+    assert r.missing == {(n, "size-limit", "units/shop.log") for n in r.nodes}
+    assert r.files["nodes/n1/units/shop.log"].endswith("older\nthe unit says ********\n")
+
+
+def test_a_half_compressed_log_shows_no_part_of_a_secret(site: Site) -> None:
+    log, secret = site.home("n3") / "monitor.log.1.gz", site.planted["secret"].encode()
+    whole = gzip.compress(b"first\nsays " + secret, compresslevel=0)
+    log.write_bytes(whole[:whole.index(secret) + 9])
+    r = site.report()
+    log.unlink()
+    assert r.missing == {("n3", "unreadable", str(log))}
+    assert r.files["nodes/n3/monitor.log"].startswith("first\n********\n")
+
+
 def test_logs_whose_secrets_are_unknown_are_withheld(site: Site) -> None:
     prints = site.home("n1") / "resources/.db.log.fp"
     aside = prints.rename(prints.with_name("aside"))
@@ -315,6 +333,7 @@ def test_callers_take_turns_and_never_share_a_part(site: Site) -> None:
             part.extend(piece["data"])
             return bool(piece["done"])
 
+        site.report()  # Nodes connect to each other on demand.
         read_on()
         for caller, offset, code in ((2, 0, BUSY), (2, 1, NOT_FOUND), (1, 2**40, NOT_FOUND)):
             with pytest.raises(Refused) as refused:
