@@ -17,11 +17,12 @@ from levels import old_cluster, restart
 pytestmark = pytest.mark.xdist_group("balanced-login")
 KEY = "Holdfast\\Web\\Sessions"
 SETTINGS = {"anonymous": None, "recheck_s": 0}
+TIMES = {"election_ms": 2000}  # A login during a chance election would hold on one node only.
 
 
 @pytest.fixture(scope="module")
 def cluster() -> Iterator[WebCluster]:
-    with WebCluster(3, SETTINGS) as made:
+    with WebCluster(3, SETTINGS, times=TIMES) as made:
         yield made
 
 
@@ -135,7 +136,7 @@ def test_each_node_checks_its_own_account(cluster: WebCluster, tmp_path: pathlib
 
 
 def test_a_login_outlasts_its_node_and_the_quorum() -> None:
-    with WebCluster(3, SETTINGS, lease_ms=None) as cluster, \
+    with WebCluster(3, SETTINGS, times=TIMES) as cluster, \
             Balancer([cluster.web(node) for node in cluster.names]) as balancer:
         first, second, third = balancer.webs
         secret = token(cluster, "ops")
