@@ -436,6 +436,11 @@ void serve_own_validate(const struct request *r)
     validate_node(r);
 }
 
+void serve_fence_turn(const struct request *r)
+{
+    validate_fence_turn(r);
+}
+
 void serve_clock(const struct request *r)
 {
     struct bytes result = BYTES_INIT;

@@ -1,22 +1,41 @@
 /* Asks the fence devices of all other nodes for their status.
  *
  * Many devices allow only one session. So nodes that share a device are tested one after the other,
- * and all tests give way as soon as a node is being fenced. A node without quorum would not learn
- * of that, so it tests nothing. */
+ * validations take turns (fence_turn.h), and all tests give way as soon as a node is being fenced.
+ * A node without quorum would not learn of that, so it tests nothing. It waits for one lease, which
+ * outlasts an election. */
 #include "base/format/shell_quote.h"
 #include "base/text.h"
+#include "node/config/config.h"
 #include "node/fencing/fence.h"
 #include "node/fencing/fence_devices.h"
 #include "node/validate/inspection.h"
 #include "node/views/quorum.h"
 
-enum { RUNNING_MAX = 8, DEVICES_MAX = FENCE_LEVELS_MAX * FENCE_ITEMS_MAX };
+enum { RUNNING_MAX = 8, LONG_WAIT_MS = 1000, DEVICES_MAX = FENCE_LEVELS_MAX * FENCE_ITEMS_MAX };
+
+/* Why a device has no result. */
+struct obstacle {
+    const char *sentence_end, *fix;
+};
+static const struct obstacle slow_device = {
+    " in time",
+    "Check the device's power and network. If it is only slow, validate with a longer --timeout."};
+static const struct obstacle fencing = {", because a node is being fenced",
+                                        "Validate again when the fencing has finished."};
+static const struct obstacle no_quorum = {
+    ", because it has no quorum, and the other nodes may need the device",
+    "Validate again when there is a quorum."};
+static const struct obstacle no_turn = {
+    ", because it had to wait for another validation, or for the leader",
+    "Validate again, or with a longer --timeout."};
 
 struct target {
     struct inspection *in;
     uint32_t id;
     const char *node, *devices[DEVICES_MAX];
     unsigned count, answered;
+    unsigned repeats;           /* Coming answers that were counted before an interruption. */
     struct fence_devices *work; /* NULL: it has not begun, or is done. */
     bool is_done;
 };
@@ -25,7 +44,10 @@ struct fencing_check {
     struct inspection *in;
     struct target targets[NODES_MAX];
     unsigned count;
-    const char *gives_way; /* The reason, as the end of a sentence; NULL: it does not. */
+    struct fence_turn *turn;
+    uint64_t quorate_ms; /* The elapsed time when there last was a quorum. */
+    uint64_t waited_ms;  /* The elapsed time when the tests last had to wait. */
+    const struct obstacle *obstacle;
 };
 
 static void on_told(unsigned level, const struct fence_item *item, enum fence_outcome outcome,
@@ -46,6 +68,10 @@ static void on_told(unsigned level, const struct fence_item *item, enum fence_ou
                             shell_operand(t->node).text, in->node)};
 
     (void)level;
+    if (t->repeats > 0) {
+        t->repeats--;
+        return;
+    }
     t->answered++;
     in->fence_devices++;
     if (outcome == FENCE_FAILED || outcome == FENCE_TIMEOUT) {
@@ -91,6 +117,8 @@ static void *begin(struct inspection *in)
     struct fencing_check *k = arena_alloc(in->a, sizeof *k);
 
     k->in = in;
+    k->turn = fence_turn_begin(in);
+    k->obstacle = &slow_device;
     for (const struct node *n = NULL; (n = cluster_next_node(inspection_state(in), n)) != NULL;)
         if (n->id != in->config->self && n->fence_levels.len > 0)
             add_target(k, n);
@@ -129,20 +157,32 @@ static void start(struct target *t)
                                             .data = t};
 
     t->is_done = n == NULL;
+    t->repeats = t->answered;
     if (n != NULL)
         t->work = fence_devices_start(&plan, n);
 }
 
-static const char *reason_to_give_way(const struct inspection *in)
+static void cancel_all(struct fencing_check *k)
 {
-    const struct view v = api_view(in->validator->api, replica_cluster(in->config->replica));
+    for (struct target *t = k->targets; t < k->targets + k->count; t++) {
+        if (t->work != NULL)
+            fence_devices_cancel(t->work);
+        t->work = NULL;
+    }
+}
+
+/* Returns NULL if the devices may be used now. */
+static const struct obstacle *find_obstacle(const struct fencing_check *k)
+{
+    const struct view v = api_view(k->in->validator->api, replica_cluster(k->in->config->replica));
 
     for (const struct node *n = NULL; (n = cluster_next_node(v.cluster, n)) != NULL;)
-        if (n->fencing.state == FENCING_UNDER_WAY)
-            return ", because a node is being fenced";
-    return quorum_stands(&v)
-               ? NULL
-               : ", because it has no quorum, and the other nodes may need the device";
+        if (n->fencing.state == FENCING_UNDER_WAY ||
+            (n->fencing.state == FENCING_CONFIRMED && n->fencing.power_on))
+            return &fencing;
+    if (!quorum_stands(&v))
+        return &no_quorum;
+    return fence_turn_claim(k->turn) ? NULL : &no_turn;
 }
 
 static bool step(void *state, uint64_t elapsed_ms)
@@ -150,9 +190,17 @@ static bool step(void *state, uint64_t elapsed_ms)
     struct fencing_check *k = state;
     bool is_done = true;
 
-    (void)elapsed_ms;
-    k->gives_way = reason_to_give_way(k->in);
-    for (struct target *t = k->targets; k->gives_way == NULL && t < k->targets + k->count; t++) {
+    k->obstacle = find_obstacle(k);
+    if (k->obstacle != &no_quorum)
+        k->quorate_ms = elapsed_ms;
+    if (k->obstacle != NULL) {
+        cancel_all(k);
+        k->waited_ms = elapsed_ms;
+        return k->obstacle == &fencing ||
+               elapsed_ms - k->quorate_ms > k->in->config->file->timing.lease_ms;
+    }
+    k->obstacle = k->waited_ms >= LONG_WAIT_MS ? &no_turn : &slow_device;
+    for (struct target *t = k->targets; t < k->targets + k->count; t++) {
         if (!t->is_done && t->work == NULL && may_start(k, t))
             start(t);
         is_done &= t->is_done;
@@ -162,21 +210,17 @@ static bool step(void *state, uint64_t elapsed_ms)
 
 static void end(void *state)
 {
-    const struct fencing_check *k = state;
+    struct fencing_check *k = state;
 
+    cancel_all(k);
+    fence_turn_end(k->turn);
     for (const struct target *t = k->targets; t < k->targets + k->count; t++) {
-        if (t->work != NULL)
-            fence_devices_cancel(t->work);
         for (unsigned i = t->answered; !t->is_done && i < t->count; i++) {
             struct validation_finding f = finding_not_checked(t->node, "device", t->devices[i]);
 
-            f.fix = k->gives_way != NULL
-                        ? "Validate again when there is a quorum, and no node is being fenced."
-                        : "Check the device's power and network. If it is only slow, "
-                          "validate with a longer --timeout.";
+            f.fix = k->obstacle->fix;
             findings_add(&k->in->findings, f, "Node %s got no status of %s from fence device %s%s.",
-                         k->in->node, t->node, t->devices[i],
-                         k->gives_way != NULL ? k->gives_way : " in time");
+                         k->in->node, t->node, t->devices[i], k->obstacle->sentence_end);
         }
     }
 }

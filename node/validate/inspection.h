@@ -5,6 +5,7 @@
 
 #include "node/inventory/lacks.h"
 #include "node/server/server.h"
+#include "node/validate/fence_turn.h"
 #include "node/validate/findings.h"
 
 enum { VALIDATE_STEP_MS = 5, VALIDATIONS_MAX = 4 };
@@ -14,6 +15,8 @@ struct validator {
     struct inspection *inspections;
     struct probe *probes;
     unsigned rounds;
+    struct fence_queue fence_queue;
+    uint64_t last_claim; /* Numbers this node's claims in the leader's queue. */
 };
 
 /* Do what peer.validate with `params` asks for. `done` is called once: with the encoded answer, or

@@ -151,7 +151,8 @@ static void ask(struct question *q, unsigned shares)
     bool is_own = q->node->id == a->config.self;
 
     q->tried_ms = q->tried_ms != 0 ? q->tried_ms : now_ms;
-    if (a->closing || now_ms >= q->round->until_ms || now_ms - q->tried_ms >= DIAL_MS) {
+    if (a->closing || rpc_request_conn(q->round->rpc) == NULL || now_ms >= q->round->until_ms ||
+        now_ms - q->tried_ms >= DIAL_MS) {
         give_up(q, ERROR_TIMEOUT);
         return;
     }

@@ -20,7 +20,8 @@ struct validator *validator_open(struct api *a);
 void validator_close(struct validator *v);
 void validator_free(struct validator *v); /* Once the loop has run. */
 
-void validate_cluster(const struct request *r); /* cluster.validate */
-void validate_node(const struct request *r);    /* peer.validate */
+void validate_cluster(const struct request *r);    /* cluster.validate */
+void validate_node(const struct request *r);       /* peer.validate */
+void validate_fence_turn(const struct request *r); /* peer.fence_turn */
 
 #endif

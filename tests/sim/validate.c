@@ -28,3 +28,8 @@ void validate_node(const struct request *r)
 {
     validate_cluster(r);
 }
+
+void validate_fence_turn(const struct request *r)
+{
+    validate_cluster(r);
+}

@@ -9,6 +9,7 @@ import pytest
 from faults.control import Control
 from hosts import DATA, ROOMY_LEASE_MS, Host, cluster, wait_for
 from paths import BIN, TOP
+from validation import undisturbed
 
 Found = set[tuple[str, str, str]]  # Reason, node and subject.
 
@@ -29,7 +30,7 @@ UNIT = "/etc/systemd/system/app.service"
 DAEMON = "/usr/local/sbin/holdfastd"
 
 
-def validate(host: Host) -> Any:
+def validate_once(host: Host) -> Any:
     done = host.machine.try_run("holdfast", "--json", "cluster", "validate")
     answer = json.loads(done.stdout)
     assert done.returncode == (0 if answer["ok"] else 1)
@@ -37,8 +38,12 @@ def validate(host: Host) -> Any:
     return answer
 
 
-def found(host: Host, words: str = "") -> Found:
-    findings = validate(host)["findings"]
+def validate(host: Host, *planted: tuple[str, str]) -> Any:
+    return undisturbed(lambda: validate_once(host), *planted)
+
+
+def found(host: Host, words: str = "", *planted: tuple[str, str]) -> Found:
+    findings = validate(host, *planted)["findings"]
     print(*findings, sep="\n")
     assert words in " ".join(finding["text"] for finding in findings)
     return {(f["reason"], f["node"], f["subject"]) for f in findings}
@@ -174,7 +179,7 @@ def test_a_blocked_path_of_the_second_network(site: list[Host]) -> None:
         nft 'add chain inet cut out {{ type filter hook output priority 0; }}'
         nft add rule inet cut out oifname eth1 tcp dport 7400 drop
         nft add rule inet cut out ip daddr {n3.address} udp dport 7400 drop""")
-    seen = found(n1)
+    seen = found(n1, "", ("udp-blocked", "n3"))
     n2.heal()
     assert seen == {("path-blocked", "n2", "n1"), ("path-blocked", "n2", "n3"),
                     ("udp-blocked", "n2", "n3")}
@@ -193,9 +198,9 @@ def test_a_name_that_is_missing_or_wrong(site: list[Host], edit: str) -> None:
 def test_a_slow_disk(site: list[Host]) -> None:
     n1, n2, _ = site
     Control(n2.path("/etc/faults")).disk("slow", ROOMY_LEASE_MS // 8 + 10)
-    seen = found(n1)
+    wait_for(lambda: [(f["node"], f["subject"]) for f in validate_once(n1)["findings"]
+                      if f["reason"] == "disk-slow"] == [("n2", DATA)], "only that disk is slow")
     Control(n2.path("/etc/faults")).disk("ok")
-    assert {f for f in seen if f[0] == "disk-slow"} == {("disk-slow", "n2", DATA)}
     wait_for(lambda: not found(n1), "the Raft log has caught up")
 
 

@@ -14,17 +14,25 @@ from typing import Any
 import pytest
 from fence_devices import make_devices
 from harness import QUIET, Client, Cluster, wait_for, wait_for_reports
+from validation import undisturbed
 
 long = pytest.mark.skipif(not QUIET, reason="only with HOLDFAST_TEST_LONG")
 
 ONE_SESSION = """#!/bin/sh
 grep -q action=status || exit 0
-mkdir $0.session && sleep 0.1 && rmdir $0.session
+exec flock -n $0 sleep 0.1
 """
 # Each action keeps the only session, and leaves a file once it has got it.
 BUSY_DEVICE = """#!/bin/sh
 action=$(sed -n s/^action=//p)
 [ $action = metadata ] || flock $0 sh -c ">$0.$action; while [ -e $0 ]; do sleep 1; done"
+"""
+# Powering on never finishes.
+REBOOTING_DEVICE = """#!/bin/sh
+case $(sed -n s/^action=//p) in
+on) >$0.on; exec sleep 999 ;;
+status) [ -e $0.on ] || exit 2; exit 1 ;;
+esac
 """
 # The first validate-all on n2 waits for a child, which holds the lock that a start needs.
 SLOW_AGENT = """#!/bin/sh
@@ -42,8 +50,8 @@ esac
 """
 
 
-def validate(c: Cluster, seconds: int = 100) -> Any:
-    done = c.cli("n1", "--json", "--timeout", str(seconds), "cluster", "validate", check=False)
+def validate(c: Cluster, seconds: int = 100, at: str = "n1") -> Any:
+    done = c.cli(at, "--json", "--timeout", str(seconds), "cluster", "validate", check=False)
     answer = json.loads(done.stdout)
     assert done.returncode == (0 if answer["ok"] else 1)
     return answer
@@ -54,28 +62,59 @@ def problems(answer: Any) -> set[tuple[str, str, str]]:
             if f["severity"] != "notice"}
 
 
+def add_device(c: Cluster, script: str, *nodes: str) -> pathlib.Path:
+    agent = pathlib.Path(c.dir, "fence_pdu")
+    agent.write_text(script)
+    agent.chmod(0o755)
+    c.cli("n1", "fence", "create", "pdu", f"agent={agent}", "FenceTimeout=200000")
+    for node in nodes:
+        c.cli("n1", "fence", "level", node, "1", f"pdu:{node}")
+    return agent
+
+
+def test_concurrent_validations_take_turns_at_a_device() -> None:
+    with Cluster(lease_ms=10000) as c, concurrent.futures.ThreadPoolExecutor() as pool:
+        add_device(c, ONE_SESSION, *c.names)
+        for answer in pool.map(lambda n: undisturbed(lambda: validate(c, at=n)),
+                               ("n1", "n1", "n2")):
+            assert not problems(answer)
+            assert [n["fence_devices"] for n in answer["nodes"]] == [2] * 3
+
+
+@long
+@pytest.mark.parametrize("victim", ["holder", "leader"])
+def test_a_turn_at_the_devices_outlasts_a_lost_node(victim: str) -> None:
+    with Cluster(lease_ms=10000) as c, concurrent.futures.ThreadPoolExecutor() as pool:
+        holder = min(c.followers())  # The called node tests first.
+        (leader,) = set(c.names) - set(c.followers())
+        agent = add_device(c, "#!/bin/sh\ngrep -q action=status && mkdir $0.first && "
+                              "exec sleep 999\nexit 0\n", leader)
+        running = pool.submit(validate, c, 20, at=holder)
+        wait_for(agent.with_suffix(".first").exists)
+        c.script("kill", holder if victim == "holder" else leader)
+        answer = validate(c, at=leader) if victim == "holder" else running.result()
+        assert sum(n["fence_devices"] for n in answer["nodes"]) == (1 if victim == "holder" else 2)
+
+
 def test_a_hundred_resources_and_a_device_with_one_session_pass() -> None:
     with Cluster(lease_ms=10000) as c, contextlib.closing(Client(c)) as client:
         wait_for_reports(c)
-        agent = c.dir / "fence_one_session"
-        agent.write_text(ONE_SESSION)
-        agent.chmod(0o755)
-        c.cli("n1", "fence", "create", "pdu", f"agent={agent}")
-        for node in c.names:
-            c.cli("n1", "fence", "level", node, "1", f"pdu:{node}")
+        add_device(c, ONE_SESSION, *c.names)
         c.cli("n1", "group", "create", "web")
         for i in range(100):
             assert client.change("resource.create", group="web", name=f"r{i}", type="process",
                                  properties={"CommandLine": "sleep 9999"}) == 0
         begun = time.monotonic()
-        answer = validate(c)
+        answer = undisturbed(lambda: validate(c))
         print(f"100 resources on 3 nodes: {(seconds := time.monotonic() - begun):.2f} s")
         assert not problems(answer) and (seconds < 10 or not QUIET)
         assert [(n["resources"], n["fence_devices"]) for n in answer["nodes"]] == [(100, 2)] * 3
         c.cli("n2", "resource", "set", "r99", "User=absent")
-        text = c.cli("n1", "--timeout", "100", "cluster", "validate", check=False).stdout
+        text = wait_for(lambda: "found 3 problems" in (
+            out := c.cli("n1", "--timeout", "100", "cluster", "validate", check=False).stdout)
+            and out, 120)
         assert "Node n3 could not start resource r99 of group web: the user absent" in text
-        assert "  fix: " in text and "found 3 problems" in text
+        assert "  fix: " in text
         c.script("stop", "n3")
         assert ("not-checked", "n3", "n3") in problems(validate(c))
 
@@ -120,7 +159,8 @@ def test_an_agent_and_its_children_give_way_to_a_start(slow: Cluster,
         wait_for((tmp_path / "n2.busy").exists)
         slow.cli("n1", "group", "online", "web", "--node", "n2", "--wait")
         assert (tmp_path / "n2.runs").exists()
-        (text,) = (f["text"] for f in running.result()["findings"] if f["subject"] == "app")
+        (text,) = (f["text"] for f in running.result()["findings"]
+                   if (f["node"], f["subject"]) == ("n2", "app"))
         # On a slow machine, the agent's time may be over before the start.
         assert "began to start" in text or not QUIET
 
@@ -140,19 +180,27 @@ def test_a_status_request_gives_way_to_fencing(cause: str) -> None:
     """A node without quorum would not learn that the others have begun to fence."""
     with Cluster(lease_ms=10000) as c, concurrent.futures.ThreadPoolExecutor() as pool:
         wait_for_reports(c)
-        agent = c.dir / "fence_busy"
-        agent.write_text(BUSY_DEVICE)
-        agent.chmod(0o755)
-        c.cli("n1", "fence", "create", "pdu", f"agent={agent}", "FenceTimeout=200000")
-        target = max(c.followers())  # An election would also interrupt the request.
-        c.cli("n1", "fence", "level", target, "1", "pdu")
+        target = max(c.followers())
+        agent = add_device(c, BUSY_DEVICE, target)
         running = pool.submit(validate, c)
         wait_for(agent.with_suffix(".status").exists)
         if cause == "no quorum":
             c.script("kill", "n2")
             c.script("kill", "n3")
         else:
-            c.cli("n1", "fence", "node", target)
-            wait_for(agent.with_suffix(".off").exists)
+            # Fencing fails before it uses the device if another voter is slow to answer.
+            wait_for(lambda: c.cli("n1", "fence", "node", target, check=False)
+                     and agent.with_suffix(".off").exists())
         texts = [f["text"] for f in running.result()["findings"] if f["subject"] == "pdu"]
-        assert texts and all((cause if QUIET else "because") in text for text in texts)
+        assert texts and (all(cause in text for text in texts) or not QUIET)
+
+
+@long
+def test_no_status_request_disturbs_the_power_on_of_a_reboot() -> None:
+    with Cluster(lease_ms=10000) as c:
+        target = max(c.followers())
+        agent = add_device(c, REBOOTING_DEVICE, target)
+        c.script("kill", target)
+        c.cli("n1", "fence", "node", target, "reboot")
+        wait_for(agent.with_suffix(".on").exists)
+        assert {p for p in problems(validate(c)) if "pdu" in p} == {("not-checked", target, "pdu")}

@@ -1,0 +1,137 @@
+#include "node/validate/fence_turn.h"
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "consensus/consensus.h"
+#include "net/msgpack.h"
+#include "node/peers/peers.h"
+#include "node/validate/inspection.h"
+#include "node/validate/validate.h"
+
+enum { REPEAT_MS = 100, HELD_MS = 4000, EXPIRY_MS = 5000 };
+
+/* ----------------------------------------------------------------- the leader */
+
+/* Add, renew or withdraw a claim. Returns whether it is the oldest. */
+static bool queue_update(struct fence_queue *q, uint64_t node, uint64_t number, bool is_done)
+{
+    uint64_t now_ms = clock_boot_ms();
+    const struct fence_claim claim = {node, number, is_done ? 0 : now_ms + EXPIRY_MS};
+    bool is_new = !is_done;
+    unsigned kept = 0;
+
+    for (struct fence_claim *c = q->claims; c < q->claims + q->count; c++) {
+        if (c->node == node && c->number == number) {
+            *c = claim;
+            is_new = false;
+        }
+        if (c->until_ms > now_ms)
+            q->claims[kept++] = *c;
+    }
+    if (is_new && kept < FENCE_CLAIMS_MAX)
+        q->claims[kept++] = claim;
+    q->count = kept;
+    return kept > 0 && q->claims[0].node == node && q->claims[0].number == number;
+}
+
+void validate_fence_turn(const struct request *r)
+{
+    struct bytes answer = BYTES_INIT;
+    struct msgpack_sink m;
+    bool is_oldest =
+        queue_update(&r->api->validator->fence_queue, value_number(r->params, "node"),
+                     value_number(r->params, "number"), value_is_true(r->params, "done"));
+
+    msgpack_sink_init(&m, &answer);
+    sink_map(&m.sink, 1);
+    sink_kv_bool(&m.sink, "granted", is_oldest && consensus_is_leader(r->api->consensus));
+    rpc_reply(r->rpc, &answer);
+    bytes_release(&answer);
+}
+
+/* -------------------------------------------------------------- an inspection */
+
+struct fence_turn {
+    struct inspection *in;
+    uint64_t number;
+    uint32_t leader; /* The node that was last asked, in `term`; 0: none. */
+    uint64_t term, asked_ms, held_until_ms;
+    bool is_asking, is_done;
+};
+
+static bool ask_own_queue(const struct fence_turn *t)
+{
+    return queue_update(&t->in->validator->fence_queue, t->in->config->self, t->number, t->is_done);
+}
+
+static void note_answer(struct fence_turn *t, bool is_granted)
+{
+    t->held_until_ms = is_granted ? t->asked_ms + HELD_MS : 0;
+}
+
+static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+{
+    struct fence_turn *t = data;
+
+    (void)message;
+    t->is_asking = false;
+    if (code == 0)
+        note_answer(t, value_is_true(result, "granted"));
+    else if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 3): such a leader has no queue. */
+        note_answer(t, ask_own_queue(t));
+    inspection_drop(t->in);
+}
+
+static void ask(struct fence_turn *t)
+{
+    const struct api_config *config = t->in->config;
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+
+    t->asked_ms = clock_boot_ms();
+    if (t->leader == config->self) {
+        note_answer(t, ask_own_queue(t));
+        return;
+    }
+    struct rpc_conn *conn = t->leader != 0 ? peers_get(config->peers, t->leader) : NULL;
+    if (conn == NULL)
+        return;
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, 3);
+    sink_kv_uint(&m.sink, "node", config->self);
+    sink_kv_uint(&m.sink, "number", t->number);
+    sink_kv_bool(&m.sink, "done", t->is_done);
+    t->is_asking = true;
+    t->in->holds++;
+    rpc_call(conn, "peer.fence_turn", &params, HELD_MS, on_answer, t);
+    bytes_release(&params);
+}
+
+struct fence_turn *fence_turn_begin(struct inspection *in)
+{
+    struct fence_turn *t = arena_alloc(in->a, sizeof *t);
+
+    *t = (struct fence_turn){.in = in, .number = ++in->validator->last_claim};
+    return t;
+}
+
+bool fence_turn_claim(struct fence_turn *t)
+{
+    const struct consensus *consensus = t->in->validator->api->consensus;
+    uint64_t now_ms = clock_boot_ms(), term = consensus_term(consensus);
+
+    if (t->term != term)
+        t->held_until_ms = 0;
+    if (!t->is_asking && now_ms - t->asked_ms >= REPEAT_MS) {
+        t->leader = consensus_leader(consensus);
+        t->term = term;
+        ask(t);
+    }
+    return now_ms < t->held_until_ms;
+}
+
+void fence_turn_end(struct fence_turn *t)
+{
+    t->is_done = true;
+    ask(t);
+}
