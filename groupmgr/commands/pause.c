@@ -94,6 +94,7 @@ uint32_t apply_node_pause(struct cluster *c, const struct command *cmd, struct r
         return avoid_placement(c, n);
 
     if (!n->node.paused) {
+        failback_drop_primaries(c, n);
         n->node.paused = true;
         node_enter(c, n, NODE_PAUSED, CAUSE_PAUSED);
         quarantine_review(c);

@@ -4,13 +4,17 @@
 #include "groupmgr/rules/election.h"
 #include "groupmgr/rules/give_way.h"
 #include "groupmgr/rules/placement.h"
+#include "groupmgr/rules/scores.h"
 #include "groupmgr/rules/window.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/transition.h"
 
 /* Delay before a due failback is tried again. A failback cannot begin while the group is busy or
  * locked, or while too many groups are moving. Normally it begins as soon as that obstacle is gone.
  * The timer covers the changes that do not wake the failback. */
 enum { FAILBACK_RETRY_MS = 60 * 1000 };
+/* How long after a resume a primary may return. Its copy must start, catch up and get a score. */
+enum { PRIMARY_RETURN_MS_MAX = 5 * 60 * 1000 };
 
 static uint64_t group_window_wait_ms(const struct cluster *c, const struct group *g)
 {
@@ -91,6 +95,60 @@ void failback_progress(struct cluster *c, struct group_record *g)
         drain_wake(target);
 }
 
+/* --------------------------------------------------------------- primaries */
+
+static bool is_returning_primary(const struct group_record *g, const struct node_record *n)
+{
+    return g->group.drained_from == n->node.id && group_has_promotion(g) && group_runs(g);
+}
+
+/* Return whether a copy of `original` has stopped, or its node has ceased to host, since the resume
+ * of `n`. */
+static bool has_lost_copy(const struct resource *original, const struct node_record *n)
+{
+    const struct resource *copy;
+
+    for (unsigned i = 0; original != NULL && (copy = copy_at(original, i)) != NULL; i++) {
+        const struct node_record *owner = group_record(copy->group)->owner;
+        bool runs = copy->state == RESOURCE_ONLINE || copy->state == RESOURCE_ONLINE_PENDING;
+
+        if (runs ? !node_can_host(owner) &&
+                       (!owner->node.paused || owner->node.why.index > n->node.why.index)
+                 : copy->why.index > n->node.why.index)
+            return true;
+    }
+    return false;
+}
+
+/* Get why the primary `g` must no longer return to the resumed node `n`; NULL: it may. Scores can
+ * hold it back until a better standby is lost, which is the worst time for a switchover. */
+static const char *primary_return_obstacle(const struct cluster *c, const struct group_record *g,
+                                           const struct node_record *n)
+{
+    if (c->now_ms > n->node.why.stamp_ms + PRIMARY_RETURN_MS_MAX)
+        return "the resume was too long ago";
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        if (has_lost_copy(promotion_original(g->group.resources[i]), n))
+            return "another copy has become unavailable";
+    return NULL;
+}
+
+static void primary_return_drop(struct cluster *c, struct group_record *g, const char *why)
+{
+    group_drained_from(c, g, 0);
+    group_note(c, g, CAUSE_FAILBACK_DROPPED, why);
+}
+
+void failback_drop_primaries(struct cluster *c, struct node_record *n)
+{
+    for (unsigned i = n->drained.count; i > 0; i--) {
+        struct group_record *g = n->drained.groups[i - 1];
+
+        if (is_returning_primary(g, n) && group_rests(g))
+            primary_return_drop(c, g, "the node was paused again");
+    }
+}
+
 /* ------------------------------------------------------------- moving back */
 
 /* Return whether `g` should return to `n` and may do so now. */
@@ -118,6 +176,11 @@ static bool failback_group(struct cluster *c, struct node_record *n, struct grou
         return false;
     if (would_give_way_on(g, n) || election_finds_better(c, g, n, &d))
         return false;
+    const char *obstacle = is_returning_primary(g, n) ? primary_return_obstacle(c, g, n) : NULL;
+    if (obstacle != NULL) {
+        primary_return_drop(c, g, obstacle);
+        return false;
+    }
     return placement_choose(c, g, &q, &d) != NULL && group_relocate(c, g, &d, CAUSE_FAILBACK);
 }
 

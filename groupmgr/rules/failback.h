@@ -4,7 +4,10 @@
  * A failback is stored with the group until the group has arrived. If the group may return at any
  * time, the failback is in `drained_from`. If its preferred owners and its window decide, it is in
  * `failback_at_ms`. Both fields are cleared on arrival. So if the group later fails on that node
- * and moves away, it stays away. */
+ * and moves away, it stays away.
+ *
+ * A running primary returns only soon after the resume, and only if no copy was lost since. This is
+ * checked when the move could begin, so its `drained_from` may outlast that time. */
 #ifndef HOLDFAST_GROUPMGR_RULES_FAILBACK_H
 #define HOLDFAST_GROUPMGR_RULES_FAILBACK_H
 
@@ -28,6 +31,9 @@ void failback_run(struct cluster *c, struct node_record *n);
 /* Move groups back to `n`, which was resumed. `type` selects the groups that were drained from `n`,
  * the groups that prefer `n`, or none. */
 void failback_resume(struct cluster *c, struct node_record *n, enum node_resume_type type);
+/* Give up the returns of primaries to `n`, which is being paused. The next resume must not revive
+ * them. */
+void failback_drop_primaries(struct cluster *c, struct node_record *n);
 /* Give up the group's failback, and its return to a node that was drained. */
 void failback_forget(struct cluster *c, struct group_record *g);
 

@@ -210,6 +210,8 @@ static const struct {
     [CAUSE_PROVIDER_LOST] = {"provider-lost",
                              "a group that it depends on has failed or lost its node"},
     [CAUSE_PROVIDER_BACK] = {"provider-back", "it starts again with the groups that it depends on"},
+    [CAUSE_FAILBACK_DROPPED] = {"failback-dropped",
+                                "the primary does not return to the resumed node"},
     [CAUSE_PROVIDER_ENDED] = {"provider-ended", "a dependency exited without a stop request"},
     [CAUSE_END_HELD_UP] = {"end-held-up", "terminating the resource is taking a long time"},
 };
