@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "groupmgr/commands/persistent.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/members.h"
 #include "groupmgr/state/property.h"
@@ -110,6 +111,17 @@ static bool objects_find(struct set_call *call)
     return operates;
 }
 
+/* Return whether the call only sets the desired state Online in a spare. An online cannot do that
+ * while the set has enough copies. */
+static bool enables_spare(const struct set_call *call)
+{
+    const struct command *cmd = call->cmd;
+
+    return (cmd->kind == COMMAND_GROUP_SET || cmd->kind == COMMAND_RESOURCE_SET) &&
+           call->g->group.spare != CAUSE_NONE && persistent_is_all(cmd) &&
+           cmd->settings.persistent == PERSISTENT_ONLINE;
+}
+
 uint32_t apply_with_sets(struct cluster *c, const struct command *cmd, command_handler *handler,
                          struct reply *reply)
 {
@@ -118,7 +130,8 @@ uint32_t apply_with_sets(struct cluster *c, const struct command *cmd, command_h
     if (c->sets == NULL && cmd->kind != COMMAND_GROUP_CREATE && cmd->kind != COMMAND_GROUP_SET)
         return handler(c, cmd, reply);
     bool operates = objects_find(&call);
-    uint32_t code = call.g != NULL && !operates ? member_refuse(call.g, reply) : 0;
+    uint32_t code =
+        call.g != NULL && !operates && !enables_spare(&call) ? member_refuse(call.g, reply) : 0;
 
     if (code == 0)
         code = set_call_check(&call);
