@@ -29,7 +29,7 @@ static bool have_same_stem(const char *first, const char *second)
     return len == strcspn(second, "@") && strncmp(first, second, len) == 0;
 }
 
-static bool has_better_standby(const struct value *resources, const struct value *copy)
+bool copy_is_outscored(const struct value *resources, const struct value *copy)
 {
     for (uint32_t i = 0; i < resources->len; i++) {
         const struct value *other = &resources->items[i];
@@ -46,9 +46,8 @@ static bool set_is_outscored(const struct value *resources, const char *set, con
     for (uint32_t i = 0; i < resources->len; i++) {
         const struct value *copy = &resources->items[i];
 
-        if (is_standby(copy) && copy_score(copy) >= 0 &&
-            name_equal(tree_text_at(copy, "owner"), node) &&
-            have_same_stem(tree_text_at(copy, "group"), set) && has_better_standby(resources, copy))
+        if (is_standby(copy) && name_equal(tree_text_at(copy, "owner"), node) &&
+            have_same_stem(tree_text_at(copy, "group"), set) && copy_is_outscored(resources, copy))
             return true;
     }
     return false;

@@ -10,11 +10,13 @@ int64_t copy_score(const struct value *copy);
 /* Return whether a resource is a running standby that could not be promoted. A copy is Online long
  * before its data is current, and only its score shows that. */
 bool copy_is_behind(const struct value *copy);
-/* Return whether `group` is or follows a primary that could run on `node`, but does not fail back
- * there because another standby has a higher score.
+/* Return whether another standby could be promoted, and has a higher score than `copy`. */
+bool copy_is_outscored(const struct value *resources, const struct value *copy);
+/* Return whether `group` is or follows a primary that does not fail back to `node`, because another
+ * standby has a higher score.
  *
- * Some agents rank equal standbys by name. Such a failback would wait until the other standby is
- * lost, and then interrupt the primary at the worst time. So routines cancel it. */
+ * Some agents rank equal standbys by name, or give only one a score. Routines cancel such a
+ * failback, so that no primary moves after they have finished. */
 bool failback_is_outscored(const struct value *groups, const struct value *resources,
                            const struct value *group, const char *node);
 

@@ -89,11 +89,27 @@ static bool group_is_at_rest(struct roll *r, const struct value *group)
            is_ignored(r, about(r, "group-pending", "group", group, "is starting or stopping"));
 }
 
+/* The agent ocf:heartbeat:pgsql gives only its synchronous standby a score. Its primary reports the
+ * other standbys that stream in the attribute RESOURCE-status, which each start resets. */
+static bool copy_streams(struct roll *r, const struct value *copy)
+{
+    const char *name = tree_text_at(copy, "name");
+    const char *key = arena_printf(&r->poll, "%.*s-status", (int)strcspn(name, "@"), name);
+    const struct value *params =
+        TREE_OF(TREE_PAIR("node", tree_find(copy, "owner")), TREE_PAIR("name", tree_text(key)));
+    struct value list = tree_array_at(roll_call(r, "attribute.list", false, params), "attributes");
+
+    for (uint32_t i = 0; i < list.len; i++)
+        if (value_is_true(&list.items[i], "in_effect"))
+            return roll_lists("HS:potential,HS:async", tree_text_at(&list.items[i], "value"));
+    return false;
+}
+
 static bool copy_is_current(struct roll *r, const struct value *copy)
 {
     const char *score = tree_text_at(copy, "score");
 
-    if (!copy_is_behind(copy))
+    if (!copy_is_behind(copy) || (copy_is_outscored(&r->resources, copy) && copy_streams(r, copy)))
         return true;
     const char *rest = arena_printf(&r->poll, "could not be promoted: its score is %s", score);
     return is_ignored(r, about(r, "copy-behind", "copy", copy, rest));

@@ -25,6 +25,7 @@ struct roll_record {
     enum roll_until until;
     unsigned failback;          /* The flags of node.resume. */
     struct value pending, done; /* Names. The current node is pending. */
+    bool takes_all;             /* No --nodes: a node that joins becomes pending. */
     struct value holder;        /* The process that runs the roll; nil if that has stopped. */
     uint64_t index;             /* The events up to this command have been searched for failures. */
     enum roll_step step;
@@ -137,6 +138,8 @@ void roll_child_stop(struct roll *r);
 
 /* Get the observed node of `pending` that goes first; NULL if none is a member. */
 const struct value *roll_next(const struct roll *r, const struct value *pending);
+/* Get the names of the observed machines that are not done: all, or those of `list` (--nodes). */
+struct value roll_remaining(const struct roll *r, struct arena *a, const char *list);
 struct value roll_without(struct arena *a, const struct value *names, const char *name);
 /* Run the roll from its record, which this process holds. Returns an enum cli_exit. */
 int roll_run(struct roll *r);

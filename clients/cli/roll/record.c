@@ -46,6 +46,7 @@ static struct value encode(struct arena *a, const struct roll_record *record)
     tree_put(a, &map, "failback", tree_uint(record->failback));
     tree_put(a, &map, "pending", record->pending);
     tree_put(a, &map, "done", record->done);
+    tree_put(a, &map, "takes_all", tree_bool(record->takes_all));
     tree_put(a, &map, "holder", record->holder);
     tree_put(a, &map, "step", tree_text(roll_step_names[record->step]));
     tree_put(a, &map, "node", tree_text(record->node.name));
@@ -84,6 +85,7 @@ static bool decode(struct arena *a, const struct value *data, struct roll_record
                                 .failback = (unsigned)value_number(map, "failback"),
                                 .pending = tree_array_at(map, "pending"),
                                 .done = tree_array_at(map, "done"),
+                                .takes_all = value_is_true(map, "takes_all"),
                                 .holder = tree_or_nil(value_get_map(map, "holder")),
                                 .index = value_number(map, "index"),
                                 .step = (enum roll_step)step,

@@ -106,14 +106,8 @@ static int select_nodes(struct roll *r)
     if (list != NULL && roll_current(r) != NULL && !roll_lists(list, record->node.name))
         return cli_usage(r->cli, "--nodes lacks %s, which the roll has begun: add it, or --abort",
                          record->node.name);
-    record->pending = TREE_ARRAY;
-    for (uint32_t i = 0; i < r->nodes.len; i++) {
-        const char *name = arena_printf(a, "%s", tree_text_at(&r->nodes.items[i], "name"));
-
-        if ((list == NULL || roll_lists(list, name)) && strcmp(name, witness) != 0 &&
-            !value_has_str(&record->done, name))
-            tree_append(a, &record->pending, tree_text(name));
-    }
+    record->takes_all = list == NULL;
+    record->pending = roll_remaining(r, a, list);
     return CLI_DONE;
 }
 
@@ -158,7 +152,7 @@ static int prepare(struct roll *r)
         record->failback = (unsigned)roll_name_index(failback_names, cli->options[OPTION_FAILBACK]);
     rewind_step(record);
     record->node.is_local = strcmp(record->node.boot, r->boot) == 0;
-    return is_new || cli_has(cli, OPTION_NODES) ? select_nodes(r) : CLI_DONE;
+    return is_new || record->takes_all || cli_has(cli, OPTION_NODES) ? select_nodes(r) : CLI_DONE;
 }
 
 static void find_own_node(struct roll *r)

@@ -56,6 +56,21 @@ const struct value *roll_next(const struct roll *r, const struct value *pending)
     return best;
 }
 
+struct value roll_remaining(const struct roll *r, struct arena *a, const char *list)
+{
+    const char *witness = tree_text_at(value_get(r->status, "witness"), "node");
+    struct value names = TREE_ARRAY;
+
+    for (uint32_t i = 0; i < r->nodes.len; i++) {
+        const char *name = arena_printf(a, "%s", tree_text_at(&r->nodes.items[i], "name"));
+
+        if ((list == NULL || roll_lists(list, name)) && strcmp(name, witness) != 0 &&
+            !value_has_str(&r->record.done, name))
+            tree_append(a, &names, tree_text(name));
+    }
+    return names;
+}
+
 struct value roll_without(struct arena *a, const struct value *names, const char *name)
 {
     struct value rest = TREE_ARRAY;
@@ -178,9 +193,11 @@ static void leave_node(struct roll_record *record)
 
 static bool step_choose(struct roll *r)
 {
-    const struct value *node = roll_next(r, &r->record.pending);
     struct roll_record next = r->record;
 
+    if (next.takes_all)
+        next.pending = roll_remaining(r, &r->poll, NULL);
+    const struct value *node = roll_next(r, &next.pending);
     if (node == NULL)
         return roll_save(r, NULL);
     next.step = ROLL_DRAIN;

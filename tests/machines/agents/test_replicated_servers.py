@@ -184,3 +184,18 @@ def test_the_routines():
             n1.sh(f"holdfast {command}")
             with trial.step(f"after {command}"):
                 assert n1.ask("group", "show", "db")["drained_from"] is None
+
+
+def test_a_roll_with_pgsql():
+    """Pgsql gives only one standby a score, and locks a former primary out."""
+    with trial_of(Pgsql) as trial:
+        with trial.step("start"):
+            cib.import_and_start(trial.servers)
+        primary = trial.primary()
+        for host in trial.others(primary):
+            with trial.step(f"roll {host.name}"):
+                primary.sh(f"holdfast cluster roll --nodes {host.name} --until exit "
+                           "-- true {node}")
+        with trial.step("roll the primary"):
+            primary.sh(f"holdfast cluster roll --nodes {primary.name} --until exit -- "
+                       f"env NODE={{node}} rm {Pgsql.parameters['tmpdir']}/PGSQL.lock")

@@ -243,6 +243,20 @@ def test_a_failure_stops_it_and_only_one_process_rolls(site: Site) -> None:
     site.roll().until(event="none")
 
 
+def test_a_node_that_joins_is_rolled_too(site: Site) -> None:
+    roll = site.quick("--", *PLAYED)
+    for _ in range(2):
+        roll.command()
+        roll.exit(0)
+    roll.command()
+    site.cluster.script("join", "n4")
+    site.ask("wait", "node", "n4")
+    roll.exit(0)
+    assert roll.command() == "n4"
+    roll.exit(0)
+    assert len(roll.finishes()) == 4
+
+
 def test_it_stops_if_the_command_has_broken_a_service(site: Site) -> None:
     site.serve("n2")
     roll = site.quick("--nodes", "n2", "--", "touch", f"{site.dir}/{{node}}.broken")
@@ -257,6 +271,7 @@ def test_a_failure_during_the_next_command_stops_it_once(site: Site) -> None:
     second = roll.command()
     site.ask("group", "move", "web", "--to", changed, "--wait")
     site.ask("resource", "fail", "server")
+    site.ask("wait", "group", "web", "--not-node", changed)
     roll.exit(0)
     assert roll.fails("resource-failed") == "server"
     assert site.quick("--", *PLAYED).finishes() == [changed, second]
@@ -401,3 +416,22 @@ def test_it_waits_until_the_copy_could_be_promoted(tmp_path: pathlib.Path,
         roll.until(step="resume", reason="copy-behind", subject="db@n2")
         site.ask("attribute", "set", "master-db=5", "--node", "n2")
         roll.finishes()
+
+
+def test_a_second_standby_that_streams_needs_no_score(site: Site) -> None:
+    for line in ("group create dbs --copies 3", "resource create dbs/db --type dummy",
+                 "group create writer", "resource create writer/primary --type promotion Of=db",
+                 "attribute set master-db=1000 --node n1", "attribute set master-db=100 --node n2",
+                 "attribute set master-db=-INFINITY --node n3",
+                 "attribute set db-status=HS:alone --node n3",
+                 "group online dbs --wait", "group online writer --node n1 --wait"):
+        site.ask(*line.split())
+    roll = site.quick("--nodes", "n2", "--", *NOTHING)
+    roll.until(step="choose", reason="copy-behind", subject="db@n3")
+    site.ask("attribute", "set", "db-status=HS:async", "--node", "n3")
+    roll.until(event="drain")
+    roll.until(step="drain", reason="copy-behind", subject="db@n3")  # No standby has a score.
+    for setting, node in (("master-db=-INFINITY", "n2"), ("db-status=HS:potential", "n2"),
+                          ("master-db=100", "n3")):
+        site.ask("attribute", "set", setting, "--node", node)
+    roll.finishes()
