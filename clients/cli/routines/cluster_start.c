@@ -5,6 +5,7 @@
 #include "base/format/shell_quote.h"
 #include "clients/cli/call/confirm.h"
 #include "clients/cli/output/output.h"
+#include "clients/cli/routines/boot_wait.h"
 #include "clients/cli/routines/commands.h"
 #include "clients/cli/routines/schedule.h"
 #include "groupmgr/promotion.h"
@@ -123,7 +124,8 @@ static void explain_primary(struct schedule *s, struct scheduled_call *call)
 /* Return whether a primary returns only with `member`. A spare would keep that member's place. */
 static bool carries_primary(const struct schedule *s, const struct scheduled_group *member)
 {
-    if (!value_is_str(value_get(member->set->view, "persistent"), "Offline"))
+    if (member->set->calls > 0 &&
+        !value_is_str(value_get(member->set->view, "persistent"), "Offline"))
         return false; /* The operator has started the set. */
     for (const struct scheduled_call *c = s->calls; c < s->calls + s->call_count; c++) {
         struct value providers = tree_array_at(c->group->view, "providers");
@@ -136,11 +138,17 @@ static bool carries_primary(const struct schedule *s, const struct scheduled_gro
     return is_primary(member);
 }
 
-/* Return whether the start of a set is held back, because a spare would replace such a member. */
+/* Return whether the start of a set or spare is held back, lest a spare replace such a member. */
 static bool hold_spares(struct schedule *s, struct scheduled_call *call)
 {
+    const struct scheduled_group *set = call->group;
+
+    if (set->set != NULL && tree_find_sorted(&s->record, call->entry).uint == 0 &&
+        value_number(set->set->view, "copies") < tree_array_at(set->set->view, "members").len &&
+        !schedule_is_touched(s, set))
+        set = set->set;
     for (const struct scheduled_group *m = s->groups; m < s->groups + s->group_count; m++) {
-        if (m->set != call->group || m->setback.reason == NULL || !carries_primary(s, m))
+        if (m->set != set || m->setback.reason == NULL || !carries_primary(s, m))
             continue;
         const char *why = arena_printf(
             &s->cli->arena, "a spare would replace %s on the former primary's node", m->name);
@@ -191,23 +199,17 @@ static bool hold_primary(struct schedule *s, struct scheduled_call *call, bool *
     return is_held;
 }
 
-/* The set has enough copies. Only a call for the whole set makes a member a spare again, and that
- * call would also start the copies that the operator has taken offline. */
-static void explain_spare(struct schedule *s, struct scheduled_call *call)
+/* The set has enough copies, so only restore the desired state of the member or its resource. */
+static void restore_spare(struct schedule *s, struct action *action)
 {
-    const struct scheduled_group *g = call->group;
-    struct setback *setback = &call->action.setback;
+    struct call call;
 
-    if (schedule_is_touched(s, g)) {
-        *setback = (struct setback){0};
-        return;
-    }
-    setback->reason = "spare-offline";
-    setback->text = arena_printf(
-        &s->cli->arena,
-        "it cannot take over until you run `holdfast group online %s`, which also starts the "
-        "copies that were taken offline manually",
-        shell_operand(g->set->name).text);
+    action->setback = (struct setback){0};
+    call_init(&call, strcmp(action->method, "group.online") == 0 ? "group.set" : "resource.set",
+              true);
+    call_str(&call, "name", action->name);
+    call_true(&call, "persistent");
+    routine_call(&s->routine, &call, &s->cli->arena, &action->setback);
 }
 
 static bool begin_start(struct schedule *s, struct scheduled_call *call, uint64_t waited_ms)
@@ -229,7 +231,7 @@ static bool begin_start(struct schedule *s, struct scheduled_call *call, uint64_
     if (action->setback.code == ERROR_INVALID_STATE)
         return waited_ms >= BUSY_MS_MAX;
     if (action->setback.code == ERROR_INVALID_PARAMETER && g->set != NULL && g->set->calls == 0) {
-        explain_spare(s, call);
+        restore_spare(s, action);
         return true;
     }
     if (is_primary(g) && waited_ms < SCORE_MS_MAX &&
@@ -269,8 +271,10 @@ static void forget_started(struct schedule *s)
 int run_cluster_start(struct cli *cli)
 {
     struct schedule s = {.cli = cli};
-    int status = plan(&s);
+    int status = boot_wait(cli);
 
+    if (status == CLI_DONE)
+        status = plan(&s);
     if (status == CLI_DONE && s.call_count > 0 && warn_of_nodes(&s) && !cli_has(cli, OPTION_YES)) {
         status = cli_confirm(cli, "Start without waiting for all nodes?");
         if (status == CLI_DONE)

@@ -179,12 +179,6 @@ static void announce(const struct schedule *s)
             names = arena_printf(a, "%s%s%s", names, count > 1 ? ", " : "", g->name);
     routine_say(s->cli, "cluster %s has %u group%s to stop: %s%s", tree_text_at(s->status, "name"),
                 count, count == 1 ? "" : "s", names, count > NAMED_MAX ? ", ..." : "");
-    for (const struct scheduled_group *g = s->groups; g < s->groups + s->group_count; g++)
-        if (g->calls > 0 && value_is_str(value_get(g->view, "spare"), "enough-copies"))
-            routine_say(s->cli,
-                        "! `holdfast cluster start` cannot make %s a spare again, because "
-                        "the copies of its set differ in their desired states",
-                        g->name);
     if (tree_array_at(s->status, "maintenance").len > 0)
         routine_say(s->cli, "! the stop ends the maintenance of %s",
                     text_field(a, s->status, "maintenance"));

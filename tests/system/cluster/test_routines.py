@@ -67,16 +67,23 @@ class Operator:
         return [str(BIN / "holdfast"), "--socket", str(self.cluster.socket("n3")), *line.split()]
 
     @contextlib.contextmanager
-    def held(self, line: str, gate: Path) -> Iterator["subprocess.Popen[str]"]:
-        """Runs a command, and enters the block when it waits at the gate."""
+    def started(self, line: str) -> Iterator["subprocess.Popen[str]"]:
         with subprocess.Popen(self.command(line), text=True, stdout=subprocess.PIPE,
                               stderr=subprocess.PIPE) as process:
             try:
-                wait_for(gate.with_suffix(".reached").exists)
                 yield process
             finally:
                 process.kill()
-                gate.unlink(missing_ok=True)
+
+    @contextlib.contextmanager
+    def held(self, line: str, gate: Path) -> Iterator["subprocess.Popen[str]"]:
+        """Runs a command, and enters the block when it waits at the gate."""
+        try:
+            with self.started(line) as process:
+                wait_for(gate.with_suffix(".reached").exists)
+                yield process
+        finally:
+            gate.unlink(missing_ok=True)
 
     def answer(self, line: str, answer: str) -> int:
         master, terminal = os.openpty()
@@ -103,7 +110,8 @@ class Operator:
 
 @pytest.fixture(scope="module")
 def shared() -> Iterator[Cluster]:
-    with Cluster(lease_ms=5000) as cluster:
+    with Cluster(lease_ms=5000, times={"pulse_ms": 200}) as cluster:
+        cluster.cli("n3", "cluster", "set", "QuarantineThreshold=0")  # Several tests kill nodes.
         yield cluster
 
 
@@ -203,6 +211,17 @@ def test_an_outscored_primary_stays_away_and_no_failback_lingers(op: Operator,
     assert op.running() == after
 
 
+def test_the_loss_of_a_standby_sets_off_no_failback(op: Operator) -> None:
+    op.primary("n1")
+    op.run("node pause n1 --drain --target n3 --wait")
+    op.run("attribute set master-db-r=9 --node n1")
+    op.run("node resume n1 --failback now")
+    op.run("wait group db@n1")
+    op.run("group offline db@n2 --wait")
+    wait_for(lambda: op.json("group show writer")["drained_from"] is None)
+    assert op.running()["role"] == "n3"
+
+
 def test_a_drill_waits_until_the_standby_has_caught_up(op: Operator, tmp_path: Path) -> None:
     op.primary("n2")
     op.group("web")
@@ -225,16 +244,19 @@ def test_the_validation_names_standbys_that_do_not_replicate(op: Operator) -> No
                 if f["reason"] == "copy-behind"} == expected
 
 
-def test_standbys_may_trade_their_only_score(op: Operator, tmp_path: Path) -> None:
-    op.primary("n2")
+@pytest.mark.parametrize("primary", ["n1", "n2"])
+def test_standbys_may_trade_their_only_score(op: Operator, tmp_path: Path, primary: str) -> None:
+    op.primary(primary)
     op.group("web")
     op.run("attribute set master-db-r=-1000 --node n3")
     gate = op.gated("web", tmp_path)
     with op.held("cluster drill n1 --yes", gate) as drill:
+        op.run("wait group writer --node n2")
         op.run("attribute set master-db-r=-1000 --node n1")
         op.run("attribute set master-db-r=10 --node n3")
         gate.unlink()
         assert drill.wait(60) == 0
+    assert op.json("group show writer")["drained_from"] is None
 
 
 def test_an_interrupted_drill_names_the_way_back(op: Operator, tmp_path: Path) -> None:
@@ -292,6 +314,23 @@ def test_start_brings_back_exactly_what_ran_before_the_power_off(op: Operator) -
     assert "nothing was started" in op.run("cluster start").stdout
 
 
+@pytest.mark.parametrize("power_off", ["kill", "stop"])
+def test_start_waits_for_a_node_that_still_boots(op: Operator, power_off: str) -> None:
+    op.primary("n1")
+    op.group("web")
+    before = op.running()
+    op.run("cluster stop --yes")
+    op.cluster.script(power_off)
+    op.cluster.script("start", "n2", "--no-wait")
+    op.cluster.script("start", "n3")
+    op.run("wait node n3")
+    with op.started("cluster start") as start:
+        waits = start.stdout and any("waiting for node n1" in line for line in start.stdout)
+        op.cluster.script("start", "n1")
+        assert start.wait(120) == 0 and waits
+    assert op.running() == before
+
+
 def test_start_promotes_no_other_copy_while_the_primary_is_down(op: Operator) -> None:
     op.primary("n1")
     op.group("web")
@@ -312,6 +351,7 @@ def test_a_primary_returns_although_its_group_was_failed(op: Operator) -> None:
     op.run("resource create writer/exporter --type dummy RestartAction=0")
     op.run("group online writer --wait")
     op.run("resource fail exporter")
+    op.run("wait resource exporter failed")
     op.run("wait idle")
     op.run("cluster stop --yes")
     op.run("attribute set master-db-r=20 --node n3")
@@ -341,20 +381,24 @@ def test_no_spare_replaces_a_primary_whose_node_is_late(op: Operator) -> None:
     assert op.running() == before
 
 
-def test_spares_that_cannot_return_are_named_with_the_fix(op: Operator) -> None:
-    op.copies("pool", "1")
-    op.run("resource create pool/extra --type dummy")
-    op.run("group online pool --wait")
-    node, = op.json("group show pool")["runs_on"]
-    op.run(f"resource offline extra@{node} --wait")
-    before = op.running()
-    assert "a spare again" in op.run("cluster stop --yes").stdout
-    assert "`holdfast group online pool`" in op.run("cluster start", 1).stdout
-    assert op.running() == before
-    op.run("group online pool --wait")
+def test_spares_return_although_the_copies_differ(op: Operator) -> None:
+    def desired() -> list[Any]:
+        members = [op.json(f"group show db@{n}") for n in op.cluster.names]
+        return [[m["spare"], *(o["persistent"] for o in (m, *m["resources"]))] for m in members]
+
+    op.primary("n1")
+    for line in ("resource create db/extra --type dummy", "group online db --wait",
+                 "resource offline extra@n1 --wait", "resource offline extra@n2 --wait",
+                 "group set db Copies=1", "wait idle"):
+        op.run(line)
+    before = op.running(), desired()
+    op.run("cluster stop --yes")
+    op.run("node pause n1")
+    op.run("cluster start", 1)
+    assert not op.running()
+    op.run("node resume n1")
     op.run("cluster start")
-    op.run(f"group offline pool@{node} --wait")
-    wait_for(op.running)
+    assert (op.running(), desired()) == before
 
 
 def test_only_the_operator_replaces_an_evicted_primary() -> None:
@@ -397,10 +441,11 @@ def test_the_primary_at_its_stop_is_the_one_that_returns(op: Operator, tmp_path:
         gate.unlink()
         assert stop.wait(60) == 0
     op.run("attribute delete master-db-r --node n2")
-    op.run("cluster start --timeout 1", 4)
-    assert "role" not in op.running()
-    op.run("attribute set master-db-r=5 --node n2")
-    op.run("cluster start")
+    with op.started("cluster start") as start:
+        assert start.stdout and any("group db started" in line for line in start.stdout)
+        assert "role" not in op.running()
+        op.run("attribute set master-db-r=5 --node n2")
+        assert start.wait(60) == 0
     assert op.running()["role"] == "n2"
 
 
