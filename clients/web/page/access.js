@@ -247,7 +247,7 @@ const invitationsView = open => open.length > 0 && [
 ];
 
 const ABOUT_USERS = 'Root and the members of the Unix groups holdfast-admin, holdfast-operator ' +
-    'and holdfast-reader can log in to this page without an entry.';
+    'and holdfast-reader can log in to this page without being listed here.';
 const OPEN_CLUSTER = 'The cluster is open: anybody who reaches its port has full access, ' +
     'whatever this list says. To change that, run `holdfast cluster secure`.';
 
@@ -259,7 +259,7 @@ export function showUsers() {
         load,
         body: ([list, invitations]) => [
             !list.secured && note('warning', prose(OPEN_CLUSTER)),
-            entriesView(list, false, 'No user has an entry.'),
+            entriesView(list, false, 'No user is listed.'),
             invitationsView(invitations.filter(({ state }) => state === 'open')),
         ],
         buttons: answer => answer && pageButton('Add a user', () => addUser(answer[0]), 'main'),

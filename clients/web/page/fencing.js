@@ -171,7 +171,7 @@ const levelsView = ({ devices, nodes }) => listView(['Node', 'Levels'], nodes.ma
 })), '');
 
 const ABOUT = 'A fence device powers off a lost node before its groups start elsewhere. Add the ' +
-    'device, put it into a level of each node that it switches, and test it.';
+    'device, assign it to a fence level of each node that it powers, and test it.';
 
 export function showFencing() {
     /** @type {() => Promise<Fencing>} */

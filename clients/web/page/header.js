@@ -19,17 +19,17 @@ export function tabTitle({ verdict, name }) {
 }
 
 /** @type {(overview: Overview) => View} */
-export function barView({ name, node, leader, index }) {
+export function barView({ name, node, leader }) {
     const present = state.atMs === null && state.link !== 'connecting';
 
     return [
         h('strong', {}, name ?? 'Holdfast'),
         h('span.quiet.speaker', {}, node && `as ${node} sees it`,
-            h('span.wide', {}, leader && ` · ${leader} leads`, index && ` · index ${index}`)),
+            h('span.wide', {}, leader && ` · ${leader} leads`)),
         present && state.session && navigationView(),
         present && h('span.quiet', { id: 'live' },
             isLive() ? [mark('ok'), 'live'] : [mark('warning'), 'not live']),
-        present && !isSilent() && button('As it was…', () => showMoment(state.heardMs)),
+        present && !isSilent() && button('History…', () => showMoment(state.heardMs)),
         visitorView(),
     ];
 }

@@ -116,7 +116,8 @@ const networksView = ({ networks, index }) => listView(
                 ],
                 [
                     stateView(state),
-                    isLive() && network.carries_cluster && h('p.quiet', {}, 'carries the cluster'),
+                    isLive() && network.carries_cluster &&
+                    h('p.quiet', {}, 'carries cluster traffic'),
                 ],
                 ROLES.get(String(role)) ?? role,
                 [...interfaces ?? []].sort(byName)

@@ -253,7 +253,7 @@ class Tour(Visitor):
         page.wait_text("It is on n3 because", within=DIALOG)
         self.close_dialogs()
         self.see("postgres", "n3")
-        page.press("As it was…", within="header")
+        page.press("History…", within="header")
         founded_ms = self.client.ask("stories.list", limit=500)[-1]["stamp_ms"]
         page.wait(lambda: int(page.element("#slider").get_attribute("min")) <= founded_ms,
                   "the slider to reach the oldest story")

@@ -177,7 +177,7 @@ class Remedies(Visitor):
 
     def goes_to_moments(self):
         page = self.page
-        page.press("As it was…", within="header")
+        page.press("History…", within="header")
         page.element(".timeline .trouble").click()
         page.wait(lambda: int(page.element("#slider").get_attribute("value")) + 100 <
                   self.client.ask("stories.list", limit=1)[0]["latest_ms"], "an earlier moment")
