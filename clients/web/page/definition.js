@@ -14,6 +14,8 @@ const FIELDS = [{
     kind: 'lines',
     rows: 14,
     required: true,
+    check: text => /^\s*(<|(pcs|crm|primitive) )/.test(text) ?
+        'This is not TOML. `holdfast import pacemaker` converts a Pacemaker configuration.' : '',
     placeholder: '[group.web]\nstate = "online"\n\n[group.web.resource.ip]\ntype = "address"\n' +
         'Address = "10.0.0.80"',
     help: 'TOML, as in a downloaded definition. Objects that it omits stay as they are. ' +

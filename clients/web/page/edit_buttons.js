@@ -43,6 +43,13 @@ export const groupEditButtons = ({ name, set, resources }) => !set && [
     offer('Delete', () => deleteGroup(name)),
 ];
 
+/**
+ * For a message that asks to correct a setting of the resource `name`.
+ * @type {(group: Group, name: string) => View}
+ */
+export const correctButton = (group, name) =>
+    !group.set && offer(`Edit ${name}`, () => editResource(group.name, name), 'link');
+
 /** @type {(answer: WhyAnswer) => View} */
 export const resourceEditButtons = ({ group, resource }) => group && resource && !group.set && [
     offer('Edit', () => editResource(group.name, resource)),

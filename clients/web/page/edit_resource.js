@@ -5,9 +5,11 @@ import { openEditor, readGroup, refuseConflicts } from './editing.js';
 import { Form } from './form.js';
 import { button, note, sentence } from './parts.js';
 import { askPlan, showPlan } from './plan.js';
+import { showPreview } from './preview.js';
 import {
     fill,
     foldedView,
+    isWorthAField,
     namesSetting,
     ownerNames,
     propertySetting,
@@ -15,6 +17,7 @@ import {
     storedIn,
     withChanges,
 } from './settings.js';
+import { checkStarts } from './start_check.js';
 import { redraw } from './state.js';
 
 /**
@@ -24,7 +27,7 @@ import { redraw } from './state.js';
  */
 
 /** @type {Field} */
-const START = { name: 'start', kind: 'check', label: 'Start it now, since its group is online' };
+const START = { name: 'start', kind: 'check', label: 'Offer to start it once it is created' };
 /** @type {Setting} */
 const EXPRESSION = {
     name: 'needs',
@@ -65,7 +68,8 @@ class ResourceForm extends Form {
 
     /** @returns {Setting[]} */
     needs() {
-        const help = 'It starts after these resources, and stops before them.';
+        const help = 'It starts after these resources, and stops before them. ' +
+            'With none chosen, it starts at the same time as they do.';
         /** @type {(text: string) => string[]} Other expressions must not equal a plain list. */
         const show = text => text === allOf(namesIn(text)) ? namesIn(text) : [text];
 
@@ -85,17 +89,21 @@ class ResourceForm extends Form {
 
     /** Returns the required and the set properties, the type's other ones, and the common ones. */
     sections() {
-        if (!this.type)
+        const { type } = this;
+
+        if (!type)
             return [];
-        const { properties = [], common_properties: shared = [] } = this.type;
+        const { properties = [], common_properties: shared = [] } = type;
         const taken = new Set(shared.map(({ name }) => name.toLowerCase()));
-        const own = properties.filter(({ name }) => !taken.has(name.toLowerCase()))
+        /** @type {(all: Property[]) => Setting[]} */
+        const settingsOf = all => all.filter(property => isWorthAField(property, type, this.table))
             .map(property => propertySetting(property, this.table));
+        const own = settingsOf(properties.filter(({ name }) => !taken.has(name.toLowerCase())));
         const common = [
             namesSetting('possible', 'Possible nodes', ownerNames(),
                 this.table.possible?.length === 0 ? 'At present it may run on no node.' :
                 'With none chosen, it may run on every node.'),
-            ...shared.map(property => propertySetting(property, this.table)),
+            ...settingsOf(shared),
         ];
         const first = new Set([
             ...own.filter(setting => setting.required),
@@ -188,7 +196,8 @@ export function addResource(group) {
 
     async function change() {
         const { table, tag, isOnline } = await readGroup(group), name = form.values.name.trim();
-        const state = isOnline ? form.values.start ? 'online' : 'offline' : undefined;
+        // A start that fails would take the running group along, so it is checked first.
+        const state = isOnline ? 'offline' : undefined;
 
         offersStart = isOnline;
         if (Object.keys(table.resource).some(other => other.toLowerCase() === name.toLowerCase()))
@@ -197,7 +206,14 @@ export function addResource(group) {
             throw new Problem({ detail: 'The type has not loaded. Wait, or choose it again.' });
         const made = withChanges({ type: form.type.alias, state }, form, form.sections().flat());
         const definition = definitionOf(group, table, { ...table.resource, [name]: made });
-        return { says: `Create ${name}`, definition, tag };
+        return { says: `Create ${name}`, definition, tag, checksNext: true };
+    }
+
+    function applied() {
+        if (offersStart && form.values.start)
+            showPreview({ method: 'resource.online', params: { name: form.values.name.trim() } });
+        else
+            checkStarts();
     }
 
     openEditor({
@@ -207,6 +223,7 @@ export function addResource(group) {
         fields: () => [...head(), ...form.sections().flat()],
         view: () => [form.fields(head()), form.settingsView(), offersStart && form.fields([START])],
         change,
+        applied,
     });
 }
 
@@ -251,7 +268,8 @@ export function editResource(group, name) {
         seenIndex = await changedIndex(name);
         refuseConflicts(form, settings, now, seenIndex !== indexBefore);
         const resources = { ...table.resource, [name]: withChanges(now, form, settings) };
-        return { says: `Save ${name}`, definition: definitionOf(group, table, resources), tag };
+        const definition = definitionOf(group, table, resources);
+        return { says: `Save ${name}`, definition, tag, checksNext: true };
     }
 
     openEditor({
@@ -261,6 +279,7 @@ export function editResource(group, name) {
         fields: () => form.sections().flat(),
         view: () => form.settingsView(),
         change,
+        applied: checkStarts,
     });
 }
 

@@ -167,6 +167,22 @@ function listView(form, field) {
     }));
 }
 
+/**
+ * A menu that fills in a text field. Firefox would give no sign of a datalist.
+ * @type {(form: Form, field: Field) => View}
+ */
+function suggestionsView(form, field) {
+    const choices = choicesOf(field),
+        typed = form.values[field.name];
+    const value = choices.some(([choice]) => choice === typed) ? typed : '';
+    /** @type {(event: {target: HTMLSelectElement}) => void} */
+    const onchange = ({ target }) => enter(form, field, target.value);
+
+    return h('select', { 'aria-label': `Choices for ${field.label}`, value, onchange },
+        h('option', { value: '' }, 'Choose…'), choices.map(([choice, label]) =>
+            h('option', { key: choice, value: choice, selected: choice === value }, label)));
+}
+
 /** @type {(form: Form, field: Field, common: import('./dom.js').Props) => View} */
 function controlView(form, field, common) {
     const { kind = 'text', placeholder, required, rows = 3 } = field;
@@ -185,12 +201,9 @@ function controlView(form, field, common) {
         return h('select', { ...common, required, onchange: oninput }, options);
     if (kind === 'lines')
         return h('textarea', { ...text, rows });
-    const list = options.length > 0 && `${common.id}:choices`;
     const autocomplete = kind === 'password' ? 'new-password' : 'off';
-    return [
-        h('input', { ...text, type: kind, autocomplete, list }),
-        list && h('datalist', { id: list }, options),
-    ];
+    const input = h('input', { ...text, type: kind, autocomplete });
+    return options.length > 0 ? h('div.suggested', {}, input, suggestionsView(form, field)) : input;
 }
 
 /** @type {(form: Form, field: Field) => View} */

@@ -40,7 +40,7 @@ async function operationProgress(id) {
         return { mark: 'busy', text: op.queued ? `Queued: ${op.wait_text}` : 'In progress…' };
     if (op.outcome === 'done')
         return { mark: 'ok', text: `Done: ${where}`, group: op.group, doneMs: op.ended_ms };
-    return notDone(op, where);
+    return { ...notDone(op, where), group: op.group, doneMs: op.ended_ms };
 }
 
 /** @type {(id: number, name: string) => Promise<Progress>} */
@@ -118,7 +118,7 @@ function afterDrain(outcome) {
 }
 
 /**
- * Good news of a group lasts only until the group changes again, or the majority is lost.
+ * The state in an outcome holds only until the group changes again, or the majority is lost.
  * @type {(outcome: Outcome) => Outcome}
  */
 function current(outcome) {
@@ -134,6 +134,8 @@ function current(outcome) {
     const { word, mark: shape } = now.group;
     const news = shown().quorum === false || shape === 'unknown' ?
         'The current state is unknown' : `Since then: ${word} on ${now.where}`;
+    if (outcome.mark !== 'ok')
+        return { ...outcome, text: `At ${timeOfDay(doneMs)}: ${ended(outcome.text)} ${news}` };
     return {
         ...outcome,
         mark: shape === 'critical' || shape === 'warning' ? shape : 'notice',

@@ -14,6 +14,7 @@ import { hasRole, isLive, redraw } from './state.js';
  * @property {object|string} definition A tree, or TOML.
  * @property {string} [tag] The ETag of the export from which the definition was made.
  * @property {boolean} [deletes]
+ * @property {boolean} [checksNext] A start check follows the change.
  * @property {(plan: answers.Made) => void} [check] Throws a Problem if the plan is not as meant.
  * @typedef {Change & {tag: string, plan: answers.Made}} Planned
  */
@@ -106,6 +107,7 @@ function planView(plan) {
         ]),
         plan.changed && plan.rehearsed && resources.length === 0 &&
         h('p', {}, 'Nothing starts, stops or restarts.'),
+        resources.length > stops && h('p.quiet', {}, 'The plan assumes that every start succeeds.'),
         diskGuardsView(plan.disk_guards),
     ];
 }
@@ -162,7 +164,11 @@ export function showPlan(says, load, applied, leave = 'Leave it as it is') {
         title: () => `${says}?`,
         load,
         once: true,
-        body: ({ plan }) => planView(plan),
+        body: ({ plan, checksNext }) => [
+            planView(plan),
+            checksNext && plan.changed &&
+            h('p.quiet', {}, 'Next, each node checks whether it could start the resource.'),
+        ],
         buttons: planned => planned && !sent && confirmButton(planned),
         get leave() {
             return sent && leave !== 'Back' ? 'Close' : leave;

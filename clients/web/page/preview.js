@@ -1,15 +1,32 @@
 // Every button that changes something leads here: the dialog shows the dry run first, and only its
 // own button makes the call. Options begin switched off each time.
 import { actionOf, commandOf, isOffered, requestOf } from './actions.js';
+import { problemOf } from './api.js';
 import { askCaution, rebootWarning } from './cautions.js';
 import { closeDialogs, openDialog } from './dialog.js';
 import { h } from './dom.js';
 import { carryOut } from './outcome.js';
 import { button, note } from './parts.js';
 import { forecastView, refusalOf, rehearser } from './rehearsal.js';
+import { checkStarts, startCheckView } from './start_check.js';
 import { isLive, redraw, state } from './state.js';
+import { askWhy } from './why.js';
 
 /** @typedef {import('./dom.js').View} View */
+
+const STARTS = ['group.online', 'group.move', 'resource.online', 'resource.restart'];
+
+/**
+ * Returns a view that follows the check of what `call` would start.
+ * @type {(call: Call) => Promise<View>}
+ */
+async function askStartCheck({ method, params }) {
+    const kind = method.startsWith('group.') ? 'group' : 'resource';
+    const answer = STARTS.includes(method) &&
+        await askWhy(kind, params.name).catch(error => problemOf(error) && null);
+
+    return answer && (() => startCheckView(answer.group));
+}
 
 /** @type {(params: Params, changed: () => void) => View} */
 function targetView(params, changed) {
@@ -76,7 +93,7 @@ function typedView(name, typed) {
 }
 
 /** @type {(offered: Call) => void} */
-function showPreview(offered) {
+export function showPreview(offered) {
     const call = { method: offered.method, params: { ...offered.params } },
         { params } = call;
     const { says, means, dangerous, destroys, options } = actionOf(call);
@@ -86,9 +103,9 @@ function showPreview(offered) {
         dangerous || options?.some(option => option.dangerous && (params.flags ?? 0) & option.flag);
 
     async function load() {
-        const [forecast, caution] =
-        await Promise.all([rehearse(...rehearsalOf(call)), askCaution(call)]);
-        return { ...forecast, replies: forecast.replies?.slice(0, 1), caution };
+        const [forecast, caution, check] =
+        await Promise.all([rehearse(...rehearsalOf(call)), askCaution(call), askStartCheck(call)]);
+        return { ...forecast, replies: forecast.replies?.slice(0, 1), caution, check };
     }
 
     function confirm() {
@@ -111,6 +128,7 @@ function showPreview(offered) {
             optionsView(call, reload),
         ],
         body: forecast => [
+            !refusalOf(forecast) && forecast.check,
             isLive() && forecastView(forecast, params.drain ? params.name : undefined),
             isLive() && !refusalOf(forecast) && forecast.caution,
             !isOffered(call) && note('warning', isLive() ?
@@ -128,6 +146,8 @@ function showPreview(offered) {
         leave: 'Leave it as it is',
         bottom: () => commandOf(call),
     });
+    if (STARTS.includes(call.method))
+        checkStarts();
 }
 
 /**

@@ -164,6 +164,7 @@ export function forecastView(forecast, drained) {
     const refusal = refusalOf(forecast),
         groups = forecast.groups ?? [];
     const queued = forecast.replies?.find(({ code }) => code === QUEUED);
+    const starts = forecast.changes?.some(({ to }) => to === 'OnlinePending');
 
     if (refusal)
         return note('critical', h('strong', {}, 'The cluster would refuse: '), ended(refusal));
@@ -175,7 +176,7 @@ export function forecastView(forecast, drained) {
     return [
         drained && stuckWarning(groups, drained),
         maintenanceWarning(groups),
-        h('h3', {}, 'This would happen'),
+        h('h3', {}, 'This would happen', starts && ' if every start succeeds'),
         queued && note('busy', `The operation would be queued. ${ended(queued.detail)}`),
         groupTable(forecast, drained),
         h('p.quiet', {}, groups.length > 0 ? 'No other group is affected.' :

@@ -20,6 +20,10 @@ import { amountText } from './types.js';
 export const MASK = '********';
 export const RESOURCE_KEYS = ['type', 'state', 'needs', 'possible', 'parameters'];
 const TICKS_MAX = 64;
+/** They exist only for programs that were written for Windows. */
+const INEFFECTIVE = ['SeparateMonitor', 'DeadlockTimeout', 'EnableNetBIOS', 'EnableDhcp'];
+/** Only these types report the failures that EmbeddedFailureAction is about. */
+const EMBEDDING = ['vm', 'docker', 'podman', 'dummy'];
 
 /** A definition that omits these properties keeps their values, so it must name the default. */
 const EXPLICIT_DEFAULTS = new Map(Object.entries({ LeaseLossAction: 'auto', DiskFencing: '' }));
@@ -93,19 +97,45 @@ const checkMask = text => text.split('\n').some(line =>
     `Replace the whole of ${MASK} with the new secret, or leave it to keep the stored one.` : '';
 
 /**
+ * A timeout of 30 means seconds to Pacemaker and systemd, and mostly milliseconds here.
+ * @type {(text: string, unit: string) => string}
+ */
+const checkUnit = (text, unit) =>
+    Number(text) > 0 ? `Add a unit, such as ${text} ${unit === 'ms' ? 's' : unit}.` : '';
+
+/**
+ * A property without an effect has a field only while it is set, so that it can be cleared.
+ * @type {(property: Property, type: ResourceType, table: Table) => boolean}
+ */
+export const isWorthAField = ({ name }, { alias = '' }, table) => name in table ||
+    (name === 'EmbeddedFailureAction' ? EMBEDDING.includes(alias) : !INEFFECTIVE.includes(name));
+
+/**
+ * Returns whether each allowed number has a word. Common properties come without a range.
+ * @type {(property: Property) => boolean}
+ */
+function isEnumeration({ words, min = 0, max }) {
+    const numbers = Object.values(words ?? {});
+
+    return Object.keys(words ?? {}).join() === 'off,on' ||
+        (numbers.length > 1 && numbers.length > (max ?? Math.max(...numbers)) - min);
+}
+
+/**
  * Makes a field of the description of a property. `table` has its present value.
  * @type {(property: Property, table: Table) => Setting}
  */
 export function propertySetting(property, table) {
-    const { name, type, required, secret, unit, min = 0, max = Infinity } = property;
+    const { name, type, required, secret, unit } = property;
     const place = { key: name, nested: RESOURCE_KEYS.includes(name) };
     const stored = String(storedIn(table, place) ?? '');
     const words = Object.keys(property.words ?? {});
     const preset = defaultText(property) && `Default: ${defaultText(property)}`;
     const help = [
-        ended(property.description).replace(/^[a-z](?=[a-z-]*[ ,])/, first => first.toUpperCase()),
-        type === 'MULTI_SZ' && 'One in each line.',
-        unit && `A number without a unit is in ${unit === 'h' ? 'hours' : unit}.`,
+        ended(property.description).replace(/^1: /, words.includes('on') ? 'If on: ' : '$&')
+        .replace(/^[a-z](?=[a-z-]*[ ,])/, first => first.toUpperCase()),
+        type === 'MULTI_SZ' && 'One per line.',
+        unit && `With a unit, such as ${unit === 'h' ? '2 h' : '30 s or 2 min'}.`,
         stored.includes(MASK) && 'Leave the hidden value as it is to keep it.',
     ].filter(Boolean).join(' ').replace(/`(\w+)`/g, '“$1”');
     const setting = {
@@ -124,7 +154,7 @@ export function propertySetting(property, table) {
         return { ...setting, kind: 'lines' };
     if (secret && !stored.startsWith('file:'))
         return { ...setting, kind: 'password' };
-    if (type === 'DWORD' && (words.length > max - min || words.join() === 'off,on'))
+    if (type === 'DWORD' && isEnumeration(property))
         return {
             ...setting,
             kind: 'select',
@@ -132,9 +162,14 @@ export function propertySetting(property, table) {
                 ['', preset || 'Not set'], ...words
             ]
         };
-    if (type === 'DWORD')
-        return { ...setting, choices: words, take: text => text.trim().replace(/ +(?=[a-z])/, '') };
-    return setting;
+    if (type !== 'DWORD')
+        return secret ? setting : { ...setting, take: text => text.trim() };
+    return {
+        ...setting,
+        choices: words.join() === defaultText(property) ? [] : words,
+        check: text => unit && text !== stored ? checkUnit(text.trim(), unit) : '',
+        take: text => text.trim().replace(/ +(?=[a-z])/, ''),
+    };
 }
 
 /**
@@ -143,7 +178,7 @@ export function propertySetting(property, table) {
  */
 export function namesSetting(key, label, names, help) {
     if (names.length > TICKS_MAX)
-        return { name: key, key, label, help: `${help} One name in each line.`, ...LINES };
+        return { name: key, key, label, help: `${help} One name per line.`, ...LINES };
     return { name: key, key, label, help, kind: 'list', choices: names, show: list => list };
 }
 

@@ -1,4 +1,4 @@
-// The page Validation. It runs agents on all nodes, so only its button starts it.
+// The page Validation. A validation runs agents on all nodes, so opening the page starts none.
 import { problemOf, request } from './api.js';
 import { ago, presentMs, timeOfDay } from './clock.js';
 import { h } from './dom.js';

@@ -3,7 +3,7 @@ import { lasting, until } from './clock.js';
 import { openDialog } from './dialog.js';
 import { diskGuardsView } from './disk_guard.js';
 import { h } from './dom.js';
-import { groupEditButtons } from './edit_buttons.js';
+import { correctButton, groupEditButtons } from './edit_buttons.js';
 import { logButton } from './logs.js';
 import {
     because,
@@ -20,6 +20,7 @@ import {
 import { actionButton } from './preview.js';
 import { conditionsView, copiesView, dependenciesView } from './relations.js';
 import { shown, shownGroup } from './shown.js';
+import { startCheckView } from './start_check.js';
 import { typeName } from './types.js';
 import { askedView, askWhyWithTypes, isOld, itemNotes, oldNote, stateWord } from './why.js';
 import {
@@ -113,6 +114,7 @@ function body(answer) {
     const explained = state === 'Online' || state === 'Failed' || old || group.members;
     const isNew = state === 'Offline' && group.why?.cause === 'created';
     const moves = !group.set && !group.members;
+    const neverMoved = placement?.why?.cause === 'created';
     return [
         oldNote(answer),
         h('p', {}, stateWord(answer, state), doubtText(group), owner && ` on ${owner}`,
@@ -123,8 +125,10 @@ function body(answer) {
             item => ['group-failing', 'group-late', 'maintenance-overdue', 'copies-missing']
             .includes(item.kind ?? ''),
             group.name),
-        !old && [resources.map(failureView), resources.map(noticeView), nextView(group)],
+        !old && resources.map(r => failureView(r, correctButton(group, r.name))),
+        !old && [resources.map(noticeView), nextView(group)],
         !old && resources.map(pendingView),
+        startCheckView(group),
         !explained && (isNew ? h('p', {}, 'It has not been started yet.') :
             because(`It is ${stateText(state)}`, group.why)),
         copiesView(answer, group),
@@ -135,7 +139,8 @@ function body(answer) {
         !old && nowhere?.candidates?.length && h('h3', {}, 'No node can take it'),
         !old && candidateTable(nowhere?.candidates),
         resourcesView(answer, resources),
-        moves && because(`It ${old ? 'was' : 'is'} on ${owner}`, placement?.why),
+        moves && (neverMoved ? h('h3', {}, `It was placed on ${owner} when it was created`) :
+            because(`It ${old ? 'was' : 'is'} on ${owner}`, placement?.why)),
         moves && candidateTable(placement?.candidates),
         dependenciesView(answer, group),
         askedView(answer),

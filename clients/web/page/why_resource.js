@@ -8,6 +8,7 @@ import { resourceEditButtons } from './edit_buttons.js';
 import { logButton } from './logs.js';
 import { because, commandLine, doubtText, ended, mark, note } from './parts.js';
 import { actionButton } from './preview.js';
+import { startCheckView } from './start_check.js';
 import { typeName, valueText } from './types.js';
 import { askWhyWithTypes, isOld, oldNote, stateWord } from './why.js';
 
@@ -35,16 +36,17 @@ const resourceOf = answer => answer.group?.resources?.find(({ name }) => name ==
 
 /**
  * What a resource has failed with, what was done about that, and what comes next by itself.
- * @type {(resource: Resource) => View}
+ * @type {(resource: Resource, remedy?: View) => View}
  */
-export function failureView({ name, state, text, code, verdict, restart_at_ms, retry_at_ms }) {
+export function failureView(resource, remedy = null) {
+    const { name, state, text, code, verdict, restart_at_ms, retry_at_ms } = resource;
     const nextMs = restart_at_ms || retry_at_ms;
 
     return state === 'Failed' &&
         note('critical', h('strong', {}, name), ' has failed', text ? `: ${text}` :
             code && ` with error ${code}`, '. ',
             verdict?.cause_text && `Recovery: ${ended(verdict.cause_text)} `,
-            nextMs && `Holdfast tries again in ${until(nextMs)}.`);
+            nextMs && `Holdfast tries again in ${until(nextMs)}. `, remedy);
 }
 
 /** @type {(resource: Resource) => View} */
@@ -92,6 +94,7 @@ function body(answer) {
         !isOld(answer) && maintenance &&
         note('warning', 'It is in maintenance: Holdfast does not act if it fails.'),
         !isOld(answer) && [noticeView(resource), pendingView(resource)],
+        startCheckView(answer.group, resource.name),
         !isOld(answer) && locked &&
         note('busy', 'It is locked: it asks not to be stopped or moved now.'),
         state === 'Failed' && !isOld(answer) ? failureView(resource) :

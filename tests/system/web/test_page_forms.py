@@ -51,7 +51,7 @@ def test_an_edit_overwrites_no_change_of_somebody_else(web: Web, page: FormBrows
                              "LeaseLossAction": "stop"})
     page.open(web, "#why=resource:a")
     page.press("Edit…")
-    page.fill("LeaseLossAction", "")
+    page.choose("LeaseLossAction", "Default")
     page.fill("Description", "mine")
     change(web, "a", Description="theirs", RestartDelay="2s")
     page.wait_text("theirs", within="dialog:first-of-type")
@@ -99,6 +99,51 @@ def test_an_edit_keeps_hidden_secrets_and_restarts_nothing(
     wait_for(lambda: seen.read_text() == "hidden" + "rotated" + "typed")
 
 
+def test_a_typo_is_found_before_it_disturbs_a_running_group(web: Web, page: FormBrowser) -> None:
+    define(web, "running", "online", k={"type": "dummy"})
+    define(web, "client", "online", m={"type": "dummy"})
+    assert web.post(f"{API}/groups/client/dependencies", {"on": "running"}).status == 200
+
+    def starts() -> list[int]:
+        return [web.get(f"{API}/resources/{name}").json["since_ms"] for name in "km"]
+
+    before = starts()
+    page.open(web, "#why=group:running")
+    page.press("Add a resource")
+    page.fill("Name", "job")
+    page.choose("Type", "process:")
+    page.fill("CommandLine", "/bin/slep 9999")
+    page.preview("Nothing starts")
+    page.confirm("Create job")
+    page.wait_text("Start job?", "job would not start on", "/bin/slep", within=DIALOG)
+    page.press("Edit job")
+    page.fill("CommandLine", "/bin/sleep 9999")
+    page.preview()
+    page.confirm("Save job")
+    page.wait_text("found nothing missing", "if every start succeeds", within=DIALOG)
+    page.confirm("Start job")
+    assert starts() == before
+
+
+def test_a_form_offers_what_has_an_effect_and_catches_slips(web: Web, page: FormBrowser) -> None:
+    define(web, "slips", vip={"type": "address", "Address": "192.0.2.1", "DeadlockTimeout": "9s"})
+    page.open(web, "#why=resource:vip")
+    page.press("Edit…")
+    page.press("More settings")
+    page.press("Nodes, restarts")
+    text = page.wait_text("DeadlockTimeout", "RestartDelay", within=DIALOG)
+    assert text.count("no effect") == 1 and "Windows" not in text and "Embedded" not in text
+    page.choose("RestartAction", "restart")
+    page.fill("Address", " 192.0.2.2 ")
+    page.fill("PendingTimeout", "30")
+    page.press("Preview")
+    assert page.error_at("PendingTimeout") == "Add a unit, such as 30 s."
+    page.fill("PendingTimeout", "30 s")
+    page.preview("→ restart", "→ 192.0.2.2", "→ 30s")
+    page.press("Back")
+    page.press("Cancel")
+
+
 def test_a_deletion_takes_only_what_its_preview_has_shown(web: Web, page: FormBrowser) -> None:
     define(web, "old", c={"type": "dummy"}, d={"type": "dummy", "needs": ["c"]})
     page.open(web, "#why=resource:c")
@@ -121,6 +166,9 @@ def test_a_pasted_definition_reports_its_line_and_a_failed_start(
         cluster: WebCluster, web: Web, page: FormBrowser, tmp_path: pathlib.Path) -> None:
     page.open(web)
     page.press("Paste definition", within="main")
+    page.fill("Definition", "pcs resource create ip IPaddr2")
+    page.press("Preview")
+    assert "holdfast import" in page.error_at("Definition")
     page.fill("Definition", '[group.bad]\nstate="on"')
     page.press("Preview")
     assert page.error_at("Definition").startswith("Line 2: state must be")
@@ -132,6 +180,8 @@ def test_a_pasted_definition_reports_its_line_and_a_failed_start(
     page.look_at("paste-plan")
     page.press("Apply the definition")
     assert "Done" not in page.wait_text("settings were saved", "bad is Failed", within="#outcomes")
+    Client(cluster).change("group.offline", name="bad")
+    page.wait_text("Since then: Offline", within="#outcomes")
 
     page.driver.execute_cdp_cmd("Browser.setDownloadBehavior",
                                 {"behavior": "allow", "downloadPath": str(tmp_path)})
@@ -184,7 +234,8 @@ def test_a_group_gets_a_free_name_nodes_in_order_and_copies(web: Web, page: Form
     page.press("Preview")
     assert "must be" in page.error_at("Priority")
     page.look_at("group-settings")
-    page.fill("Priority", "high")
+    page.element("[aria-label='Choices for Priority'] [value=high]").click()
+    assert page.value("Priority") == "high"
     page.fill("GroupStartDelay", "2 s")
     page.preview()
     page.confirm("Create a/b c")
@@ -214,10 +265,11 @@ def test_an_ocf_agent_has_fields_and_starts_in_an_online_group(
     page.look_at("ocf-more")
     page.press("Depend on one of several")
     page.fill("Depends on", "[h] or [i]")
-    page.preview("j Starts")
+    page.preview()
     page.confirm("Create j")
+    page.confirm("Start j")
     assert (tmp_path / "state").exists()
-    page.press("j")
+    page.open(web, "#why=resource:j")
     page.wait_text("Configured properties", within=DIALOG)
     page.press("Edit…")
     assert page.value("Depends on") == "[h] or [i]"

@@ -16,6 +16,7 @@ pytestmark = [
 ]
 needs_firefox = pytest.mark.skipif(not all(map(shutil.which, ["firefox-esr", "geckodriver"])),
                                    reason="needs firefox-esr and geckodriver in PATH")
+TYPO = ["nginx would not start on n1, n2, n3", "no unit ngnix.service"]
 
 
 @pytest.fixture(scope="module")
@@ -54,14 +55,23 @@ def add_resources(page: FormBrowser) -> None:
     page.press("Add a resource")
     page.fill("Name", "nginx")
     page.choose("Type", "systemd service")
-    page.fill("ServiceName", "nginx")
+    page.fill("ServiceName", "ngnix")
     page.tick("ip", "Depends on")
     page.look_at("07-nginx")
     page.preview("needs [ip]")
     page.look_at("08-nginx-plan")
     page.confirm("Create nginx")
-    page.wait_text("nginx Offline", within=DIALOG)
+    page.wait_text("nginx Offline", *TYPO, within=DIALOG)
     page.look_at("09-resources")
+
+
+def correct_typo(page: FormBrowser) -> None:
+    page.wait_text("Start web?", *TYPO, within=DIALOG)
+    page.look_at("10-start-typo")
+    page.press("Edit nginx")
+    page.fill("ServiceName", "nginx")
+    page.preview("ngnix → nginx")
+    page.confirm("Save nginx")
 
 
 @pytest.mark.parametrize("kind, look", [
@@ -81,7 +91,8 @@ def test_the_service_is_built_answers_and_is_deleted(
         create_group(page)
         add_resources(page)
         page.press("Start…")
-        page.wait_text("Online on n1", within=DIALOG)
+        correct_typo(page)
+        page.wait_text("found nothing missing", "Online on n1", within=DIALOG)
         page.look_at("10-start")
         page.confirm("Start web")
         assert fetch() == "Hello from n1\n"
