@@ -134,9 +134,9 @@ class Tour(Visitor):
         self.close_dialogs()
         page.press("postgres", within="#places")
         page.press("Show log")
-        lines = page.wait_text("ready to accept connections", within=".log").count("checkpoint")
-        page.wait_text(f"checkpoint {lines + 1} complete", within=".log")
-        assert page.text(".log").count("ready to accept connections") == 1
+        last = int(re.findall(r"checkpoint (\d+)", page.wait_text("complete", within=".log"))[-1])
+        text = page.wait_text(f"checkpoint {last + 1} complete", within=".log")
+        assert text.count(f"checkpoint {last} complete") == 1
         self.close_dialogs()
 
     def reads_the_log_of_the_node_before(self):
