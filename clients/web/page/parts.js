@@ -138,10 +138,10 @@ export function candidateTable(candidates) {
 
 /**
  * A heading that names a cause, and when that was.
- * @type {(subject: string, why?: Why) => View}
+ * @type {(subject: string, why?: Why, link?: string) => View}
  */
-export const because = (subject, why) => why?.cause_text && [
-    h('h3', {}, `${subject} because ${why.cause_text}`),
+export const because = (subject, why, link = 'because') => why?.cause_text && [
+    h('h3', {}, `${subject} ${link} ${why.cause_text}`),
     why.stamp_ms && h('p.quiet', {}, `${timeOfDay(why.stamp_ms)}, ${ago(why.stamp_ms)}`),
 ];
 

@@ -139,7 +139,7 @@ function body(answer) {
         !old && nowhere?.candidates?.length && h('h3', {}, 'No node can take it'),
         !old && candidateTable(nowhere?.candidates),
         resourcesView(answer, resources),
-        moves && (neverMoved ? h('h3', {}, `It was placed on ${owner} when it was created`) :
+        moves && (neverMoved ? because(`It was placed on ${owner}`, placement?.why, 'when') :
             because(`It ${old ? 'was' : 'is'} on ${owner}`, placement?.why)),
         moves && candidateTable(placement?.candidates),
         dependenciesView(answer, group),
