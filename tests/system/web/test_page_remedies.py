@@ -104,8 +104,8 @@ class Remedies(Visitor):
         self.change("node.set", name="n1", properties={"Capacities": ["room=1"]})
         self.change("group.set", name="files", properties={"Needs": ["room=2"]})
         self.change("group.move", name="files", node="n1", flags=MOVE_QUEUED)
-        self.mend("files waits", "Cancel…", "Cancel the operation of files")
-        self.is_over("files waits")
+        self.mend("files has a queued operation", "Cancel…", "Cancel the operation of files")
+        self.is_over("files has a queued operation")
 
     def drains_again_and_resumes(self):
         page = self.page
