@@ -192,7 +192,7 @@ class Remedies(Visitor):
         self.cluster.script("start", "n1")
         self.page.wait_text("n1 is in quarantine", within="#care")
         self.page.press("n1", within="#places")
-        self.page.wait_text("The node failed too often", within=DIALOG)
+        self.page.wait_text("It was lost too often", within=DIALOG)
         self.page.press("Resume…")
         self.page.wait_text("Resume n1?", "This would happen", within=DIALOG)
         self.close_dialogs()
