@@ -178,9 +178,10 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                        WORD_NONE, false},
     [OPTION_DRY_RUN] = {"dry-run", NULL, "Check and show what would be done, but change nothing.",
                         WORD_NONE, false},
-    [OPTION_CONTINUE] = {"continue", NULL,
-                         "Continue the unfinished roll, even with another command. Never begin one.",
-                         WORD_NONE, false},
+    [OPTION_CONTINUE] =
+        {"continue", NULL,
+         "Continue the unfinished roll, even with another command. Never begin one.", WORD_NONE,
+         false},
     [OPTION_ABORT] = {"abort", NULL, "Give up the unfinished roll. Its node stays paused.",
                       WORD_NONE, false},
     [OPTION_WITH_SECRETS] = {"with-secrets", NULL, "Write passwords as they are, not as ********.",
