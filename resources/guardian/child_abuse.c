@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/tree.h"
 #include "resources/guardian/child.h"
 #include "resources/os/cgroup.h"
-#include "resources/os/tree.h"
 
 enum {
     BURST_S = 8, /* A service may be this many seconds of output ahead of its rate. */

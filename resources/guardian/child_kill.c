@@ -8,11 +8,11 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/os/tree.h"
 #include "resources/guardian/child.h"
 #include "resources/holds/holds.h"
 #include "resources/os/cgroup.h"
 #include "resources/os/realtime.h"
-#include "resources/os/tree.h"
 
 /* As long as processes keep dying, the guardian only waits. After this many such rounds it looks
  * for processes anyway: while a service keeps forking, its processes keep dying, too. */

@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/tree.h"
 #include "base/secret.h"
 #include "resources/guardian/child.h"
-#include "resources/os/tree.h"
 
 enum {
     REPORT_MS = 50,

@@ -10,11 +10,11 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/tree.h"
 #include "resources/guardian/child.h"
 #include "resources/guardian/lease_end.h"
 #include "resources/guardian/successor.h"
 #include "resources/holds/holds.h"
-#include "resources/os/tree.h"
 
 enum {
     /* How long a process may stay in its system call. It runs no code of its own meanwhile. */

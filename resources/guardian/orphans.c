@@ -13,7 +13,7 @@
 #include "base/bytes.h"
 #include "base/file.h"
 #include "base/memory.h"
-#include "resources/os/tree.h"
+#include "base/os/tree.h"
 
 enum {
     ROUND_US = 2000,

@@ -2,10 +2,10 @@
 #ifndef HOLDFAST_RESOURCES_GUARDIAN_PRIVATE_H
 #define HOLDFAST_RESOURCES_GUARDIAN_PRIVATE_H
 
+#include "base/os/tree.h"
 #include "net/loop_timer.h"
 #include "resources/guardian/pace.h"
 #include "resources/guardian/protocol.h"
-#include "resources/os/tree.h"
 
 /* A guardian's part in watching for the end of the lease (lease_end.h). */
 enum guardian_duty { DUTY_NOT_YET, DUTY_LOOKS_OUT, DUTY_RESTS, DUTY_OVER };

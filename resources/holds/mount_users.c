@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #include "base/os/pidfd.h"
+#include "base/os/tree.h"
 #include "resources/os/realtime.h"
-#include "resources/os/tree.h"
 
 #ifndef SIOCUNIXFILE /* <linux/un.h> has it, but clashes with <sys/un.h>. */
 #define SIOCUNIXFILE SIOCPROTOPRIVATE

@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/tree.h"
 #include "clients/common/request.h"
-#include "resources/os/tree.h"
 
 enum { GRACE_MS = 5000, POLL_MS = 20, STATUS_NOT_RUN = 127, STATUS_SIGNALLED = 128 };
 

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/os/tree.h"
 #include "resources/holds/process.h"
 #include "resources/os/cgroup.h"
-#include "resources/os/tree.h"
 #include "resources/types/systemd/unit_cgroup.h"
 
 struct search {

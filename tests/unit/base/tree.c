@@ -7,7 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "resources/os/tree.h"
+#include "base/os/tree.h"
 
 /* A child with a child, each asleep; the pids through a pipe, of which the
  * first comes when both are there. */

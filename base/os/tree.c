@@ -1,4 +1,4 @@
-#include "resources/os/tree.h"
+#include "base/os/tree.h"
 
 #include <ctype.h>
 #include <dirent.h>

@@ -3,8 +3,8 @@
  * A walk is not a snapshot: processes come and go meanwhile. To be sure that nothing is left, a
  * caller makes itself the descendants' reaper (PR_SET_CHILD_SUBREAPER) and repeats until it has no
  * children any more. One thread. */
-#ifndef HOLDFAST_RESOURCES_TREE_H
-#define HOLDFAST_RESOURCES_TREE_H
+#ifndef HOLDFAST_BASE_OS_TREE_H
+#define HOLDFAST_BASE_OS_TREE_H
 
 #include <stdbool.h>
 #include <stddef.h>
