@@ -333,8 +333,15 @@ const char *rollback_refuse(struct rollback *m, uint32_t id, const char *mark)
     if (!scan_u64(&mark, &said.count) || !scan_text(&mark, "-") || !scan_hex(&mark, &said.token))
         return "the node's data directory generation (start count) is malformed";
     if (said.count > known.mark.count ||
-        (said.count == known.mark.count && said.token == known.mark.token))
+        (said.count == known.mark.count && said.token == known.mark.token)) {
+        struct refusal *r = refusal_of(m, id);
+
+        /* A starting node answers handshakes with its previous mark, and its "keep" can overtake
+         * such an answer. The next handshake shows that the directory is no old copy. */
+        if (r != NULL && strcmp(r->text, old_copy) == 0)
+            forget_refusal(r);
         return NULL;
+    }
     if (rollback_refusal(m, id, 0) == NULL) /* The answer to its question says more. */
         remember_refusal(m, id, old_copy);
     return old_copy;

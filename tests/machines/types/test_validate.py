@@ -49,15 +49,9 @@ def found(host: Host, words: str = "", *planted: tuple[str, str]) -> Found:
     return {(f["reason"], f["node"], f["subject"]) for f in findings}
 
 
-def restart(host: Host, site: list[Host]) -> None:
-    """A late Raft handshake can leave a `node-refused` item, which the next start clears."""
-    def starts_unrefused() -> bool:
-        host.sh("systemctl daemon-reload; systemctl reset-failed; systemctl restart holdfastd")
-        host.wait("node", host.name, "Up")
-        return all((node := other.ask("node", "show", host.name)) and not node["refused"]
-                   for other in site)
-
-    wait_for(starts_unrefused, "no node has refused the start", 120)
+def restart(host: Host) -> None:
+    host.sh("systemctl daemon-reload; systemctl reset-failed; systemctl restart holdfastd")
+    host.wait("node", host.name, "Up")
 
 
 @pytest.fixture(scope="module")
@@ -78,7 +72,7 @@ def site() -> Iterator[list[Host]]:
             Environment=LD_PRELOAD=/usr/lib/faults.so FAULTS_CONTROL=/etc/faults FAULTS_DATA={DATA}
             Environment=ASAN_OPTIONS=verify_asan_link_order=0\n""")
         n2.sh(f"sed -i s/n2={n2.address}/n2=node2.example/ /etc/holdfast/holdfast.conf")
-        restart(n2, hosts)
+        restart(n2)
         n1.sh(f"""holdfast group create web; holdfast group create idle
             holdfast resource create web/unit --type systemd ServiceName=app.service
             holdfast resource create web/ip --type address Address={n1.address[:-1]}99
@@ -236,11 +230,11 @@ def test_an_older_version_also_needs_attention(site: list[Host]) -> None:
     release = n2.sh("holdfastd --version").split()[1]
     older = "0.0.".ljust(len(release), "1")
     n2.sh(f"sed -i.new 's/{release.replace('.', '[.]')}/{older}/g' {DAEMON}")
-    restart(n2, site)
+    restart(n2)
     assert found(n1, older) == {("version-differs", "n2", "n2")}
     assert "the release on n2 is older" in n1.holdfast("cluster", "status")
     n2.sh(f"mv {DAEMON}.new {DAEMON}")
-    restart(n2, site)
+    restart(n2)
     assert not found(n1)
 
 
@@ -248,7 +242,7 @@ def test_a_missing_watchdog(site: list[Host]) -> None:
     n1, _, n3 = site
     n3.sh(r"""touch /srv/watchdog
         sed -i 's|self = none|watchdog = /srv/watchdog|' /etc/holdfast/holdfast.conf""")
-    restart(n3, site)
+    restart(n3)
     n3.sh("rm /srv/watchdog")
     assert found(n1) == {("watchdog-unusable", "n3", "/srv/watchdog")}
     n3.sh("touch /srv/watchdog")

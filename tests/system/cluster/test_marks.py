@@ -355,6 +355,22 @@ def test_a_majority_starts_without_the_third_within_its_time():
         c.assert_equal_copies()
 
 
+def test_a_handshake_that_a_new_mark_has_overtaken_leaves_no_warning():
+    def call(method, **params):
+        with contextlib.closing(c.rpc("n1")) as rpc, contextlib.suppress(Refused):
+            return rpc.call(method, **params)
+        return None
+
+    def warning_after(mark):
+        call("raft.connect", cluster="local", id=3, to=1, address=f"127.0.0.1:{c.port('n3')}",
+             disk=(c.dir / "n3/identity").read_text().strip(), mark=mark)
+        return wait_for(lambda: call("node.get", name="n3"))["refused"]
+
+    with Cluster(secured=False) as c:
+        wait_for(lambda: "old copy" in str(warning_after("0-1")))
+        assert not warning_after("99-1")
+
+
 def meet(cluster, node, stranger):
     """What a node that has just joined says to the others."""
     with contextlib.closing(cluster.rpc(node)) as rpc:
