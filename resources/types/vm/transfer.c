@@ -197,9 +197,12 @@ static void *run_abort(void *argument)
 
     while (virDomainAbortJob(domain) != 0 && goes_on(r, STEP_MS))
         continue;
-    if (goes_on(r, SETTLE_MS) && virDomainGetState(domain, &state, NULL, 0) == 0 &&
-        state == VIR_DOMAIN_RUNNING)
-        announce(&r->is_aborted);
+    while (goes_on(r, SETTLE_MS)) { /* A busy libvirt takes longer to resume a paused guest. */
+        if (virDomainGetState(domain, &state, NULL, 0) == 0 && state == VIR_DOMAIN_RUNNING) {
+            announce(&r->is_aborted);
+            break;
+        }
+    }
     running_release(r);
     return NULL;
 }
