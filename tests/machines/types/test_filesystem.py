@@ -422,7 +422,10 @@ printf '%s\\0' "$@" >/tmp/words.new; mv /tmp/words.new /tmp/words; exec sleep 10
 def test_it_is_ended_after_all_of_holdfast_was_killed(node, disk, mount):
     mount.do("online", "Online")
     mount.spawn('cd "$D"; exec nap')
+    began = node.wait("resource", mount.name, "Online")["since_ms"]
     pids = " ".join(map(str, node.pids("holdfast-monitor|hf-guardian|drivers/filesystem")))
     node.sh(f"kill -STOP {pids} || :; kill -KILL {pids} || :")  # Some end by themselves.
     wait_for(lambda: not mount.naps(), "its user is killed")
+    wait_for(lambda: (now := node.ask("resource", "show", mount.name)) and now["since_ms"] != began,
+             "the cluster knows of the kill")
     node.wait("node", "n1", "Up")

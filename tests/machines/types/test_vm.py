@@ -387,6 +387,21 @@ def test_a_cancel_aborts_a_migration_whose_target_hangs(nodes, new_vm):
     runs_on_with_its_memory(vm, nodes[1])
 
 
+@pytest.fixture
+def small_buffers(nodes):
+    """A guest that fits into the sockets' buffers is sent whole, and then an abort is too late."""
+    def swap(node, name, sizes):
+        file = f"/proc/sys/net/ipv4/{name}"
+        return node.sh(f"unshare --mount-proc sh -ec 'cat {file}; echo {sizes} >{file}'").strip()
+
+    before = [(node, name, swap(node, name, "4096 16384 16384"))
+              for node, name in zip(nodes, ("tcp_wmem", "tcp_rmem"), strict=True)]
+    yield
+    for setting in before:
+        swap(*setting)
+
+
+@pytest.mark.usefixtures("small_buffers")
 def test_a_cancel_aborts_a_migration_whose_data_is_not_taken(nodes, new_vm):
     vm = new_vm(disk="hidden")
     vm.online()

@@ -29,8 +29,8 @@ class Watch:
         self.resize(120, 60)
         # A process group of its own: the kernel does not stop one that no shell could continue.
         self.process = subprocess.Popen(
-            [BIN / "holdfast", "watch", *words], stdin=self.slave, stdout=self.slave,
-            stderr=self.slave, process_group=0,
+            ["env", "--default-signal", BIN / "holdfast", "watch", *words], stdin=self.slave,
+            stdout=self.slave, stderr=self.slave, process_group=0,
             env={**os.environ, "TERM": "xterm", "LC_ALL": "C.UTF-8", "NO_COLOR": "", **env})
 
     def close(self):

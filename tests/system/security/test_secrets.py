@@ -284,10 +284,12 @@ def test_the_files_are_gone_after_a_crash(site, victims):
     pids = {"service": site.pid(name), "guardian": parent_of(site.pid(name)),
             "monitor": int((site.cluster.dir / "n1/monitor.pid").read_text())}
     first = (directory / "A").open()
+    began = site.get(name)["since_ms"]
     for number in (signal.SIGSTOP, signal.SIGKILL):
         for victim in victims.split():
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pids[victim], number)
+    wait_for(lambda: site.get(name)["since_ms"] != began)  # Or the crash would fail the stop.
     site.call("resource.offline", name=name)
     with first:
         site.wait(name, "Offline")
