@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/os/process.h"
 #include "resources/holds/mount_table.h"
 #include "resources/os/cgroup.h"
 #include "tests/unit/resources/world.h"
@@ -61,6 +62,21 @@ static struct monitor_order order_for(uint64_t id, const char *type)
     return order;
 }
 
+/* A guardian kills at lease expiry until it has read the order that allows a suspension. */
+static bool guardian_is_idle(void *unused)
+{
+    struct process_stat service;
+    char path[64], status[512] = "";
+
+    (void)unused;
+    cr_assert(process_stat((pid_t)pid, &service));
+    snprintf(path, sizeof path, "/proc/%d/status", (int)service.parent);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    cr_assert(fd >= 0 && read(fd, status, sizeof status - 1) > 0);
+    close(fd);
+    return strstr(status, "State:\tS") != NULL;
+}
+
 /* `name` and `value` are one more property, or NULL. */
 static void start_with(struct monitor_order order, const char *command, const char *name,
                        const char *value)
@@ -70,6 +86,7 @@ static void start_with(struct monitor_order order, const char *command, const ch
     pid = world_read_pid(&w, "pid");
     world_wait_file(&w, "beats", "\n");
     world_settle(&w);
+    world_wait(&w, guardian_is_idle, NULL, "an idle guardian");
     char *top = cgroup_mount_point(), *path = cgroup_path_of((pid_t)pid);
     snprintf(cgroup, sizeof cgroup, "%s%s", top, path);
     free(top);

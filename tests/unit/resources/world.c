@@ -537,7 +537,9 @@ long world_init_pid(struct world *w)
 
 bool world_share_mounts(void)
 {
-    return unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_SHARED, NULL) == 0;
+    /* Private first, or a test's mounts would propagate to the machine and to other tests. */
+    return unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0 &&
+           mount(NULL, "/", NULL, MS_REC | MS_SHARED, NULL) == 0;
 }
 
 long world_read_pid(struct world *w, const char *name)
