@@ -32,6 +32,18 @@ static void commit_everywhere(struct world *w)
     RUN_UNTIL(w, all_equal(w));
 }
 
+/* Commit a command at least once. A slow disk may cost the leader its term meanwhile. */
+static void commit_filler(struct world *w, const char *command)
+{
+    struct ask ask;
+
+    do {
+        ask = (struct ask){0};
+        node_propose(world_elect(w), command, &ask);
+        RUN_UNTIL(w, ask.finished > 0);
+    } while (ask.code != 0);
+}
+
 /* Commit commands until a node that has none of them needs a snapshot. */
 static void outrun(struct world *w)
 {
@@ -39,7 +51,7 @@ static void outrun(struct world *w)
     uint64_t before = consensus_snapshots(leader->consensus);
 
     while (consensus_snapshots(leader->consensus) <= before + 2)
-        node_commit(leader, "xxxxxxxx");
+        commit_filler(w, "xxxxxxxx");
 }
 
 Test(connections, a_node_may_come_back_with_the_other_wire_and_is_sent_a_snapshot)
@@ -164,7 +176,7 @@ static void grow(struct world *w, size_t bytes)
 
     memset(command, 'x', LEN);
     for (size_t added = 0; added < bytes; added += LEN)
-        node_commit(world_elect(w), command);
+        commit_filler(w, command);
     free(command);
 }
 
