@@ -45,33 +45,39 @@ void peers_file_close(struct peers_file *d)
     free(d);
 }
 
-/* Releases `text`. */
-static void keep(struct kept_file *k, struct bytes *text)
+/* Takes `text`. */
+static void keep(struct kept_file *k, char *text)
 {
-    bytes_append(text, "", 1);
-    if (k->text == NULL || strcmp((const char *)text->data, k->text) != 0) {
-        free(k->text);
-        k->text = xstrdup((const char *)text->data);
-        background_file_write(k->file, k->text);
+    if (k->text == NULL || strcmp(text, k->text) != 0)
+        background_file_write(k->file, text);
+    free(k->text);
+    k->text = text;
+}
+
+struct peers_file_texts peers_file_format(const struct cluster *c, uint32_t self)
+{
+    struct bytes others = BYTES_INIT, own = BYTES_INIT;
+
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
+        bytes_printf(n->id != self ? &others : &own, "%" PRIu32 " %s %s\n", n->id, n->address,
+                     n->name);
+        if (n->id == self)
+            bytes_printf(&own, "%u %d %s\n", (unsigned)cluster_level(c), n->witness,
+                         cluster_name(c));
     }
-    bytes_release(text);
+    bytes_append(&others, "", 1);
+    bytes_append(&own, "", 1);
+    return (struct peers_file_texts){(char *)others.data, (char *)own.data};
 }
 
 void peers_file_keep(struct peers_file *d, const struct cluster *c)
 {
-    struct bytes others = BYTES_INIT, own = BYTES_INIT;
-
     if (cluster_node(c, d->self) == NULL)
         return;
-    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
-        bytes_printf(n->id != d->self ? &others : &own, "%" PRIu32 " %s %s\n", n->id, n->address,
-                     n->name);
-        if (n->id == d->self)
-            bytes_printf(&own, "%u %d %s\n", (unsigned)cluster_level(c), n->witness,
-                         cluster_name(c));
-    }
-    keep(&d->others, &others);
-    keep(&d->own, &own);
+    const struct peers_file_texts texts = peers_file_format(c, d->self);
+
+    keep(&d->others, texts.others);
+    keep(&d->own, texts.own);
 }
 
 static bool entry_read(char *line, struct peers_file_entry *ret)
@@ -90,26 +96,20 @@ static bool entry_read(char *line, struct peers_file_entry *ret)
     return true;
 }
 
-unsigned peers_file_read(const char *data_dir, struct peers_file_entry ret[NODES_MAX])
+unsigned peers_file_parse(const char *others, struct peers_file_entry ret[NODES_MAX])
 {
-    char *path = xasprintf("%s/%s", data_dir, file_name);
-    FILE *f = fopen(path, "re");
-    char line[sizeof(struct peers_file_entry) + 32];
+    char *text = xstrdup(others), *rest = text;
     unsigned count = 0;
 
-    free(path);
-    while (f != NULL && count < NODES_MAX && fgets(line, sizeof line, f) != NULL) {
-        line[strcspn(line, "\n")] = '\0';
-        count += entry_read(line, &ret[count]);
-    }
-    if (f != NULL)
-        fclose(f);
+    while (rest != NULL && count < NODES_MAX)
+        count += entry_read(strsep(&rest, "\n"), &ret[count]);
+    free(text);
     return count;
 }
 
-bool peers_file_read_self(const char *data_dir, uint32_t id, struct peers_file_self *ret)
+bool peers_file_parse_self(const char *own, uint32_t id, struct peers_file_self *ret)
 {
-    char *text = background_file_read(data_dir, self_name), *rest = text;
+    char *text = xstrdup(own), *rest = text;
     char *first = strsep(&rest, "\n");
     const char *at = strsep(&rest, "\n");
     uint32_t witness = 0;
@@ -123,6 +123,24 @@ bool peers_file_read_self(const char *data_dir, uint32_t id, struct peers_file_s
     } else {
         *ret = (struct peers_file_self){0};
     }
+    free(text);
+    return is_good;
+}
+
+unsigned peers_file_read(const char *data_dir, struct peers_file_entry ret[NODES_MAX])
+{
+    char *text = background_file_read(data_dir, file_name);
+    unsigned count = peers_file_parse(text, ret);
+
+    free(text);
+    return count;
+}
+
+bool peers_file_read_self(const char *data_dir, uint32_t id, struct peers_file_self *ret)
+{
+    char *text = background_file_read(data_dir, self_name);
+    bool is_good = peers_file_parse_self(text, id, ret);
+
     free(text);
     return is_good;
 }

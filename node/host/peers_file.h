@@ -47,4 +47,12 @@ struct peers_file_self {
 /* Read what `data_dir` has about node `id`. Returns false, and zeroes *ret, if it has nothing. */
 bool peers_file_read_self(const char *data_dir, uint32_t id, struct peers_file_self *ret);
 
+/* The texts of the two files, for a child of the daemon: the files may be a pulse behind. */
+struct peers_file_texts {
+    char *others, *own; /* The caller frees both. */
+};
+struct peers_file_texts peers_file_format(const struct cluster *c, uint32_t self);
+unsigned peers_file_parse(const char *others, struct peers_file_entry ret[NODES_MAX]);
+bool peers_file_parse_self(const char *own, uint32_t id, struct peers_file_self *ret);
+
 #endif

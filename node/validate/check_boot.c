@@ -62,7 +62,7 @@ static void *begin(struct inspection *in)
 {
     struct boot *b = arena_alloc(in->a, sizeof *b);
 
-    fitness_write_question(in->config->file, &b->file.input);
+    fitness_write_question(in->config->file, inspection_state(in), &b->file.input);
     ask(in, &b->file,
         (char *[]){"/proc/self/exe", "--validate", "--config", in->config->file->path, NULL});
     /* Unlike the daemon, systemctl must not report its status to systemd. */

@@ -24,7 +24,7 @@
 
 #define REPLACE "If the node's data is lost, run `holdfast node join --replace`."
 
-enum { LOOK_UP_MS = 2000, QUESTION_BYTES_MAX = 16384 };
+enum { LOOK_UP_MS = 2000, QUESTION_BYTES_MAX = 65536 };
 
 struct fitness {
     const struct config *file;
@@ -342,6 +342,16 @@ static bool check_keys(const struct fitness *f)
 
 /* ----------------------------------------------------------------- the whole */
 
+static void recall_members(struct fitness *f)
+{
+    if (f->running != NULL && peers_file_parse_self(f->running->own, f->member.id, &f->known)) {
+        f->other_count = peers_file_parse(f->running->others, f->others);
+    } else {
+        f->other_count = peers_file_read(f->data_dir, f->others);
+        peers_file_read_self(f->data_dir, f->member.id, &f->known);
+    }
+}
+
 bool fitness_check(const struct config *file, const struct running_config *running,
                    struct findings *l)
 {
@@ -355,8 +365,7 @@ bool fitness_check(const struct config *file, const struct running_config *runni
 
     own_id_recall(f.data_dir, &f.member);
     if (f.member.id != 0) {
-        f.other_count = peers_file_read(f.data_dir, f.others);
-        peers_file_read_self(f.data_dir, f.member.id, &f.known);
+        recall_members(&f);
         check_programs(&f);
     }
     check_data(&f);
@@ -373,15 +382,21 @@ bool fitness_check(const struct config *file, const struct running_config *runni
     return check_keys(&f);
 }
 
-void fitness_write_question(const struct config *running, struct bytes *out)
+void fitness_write_question(const struct config *running, const struct cluster *c,
+                            struct bytes *out)
 {
+    const struct peers_file_texts members = peers_file_format(c, config_self(running)->id);
     struct msgpack_sink m;
     char text[300];
 
     msgpack_sink_init(&m, out);
-    sink_map(&m.sink, 2);
+    sink_map(&m.sink, 4);
     sink_kv_str(&m.sink, "data", running->data_dir);
     sink_kv_str(&m.sink, "listen", address_format(&running->listen, text, sizeof text));
+    sink_kv_str(&m.sink, "others", members.others);
+    sink_kv_str(&m.sink, "own", members.own);
+    free(members.others);
+    free(members.own);
 }
 
 int fitness_answer(const struct config *file)
@@ -396,6 +411,8 @@ int fitness_answer(const struct config *file)
                    file_load_fd(STDIN_FILENO, QUESTION_BYTES_MAX, &bytes) &&
                    msgpack_read(bytes.data, bytes.len, &l.arena, &question) == 0 &&
                    value_get_str(question, "data", SIZE_MAX, &running.data_dir) &&
+                   value_get_str(question, "others", SIZE_MAX, &running.others) &&
+                   value_get_str(question, "own", SIZE_MAX, &running.own) &&
                    value_get_str(question, "listen", SIZE_MAX, &listen) &&
                    address_parse(listen, 0, &running.listen) == 0;
 

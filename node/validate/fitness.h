@@ -4,6 +4,7 @@
 #ifndef HOLDFAST_NODE_VALIDATE_FITNESS_H
 #define HOLDFAST_NODE_VALIDATE_FITNESS_H
 
+#include "groupmgr/groupmgr.h"
 #include "node/config/config.h"
 #include "node/validate/findings.h"
 
@@ -11,6 +12,7 @@
 struct running_config {
     const char *data_dir;
     struct address listen;
+    const char *others, *own; /* The members in its state, as peers_file_format() gives them. */
 };
 
 /* Add what does not fit to `l`. `running` is NULL if the caller is not the node's daemon. Returns
@@ -18,8 +20,9 @@ struct running_config {
 bool fitness_check(const struct config *file, const struct running_config *running,
                    struct findings *l);
 
-/* Write the question of a daemon with the configuration `running`. */
-void fitness_write_question(const struct config *running, struct bytes *out);
+/* Write the question of a daemon with the configuration `running` and the state `c`. */
+void fitness_write_question(const struct config *running, const struct cluster *c,
+                            struct bytes *out);
 /* Answer the question on standard input with a map on standard output: the pairs of
  * findings_write() and agreement_write(). Returns the exit status. */
 int fitness_answer(const struct config *file);

@@ -63,6 +63,17 @@ def test_the_files_of_a_healthy_cluster_fit(c: Cluster) -> None:
     assert check(c, "n3") == check(c, "n4") == ""
 
 
+def test_validate_does_not_wait_for_the_list_of_members_on_disk(c: Cluster) -> None:
+    """A daemon writes the list a pulse after its start, or later if the disk is slow."""
+    own = pathlib.Path(c.dir, "n3", "self")
+    hidden = own.rename(own.with_name("self.hidden"))
+    try:
+        with edited(c, "n3", "name = local", "name = staging"):
+            assert [f["node"] for f in findings(c, "config-unfit")] == ["n3"]
+    finally:
+        hidden.rename(own)
+
+
 @pytest.mark.parametrize("node, pattern, replacement, key, severity, right", [
     ("n3", "name = local", "name = staging", "[cluster] name", "warning", "name = local"),
     ("n3", "name = n3", "name = n2", "[node] name", "warning", "name = n3"),
