@@ -10,6 +10,7 @@
 #include "resources/driver/daemon_call.h"
 
 #define SECRET_PREFIX "holdfast-secret-"
+#define REACHED_PREFIX "wal-reached-"
 #define SCORE_PREFIX "master-"
 
 enum { CALL_MS = 2000, APPLY_MS = 2 };
@@ -164,6 +165,15 @@ uint64_t cluster_published_promise(struct instance *in)
     return report_parse(attribute_in(in, own_copy(in), COPY_REPORT_PREFIX)).fenced;
 }
 
+uint64_t cluster_reached(struct instance *in)
+{
+    const struct copy_report r = report_parse(attribute_in(in, answer, REACHED_PREFIX));
+    bool is_comparable = r.system == in->database.system && r.lineage == in->database.lineage &&
+                         r.timeline == in->database.timeline;
+
+    return is_comparable ? r.position : 0;
+}
+
 /* ------------------------------------------------------------------ writing */
 
 enum scope { OF_CLUSTER, OF_INCARNATION, OF_NODE };
@@ -215,6 +225,18 @@ bool cluster_write_record(struct instance *in, struct record r)
 bool cluster_write_password(struct instance *in, const char *password)
 {
     return write_attribute(in, OF_CLUSTER, SECRET_PREFIX, password);
+}
+
+bool cluster_write_reached(struct instance *in, uint64_t position)
+{
+    const struct copy_report r = {.role = ROLE_PRIMARY,
+                                  .system = in->database.system,
+                                  .lineage = in->database.lineage,
+                                  .timeline = in->database.timeline,
+                                  .position = position};
+
+    return write_attribute(in, OF_CLUSTER, REACHED_PREFIX,
+                           position != 0 ? report_format(&r, &in->arena) : "");
 }
 
 bool cluster_write_report(struct instance *in)

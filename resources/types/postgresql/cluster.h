@@ -3,6 +3,7 @@
  *
  *   postgresql-NAME       of the cluster: the record
  *   holdfast-secret-NAME  of the cluster: the password of REPLICATION_USER
+ *   wal-reached-NAME      of the cluster: how far the primary's WAL went a few seconds ago
  *   copy-NAME             of a node: its report
  *   master-NAME           of a node: its score
  *   accept-loss-NAME      of a node, from the operator: forces a promotion
@@ -29,6 +30,7 @@ bool cluster_has_changed(void);
  * still be committed later. Only the record is written again if it has not changed. */
 bool cluster_write_record(struct instance *in, struct record r);
 bool cluster_write_password(struct instance *in, const char *password);
+bool cluster_write_reached(struct instance *in, uint64_t position); /* 0: none. */
 bool cluster_write_report(struct instance *in);
 bool cluster_write_score(struct instance *in, unsigned score); /* 0: none. */
 /* Delete this copy's score and report, if the cluster answers. */
@@ -37,5 +39,7 @@ void cluster_forget_consent(struct instance *in);
 
 /* Get the `fenced` of this copy's published report, which may be from a former driver. */
 uint64_t cluster_published_promise(struct instance *in);
+/* Get a position that a primary has flushed on this copy's timeline; 0 if none is known. */
+uint64_t cluster_reached(struct instance *in);
 
 #endif

@@ -18,6 +18,7 @@ enum {
     WAITING_MS = 2000,
     BUSY_MS = 2000,
     ADMIT_EVERY_MS = 5000,
+    REACHED_EVERY_MS = 10000,
     PASSWORD_BYTES = 32,
 };
 
@@ -57,7 +58,7 @@ static struct {
     uint64_t streamed_ms[COPIES_MAX]; /* When each standby was last seen to stream. */
     uint64_t changed_ms;              /* When the standbys last had to change. */
     bool is_overridden; /* The last change has found another setting than that of role.conf. */
-    uint64_t admitted_ms;
+    uint64_t admitted_ms, reached_ms;
     uint64_t promoted_ms; /* 0: the checkpoint after the promotion was requested. */
     /* While the record lacks the standbys of the setting: since when that has been settled, and the
      * end of the WAL a little later. 0: not yet. */
@@ -79,7 +80,7 @@ static void renew_grace(void)
 void primary_begin(struct instance *in)
 {
     renew_grace();
-    primary.changed_ms = primary.guarded_ms = clock_boot_ms();
+    primary.changed_ms = primary.guarded_ms = primary.reached_ms = clock_boot_ms();
     primary.promoted_ms = in->database.is_standby ? clock_boot_ms() : 0;
     in->report = (struct copy_report){.role = ROLE_PRIMARY, .restart = in->report.restart};
     directory_follow_server(in);
@@ -322,6 +323,11 @@ enum driver_outcome primary_tend(struct instance *in)
     if (primary.promoted_ms != 0 && elapsed_ms(primary.promoted_ms) > BUSY_MS) {
         primary.promoted_ms = 0;
         server_request_checkpoint(in);
+    }
+    /* Without a running standby, only this tells a restored disk from the primary's own. */
+    if (elapsed_ms(primary.reached_ms) >= REACHED_EVERY_MS) {
+        primary.reached_ms = clock_boot_ms();
+        cluster_write_reached(in, f.flushed);
     }
     return DRIVER_DONE;
 }

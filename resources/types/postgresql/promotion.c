@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -89,15 +90,17 @@ static bool may_claim(struct instance *in, enum title title, struct candidacy *c
         return false;
     if (!compared.is_complete && may_wait && (!is_needed || v->record.standbys.is_lossy != 0))
         return false;
-    if (compared.best < 0)
-        return true;
-    const struct copy_report *best = &v->copies[compared.best].report;
+    const struct copy_report *best = compared.best >= 0 ? &v->copies[compared.best].report : NULL;
 
     if (!in->database.is_standby) {
-        in->is_behind = title == TITLE_LAST_PRIMARY && best->is_exact != 0 &&
-                        directory_ends_before(in, best->position);
+        uint64_t shipped = best != NULL && best->is_exact != 0 ? best->position : 0;
+
+        in->is_behind = title == TITLE_LAST_PRIMARY &&
+                        directory_ends_before(in, MAX(shipped, cluster_reached(in)));
         return !in->is_behind;
     }
+    if (best == NULL)
+        return true;
     if (standby_position() >= best->position || best->timeline != in->database.timeline ||
         best->lineage != in->database.lineage)
         return true;
@@ -114,6 +117,8 @@ static bool claim(struct instance *in, enum title title)
     r.major = in->database.major;
     if (!cluster_write_record(in, r))
         return false;
+    if (title == TITLE_FOUNDER) /* The database may be an older backup of a forgotten one. */
+        cluster_write_reached(in, 0);
     if (title == TITLE_FORCED) {
         driver_log("this promotion is forced: commits that only %s had are lost; their data "
                    "directories will be moved aside",
@@ -158,8 +163,8 @@ static enum driver_outcome win(struct instance *in)
     if (cluster_read(in)) /* The cluster goes by the score when it chooses another node. */
         round_take(in, NULL);
     return refuse(in, in->is_behind
-                          ? "a standby has WAL that this copy lacks, so its disk was restored or "
-                            "has lost writes: another copy must take over"
+                          ? "the copy lacks WAL that it had as the primary, so its disk was "
+                            "restored or has lost writes: another copy must take over"
                           : instance_text(in,
                                           "the copy may lack acknowledged commits: it has "
                                           "waited in vain for %s",

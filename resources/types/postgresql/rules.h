@@ -63,7 +63,7 @@ enum fitness {
     FITNESS_GOOD,
     FITNESS_FAILED,    /* Its last start as the primary has not finished. */
     FITNESS_DISK_FULL, /* It would fail soon. */
-    FITNESS_BEHIND,    /* The last primary lacks WAL that a standby has: its disk was restored. */
+    FITNESS_BEHIND,    /* The last primary lacks WAL that it had: its disk was restored. */
 };
 /* Get this copy's score; 0: none. It only steers the cluster's choice: the promotion checks. */
 unsigned rules_score(const struct view *v, enum fitness fitness);

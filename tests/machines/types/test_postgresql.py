@@ -306,6 +306,32 @@ def test_a_last_primary_whose_disk_was_restored_does_not_recover_in_place(db):
 
 
 @long
+def test_a_restored_last_primary_is_refused_while_no_standby_runs(db):
+    primary, *standbys = db.whole()
+    primary.holdfast("group", "offline", "db", "--wait")
+    primary.sh(f"cp -a {DATA} {DATA}.snapshot")
+    primary.holdfast("group", "online", "db", "--wait")
+    assert db.whole()[0] is primary
+    flushed = int(db.sql("SELECT pg_current_wal_flush_lsn() - '0/0'")[0])
+
+    def reached():
+        listed = primary.sh("holdfast attribute list | grep wal-reached-server || :")
+        return max(map(int, re.findall(r"position=(\d+)", listed)), default=0)
+
+    wait_for(lambda: reached() >= flushed, "the cluster knows the position", PATIENCE_S)
+    primary.holdfast("group", "offline", "db", "--wait")
+    for node in *standbys, primary:
+        offline(node)
+    primary.sh(f"rm -r {DATA}; mv {DATA}.snapshot {DATA}")
+    online(primary)
+    primary.holdfast("group", "online", "db")
+    db.says(primary, "this is not the data that it left")
+    for node in standbys:
+        online(node)
+    assert db.whole()[0] is not primary
+
+
+@long
 def test_a_changed_password_is_named_and_fixed(db):
     primary, standby, _ = db.whole()
     db.local(primary, "ALTER ROLE holdfast_replication PASSWORD 'other'")

@@ -11,9 +11,10 @@
 
 enum { ENTRIES_MAX = 16384, WRITES_MAX = 256 };
 
-enum attribute { RECORD, SECRET, REPORT, SCORE, CONSENT, ATTRIBUTE_COUNT };
-static const char *const attribute_names[] = {"postgresql-db", "holdfast-secret-db", "copy-db",
-                                              "master-db", "accept-loss-db"};
+enum attribute { RECORD, SECRET, REACHED, REPORT, SCORE, CONSENT, ATTRIBUTE_COUNT };
+static const char *const attribute_names[] = {"postgresql-db",  "holdfast-secret-db",
+                                              "wal-reached-db", "copy-db",
+                                              "master-db",      "accept-loss-db"};
 
 struct member {
     uint64_t incarnation; /* 0: the node is down. */
@@ -92,7 +93,7 @@ static unsigned commit(const struct write *w)
           w->value != NULL ? w->value : "deleted");
     if (w->attribute == RECORD)
         note_record(w->value);
-    if (w->attribute != SCORE)
+    if (w->attribute != SCORE && w->attribute != REACHED)
         faults_note_change();
     return last;
 }
