@@ -110,10 +110,10 @@ void unit_on_acted(uint32_t code, const char *text, void *data)
         if (code != 0)
             log_warn("resource", "%s: ignoring a failed notification: %s", u->name, text);
         c->notified = c->notifying;
-        u->env->changed(u, u->env->data);
     } else if (action == COPY_PROMOTE) {
         promotion_on_promoted(c->promotion, code, text);
     }
+    u->env->changed(u, u->env->data); /* After any action, the copy can be suspended again. */
     unit_follow_role(u);
     promotion_wake(c->promotion);
     if (action != COPY_NOTIFY)
