@@ -19,6 +19,7 @@ DRIVERS = r"\S*/drivers/\w+ "
 LIBVIRT = r"/usr/sbin/libvirtd"
 ENGINE = r"\S*/podman .*system service"
 SEARCH_SECONDS = 0.4  # A search reads every command line of a machine.
+PF_EXITING, PF_SIGNALED = 0x4, 0x400  # Flags in /proc/PID/stat.
 
 
 def matches(pid: int, pattern: str) -> bool:
@@ -60,6 +61,16 @@ def cut_power(host: Host, disk: Optional[Disk]) -> None:
     host.machine.site.run(f"ip netns exec {host.name} ss --tcp --kill >/dev/null 2>&1 || :")
 
 
+def is_dying(pid: int) -> bool:
+    """A frozen process that is killed wakes up to exit, but runs none of its own code."""
+    status = pathlib.Path(f"/proc/{pid}/status").read_text("utf-8", "replace")
+    if any(int(mask, 16) >> (signal.SIGKILL - 1) & 1
+           for mask in re.findall(r"^S..Pnd:\s*(\w+)", status, re.MULTILINE)):
+        return True
+    stat = pathlib.Path(f"/proc/{pid}/stat").read_text("utf-8", "replace")
+    return bool(int(stat.rpartition(")")[2].split()[6]) & (PF_EXITING | PF_SIGNALED))
+
+
 class Finder:
     """Answers many times a second whether a server runs. It may see a start SEARCH_SECONDS late,
     but never an end."""
@@ -75,7 +86,8 @@ class Finder:
         self.known[host.name, pattern] = (searched, found)
         try:
             thawed = [(pid, pathlib.Path(folder, "cgroup.procs")) for pid, folder in found.items()
-                      if "frozen 0" in pathlib.Path(folder, "cgroup.events").read_text("ascii")]
+                      if "frozen 0" in pathlib.Path(folder, "cgroup.events").read_text("ascii")
+                      and not is_dying(pid)]
             if not thawed or any(str(pid) in procs.read_text("ascii").split()
                                  for pid, procs in thawed):
                 return bool(thawed)
