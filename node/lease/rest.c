@@ -15,7 +15,7 @@
 
 enum {
     QUIET_MS = 1000, /* With the longest lease: for how long nothing must have happened. */
-    NEAR_MS = 2000,  /* Pulses run for this long before a deadline. */
+    NEAR_PULSES = 2, /* So many pulses run before a deadline. */
     JUMP_MS = 500,
     CHECK_MS = 200, /* Least time between two checks of the replica. */
 };
@@ -43,8 +43,10 @@ static uint64_t well_until_ms(struct pulse *p, uint64_t now)
 
 static bool has_work(const struct pulse *p)
 {
+    uint64_t near_ms = (uint64_t)NEAR_PULSES * p->config.config->timing.pulse_ms;
+
     return p->gathered_count > 0 || p->incarnation == 0 || !consensus_is_settled(p->consensus) ||
-           cluster_next_deadline(pulse_state(p)) <= clock_wall_ms() + NEAR_MS ||
+           cluster_next_deadline(pulse_state(p)) <= clock_wall_ms() + near_ms ||
            !replica_is_agreed(p->config.replica);
 }
 
