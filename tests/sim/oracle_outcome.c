@@ -108,11 +108,13 @@ static bool may_stop_later(const struct cluster *c, const struct call *k, const 
     return p->is_dependent && p->stops->end == RUN_LIVE && g != NULL && g->set != NULL;
 }
 
-/* A dependent may have died with its node, even before the call. The cluster learns only that it
- * has stopped, which is all that a call without an instruction asks of it. */
-static bool died_with_node(const struct call *k, const struct part *p)
+/* A dependent may have been lost with its node, even before the call. The cluster cannot learn how
+ * it stops, and a call without an instruction does not ask that. Only an offline waits for that
+ * stop: after a move or a restart the provider serves again. */
+static bool is_excused_by_loss(const struct call *k, const struct part *p)
 {
-    return p->is_dependent && p->is_lost && p->stops->end == RUN_KILLED && k->instruction == 0;
+    return p->is_dependent && p->is_lost && k->instruction == 0 &&
+           !(asks_offline(k) && p->stops->end == RUN_LIVE && truth_is_active(p->resource));
 }
 
 /* A call may be decided by a timer, just before the command that ends one of its resources. */
@@ -198,7 +200,7 @@ static void judge_done(const struct cluster *c, const struct call *k, const stru
         const struct part *p = &k->parts[i];
         const struct resource *r = cluster_resource(c, p->resource);
 
-        if (p->stops != NULL && !may_stop_later(c, k, p) && !died_with_node(k, p))
+        if (p->stops != NULL && !may_stop_later(c, k, p) && !is_excused_by_loss(k, p))
             judge_stop(k, p->stops);
         if (r == NULL || r->group != g || (k->resource != 0 && k->resource != r->id))
             continue;
@@ -285,6 +287,32 @@ static void add_planned(const struct cluster *c, struct call *k)
     }
 }
 
+/* Return whether `g` stops with the group or set `provider`, directly or not. */
+static bool stops_with(const struct group *g, const struct group *provider)
+{
+    g = group_definition(g);
+    for (unsigned i = 0; i < g->provider_count; i++) {
+        const struct group_dependency *d = &g->providers[i];
+
+        if (group_dependency_kind(d) != GROUP_DEPENDENCY_START_ONLY &&
+            (d->group == provider || stops_with(d->group, provider)))
+            return true;
+    }
+    return false;
+}
+
+/* A client may remove a dependency during the call, or make it start-only. */
+static void release_former_dependents(const struct cluster *c, struct call *k,
+                                      const struct group *g)
+{
+    for (struct part *p = k->parts; p < k->parts + k->part_count; p++) {
+        const struct resource *r = cluster_resource(c, p->resource);
+
+        if (p->is_dependent && r != NULL && !stops_with(r->group, group_definition(g)))
+            p->stops = NULL;
+    }
+}
+
 static void begin(const struct cluster *c, struct call *k, const struct group *g)
 {
     k->began = cluster_index(c);
@@ -357,8 +385,10 @@ static void follow(const struct cluster *c, struct call *k, const struct outcome
         if (k->began == 0 && !(is_own && op->queued))
             begin(c, k, g);
     }
-    if (k->is_proved && g != NULL)
+    if (k->is_proved && g != NULL) {
         add_planned(c, k);
+        release_former_dependents(c, k, g);
+    }
     follow_events(c, k);
     if (o->result == OUTCOME_OPEN)
         return;
