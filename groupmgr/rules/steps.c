@@ -124,9 +124,11 @@ static void lists_update(const struct peers *all, enum step_list action)
         if (outgrows_plan(copy, on))
             plan_begin(copy);
         /* No copy can be ahead of the last primary, but a restarted one may seem to be behind. So
-         * list it as recovering, for which agents hold no election. */
+         * list it as recovering, for which agents hold no election. In maintenance the promote may
+         * also be for a copy that has failed. */
         if (action == STEP_PROMOTE && role_has(one->promotion, ROLE_ACTS) &&
-            role_has(copy, ROLE_LAST) && role_has(copy, ROLE_NEWEST))
+            role_has(copy, ROLE_STARTED) && role_has(copy, ROLE_LAST) &&
+            role_has(copy, ROLE_NEWEST))
             role_change(copy, ROLE_LISTED(STEP_SLAVE), ROLE_LISTED(STEP_MASTER));
         if (role_has(copy, ROLE_DONE(STEP_DEMOTE)))
             on |= ROLE_LISTED(STEP_DEMOTE);
