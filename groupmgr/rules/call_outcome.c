@@ -52,9 +52,17 @@ static void follow_resource(struct outcome_record *o, const struct resource *r,
     }
 }
 
-static void follow_group(struct outcome_record *o, const struct event *e)
+/* An operation's id is the index of its command. So an operation that a timer begins just before a
+ * call has the call's id, too. Return whether `e` says that the call has replaced such a one.
+ * COMPAT(level 4): the call is taken for cancelled. */
+static bool ends_namesake(const struct cluster *c, const struct event *e)
 {
-    if (e->operation != o->outcome.id || is_drain(&o->outcome))
+    return c->level >= PROVED_STOPS_LEVEL && e->index == e->operation && e->code == ERROR_CANCELLED;
+}
+
+static void follow_group(const struct cluster *c, struct outcome_record *o, const struct event *e)
+{
+    if (e->operation != o->outcome.id || is_drain(&o->outcome) || ends_namesake(c, e))
         return;
     o->last.code = e->code;
     o->last.node = e->node;
@@ -100,7 +108,10 @@ static void follow_event(struct cluster *c, unsigned position)
         for (o = outcomes_of_group(c, e->object == OBJECT_GROUP ? e->id : 0); o != NULL;
              o = o->next_of_group) {
             outcome_note(c, o);
-            (is_drain(&o->outcome) ? follow_drained_node : follow_group)(o, e);
+            if (is_drain(&o->outcome))
+                follow_drained_node(o, e);
+            else
+                follow_group(c, o, e);
         }
     }
     /* A drain may have waited for this group until it was deleted or moved on. */
@@ -113,7 +124,7 @@ static void follow_event(struct cluster *c, unsigned position)
         if (r != NULL) {
             follow_resource(o, r, e);
         } else if (g->id == o->outcome.group) {
-            follow_group(o, e);
+            follow_group(c, o, e);
             follow_rest(o, e, position);
         }
     }
@@ -410,6 +421,17 @@ static void look_at_set(struct cluster *c, struct outcome_record *o, const struc
         set_decide(c, o);
 }
 
+/* Return whether `op` is the operation of the call `o`. A start that the cluster has queued on its
+ * own may have the same id. COMPAT(level 4): the call waits for that start. */
+static bool is_own(const struct cluster *c, const struct outcome_record *o,
+                   const struct operation *op)
+{
+    bool is_automatic = op->queued && op->kind == OPERATION_ONLINE &&
+                        op->cause != CAUSE_REQUESTED_ONLINE && op->cause != CAUSE_REQUESTED_MOVE;
+
+    return op->id == o->outcome.id && (!is_automatic || c->level < PROVED_STOPS_LEVEL);
+}
+
 static void look_at_call(struct cluster *c, struct outcome_record *o)
 {
     const struct group_record *g = find_group(c, o->outcome.group);
@@ -424,9 +446,9 @@ static void look_at_call(struct cluster *c, struct outcome_record *o)
         o->stopping = false;
     if (g != NULL) {
         o->outcome.state = g->group.state;
-        op = g->group.next.id == o->outcome.id ? &g->group.next : &g->group.operation;
+        op = is_own(c, o, &g->group.next) ? &g->group.next : &g->group.operation;
     }
-    if (o->phase != CALL_SETTLES && op != NULL && op->id == o->outcome.id) {
+    if (o->phase != CALL_SETTLES && op != NULL && is_own(c, o, op)) {
         if (!op->queued && (o->phase == CALL_WAITS || op->id == c->index))
             outcome_check_begun_stops(c, o);
         o->phase = op->queued ? CALL_WAITS : CALL_RUNS;

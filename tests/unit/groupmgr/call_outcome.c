@@ -652,3 +652,45 @@ Test(call_outcome, a_process_on_a_node_of_an_older_release_must_stay_online_too)
     check_outcome(&w, id, "done", 0);
     world_teardown(&w);
 }
+
+/* The delayed start of `db` falls due with the next command, and finds no capacity. The queued
+ * start then has the same id as that command. */
+static void setup_start_due(struct world *w)
+{
+    world_setup(w, "A; db: disk app>disk");
+    world_do(w, "set db GroupStartDelay 1000");
+    world_do(w, "set db Needs memory=2");
+    world_do(w, "configure A Capacities memory=2");
+    world_do(w, "online db");
+    world_run(w);
+    world_do(w, "up A");
+    world_do(w, "configure A Capacities memory=1");
+    cr_assert_neq(world_group(w, "db")->start_at_ms, 0);
+    w->now_ms += 1000;
+}
+
+Test(call_outcome, an_offline_is_not_cancelled_with_a_start_that_falls_due_in_its_command)
+{
+    struct world w;
+
+    setup_start_due(&w);
+    check_outcome(&w, call(&w, "offline db"), "done", 0);
+    cr_assert_not(world_group(&w, "db")->persistent_online);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_call_does_not_wait_for_a_start_that_falls_due_in_its_command)
+{
+    static const char *const calls[] = {"stop app", "move db to A"};
+
+    for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
+        struct world w;
+
+        setup_start_due(&w);
+        uint64_t id = call(&w, calls[i]);
+        cr_assert_eq(world_group(&w, "db")->operation.id, id);
+        cr_assert(world_group(&w, "db")->operation.queued);
+        check_outcome(&w, id, "done", 0);
+        world_teardown(&w);
+    }
+}
