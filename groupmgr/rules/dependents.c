@@ -252,11 +252,22 @@ static void announce(struct cluster *c, struct group_record *g)
         drains_retry(c);
 }
 
+/* In maintenance a provider's wait may end while `g` runs on, which no announcement shows. */
+static void wake_providers(struct cluster *c, const struct group_record *g)
+{
+    struct group_walk w = {.from = &g->group};
+
+    for (const struct group *p; (p = group_next_provider(&w)) != NULL;)
+        touch_if_due(c, group_record(p));
+}
+
 bool dependencies_follow(struct cluster *c, struct group_record *g)
 {
     if (!group_is_linked(g) && g->announced.owner == 0 && !group_stops_for_provider(g))
         return false;
     announce(c, g);
+    if (cluster_in_maintenance(c) && c->level >= PROVED_STOPS_LEVEL)
+        wake_providers(c, g);
     if (must_stop(g))
         stop(c, g);
     else if (must_queue(g))

@@ -317,6 +317,22 @@ const struct group *group_followed(const struct group_record *g)
 
 /* ---------------------------------------------------------------- providers */
 
+/* Return whether the provider of `d` has to wait for `g`. In maintenance a dependent may run on
+ * without its provider, but a stop that is planned anyway must finish first.
+ * COMPAT(level 4): a maintenance ends that wait. */
+static bool is_awaited_by_provider(const struct group_record *g, const struct group_dependency *d)
+{
+    if (!dependency_holds(g, d))
+        return true;
+    if (!cluster_in_maintenance(g->cluster) || g->cluster->level < PROVED_STOPS_LEVEL ||
+        is_start_only(d) || any_provider(d, g->group.owner, serves))
+        return false;
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        if ((resource_record(g->group.resources[i])->plan & PLAN_STOP) != 0)
+            return true;
+    return false;
+}
+
 /* Get a dependent that has lost `g` and still runs; with `local`, on the owner of `g`. */
 static const struct group *stopping_dependent(const struct group_record *g, bool local)
 {
@@ -325,7 +341,7 @@ static const struct group *stopping_dependent(const struct group_record *g, bool
 
     while ((d = group_next_dependent(&w)) != NULL)
         if ((d->owner == g->group.owner || (!local && !is_same_node(w.dependency))) &&
-            group_runs(group_record(d)) && !dependency_holds(group_record(d), w.dependency))
+            group_runs(group_record(d)) && is_awaited_by_provider(group_record(d), w.dependency))
             break;
     return d;
 }

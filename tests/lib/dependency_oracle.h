@@ -7,8 +7,25 @@
 #include "groupmgr/groupmgr.h"
 #include "groupmgr/sets.h"
 
+/* The last maintenance of the cluster; all zero: there was none. */
+struct past_maintenance {
+    uint64_t index;    /* Of its last command. */
+    bool awaits_stops; /* The functional level lets providers wait for stops in a maintenance. */
+};
+
+/* In maintenance a provider may start under a dependent that is not stopping. That start goes on
+ * when the maintenance ends. */
+static inline bool start_is_excused(const struct resource *provider, const struct resource *r,
+                                    struct past_maintenance past)
+{
+    bool was_stopping = r->state == RESOURCE_OFFLINE_PENDING && r->operation < provider->operation;
+
+    return provider->operation <= past.index && !(was_stopping && past.awaits_stops);
+}
+
 /* `r` is Online or pending, and its group needs `p`. */
-static inline const char *provider_breach(const struct resource *r, const struct group *p)
+static inline const char *provider_breach(const struct resource *r, const struct group *p,
+                                          struct past_maintenance past)
 {
     bool supports = false, starts = false;
 
@@ -17,7 +34,7 @@ static inline const char *provider_breach(const struct resource *r, const struct
         enum cause cause = one->why.cause;
 
         supports |= one->state == RESOURCE_ONLINE || one->maintenance;
-        starts |= one->state == RESOURCE_ONLINE_PENDING;
+        starts |= one->state == RESOURCE_ONLINE_PENDING && !start_is_excused(one, r, past);
         if (one->state == RESOURCE_OFFLINE_PENDING && !one->terminate &&
             (cause == CAUSE_REQUESTED_OFFLINE || cause == CAUSE_REQUESTED_MOVE ||
              cause == CAUSE_DRAIN) &&
@@ -31,8 +48,8 @@ static inline const char *provider_breach(const struct resource *r, const struct
     return resource_visible_state(r) == RESOURCE_ONLINE ? "it runs on without its provider" : NULL;
 }
 
-/* Get the promise that is broken for `r`; NULL: none. The cluster was never in maintenance. */
-static inline const char *dependency_breach(const struct resource *r)
+/* Get the promise that is broken for `r`; NULL: none. The cluster is not in maintenance. */
+static inline const char *dependency_breach(const struct resource *r, struct past_maintenance past)
 {
     struct group_walk w = {.from = r->group};
     const char *breach = NULL;
@@ -47,7 +64,7 @@ static inline const char *dependency_breach(const struct resource *r)
             return "it runs on another node than its provider";
         if (kind == GROUP_DEPENDENCY_SAME_NODE ||
             (kind == GROUP_DEPENDENCY_ANY_NODE && p->set == NULL))
-            breach = provider_breach(r, p);
+            breach = provider_breach(r, p, past);
     }
     return breach;
 }

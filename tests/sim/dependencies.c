@@ -3,7 +3,10 @@
 #include <inttypes.h>
 
 #include "groupmgr/rules/providers.h"
+#include "groupmgr/state/level.h"
 #include "tests/lib/dependency_oracle.h"
+
+static struct past_maintenance past;
 
 void dependencies_plan(struct schedule *to, uint64_t at_ms)
 {
@@ -22,15 +25,25 @@ void dependencies_plan(struct schedule *to, uint64_t at_ms)
 
 void dependencies_judge(const struct cluster *c)
 {
-    for (const struct group *g = NULL;
-         !cluster_in_maintenance(c) && (g = cluster_next_group(c, g)) != NULL;) {
+    if (cluster_in_maintenance(c)) {
+        if (past.index + 1 != cluster_index(c))
+            past.awaits_stops = cluster_level(c) >= PROVED_STOPS_LEVEL;
+        past.index = cluster_index(c);
+        return;
+    }
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
         for (unsigned i = 0; i < g->resource_count; i++) {
-            const char *breach = dependency_breach(g->resources[i]);
+            const char *breach = dependency_breach(g->resources[i], past);
 
             if (breach != NULL)
                 fail("[%" PRIu64 "] %s: %s", cluster_index(c), g->resources[i]->name, breach);
         }
     }
+}
+
+void dependencies_forget(void)
+{
+    past = (struct past_maintenance){0};
 }
 
 bool dependencies_explain_wait(const struct group *g)

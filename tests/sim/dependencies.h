@@ -8,6 +8,8 @@
 void dependencies_plan(struct schedule *to, uint64_t at_ms);
 /* Check the order of starts and stops, after each command. */
 void dependencies_judge(const struct cluster *c);
+/* Forget the history that has been judged. */
+void dependencies_forget(void);
 /* Return whether another group justifies the wait of the queued operation of `g`. */
 bool dependencies_explain_wait(const struct group *g);
 

@@ -735,6 +735,7 @@ void oracle_release(void)
     oracle_forget_outcomes();
     oracle_forget_operations();
     planned_stops_forget();
+    dependencies_forget();
     while (told_offline != NULL)
         forget_told(told_offline->group);
     for (uint32_t e = 0; e <= EPOCHS_MAX; e++)
