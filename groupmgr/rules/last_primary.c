@@ -10,6 +10,21 @@
 #include "groupmgr/state/members.h"
 #include "groupmgr/state/predicates.h"
 
+/* Make `copy`, which an operator has promoted, the last primary, unless that is promoted, too. */
+static void note_manual_primary(const struct resource *copy)
+{
+    const struct resource *other, *last = last_primary(copy->original);
+
+    if (copy == last || copy_is_promoted(last) ||
+        (role_has(last, ROLE_MANUAL) && last->state == RESOURCE_ONLINE) ||
+        promotion_is_outdated(copy->original, copy->group->owner))
+        return;
+    role_note_primary(copy);
+    for (unsigned i = 0; (other = copy_at(copy->original, i)) != NULL; i++)
+        role_change(other, ROLE_CURRENT, 0);
+    role_wake(copy->original);
+}
+
 void last_primary_review(const struct resource *original)
 {
     const struct cluster *c = group_record(original->group)->cluster;
@@ -20,12 +35,17 @@ void last_primary_review(const struct resource *original)
             role_change(copy, ROLE_HISTORY, 0);
         else if (copy_is_promoted(copy) && !copy_is_promoted(last))
             role_note_primary(last = copy);
+        else if (role_has(copy, ROLE_MANUAL) && copy->state == RESOURCE_ONLINE)
+            note_manual_primary(copy);
     }
     /* After a power cut the state still shows the primary on a node that has not come back. */
     if (!copy_is_promoted(last) || group_awaits_hold(c, group_record(last->group)))
         return;
-    for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++)
-        role_change(copy, ROLE_CURRENT, role_has(copy, ROLE_STARTED) ? ROLE_CURRENT : 0);
+    for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
+        uint32_t on = copy_is_promoted(copy) ? ROLE_CURRENT : ROLE_CURRENT | ROLE_FOLLOWED;
+
+        role_change(copy, ROLE_CURRENT, role_has(copy, ROLE_STARTED) ? on : 0);
+    }
 }
 
 /* Agents write a score only if it differs, so an old one has to go before it can be renewed. One
@@ -49,24 +69,34 @@ static void score_forget(const struct resource *copy)
 
 void last_primary_note_start(const struct resource *copy)
 {
+    const struct resource *other;
+    bool had_primary = false; /* Its node may have been evicted since. */
+
+    for (unsigned i = 0; (other = copy_at(copy->original, i)) != NULL; i++)
+        had_primary |= role_has(other, ROLE_HISTORY);
     if (role_has(copy, ROLE_NEWEST) && !promotion_is_outdated(copy->original, copy->group->owner))
         role_change(copy, 0, ROLE_RECOVERS);
-    if (last_primary(copy->original) != NULL && !role_has(copy, ROLE_LAST | ROLE_CURRENT))
+    if (had_primary && !role_has(copy, ROLE_LAST | ROLE_CURRENT))
         score_forget(copy);
 }
 
 void last_primary_note_attribute(const struct cluster *c, const struct node_record *n,
                                  const char *name, uint32_t writer)
 {
-    if (n == NULL || writer == n->node.id || strncmp(name, SCORE_PREFIX, strlen(SCORE_PREFIX)) != 0)
+    bool is_own = n != NULL && writer == n->node.id;
+    const char *prefix = is_own ? "found-promoted-" : SCORE_PREFIX;
+
+    if (n == NULL || strncmp(name, prefix, strlen(prefix)) != 0)
         return;
-    const struct resource_record *original = find_resource_called(c, name + strlen(SCORE_PREFIX));
+    const struct resource_record *original = find_resource_called(c, name + strlen(prefix));
 
     if (original == NULL || last_primary(&original->resource) == NULL)
         return;
     const struct resource *copy = resource_copy_on(&original->resource, n->node.id);
 
-    if (role_has(copy, ROLE_STARTED))
+    if (is_own && role_has(copy, ROLE_STARTED | ROLE_FOLLOWED))
+        note_manual_primary(copy);
+    else if (!is_own && role_has(copy, ROLE_STARTED))
         role_change(copy, 0, ROLE_CURRENT);
 }
 

@@ -91,7 +91,7 @@ static bool runs_a_server(const struct resource *r)
     for (size_t i = 0; i < sizeof types / sizeof types[0]; i++)
         if (name_equal(r->type, types[i]))
             return true;
-    return false;
+    return resource_guards_role(r);
 }
 
 /* A database has clients of its own, although a broken exporter depends on it. An agent that is a

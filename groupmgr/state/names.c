@@ -357,8 +357,8 @@ static const struct {
     [PLACEMENT_DEPENDENTS] = {"dependents", "cannot run the groups that depend on it"},
     [PLACEMENT_NO_SCORE] = {"no-score", "has no promotion score, or a negative one"},
     [PLACEMENT_OUTDATED] = {"outdated", "has outdated data, and must not be promoted"},
-    [PLACEMENT_NOT_LAST_PRIMARY] = {"not-last-primary",
-                                    "may lack writes of the last primary, as its copy was stopped"},
+    [PLACEMENT_NOT_LAST_PRIMARY] =
+        {"not-last-primary", "may lack writes of the last primary, which it has not followed"},
     [PLACEMENT_COPIES_STARTING] = {"copies-starting",
                                    "must wait until the other copies have started"},
     [PLACEMENT_PROMOTED_ELSEWHERE] = {"promoted-elsewhere",

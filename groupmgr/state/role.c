@@ -166,11 +166,13 @@ static void role_pass_to(const struct resource *copy, uint32_t off, uint32_t on)
 void role_note_promote(const struct resource *copy)
 {
     role_pass_to(copy, ROLE_NEWEST, ROLE_NEWEST);
+    role_change(copy, ROLE_FOLLOWED, 0);
 }
 
 void role_note_primary(const struct resource *copy)
 {
     role_pass_to(copy, ROLE_LAST | ROLE_NEWEST | ROLE_HANDED_OVER, ROLE_LAST | ROLE_NEWEST);
+    role_change(copy, ROLE_FOLLOWED, 0);
 }
 
 /* -------------------------------------------------------- changes of state */

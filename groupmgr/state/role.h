@@ -36,9 +36,10 @@ enum {
     ROLE_NEWEST = 0x4000000,      /* The last one whose promote has begun. */
     ROLE_HANDED_OVER = 0x8000000, /* With ROLE_LAST: it has been demoted gracefully since. */
     ROLE_CURRENT = 0x10000000,    /* The copy ran for as long as the last primary did. */
-    ROLE_HISTORY = ROLE_LAST | ROLE_NEWEST | ROLE_HANDED_OVER | ROLE_CURRENT,
+    ROLE_FOLLOWED = 0x40000000,   /* It has run beside a primary since its own last promote. */
+    ROLE_HISTORY = ROLE_LAST | ROLE_NEWEST | ROLE_HANDED_OVER | ROLE_CURRENT | ROLE_FOLLOWED,
     ROLE_RECOVERS = 0x20000000, /* copy_may_recover(), during the start. */
-    ROLE_FLAGS_ALL = 0x3FFFFFFF,
+    ROLE_FLAGS_ALL = 0x7FFFFFFF,
 };
 
 /* A resource without a role behaves like one whose role is all zero. */

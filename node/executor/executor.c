@@ -25,8 +25,10 @@
 #include "groupmgr/next_stop.h"
 #include "groupmgr/promotion.h"
 #include "node/executor/executor_private.h"
+#include "node/executor/stop_timeouts.h"
 #include "node/relay/relay.h"
 #include "node/types/readiness.h"
+#include "node/types/type_names.h"
 
 /* --------------------------------------------------------------------- locals */
 
@@ -95,6 +97,8 @@ static void local_set(struct executor *x, const struct monitor_resource *m)
     l->operation = m->operation;
     if (m->operation == 0) /* The monitor has forgotten the resource, and its orders. */
         l->ordered = 0;
+    if (is_new || l->state != m->state)
+        l->since_ms = clock_boot_ms();
     l->state = m->state;
     free(l->lock);
     l->lock = m->locked ? xstrdup(m->lock_reason != NULL ? m->lock_reason : "") : NULL;
@@ -448,13 +452,34 @@ static void report_repair(struct executor *x, const struct resource *r)
         l->startable_told = report(x, l, REPORT_STARTABLE, 0, NULL, r->operation);
 }
 
-/* Return whether `r` promotes a copy whose stop hangs. Its start must fail, so that it moves. */
-static bool copy_is_stuck(const struct executor *x, const struct resource *r)
+static void on_stuck_poll(void *data)
+{
+    struct executor *x = data;
+
+    for (const struct local *l = x->locals; l != NULL; l = l->hh.next)
+        if (l->held)
+            executor_look_at(x, l->id);
+    executor_act_later(x);
+}
+
+/* Return whether `r` promotes a copy whose stop hangs. Its start must fail, so that it moves. But
+ * the standbys may be behind, so an agent's recovery in place first gets its DemoteTimeout. */
+static bool copy_is_stuck(struct executor *x, const struct resource *r)
 {
     const struct resource *copy = promotion_copy(r);
     const struct local *l = copy != NULL ? executor_local(x, copy->id) : NULL;
 
-    return l != NULL && l->obstacle != NULL;
+    if (l == NULL || l->obstacle == NULL)
+        return false;
+    struct arena a = {0};
+    const struct type *agent = member_kept(executor_state(x), copy->type, &a);
+    uint32_t limit_ms = agent != NULL ? timeout_of(agent, copy, "DemoteTimeout") : 0;
+    bool waits = clock_boot_ms() - l->since_ms < limit_ms;
+
+    arena_release(&a);
+    if (waits && !x->closing && !loop_timer_is_pending(&x->stuck))
+        loop_timer_start(&x->stuck, on_stuck_poll, STUCK_POLL_MS, 0);
+    return !waits;
 }
 
 static void order_or_hold(struct executor *x, struct local *l, const struct resource *r)
@@ -1052,6 +1077,7 @@ struct executor *executor_new(uv_loop_t *loop, struct replica *replica, struct r
     struct executor *x = xcalloc(1, sizeof *x);
 
     loop_timer_init(&x->later, loop, x);
+    loop_timer_init(&x->stuck, loop, x);
     x->replica = replica;
     x->relay = relay;
     x->self = self;
@@ -1062,6 +1088,7 @@ void executor_close(struct executor *x)
 {
     x->closing = true;
     uv_close((uv_handle_t *)&x->later.handle, NULL);
+    uv_close((uv_handle_t *)&x->stuck.handle, NULL);
 }
 
 void executor_free(struct executor *x)

@@ -11,7 +11,7 @@
 #include "node/executor/executor.h"
 #include "node/replica/replica.h"
 
-enum { REPORT_TIMEOUT_MS = 10000, REPORTS_PER_COMMAND_MAX = 64 };
+enum { REPORT_TIMEOUT_MS = 10000, REPORTS_PER_COMMAND_MAX = 64, STUCK_POLL_MS = 500 };
 
 /* Set in the number of each life with which executor_wind_down() takes a resource offline: the
  * state knows no such life. */
@@ -29,6 +29,7 @@ struct local {
     uint64_t id;
     uint64_t operation;
     enum monitor_resource_state state;
+    uint64_t since_ms; /* When this daemon first saw that state, by clock_boot_ms(). */
     char *lock; /* The reason of the handler's lock, perhaps ""; NULL: it is not locked. */
     uint32_t code;
     enum monitor_refusal refusal;
@@ -125,6 +126,7 @@ struct executor {
     unsigned queued;
     struct looks looks;      /* Looks that are not made yet. */
     struct loop_timer later; /* Sends the queue and goes on looking at the end of the turn. */
+    struct loop_timer stuck; /* Looks at held starts again, for copy_is_stuck(). */
     struct control_dedup controls;
     unsigned controls_running;
     bool closing;

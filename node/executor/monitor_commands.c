@@ -62,7 +62,7 @@ static bool note_stop_timeout(struct local *l, const struct resource *r)
 
     if (t == NULL || type_find_property(t, "StopTimeout") == NULL)
         return false;
-    ms = stop_timeout_of(t, r);
+    ms = timeout_of(t, r, "StopTimeout");
     known = l->stop_timeout_told && l->stop_timeout_ms == ms && l->configured == r->changed_index;
     l->configured = r->changed_index;
     l->stop_timeout_told = true;

@@ -39,11 +39,11 @@ struct value properties_map(const struct property_list *changes, const struct re
     return (struct value){.type = VALUE_MAP, .pairs = pairs, .len = count};
 }
 
-uint32_t stop_timeout_of(const struct type *t, const struct resource *r)
+uint32_t timeout_of(const struct type *t, const struct resource *r, const char *name)
 {
     struct arena a = {0};
     struct value map = properties_map(NULL, r, &a);
-    uint32_t ms = type_get_dword(t, &map, "StopTimeout");
+    uint32_t ms = type_find_property(t, name) != NULL ? type_get_dword(t, &map, name) : 0;
 
     arena_release(&a);
     return ms;
@@ -55,7 +55,7 @@ static uint64_t driven_promise_ms(const struct type *t, const struct resource *r
 {
     struct arena a = {0};
     struct value map = properties_map(NULL, r, &a);
-    uint32_t stop_ms = type_find_property(t, "StopTimeout") != NULL ? stop_timeout_of(t, r) : 0;
+    uint32_t stop_ms = timeout_of(t, r, "StopTimeout");
     uint32_t ending_ms = type_ending_ms(t, &map);
 
     arena_release(&a);
@@ -72,7 +72,7 @@ static uint64_t promise_ms(const struct resource *r)
 {
     const struct type *t = type_find(r->type);
     bool own = t != NULL && type_find_property(t, "StopTimeout") != NULL;
-    uint32_t ms = own ? stop_timeout_of(t, r) : r->pending_timeout_ms;
+    uint32_t ms = own ? timeout_of(t, r, "StopTimeout") : r->pending_timeout_ms;
     unsigned times = 1;
 
     if (t != NULL && t->driver != NULL)

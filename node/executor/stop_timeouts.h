@@ -22,8 +22,7 @@ struct stop_times stop_times_of(const struct cluster *c, uint32_t id, bool other
 struct value properties_map(const struct property_list *changes, const struct resource *r,
                             struct arena *a);
 
-/* Get the StopTimeout of a resource of type `t`. The type must have this property. The value may be
- * stored as a number or as text. */
-uint32_t stop_timeout_of(const struct type *t, const struct resource *r);
+/* Get the property `name` of `r`, or its default in `t`; 0 if that type has no such property. */
+uint32_t timeout_of(const struct type *t, const struct resource *r, const char *name);
 
 #endif

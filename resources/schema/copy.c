@@ -1,14 +1,15 @@
 #include "resources/schema/copy.h"
 
+#include <string.h>
+
 void copy_terms_write(const struct copy_terms *terms, struct sink *s)
 {
-    sink_kv_map(s, "copy", 8);
+    sink_kv_map(s, "copy", 7);
     sink_kv_str(s, "instance", terms->instance);
     sink_kv_str(s, "meta", terms->meta);
     sink_kv_bool(s, "promotable", terms->promotable);
     sink_kv_str(s, "lists", terms->lists);
     sink_kv_bool(s, "keeps_role", terms->keeps_role);
-    sink_kv_bool(s, "recovers", terms->recovers);
     sink_kv_uint(s, "budget_ms", terms->budget_ms);
     sink_kv_uint(s, "instruction", terms->instruction);
 }
@@ -25,7 +26,7 @@ struct copy_terms copy_terms_read(const struct value *order)
     value_get_bool(v, "promotable", &terms.promotable);
     value_get_str(v, "lists", SIZE_MAX, &terms.lists);
     value_get_bool(v, "keeps_role", &terms.keeps_role);
-    value_get_bool(v, "recovers", &terms.recovers);
+    terms.recovers = terms.meta != NULL && strstr(terms.meta, COPY_META_RECOVERS) != NULL;
     value_get_u32(v, "budget_ms", &terms.budget_ms);
     value_get_u32(v, "instruction", &terms.instruction);
     return terms;

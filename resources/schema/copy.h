@@ -15,6 +15,10 @@ extern const struct type promotion_type;
 
 enum copy_action { COPY_IDLE, COPY_PROMOTE, COPY_DEMOTE, COPY_NOTIFY };
 
+/* A line of `meta`, which sets `recovers` when the terms are read. COMPAT(978ad1f4): that release's
+ * monitor would drop a member of its own, but passes `meta` on to the new driver. */
+#define COPY_META_RECOVERS "last_primary=true\n"
+
 /* `meta` and `lists` are lines of NAME=VALUE, each with a newline, that an agent gets under
  * OCF_RESKEY_CRM_meta_. Each text may be NULL. */
 struct copy_terms {

@@ -20,6 +20,7 @@
 #include "resources/driver/standby_question.h"
 #include "resources/schema/control.h"
 #include "resources/types/ocf/actions.h"
+#include "resources/types/ocf/cluster_view.h"
 #include "resources/types/ocf/commands.h"
 #include "resources/types/ocf/controls.h"
 #include "resources/types/ocf/drbd.h"
@@ -369,6 +370,17 @@ static void ocf_clean_up(struct driver *d)
 
 /* ----------------------------------------------------------------- checking */
 
+/* Tell the cluster of a promotion by hand (groupmgr/rules/last_primary.h). An attribute gets past
+ * monitors of any release, and its commit is retried for as long as the lease lasts. */
+static void report_found_promoted(struct driver *d)
+{
+    const char *name = arena_printf(&d->call, "found-promoted-%s", d->copy.instance), *why;
+    const struct attribute_key key = {.node = d->node, .name = name};
+
+    cluster_view_commit(&(struct attribute_change){.key = key, .value = "1"}, &d->call, &why);
+    cluster_view_commit(&(struct attribute_change){.key = key}, &d->call, &why);
+}
+
 /* Demote a copy that is promoted without the cluster's order. */
 static enum driver_outcome correct_role(struct ending found)
 {
@@ -429,7 +441,11 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
     if (d->copy.promotable)
         role_note_reach(&resource, service_has_processes() ? ROLE_IN_PROCESSES : ROLE_BEYOND_KILL);
     if (d->copy.promotable && has_started) {
+        bool is_stray = ending_runs_promoted(e) && !role_is_held(&resource);
+
         role_note(&resource, e); /* The daemon knows whether an operator may have promoted it. */
+        if (is_stray)
+            report_found_promoted(d);
     } else if (d->copy.promotable) {
         enum driver_outcome outcome = correct_role(e);
 
@@ -551,6 +567,8 @@ static enum driver_outcome hold_promoted(struct driver *d, struct ending *found)
     if (ending_runs(*found)) {
         enum driver_outcome outcome = correct_role(*found);
 
+        if (!is_granted)
+            report_found_promoted(d);
         if (outcome != DRIVER_ENDED)
             return outcome;
     }

@@ -1,8 +1,10 @@
 """Promoted agents after an operator or a lost lease has changed them without the cluster."""
 
+import time
+
 import pytest
 from hosts import cluster, wait_for
-from replica_agent import PATIENCE, Service, install
+from replica_agent import AGENT, PATIENCE, Service, install, wait_for_type
 
 long = pytest.mark.long
 
@@ -44,6 +46,93 @@ def test_a_switchover_by_hand_is_not_undone(nodes):
     s.wait_on("n2")
     assert [call for call in s.calls("n2") if "-" not in call] == ["promote"]
     assert "promote" not in s.calls("n1")
+
+
+def test_a_standby_that_was_promoted_in_a_stopped_set_replaces_the_last_primary(nodes):
+    s = service(nodes)
+    s.client.holdfast("group", "offline", s.set, "--wait")
+    s.file("up", 1).touch()
+    s.file("monitor", 1).write_text("crm_master -l reboot -v 5")
+    s.shared("role").mkdir()
+    promote_by_hand(s, 1)
+    s.client.holdfast("group", "online", s.set, "--wait")
+    s.wait_on("n2")
+    assert "promote" not in s.calls("n1")
+    assert "found-promoted" not in s.client.sh("holdfast attribute list")
+
+
+def test_a_slow_recovery_in_place_is_no_failover(nodes):
+    s = Service(nodes).start()
+    s.forget_calls()
+    s.before("stop", "until [ -e $me.go ]; do sleep 0.1; done")
+    nodes[0].sh(f"kill $(cat /tmp/{s.name}.primary)")
+    s.wait_for_call("pre-promote", node="n2")  # The promotion restarts while its copy still stops.
+    s.wait_for_call("pre-promote", node="n3")
+    time.sleep(1)  # A failover would begin now; a slow machine only makes this test lenient.
+    s.file("go").touch()
+    s.wait_for_call("promote", node=None)
+    s.wait_on("n1")
+    assert "promote" not in s.calls("n2")
+
+
+def test_a_promotion_leaves_a_copy_that_still_stops_after_its_demote_timeout(nodes):
+    s = Service(nodes)
+    s.client.holdfast("resource", "set", s.name, "DemoteTimeout=4s")
+    s.start().before("stop", "until [ -e $me.go ]; do sleep 0.1; done")
+    nodes[0].sh(f"kill $(cat /tmp/{s.name}.primary)")
+    s.wait_on("n2")
+    s.file("go").touch()
+
+
+@pytest.mark.safety
+def test_a_role_is_not_given_up_on_a_probe_that_fails(nodes):
+    s = Service(nodes)
+    s.client.holdfast("resource", "set", s.name, "DemoteTimeout=1s", "RestartAction=none")
+    s.start().forget_calls()
+    s.before("monitor", "echo >>$me.checks")
+    wait_for(lambda: s.file("checks").exists() and len(s.file("checks").read_text()) > 1,
+             "a check has seen the server's process", PATIENCE)
+    s.before("monitor demote stop", "[ -e $me.go ] || exit 1")
+    s.client.holdfast("resource", "fail", f"{s.name}@n1")
+    s.wait_for_call("demote", 2)
+    assert "stop" not in s.calls() and "promote" not in s.calls("n2")
+    s.file("go").touch()
+    s.wait_on("n2")
+
+
+@pytest.fixture(scope="module")
+def pgsqlms(nodes):
+    """The driver knows this agent by its name, and looks into the directory of its data."""
+    for node in nodes:
+        node.write("/usr/lib/ocf/resource.d/heartbeat/pgsqlms", AGENT, 0o755)
+        node.sh("mkdir -p /var/lib/pgsql/data")
+    wait_for_type(nodes, "ocf:heartbeat:pgsqlms")
+    return lambda: Service(nodes, "heartbeat:pgsqlms")
+
+
+def test_a_last_primary_that_was_restored_from_a_backup_is_refused(nodes, pgsqlms):
+    s = pgsqlms().start()
+    s.client.holdfast("group", "offline", s.set, "--wait")
+    nodes[0].sh("touch /var/lib/pgsql/data/backup_label")
+    done = s.client.machine.try_run("holdfast", "group", "online", f"{s.set}@n1", "--wait")
+    nodes[0].sh("rm /var/lib/pgsql/data/backup_label")
+    assert "the last primary was restored from a backup" in done.stderr
+
+
+def test_a_refused_check_fails_a_server_whose_data_cannot_be_read(pgsqlms):
+    s = pgsqlms().start()
+    s.forget_calls()
+    s.before("monitor", "exit 2").before("pre-demote", "rm -f $me.monitor")
+    s.wait_for_call("stop")
+
+
+def test_an_election_is_held_again_without_a_copy_that_refuses_it(pgsqlms):
+    s = pgsqlms()
+    s.client.holdfast("resource", "set", s.name, "RestartAction=none")
+    s.file("pre-promote", 1).write_text("exit 2")
+    s.start()
+    assert s.calls().count("pre-promote") == 2
+    assert s.meta("promote")["notify_stop_uname"] == "n2"
 
 
 def test_maintenance_of_a_resource_warns_of_a_switchover_by_hand(nodes):

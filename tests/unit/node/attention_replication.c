@@ -147,3 +147,21 @@ Test(attention_replication, reports_are_read_in_any_order_and_only_of_running_co
     order(COMMAND_GROUP_OFFLINE, "db@b");
     cr_expect_null(text_of("db-r@b"));
 }
+
+Test(attention_replication, a_last_primary_that_may_not_host_the_group_is_still_awaited)
+{
+    const struct resource *best = NULL;
+
+    order(COMMAND_GROUP_OFFLINE, "writer");
+    care_report(&t, "role", REPORT_OFFLINE, NULL);
+    set("c", "outdated-db-r", "1");
+    const struct group *writer = cluster_group_by_name(t.cluster, "writer");
+
+    cr_expect_null(group_awaited_primary(writer, &best));
+    care_apply(&t, &(struct command){.kind = COMMAND_RESOURCE_REMOVE_OWNER,
+                                     .name = "role",
+                                     .possible_owner.node = "a"});
+    cr_assert_eq(group_awaited_primary(writer, &best),
+                 cluster_resource_by_name(t.cluster, "db-r@a"));
+    cr_expect_str_eq(best->name, "db-r@b");
+}
