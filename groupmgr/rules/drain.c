@@ -95,12 +95,13 @@ static bool drain_may_retry(const struct node_record *n)
            (n->node.leaving || (n->node.drain_flags & NODE_PAUSE_RETRY_DRAIN_ON_FAILURE) != 0);
 }
 
+/* COMPAT(level 4): a drain in progress looks again only when one of its groups comes to rest. */
 void drains_retry(struct cluster *c)
 {
     for (unsigned i = 0; i < c->node_count; i++) {
         struct node_record *n = c->nodes[i];
 
-        if (drain_may_retry(n) || drain_waits_for_locks(&n->node) ||
+        if (drain_may_retry(n) || (c->level >= LOCKS_LEVEL && n->node.drain == DRAIN_IN_PROGRESS) ||
             (n->drained.count > 0 && node_can_host(n)))
             drain_wake(n);
     }
@@ -108,15 +109,9 @@ void drains_retry(struct cluster *c)
 
 void drains_review(struct cluster *c)
 {
-    /* A new node can take the groups that had nowhere to go while the drain waits for others. */
-    bool has_new_target = c->level >= LOCKS_LEVEL && c->command == COMMAND_NODE_UP;
-
-    for (unsigned i = 0; c->review_due && i < c->node_count; i++) {
-        const struct node *n = &c->nodes[i]->node;
-
-        if (drain_waits_for_locks(n) || (has_new_target && n->drain == DRAIN_IN_PROGRESS))
+    for (unsigned i = 0; c->review_due && i < c->node_count; i++)
+        if (drain_waits_for_locks(&c->nodes[i]->node))
             drain_wake(c->nodes[i]);
-    }
 }
 
 static void drain_enter(struct cluster *c, struct node_record *n, enum drain_status next,

@@ -21,11 +21,11 @@ void drain_end(struct cluster *c, struct node_record *n);
 /* Mark `n`, so that drains_run() continues its drain and moves back the groups that must return to
  * it. */
 void drain_wake(struct node_record *n);
-/* Retry the failed drains that allow a retry, and try again to bring back drained groups. Call this
- * when a node, a lock or capacity has changed. */
+/* Wake the drains that are in progress or allow a retry, and try again to bring back drained
+ * groups. Call this when a node, a lock or capacity has changed. */
 void drains_retry(struct cluster *c);
 /* If `review_due` is set, wake the drains that wait for locks: the lock of a dependent stops
- * counting with any change of its dependencies. A node that comes up wakes all drains. */
+ * counting with any change of its dependencies. */
 void drains_review(struct cluster *c);
 /* Handle the nodes that drain_wake() marked; true if there were any. */
 bool drains_run(struct cluster *c);
