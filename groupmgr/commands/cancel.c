@@ -77,6 +77,7 @@ static void turn_round(struct cluster *c, struct group_record *g)
             plan_set(c, r, start == PLAN_START ? PLAN_CYCLE : PLAN_STOP, CAUSE_CANCELLED);
         else if (r->resource.restart_at_ms == 0)
             plan_set(c, r, start, CAUSE_CANCELLED);
+        plan_await_owner(c, r);
     }
     keep_online(c, g, PLAN_CYCLE);
 }

@@ -2,6 +2,7 @@
 
 #include "groupmgr/disk_fencing.h"
 #include "groupmgr/next_stop.h"
+#include "groupmgr/rules/auto_start.h"
 #include "groupmgr/rules/dead_port.h"
 #include "groupmgr/rules/dependents.h"
 #include "groupmgr/rules/displace.h"
@@ -58,6 +59,17 @@ void plan_start_wanted(struct cluster *c, struct group_record *g, enum cause cau
         if (!resource_supports(resource_record(g->group.resources[i])))
             dependents_cycle(c, resource_record(g->group.resources[i]));
     group_touch(c, g, cause);
+}
+
+/* COMPAT(level 4): the resource stays stopped. */
+void plan_await_owner(struct cluster *c, struct resource_record *r)
+{
+    if (c->level < BACKOFF_LEVEL || !resource_is_wanted(r) || resource_may_start_here(r) ||
+        r->plan != (resource_runs(r) ? PLAN_STOP : PLAN_NONE) ||
+        (r->resource.restart_at_ms | r->resource.retry_at_ms) != 0)
+        return;
+    r->waits = true;
+    digest_touch(c, &r->tracked);
 }
 
 /* ------------------------------------------------------------- conditions */
@@ -226,12 +238,33 @@ static void walk(struct cluster *c, struct group_record *g)
     }
 }
 
+/* A resource waits for its owner only while its group has a place there, since end_waits() asks for
+ * no capacity. After that the group starts as a whole: on another node, or from the queue. */
+static bool owner_wait_end(struct cluster *c, struct group_record *g)
+{
+    for (unsigned i = 0; c->level >= BACKOFF_LEVEL && i < g->group.resource_count; i++) {
+        struct resource_record *r = resource_record(g->group.resources[i]);
+
+        if (!r->waits || !resource_is_wanted(r) || resource_may_start_here(r) ||
+            !node_is_up(g->owner) || !resource_is_provided(r, is_coming))
+            continue;
+        group_update_state(c, g); /* This ends the undone operation, and frees the place. */
+        if (g->share.at != NULL)
+            return false;
+        plan_set(c, r, PLAN_NONE, CAUSE_NONE);
+        if (g->group.operation.kind == OPERATION_NONE && !group_may_run_unwatched(&g->group))
+            group_start(c, g, OPERATION_ONLINE, CAUSE_PERSISTENT_STATE);
+        return true;
+    }
+    return false;
+}
+
 /* Take the group's next step once nothing is under way: change the owner, finish the operation or
  * begin a queued one. Returns true if the group must be walked again. */
 static bool follow_up(struct cluster *c, struct group_record *g)
 {
     if (!operation_runs(&g->group.operation))
-        return preempted_wait(c, g) || queue_go_on(c, g);
+        return preempted_wait(c, g) || owner_wait_end(c, g) || queue_go_on(c, g);
     if (operation_is_busy(g))
         return false;
     if (operation_is_leaving(g))

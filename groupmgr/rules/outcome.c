@@ -197,6 +197,8 @@ static void plan_undo(struct cluster *c, struct resource_record *r)
         plan_set(c, r, PLAN_CYCLE, r->plan_cause);
     else if (back && !resource_runs(r) && res->restart_at_ms == 0 && (only == 0 || only == res->id))
         plan_set(c, r, PLAN_START, CAUSE_STAYED_ONLINE);
+    if (resource_runs(r) || only == 0 || only == res->id)
+        plan_await_owner(c, r);
 }
 
 static bool is_refused_by_lock(const struct cluster *c, uint32_t code)
