@@ -322,7 +322,7 @@ static bool owes_outcome(void *data)
 {
     const struct daemon *d = data;
 
-    return executor_owes_outcome(d->executor);
+    return executor_owes_outcome(d->executor) || interface_report_is_owed(d->interface_report);
 }
 
 static uint64_t generation_of(uint32_t id, void *data)

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/log/log.h"
 #include "base/memory.h"
+#include "groupmgr/state/network.h"
 #include "node/inventory/adapters.h"
 #include "node/inventory/neighbour_watch.h"
 #include "node/paths/paths.h"
@@ -147,6 +148,30 @@ void interface_report_on_paths(struct interface_report *r, const struct paths *p
 {
     r->paths = paths;
     on_probed(r);
+}
+
+/* Isolation alone is not enough: the firewall that holds up the report may be its only cause. */
+bool interface_report_is_owed(const struct interface_report *r)
+{
+    const struct cluster *state = replica_cluster(r->replica);
+    const struct node *self = cluster_node(state, r->self);
+
+    for (unsigned k = 0; self != NULL && k < self->interface_count; k++) {
+        const struct net_interface *own = self->interfaces[k];
+        struct interface_facts facts = own->facts;
+        bool is_known = facts.hearing == HEARING_NOTHING;
+
+        reach_complete(&r->reach, self, true, &facts);
+        neighbour_watch_complete(r->neighbours, &facts);
+        if (!facts.is_isolated || facts.hearing != HEARING_NOTHING || is_known)
+            continue;
+        for (const struct group *g = NULL; (g = cluster_next_group(state, g)) != NULL;)
+            for (unsigned i = 0; g->owner == self->id && i < g->resource_count; i++)
+                if (g->resources[i]->state == RESOURCE_ONLINE &&
+                    resource_interface(g->resources[i], self) == own)
+                    return true;
+    }
+    return false;
 }
 
 struct neighbour_watch *interface_report_neighbours(const struct interface_report *r)

@@ -7,6 +7,7 @@
 #ifndef HOLDFAST_NODE_INVENTORY_INTERFACE_REPORT_H
 #define HOLDFAST_NODE_INVENTORY_INTERFACE_REPORT_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 
@@ -26,6 +27,9 @@ void interface_report_free(struct interface_report *r); /* Once the loop has run
 void interface_report_on_state(struct interface_report *r, uint64_t incarnation);
 /* Call this once a second while there are several networks. */
 void interface_report_on_paths(struct interface_report *r, const struct paths *paths);
+/* Return whether a floating IP runs here on an interface that hears no machine, and the state does
+ * not say so yet. Only this node can know that: see node/lease/hearing.h. */
+bool interface_report_is_owed(const struct interface_report *r);
 struct neighbour_watch *
 interface_report_neighbours(const struct interface_report *r); /* Borrowed. */
 
