@@ -6,6 +6,7 @@
 #include "net/msgpack.h"
 #include "tests/sim/api_call.h"
 #include "tests/sim/known_failures.h"
+#include "tests/sim/runs.h"
 
 enum { QUIET_S = 6 };
 
@@ -35,6 +36,10 @@ static bool is_predictable(void)
 {
     if (sim.now_ns - asked.step_ns < QUIET_S * SECONDS || !clients_idle() || links_are_cut())
         return false;
+    /* A start that hangs outlasts the cure of its ailment, and looks like a slow one. */
+    for (const struct run *r = runs_newest(); r != NULL; r = r->earlier)
+        if (r->hung_ns != 0 && r->end == RUN_LIVE)
+            return false;
     for (uint32_t id = 1; id <= sim.profile.machines; id++) {
         const struct machine *m = &sim.machines[id];
 

@@ -2,6 +2,7 @@
  * next one goes on with its life, and takes that back. */
 #include <string.h>
 
+#include "groupmgr/next_stop.h"
 #include "node/daemon_private.h"
 #include "tests/sim/oracle.h"
 
@@ -26,6 +27,17 @@ static bool goes_on(const struct machine *m)
     return p != NULL && p->started && p->daemon != NULL && p->daemon->stop == NULL;
 }
 
+/* The node first finishes the stops that an operation has ordered, as the dead daemon would have.
+ * A copy's stop waits for the notifications of all others, and so for the lease of a lost node. */
+static bool serves_a_stop(const struct cluster *c, const struct node *n)
+{
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        for (unsigned i = 0; g->owner == n->id && i < g->resource_count; i++)
+            if (resource_stops_for_operation(g->resources[i]))
+                return true;
+    return false;
+}
+
 void oracle_judge_leaving(const struct cluster *c)
 {
     bool gap = sim.now_ns - last_ns > GAP_S * SECONDS;
@@ -36,7 +48,7 @@ void oracle_judge_leaving(const struct cluster *c)
         const struct machine *m = machine_of(sim.hosts[n->id]);
         if (!n->leaving || n->state == NODE_DOWN || !goes_on(m)) {
             leaving[n->id].since_ns = 0;
-        } else if (leaving[n->id].since_ns == 0 || gap ||
+        } else if (leaving[n->id].since_ns == 0 || gap || serves_a_stop(c, n) ||
                    leaving[n->id].daemon_ns != m->daemon_since_ns) {
             leaving[n->id].since_ns = sim.now_ns;
             leaving[n->id].daemon_ns = m->daemon_since_ns;

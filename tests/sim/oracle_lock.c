@@ -194,6 +194,16 @@ void oracle_judge_stop_in_lock(const struct run *r)
 
 /* -------------------------------------------------------------------- drains */
 
+/* A group that is being restarted is Failed, not Pending, and a drain waits for it, too. */
+static bool is_changing_on(const struct group *g, const struct node *n)
+{
+    for (unsigned i = 0; g->owner == n->id && i < g->resource_count; i++)
+        if (g->resources[i]->state == RESOURCE_ONLINE_PENDING ||
+            g->resources[i]->state == RESOURCE_OFFLINE_PENDING)
+            return true;
+    return false;
+}
+
 static void judge_drain(const struct cluster *c, const struct node *n)
 {
     bool has_reason = n->drain != DRAIN_IN_PROGRESS || known_count > 0;
@@ -207,7 +217,8 @@ static void judge_drain(const struct cluster *c, const struct node *n)
                  e->index, n->name, e->name);
     }
     for (const struct group *g = NULL; !has_reason && (g = cluster_next_group(c, g)) != NULL;)
-        has_reason = g->state == GROUP_PENDING || group_stop_locked_by(g) != NULL;
+        has_reason =
+            g->state == GROUP_PENDING || is_changing_on(g, n) || group_stop_locked_by(g) != NULL;
     if (!has_reason && n->state != NODE_DOWN && !cluster_in_maintenance(c))
         fail("[%" PRIu64 "] the drain of %s waits, and nothing is locked", cluster_index(c),
              n->name);
