@@ -278,6 +278,7 @@ void group_settle(struct cluster *c, struct group_record *g)
 {
     /* A group may have just lost its last dependency, or still be stopping for it. */
     bool is_linked = c->linked.count > 0 || g->announced.owner != 0 || group_stops_for_provider(g);
+    bool was_failed = g->group.state == GROUP_FAILED;
 
     do {
         effort_step(c, g);
@@ -288,6 +289,8 @@ void group_settle(struct cluster *c, struct group_record *g)
     inherited_stop_settle(c, g);
     unconfirmed_follow(c, g);
     group_update_state(c, g);
+    if (!was_failed)
+        failure_look_at_rest(c, g);
     if (g->group.requirements.len > 0 || g->group.unmet_at_ms != 0)
         requirements_follow(c, g);
     dead_port_follow(c, g);

@@ -13,6 +13,7 @@
 #include "groupmgr/rules/retry.h"
 #include "groupmgr/rules/seats.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/account.h"
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/dependency.h"
 #include "groupmgr/state/digest.h"
@@ -566,6 +567,19 @@ void failures_look_elsewhere(struct cluster *c)
             !group_awaits_hold(c, groups[i]))
             group_look_elsewhere(c, groups[i]);
     free(groups);
+}
+
+/* COMPAT(level 4): the group waits for its retry, or for the next review. */
+void failure_look_at_rest(struct cluster *c, const struct group_record *g)
+{
+    if (c->level < BACKOFF_LEVEL || g->group.state != GROUP_FAILED)
+        return;
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        const struct resource *r = g->group.resources[i];
+
+        if (r->verdict.stamp_ms < c->now_ms && resource_waits_for_another_node(resource_record(r)))
+            room_freed(c);
+    }
 }
 
 /* Start `r`, which has failed, on a node that may own it; if there is none, retry later. */

@@ -350,8 +350,9 @@ static void follow_members(const struct cluster *c, const struct command *cmd)
 }
 
 /* COMPAT(level 4): any command, even a refused one, may clear the failure of a spare that lacks its
- * provider. Released programs do so, and replicas must agree with them. */
-static bool has_cleared_a_spare(const struct cluster *c)
+ * provider, or move a failed group that was busy when a node came. Released programs do so, and
+ * replicas must agree with them. */
+static bool has_caught_up(const struct cluster *c)
 {
     for (unsigned i = 0; cluster_level(c) < SET_OPERATION_LEVEL && i < cluster_change_count(c);
          i++) {
@@ -360,6 +361,8 @@ static bool has_cleared_a_spare(const struct cluster *c)
 
         if (r != NULL && r->group->spare != CAUSE_NONE && e->from == RESOURCE_FAILED &&
             e->cause == CAUSE_WAITS_FOR_PROVIDER)
+            return true;
+        if (r != NULL && i == 0 && e->from == RESOURCE_FAILED && e->cause == CAUSE_FAILOVER)
             return true;
     }
     return false;
@@ -378,7 +381,7 @@ static void judge(const struct cluster *c, const struct command *cmd, const stru
     dependencies_judge(c);
     if (reply->code == 0 && reply->index == index)
         follow_members(c, cmd);
-    if (is_refusal(reply->code) && changed && !may_change && !has_cleared_a_spare(c))
+    if (is_refusal(reply->code) && changed && !may_change && !has_caught_up(c))
         fail("[%" PRIu64 "] %s was refused with %u and changed something", index,
              command_kind_name(cmd->kind), reply->code);
     oracle_judge_once(index, cmd, reply, changed && !may_change);
