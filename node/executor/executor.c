@@ -340,7 +340,9 @@ static bool report(struct executor *x, struct local *l, enum report_event event,
 
     if (x->incarnation == 0 || (awaits_own_report(x, l) && !is_urgent))
         return false;
-    if (is_outcome(event) && event != REPORT_ONLINE && executor_awaits_copy(x, l->id))
+    bool says_it_runs = event == REPORT_ONLINE || event == REPORT_STAYS_ONLINE;
+
+    if (is_outcome(event) && !says_it_runs && executor_awaits_copy(x, l->id))
         return false;
     if (is_outcome(event))
         owe(x, l, true);
@@ -349,8 +351,7 @@ static bool report(struct executor *x, struct local *l, enum report_event event,
     l->told = event;
     /* The facts about a copy go into the command of its start, so that none is lost alone. If
      * that start was interrupted, a refused stop is the first report that the copy runs. */
-    bool has_facts =
-        (event == REPORT_ONLINE || event == REPORT_STAYS_ONLINE) && (l->listens || l->promoted);
+    bool has_facts = says_it_runs && (l->listens || l->promoted);
     if (x->queued + (has_facts ? 2 : 0) >= REPORTS_PER_COMMAND_MAX)
         send_reports(x);
     if (has_facts && l->listens)
