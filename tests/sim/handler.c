@@ -475,7 +475,8 @@ static void fail_now(void *arg)
     const struct wish *w = arg;
     struct running *r = find_online(w->name);
 
-    if (r != NULL && r->machine == sim.current->machine)
+    /* A paused machine may get to this after the faults. That must not cancel a running action. */
+    if (r != NULL && r->machine == sim.current->machine && !sim.calm)
         on_death(&r->handler->step);
 }
 

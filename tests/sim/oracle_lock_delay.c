@@ -60,13 +60,25 @@ static bool is_forced(const struct operation *op)
             op->cause == CAUSE_CONDITION_UNMET);
 }
 
+/* Without locks other groups move in another order, so `g` may get an earlier turn there. */
+static bool waits_for_its_turn(const struct cluster *c, const struct group *g)
+{
+    unsigned moves = 0;
+
+    for (const struct group *other = NULL; (other = cluster_next_group(c, other)) != NULL;)
+        moves += other->drained_from == g->owner && operation_runs(&other->operation) &&
+                 other->operation.cause == CAUSE_NODE_LEAVING;
+    return moves >= cluster_settings(c)->parallel_moves;
+}
+
 void oracle_compare_without_locks(const struct cluster *c, const struct cluster *copy)
 {
     for (const struct group *g = NULL; (g = cluster_next_group(copy, g)) != NULL;) {
         const struct group *real = cluster_group(c, g->id);
 
         if (is_forced(&g->operation) && g->operation.id == cluster_index(c) && real != NULL &&
-            !operation_runs(&real->operation) && group_stop_locked_by(real) != NULL)
+            !operation_runs(&real->operation) && group_stop_locked_by(real) != NULL &&
+            !(g->operation.cause == CAUSE_NODE_LEAVING && waits_for_its_turn(c, real)))
             fail("[%" PRIu64 "] the lock of %s holds up the %s of %s (%s)", cluster_index(c),
                  group_stop_locked_by(real)->name, operation_kind_name(g->operation.kind), g->name,
                  cause_name(g->operation.cause));
