@@ -1,5 +1,10 @@
 """How fast the page is. All is real: daemons, holdfast-web and Chromium share this machine's
-processors; only the resources are dummies. `-s` prints the times."""
+processors; only the resources are dummies. `-s` prints the times.
+
+Medians on two cores, where the 64 daemons use slower timing: a failover is shown 31 ms after its
+decision, with three nodes. 8,000 groups on 64 nodes are first painted after 0.6 s with an empty
+cache, and the cards below the window after 0.9 s. A change among them takes 0.16 s.
+"""
 
 import os
 import statistics
