@@ -178,9 +178,9 @@ uint64_t cluster_reached(struct instance *in)
 
 enum scope { OF_CLUSTER, OF_INCARNATION, OF_NODE };
 
-/* `value` "" deletes the attribute. */
-static bool write_attribute(struct instance *in, enum scope scope, const char *prefix,
-                            const char *value)
+/* `value` "" deletes the attribute. `ret_index` gets the index of the write, if one was needed. */
+static bool commit_attribute(struct instance *in, enum scope scope, const char *prefix,
+                             const char *value, uint64_t *ret_index)
 {
     struct bytes params = BYTES_INIT;
     struct msgpack_sink m;
@@ -207,7 +207,20 @@ static bool write_attribute(struct instance *in, enum scope scope, const char *p
 
     if (result.code != 0)
         return false;
-    written_index = value_number(result.result, "index");
+    *ret_index = value_number(result.result, "index");
+    return true;
+}
+
+/* Commit the attribute, and get a view that has it. */
+static bool write_attribute(struct instance *in, enum scope scope, const char *prefix,
+                            const char *value)
+{
+    uint64_t index = 0;
+    bool is_committed = commit_attribute(in, scope, prefix, value, &index);
+
+    if (index == 0)
+        return is_committed;
+    written_index = index;
     in->is_busy = true;
     return refresh(in);
 }
@@ -234,9 +247,10 @@ bool cluster_write_reached(struct instance *in, uint64_t position)
                                   .lineage = in->database.lineage,
                                   .timeline = in->database.timeline,
                                   .position = position};
+    uint64_t index = 0;
 
-    return write_attribute(in, OF_CLUSTER, REACHED_PREFIX,
-                           position != 0 ? report_format(&r, &in->arena) : "");
+    return commit_attribute(in, OF_CLUSTER, REACHED_PREFIX,
+                            position != 0 ? report_format(&r, &in->arena) : "", &index);
 }
 
 bool cluster_write_report(struct instance *in)

@@ -30,9 +30,11 @@ bool cluster_has_changed(void);
  * still be committed later. Only the record is written again if it has not changed. */
 bool cluster_write_record(struct instance *in, struct record r);
 bool cluster_write_password(struct instance *in, const char *password);
-bool cluster_write_reached(struct instance *in, uint64_t position); /* 0: none. */
 bool cluster_write_report(struct instance *in);
 bool cluster_write_score(struct instance *in, unsigned score); /* 0: none. */
+/* Like these, but the view stays as it is. A node whose disk hangs would never see the write, and
+ * without a view the driver could not tell that the server hangs, too. `position` 0: none. */
+bool cluster_write_reached(struct instance *in, uint64_t position);
 /* Delete this copy's score and report, if the cluster answers. */
 void cluster_withdraw(struct instance *in);
 void cluster_forget_consent(struct instance *in);

@@ -115,10 +115,9 @@ static bool claim(struct instance *in, enum title title)
     const char *awaited = copies_format(&in->view, rules_awaited(&in->view), "", &in->arena);
 
     r.major = in->database.major;
-    if (!cluster_write_record(in, r))
+    /* A founder's database may be an older backup of a forgotten one. */
+    if ((title == TITLE_FOUNDER && !cluster_write_reached(in, 0)) || !cluster_write_record(in, r))
         return false;
-    if (title == TITLE_FOUNDER) /* The database may be an older backup of a forgotten one. */
-        cluster_write_reached(in, 0);
     if (title == TITLE_FORCED) {
         driver_log("this promotion is forced: commits that only %s had are lost; their data "
                    "directories will be moved aside",

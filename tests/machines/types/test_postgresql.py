@@ -4,7 +4,10 @@ import glob
 import re
 
 import pytest
+from faults.control import Control
+from hosts import DATA as HOLDFAST_DATA
 from hosts import wait_for
+from paths import BIN
 from replicated.database import DATA, OTHER_BIN, PATIENCE_S, database, power_on, without_wal
 
 PROGRAMS = OTHER_BIN or max(glob.glob("/usr/lib/postgresql/*/bin"), default="")
@@ -56,6 +59,16 @@ def outdate(db, primary, away):
         db.local(primary, "SELECT pg_switch_wal()")
         db.local(primary, "CHECKPOINT")
     primary.holdfast("resource", "set", "server", "Settings=")
+
+
+def wait_until_noted(db, node):
+    """Wait until `node` knows that the primary's WAL has reached its present end."""
+    def noted():
+        listed = node.sh("holdfast attribute list | grep wal-reached-server || :")
+        return max(map(int, re.findall(r"position=(\d+)", listed)), default=0)
+
+    flushed = int(db.sql("SELECT pg_current_wal_flush_lsn() - '0/0'")[0])
+    wait_for(lambda: noted() >= flushed, "the cluster knows the position", PATIENCE_S)
 
 
 def restart_with(db, *settings):
@@ -312,13 +325,7 @@ def test_a_restored_last_primary_is_refused_while_no_standby_runs(db):
     primary.sh(f"cp -a {DATA} {DATA}.snapshot")
     primary.holdfast("group", "online", "db", "--wait")
     assert db.whole()[0] is primary
-    flushed = int(db.sql("SELECT pg_current_wal_flush_lsn() - '0/0'")[0])
-
-    def reached():
-        listed = primary.sh("holdfast attribute list | grep wal-reached-server || :")
-        return max(map(int, re.findall(r"position=(\d+)", listed)), default=0)
-
-    wait_for(lambda: reached() >= flushed, "the cluster knows the position", PATIENCE_S)
+    wait_until_noted(db, primary)
     primary.holdfast("group", "offline", "db", "--wait")
     for node in *standbys, primary:
         offline(node)
@@ -555,3 +562,27 @@ def test_five_nodes_lose_two_at_once():
         db.whole(rest)
         power_on(primary, current)
         db.whole()
+
+
+@long
+def test_a_primary_is_still_looked_after_while_the_log_of_its_node_hangs():
+    with database(3, lease_ms=LEASE_MS) as db:
+        primary, standby, _ = db.whole()
+        disk = Control(primary.path("/etc/faults"))
+        disk.create()
+        primary.path("/usr/lib/faults.so").write_bytes((BIN / "tests/faults-shim.so").read_bytes())
+        primary.write("/etc/systemd/system/holdfastd.service.d/faults.conf", f"""[Service]
+            Environment=LD_PRELOAD=/usr/lib/faults.so FAULTS_CONTROL=/etc/faults
+            Environment=FAULTS_DATA={HOLDFAST_DATA} ASAN_OPTIONS=verify_asan_link_order=0\n""")
+        primary.sh("systemctl daemon-reload; systemctl restart holdfastd")
+        db.whole()
+        standby.holdfast("group", "move", "db", "--to", primary.name, "--wait")
+        assert db.whole()[0] is primary
+        wait_until_noted(db, standby)
+        disk.disk("hang")
+        try:
+            wait_until_noted(db, standby)
+            primary.sh(f"echo 'work_mem = 7MB' >>{DATA}/postgresql.conf")
+            wait_for(lambda: db.sql("SHOW work_mem") == ["7MB"], "it is reloaded", PATIENCE_S)
+        finally:
+            disk.disk("ok")
