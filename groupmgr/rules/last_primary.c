@@ -10,12 +10,23 @@
 #include "groupmgr/state/members.h"
 #include "groupmgr/state/predicates.h"
 
+/* A copy that has missed the primary's writes for this long does not replace it when it is found
+ * promoted: some servers boot as primaries. */
+enum { AWAY_MS_MAX = 60000 };
+
+/* After a power cut the state still shows the primary on a node that has not come back. */
+static bool is_primary_now(const struct resource *copy)
+{
+    return copy_is_promoted(copy) &&
+           !group_awaits_hold(group_record(copy->group)->cluster, group_record(copy->group));
+}
+
 /* Make `copy`, which an operator has promoted, the last primary, unless that is promoted, too. */
 static void note_manual_primary(const struct resource *copy)
 {
     const struct resource *other, *last = last_primary(copy->original);
 
-    if (copy == last || copy_is_promoted(last) ||
+    if (copy == last || is_primary_now(last) ||
         (role_has(last, ROLE_MANUAL) && last->state == RESOURCE_ONLINE) ||
         promotion_is_outdated(copy->original, copy->group->owner))
         return;
@@ -33,18 +44,19 @@ void last_primary_review(const struct resource *original)
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
         if (!role_tracks_primary(original) || node_is_vacant(c, group_record(copy->group)->owner))
             role_change(copy, ROLE_HISTORY, 0);
-        else if (copy_is_promoted(copy) && !copy_is_promoted(last))
+        else if (is_primary_now(copy) && !copy_is_promoted(last))
             role_note_primary(last = copy);
         else if (role_has(copy, ROLE_MANUAL) && copy->state == RESOURCE_ONLINE)
             note_manual_primary(copy);
     }
-    /* After a power cut the state still shows the primary on a node that has not come back. */
-    if (!copy_is_promoted(last) || group_awaits_hold(c, group_record(last->group)))
+    if (!is_primary_now(last))
         return;
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
         uint32_t on = copy_is_promoted(copy) ? ROLE_CURRENT : ROLE_CURRENT | ROLE_FOLLOWED;
 
         role_change(copy, ROLE_CURRENT, role_has(copy, ROLE_STARTED) ? on : 0);
+        if (!role_has(copy, ROLE_STARTED) && c->now_ms > copy->since_ms + AWAY_MS_MAX)
+            role_change(copy, ROLE_FOLLOWED, 0);
     }
 }
 
