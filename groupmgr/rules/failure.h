@@ -20,8 +20,8 @@ void dependents_cycle(struct cluster *c, struct resource_record *r);
 /* Move groups that stayed Failed because no other node could take them. Call this when one more
  * node can host groups, or a node has more capacity. */
 void failures_look_elsewhere(struct cluster *c);
-/* Have `g` looked at if it has just come to rest as Failed: a node may have come while it was busy.
- */
+/* Try the failover of `g` again if it has just become Failed. A node may have come up while the
+ * group was still Pending. */
 void failure_look_at_rest(struct cluster *c, const struct group_record *g);
 /* Adapt the planned restart or retry of `r` to its new properties. `old` is a shallow copy from
  * before they were set. Does nothing below EARLY_RETRY_LEVEL. */

@@ -10,10 +10,6 @@
 #include "groupmgr/state/members.h"
 #include "groupmgr/state/predicates.h"
 
-/* A copy that has missed the primary's writes for this long does not replace it when it is found
- * promoted: some servers boot as primaries. */
-enum { AWAY_MS_MAX = 60000 };
-
 /* After a power cut the state still shows the primary on a node that has not come back. */
 static bool is_primary_now(const struct resource *copy)
 {
@@ -55,8 +51,6 @@ void last_primary_review(const struct resource *original)
         uint32_t on = copy_is_promoted(copy) ? ROLE_CURRENT : ROLE_CURRENT | ROLE_FOLLOWED;
 
         role_change(copy, ROLE_CURRENT, role_has(copy, ROLE_STARTED) ? on : 0);
-        if (!role_has(copy, ROLE_STARTED) && c->now_ms > copy->since_ms + AWAY_MS_MAX)
-            role_change(copy, ROLE_FOLLOWED, 0);
     }
 }
 
@@ -82,7 +76,7 @@ static void score_forget(const struct resource *copy)
 void last_primary_note_start(const struct resource *copy)
 {
     const struct resource *other;
-    bool had_primary = false; /* Its node may have been evicted since. */
+    bool had_primary = false; /* The primary's node may have been evicted since. */
 
     for (unsigned i = 0; (other = copy_at(copy->original, i)) != NULL; i++)
         had_primary |= role_has(other, ROLE_HISTORY);

@@ -12,7 +12,8 @@
  * after a graceful demote does not count: the copy can have missed no write since.
  *
  * A standby that is found promoted was promoted by hand, and becomes the last primary even if it is
- * demoted again. A former primary or a new copy does not: it may simply have started at boot. */
+ * demoted again. A former primary, a new copy or a long absent one does not: it may simply have
+ * started at boot. */
 #ifndef HOLDFAST_GROUPMGR_RULES_LAST_PRIMARY_H
 #define HOLDFAST_GROUPMGR_RULES_LAST_PRIMARY_H
 

@@ -177,6 +177,19 @@ void role_note_primary(const struct resource *copy)
 
 /* -------------------------------------------------------- changes of state */
 
+void role_note_return(const struct resource *r)
+{
+    enum { AWAY_MS_MAX = 60000 };
+    const struct resource *last = role_has(r, ROLE_FOLLOWED) ? last_primary(r->original) : NULL;
+
+    if (last == NULL)
+        return;
+    uint64_t written_ms = role_has(last, ROLE_PROMOTED) ? cluster_of(r)->now_ms : last->since_ms;
+
+    if (written_ms > r->since_ms + AWAY_MS_MAX)
+        role_change(r, ROLE_FOLLOWED, 0);
+}
+
 static void copy_demoted(const struct resource *copy, bool gracefully)
 {
     if (gracefully && role_has(copy, ROLE_PROMOTED) && role_has(copy, ROLE_LAST))

@@ -36,7 +36,7 @@ enum {
     ROLE_NEWEST = 0x4000000,      /* The last one whose promote has begun. */
     ROLE_HANDED_OVER = 0x8000000, /* With ROLE_LAST: it has been demoted gracefully since. */
     ROLE_CURRENT = 0x10000000,    /* The copy ran for as long as the last primary did. */
-    ROLE_FOLLOWED = 0x40000000,   /* It has run beside a primary since its own last promote. */
+    ROLE_FOLLOWED = 0x40000000,   /* The copy has been a standby since its own last promote. */
     ROLE_HISTORY = ROLE_LAST | ROLE_NEWEST | ROLE_HANDED_OVER | ROLE_CURRENT | ROLE_FOLLOWED,
     ROLE_RECOVERS = 0x20000000, /* copy_may_recover(), during the start. */
     ROLE_FLAGS_ALL = 0x7FFFFFFF,
@@ -99,6 +99,9 @@ void promotion_unlink(struct resource_record *r);
 bool role_tracks_primary(const struct resource *original);
 /* Get the copy with ROLE_LAST; NULL: none. */
 const struct resource *last_primary(const struct resource *original);
+/* Call this before the stopped resource `r` starts. A copy that has missed over a minute of the
+ * primary's writes loses ROLE_FOLLOWED, because some servers boot as primaries. */
+void role_note_return(const struct resource *r);
 /* Note that the promote of `copy` begins; that `copy` has been promoted. */
 void role_note_promote(const struct resource *copy);
 void role_note_primary(const struct resource *copy);

@@ -234,6 +234,8 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
     assert(resource_may_enter(r, next, cause));
     retry_delay_follow(c, r);
     lingering_follow(c, res, cause);
+    if (next == RESOURCE_ONLINE_PENDING)
+        role_note_return(res);
     res->state = next;
     res->why = why_now(c, cause);
     res->since_ms = c->now_ms;
