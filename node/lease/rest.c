@@ -15,7 +15,7 @@
 
 enum {
     QUIET_MS = 1000, /* With the longest lease: for how long nothing must have happened. */
-    NEAR_PULSES = 2, /* So many pulses run before a deadline. */
+    NEAR_PULSES = 2, /* A rest ends this many pulses before a deadline. */
     JUMP_MS = 500,
     CHECK_MS = 200, /* Least time between two checks of the replica. */
 };

@@ -376,8 +376,12 @@ static void report_found_promoted(struct driver *d)
 {
     const char *name = arena_printf(&d->call, "found-promoted-%s", d->copy.instance), *why;
     const struct attribute_key key = {.node = d->node, .name = name};
+    const struct attribute_change found = {.key = key, .value = "1"};
 
-    cluster_view_commit(&(struct attribute_change){.key = key, .value = "1"}, &d->call, &why);
+    if (cluster_view_commit(&found, &d->call, &why) != 0)
+        driver_log("the cluster may not know that this copy was promoted by hand: %s. Mark the "
+                   "last primary as outdated",
+                   why);
     cluster_view_commit(&(struct attribute_change){.key = key}, &d->call, &why);
 }
 

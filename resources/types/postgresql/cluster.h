@@ -32,8 +32,8 @@ bool cluster_write_record(struct instance *in, struct record r);
 bool cluster_write_password(struct instance *in, const char *password);
 bool cluster_write_report(struct instance *in);
 bool cluster_write_score(struct instance *in, unsigned score); /* 0: none. */
-/* Like these, but the view stays as it is. A node whose disk hangs would never see the write, and
- * without a view the driver could not tell that the server hangs, too. `position` 0: none. */
+/* Commit the primary's WAL position (0: none), and keep the view. A node whose disk hangs would
+ * never apply the write, and a driver without a view cannot tell that its server hangs, too. */
 bool cluster_write_reached(struct instance *in, uint64_t position);
 /* Delete this copy's score and report, if the cluster answers. */
 void cluster_withdraw(struct instance *in);

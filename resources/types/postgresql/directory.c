@@ -260,7 +260,7 @@ bool directory_ends_before(struct instance *in, uint64_t position)
               segment_of(in, control, checkpoint), segment_of(in, control, position - 1)),
         WAL_READ_MS);
 
-    /* Early releases of version 15 say this if `position` is inside a record. */
+    /* pg_waldump of early 15.x reports this error if `position` is inside a record. */
     if (strstr(result.output, "missing contrecord") != NULL)
         return false;
     return !result.has_succeeded && (strstr(result.output, "error in WAL record") != NULL ||
