@@ -94,8 +94,11 @@ def test_a_role_is_not_given_up_on_a_probe_that_fails(nodes):
              "a check has seen the server's process", PATIENCE)
     s.before("monitor demote stop", "[ -e $me.go ] || exit 1")
     s.client.holdfast("resource", "fail", f"{s.name}@n1")
-    s.wait_for_call("demote", 2)
-    assert "stop" not in s.calls() and "promote" not in s.calls("n2")
+    s.wait_for_call("stop")
+    calls = s.calls()
+    # The demote is repeated after the kill only while the copy still counts as promoted.
+    assert calls[:calls.index("stop")].count("demote") == 2
+    assert "promote" not in s.calls("n2")
     s.file("go").touch()
     s.wait_on("n2")
 
