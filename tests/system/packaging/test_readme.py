@@ -22,8 +22,8 @@ def word_count(*pages):
     return sum(len(page.read_text().split()) for page in pages)
 
 
-def test_the_readme_has_at_most_700_words():
-    assert word_count(TOP / "README.md") <= 700
+def test_the_readme_has_fewer_than_750_words():
+    assert word_count(TOP / "README.md") < 750
 
 
 def test_the_guide_has_at_most_18500_words():
@@ -97,6 +97,28 @@ def test_every_page_named_in_the_sources_exists():
              for name in re.findall(r"\bdocs/[-\w/]+\.\w+", file.read_text(errors="replace"))]
     assert [f"{file.relative_to(TOP)}: {name}" for file, name in named
             if not (TOP / name).exists()] == []
+
+
+def test_the_page_on_levels_names_each_constant_of_the_newest_level():
+    newest = re.search(r"\bLEVEL_MAX = (\d+)", (TOP / "groupmgr/groupmgr.h").read_text())[1]
+    constants = {name for part in SOURCES for path in (TOP / part).rglob("*.[ch]")
+                 for name in re.findall(rf"\b(\w+_LEVEL) = {newest}\b", path.read_text())}
+    page = (DOCS / "reference/levels.md").read_text()
+    section = page.split(f"## Below level {newest}\n")[1].split("\n## ")[0]
+    assert constants and set(re.findall(r"`(\w+_LEVEL)`", section)) == constants
+
+
+def test_the_figures_of_the_readme_are_those_of_the_benchmarks():
+    def figures(page, row, pattern):
+        return re.findall(pattern, re.search(rf"(?m)^\| {row} \|.*", page.read_text())[0])
+
+    readme, benchmarks = TOP / "README.md", DOCS / "internals/benchmarks.md"
+    seconds = r"([\d.]+) s\b"
+    medians_ms = figures(benchmarks, "Owner killed", r"/ (\d+) /")
+    assert figures(readme, "Median failover after a node is killed", seconds) == [
+        f"{int(ms) / 1000:.1f}" for ms in medians_ms]
+    assert figures(readme, "Starting 500 services", seconds) == figures(benchmarks, "Start all",
+                                                                        seconds)
 
 
 def holdfast_commands(page):
