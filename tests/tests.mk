@@ -139,6 +139,14 @@ test-agents:
 	@+$(SUBMAKE) MODE=release build
 	@$(PYTEST) --capture=no --tb=short -k '$(ONLY)' tests/machines/agents
 
+# `make test-pacemaker [ONLY=expression]`: imports from Debian's Pacemaker, which apt downloads and
+# only the test machines install.
+.PHONY: test-pacemaker
+test-pacemaker:
+	@scripts/deps --check --pacemaker
+	@+$(SUBMAKE) MODE=release build
+	@$(PYTEST) --capture=no --tb=short -k '$(ONLY)' tests/machines/pacemaker
+
 # `make test-long [ONLY="suite ..."] [MATCH=expression]`: suites with their long cases and their time
 # limits, for a quiet machine. MATCH is for pytest's -k. Each variable long_SUITE is a suite's command.
 # The suite `web` also uses Firefox, if firefox-esr and geckodriver are in PATH.

@@ -5,9 +5,9 @@ import pathlib
 import proxies
 from chaos_runner.trials.manual import ADDRESS
 from hosts import Host
+from rival_packages import Product, unpack
 
 from .cluster import NAMES, Nodes
-from .packages import Product, unpack
 
 KEEPALIVED = Product("keepalived", ("keepalived",), ("usr", "etc/keepalived"))
 ADVERTISEMENT_S = {"keepalived": 1.0, "keepalived-fast": 0.1}

@@ -5,13 +5,11 @@ import re
 from xml.etree import ElementTree
 
 from hosts import Host
+from pacemaker import PACEMAKER
+from rival_packages import unpack
 
 from .cluster import BEAT, JOURNAL, NAMES, Cluster
-from .packages import Product, unpack
 
-PACEMAKER = Product("Pacemaker", ("pacemaker", "pacemaker-cli-utils", "corosync"), (
-    "usr", "etc/corosync", "etc/pacemaker", "etc/default", "etc/passwd", "etc/group",
-    "var/lib/corosync", "var/lib/pacemaker", "var/log/corosync", "var/log/pacemaker"))
 DEVIATIONS = """\
   stonith-enabled=false  The machines have no fence device. Holdfast runs without fencing, too.
   resource-stickiness=1  Otherwise a service would be restarted to move it back after each fault."""

@@ -5,9 +5,9 @@ import pathlib
 from typing import Any
 
 from hosts import Host
+from rival_packages import Product, unpack
 
 from .cluster import NAMES, Nodes
-from .packages import Product, unpack
 
 PATRONI = Product("Patroni", ("patroni", "python3-etcd", "etcd-server"),
                   ("usr", "etc/patroni", "etc/passwd", "etc/group", "var/lib/etcd"))

@@ -1,6 +1,6 @@
 """Debian's packages of another cluster manager.
 
-They are downloaded, and installed only inside the machines. On the machine that runs the benchmark
+They are downloaded, and installed only inside the machines. On the machine that runs the tests
 they would start a cluster, and OCF agents behave differently once they find Pacemaker's tools.
 """
 
@@ -15,7 +15,7 @@ import machines
 from hosts import Host
 from paths import TOP
 
-LEAVE_OUT = "leave it out with ONLY=holdfast"
+LEAVE_OUT = "leave it out of a benchmark with ONLY=holdfast"
 
 
 class Product(NamedTuple):
