@@ -1,10 +1,11 @@
-"""The example of docs/types/replicated-postgresql.md, by the page's own commands, under faults."""
+"""The script replicated-postgresql, set up by the commands of its --help, under faults."""
 import contextlib
 import glob
 import os
 import pathlib
 import re
 import signal
+import subprocess
 import textwrap
 import threading
 
@@ -17,8 +18,9 @@ from safety import assert_safe
 pytestmark = pytest.mark.skipif(not glob.glob("/usr/lib/postgresql/*/bin/postgres"),
                                 reason="PostgreSQL is not installed")
 ADDRESS = "10.99.0.80"
-PAGE = (TOP / "docs/types/replicated-postgresql.md").read_text().replace("10.0.0.80", ADDRESS)
-EVERYWHERE, ON_N1, MOVE = map(textwrap.dedent, re.findall(r"(?:^    .*\n)+", PAGE, re.MULTILINE))
+HELP = subprocess.check_output([TOP / "packaging/examples/replicated-postgresql", "--help"],
+                               text=True).replace("10.0.0.80", ADDRESS)
+EVERYWHERE, ON_N1, MOVE = map(textwrap.dedent, re.findall(r"(?:^    .*\n)+", HELP, re.MULTILINE))
 FOLDER = "/var/lib/postgresql/replicated"
 PATIENCE_S = 120
 

@@ -1,4 +1,4 @@
-"""Attributes, and the conditions on them (docs/reference/attributes.md)."""
+"""Attributes, and the conditions on them (docs/reference/placement.md#attributes)."""
 
 from harness import Cluster, wait_for
 

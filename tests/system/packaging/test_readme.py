@@ -108,6 +108,13 @@ def test_the_page_on_levels_names_each_constant_of_the_newest_level():
     assert constants and set(re.findall(r"`(\w+_LEVEL)`", section)) == constants
 
 
+@pytest.mark.parametrize("part", ["resources", "clients"])
+def test_the_source_tour_names_every_directory(part):
+    tour = (DOCS / "internals/tour.md").read_text()
+    names = [path.name for path in (TOP / part).glob("[a-z]*") if path.is_dir()]
+    assert [name for name in names if f"`{name}/`" not in tour] == []
+
+
 def test_the_figures_of_the_readme_are_those_of_the_benchmarks():
     def figures(page, row, pattern):
         return re.findall(pattern, re.search(rf"(?m)^\| {row} \|.*", page.read_text())[0])
@@ -177,15 +184,19 @@ def paste(text):
     return done.stdout
 
 
+def first_tour():
+    return (TOP / "README.md").read_text().split("## A first tour\n")[1].split("\n## ")[0]
+
+
 def test_the_first_tour_works_as_pasted():
-    tour = (TOP / "README.md").read_text().split("## A first tour\n")[1].split("\n## ")[0]
-    failed_over = paste(tour).partition("cluster kill n1")[2]
+    failed_over = paste(first_tour()).partition("cluster kill n1")[2]
     assert "200 OK" in failed_over
     assert "n1 lost its lease" in failed_over
 
 
 def test_the_trial_on_one_machine_works_as_pasted():
-    said = paste((DOCS / "how-to/try-on-one-machine.md").read_text())
+    start = first_tour().partition("    scripts/cluster down")[0].replace(" up ", " up --web ", 1)
+    said = paste(start + (DOCS / "how-to/try-on-one-machine.md").read_text())
 
     def printed_by(command):
         return re.split(r"(?m)^(?:holdfast|scripts/cluster) ", said.partition(command)[2])[0]
