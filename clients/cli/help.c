@@ -6,7 +6,7 @@
 #include "clients/cli/output/output.h"
 #include "clients/cli/verbs/disk.h"
 
-enum { OPTION_WIDTH = 26, HELP_WIDTH = 70 };
+enum { OPTION_WIDTH = 26, HELP_WIDTH = 70, SCREEN_WIDTH = 80 };
 
 static const char *operand_text(const struct command *c)
 {
@@ -197,16 +197,70 @@ static void help_command(const struct command *c, FILE *to)
     print_common_options(to);
 }
 
-static void help_all(FILE *to)
+/* List the first words of the commands that have verbs, or of those that have none. */
+static void print_nouns(FILE *to, bool with_verbs)
+{
+    size_t column = 0;
+
+    for (const struct command *c = commands; c < commands + command_count; c++) {
+        const struct command *first = commands;
+
+        while (strcmp(first->noun, c->noun) != 0)
+            first++;
+        if (c != first || (c->verb != NULL) != with_verbs)
+            continue;
+        if (column + 2 + strlen(c->noun) > SCREEN_WIDTH) {
+            fputc('\n', to);
+            column = 0;
+        }
+        fprintf(to, "  %s", c->noun);
+        column += 2 + strlen(c->noun);
+    }
+    fputc('\n', to);
+}
+
+/* Print what a newcomer needs. With the usage and the exit statuses, it fits two screens. */
+static void print_overview(FILE *to)
+{
+    static const char *const first_steps[][2] = {
+        {"cluster", "create"},  {"node", "invite"},  {"cluster", "status"}, {"group", "create"},
+        {"resource", "create"}, {"group", "online"}, {"group", "offline"},  {"group", "move"},
+        {"node", "pause"},      {"why", NULL}};
+
+    fputs("A resource is one thing to run. A group's resources fail over together.\n\n"
+          "Commands to begin with:\n",
+          to);
+    for (size_t i = 0; i < sizeof first_steps / sizeof first_steps[0]; i++) {
+        const struct command *c = command_find(first_steps[i][0], first_steps[i][1]);
+        char words[64];
+
+        snprintf(words, sizeof words, "%s %s", c->noun, c->verb == NULL ? "NAME" : c->verb);
+        fprintf(to, "  %-16s  %s\n", words, c->summary);
+    }
+    fputs("\nNouns:\n", to);
+    print_nouns(to, true);
+    fputs("\nCommands without a verb:\n", to);
+    print_nouns(to, false);
+    fputs("\nAll commands and the global options: holdfast --help --verbose, or man holdfast\n"
+          "Verbs of a noun: holdfast NOUN --help",
+          to);
+}
+
+/* scripts/manuals makes the man page from the paragraphs of the verbose form. */
+static void help_program(FILE *to, bool is_verbose)
 {
     fputs("Usage: holdfast [OPTION]... NOUN VERB ...\n"
           "Manage a Holdfast high-availability cluster.\n\n",
           to);
-    print_commands(to, NULL);
-    print_common_options(to);
+    if (is_verbose) {
+        print_commands(to, NULL);
+        print_common_options(to);
+    } else {
+        print_overview(to);
+    }
     fputs("\nOptions of a command: holdfast NOUN VERB --help\n"
-          "Exit status: 0 done, 1 refused or failed, 2 usage, 3 no cluster reached, 4 timed out,\n"
-          "5 `plan` has found differences, or `import` has omitted something\n",
+          "Exit status: 0 done, 1 refused or failed, 2 usage, 3 no cluster reached,\n"
+          "4 timed out, 5 `plan` has found differences, or `import` has omitted something\n",
           to);
 }
 
@@ -219,6 +273,6 @@ void cli_help(const struct cli *cli, FILE *to)
         print_commands(to, cli->noun);
         fprintf(to, "\nOptions of a command: holdfast %s VERB --help\n", cli->noun);
     } else {
-        help_all(to);
+        help_program(to, cli_has(cli, OPTION_VERBOSE));
     }
 }

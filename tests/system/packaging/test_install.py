@@ -79,7 +79,7 @@ def test_the_manual_has_every_command_and_is_well_formed(manuals: pathlib.Path) 
         text = run("man", "--warnings", "-l", file, env=env)
         assert "warning" not in text and "NAME" in text, text
         if file.name == "holdfast.1":
-            overview = run(RELEASE_BIN / "holdfast", "--help").split("\n\n")[1]
+            overview = run(RELEASE_BIN / "holdfast", "--help", "--verbose").split("\n\n")[1]
             for line in overview.split("\n"):
                 command = re.split(r" {2,}| [A-Z\[]", line.strip())[0]
                 assert re.search(rf"^ +holdfast +{command.replace(' ', ' +')}\b", text, re.M)

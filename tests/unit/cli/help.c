@@ -82,10 +82,30 @@ Test(help, is_there_before_the_line_is_right)
     }
 }
 
-Test(help, lines_fit_a_hundred_columns)
+Test(help, the_overview_fits_two_screens_and_names_every_noun)
 {
     struct run r = RUN(NULL, "--help");
+    unsigned lines = 0;
 
+    for (const struct command *c = commands; c < commands + command_count; c++) {
+        char word[64];
+
+        snprintf(word, sizeof word, "  %s", c->noun);
+        cr_expect(strstr(r.out, word), "%s", c->noun);
+    }
+    cr_expect(strstr(r.out, "holdfast --help --verbose"), "%s", r.out);
+    for (const char *line = r.out; *line != '\0'; line = strchr(line, '\n') + 1, lines++)
+        cr_expect_leq(strcspn(line, "\n"), 80, "%s", line);
+    cr_expect_leq(lines, 2 * 24);
+    run_release(&r);
+}
+
+Test(help, the_verbose_form_lists_every_command_within_a_hundred_columns)
+{
+    struct run r = RUN(NULL, "--help", "--verbose");
+
+    for (const struct command *c = commands; c < commands + command_count; c++)
+        cr_expect(strstr(r.out, c->summary), "%s", c->summary);
     for (char *line = strtok(r.out, "\n"); line != NULL; line = strtok(NULL, "\n"))
         cr_expect_leq(strlen(line), 100, "%s", line);
     run_release(&r);
