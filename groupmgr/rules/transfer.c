@@ -136,6 +136,15 @@ static uint32_t operation_failure(const struct group_record *g)
     return 0;
 }
 
+/* Return whether the former desired states belong to a queued online, which the running operation
+ * has only put aside: a cancel of that online needs them. COMPAT(level 4): they are forgotten. */
+static bool next_owns_former_states(const struct cluster *c, const struct group *g)
+{
+    return c->level >= SET_OPERATION_LEVEL && g->next.cause == CAUSE_REQUESTED_ONLINE &&
+           g->operation.cause != CAUSE_REQUESTED_ONLINE &&
+           g->operation.cause != CAUSE_REQUESTED_OFFLINE;
+}
+
 void operation_end(struct cluster *c, struct group_record *g)
 {
     /* If the operation ends within the command that began it, give the reason why it began. */
@@ -145,8 +154,11 @@ void operation_end(struct cluster *c, struct group_record *g)
     if (g->group.operation.stayed)
         cause = CAUSE_STAYED_ONLINE;
     g->ended_code = operation_failure(g);
+    bool settles = !next_owns_former_states(c, &g->group);
+
     operation_clear(g);
-    wanted_settle(c, g);
+    if (settles)
+        wanted_settle(c, g);
     group_touch(c, g, cause);
     queue_wake(c);
     if (g->group.next.kind == OPERATION_NONE)
