@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "groupmgr/check.h"
+#include "groupmgr/rules/seats.h"
 #include "groupmgr/state/access_list.h"
 #include "groupmgr/state/attribute_store.h"
 #include "groupmgr/state/authorship.h"
@@ -187,6 +188,7 @@ uint32_t cluster_read(const struct value *v, struct cluster **ret)
         return ERROR_INVALID_DATA;
     }
     agenda_renew(c); /* Renew the agendas now, so that the loop thread need not do it. */
+    sets_restored(c);
     *ret = c;
     return 0;
 }

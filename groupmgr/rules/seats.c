@@ -481,7 +481,8 @@ static void set_run(struct cluster *c, struct group_record *set)
 static uint64_t premises(const struct cluster *c)
 {
     const bool flags[] = {c->forming_until_ms != 0, c->cold_start_index != 0,
-                          c->settings.fencing_required != 0, cluster_in_maintenance(c)};
+                          c->settings.fencing_required != 0, cluster_in_maintenance(c),
+                          c->level >= SET_OPERATION_LEVEL};
     uint64_t number = c->node_changes;
 
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++)
@@ -507,6 +508,22 @@ bool sets_run(struct cluster *c)
     return c->touched != NULL || c->queue_woken || c->room_freed;
 }
 
+/* COMPAT(level 4): nothing wakes the set when the last resource of a Failed member stops, so the
+ * member loses its seat only at the set's next change. */
+static bool loses_seat_late(const struct group_record *m)
+{
+    return m->cluster->level < SET_OPERATION_LEVEL && m->group.state == GROUP_FAILED &&
+           has_seat(m) && !keeps_seat(m->cluster, m);
+}
+
+void sets_restored(struct cluster *c)
+{
+    c->sets_node_changes = premises(c);
+    c->sets_woken = true;
+    for (struct group_record *set = c->sets; set != NULL; set = set->next)
+        set->set_woken = count_members(set, loses_seat_late) == 0;
+}
+
 /* ------------------------------------------------------------------ check */
 
 static const char *seats_fault(const struct cluster *c, const struct group_record *set)
@@ -516,7 +533,8 @@ static const char *seats_fault(const struct cluster *c, const struct group_recor
     for (unsigned i = 0; i < set->group.member_count; i++) {
         const struct group_record *m = member_at(set, i);
 
-        MUST(has_seat(m) ? keeps_seat(c, m) : m->group.spare == spare_reason(m));
+        MUST(!has_seat(m) || keeps_seat(c, m) || loses_seat_late(m));
+        MUST(has_seat(m) || m->group.spare == spare_reason(m));
         MUST(has_seat(m) || !group_runs(m) || is_being_stopped(m));
         MUST(set_belongs_on(&set->group, m->owner) || counts_as_copy(m));
     }

@@ -19,6 +19,9 @@
 /* Bring members, seats and states of the sets up to date. This decides by the state alone, so an
  * extra run changes nothing. Returns whether groups are left to be settled. */
 bool sets_run(struct cluster *c);
+/* Wake the sets of a state that was read from a snapshot, except those that sleep on the replica
+ * which wrote it although a run would change them. */
+void sets_restored(struct cluster *c);
 /* Give out the free seats of a set for a client's call, which starts the members itself. */
 void seats_give_for_call(struct cluster *c, struct group_record *set);
 /* Find a seat for a spare that a client wants to start: a free one, or that of a member that does
