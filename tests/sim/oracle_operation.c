@@ -150,7 +150,8 @@ static void judge_rollback(const struct cluster *c, const struct open_call *k)
         const struct group *g = cluster_group(c, f->group);
         const struct resource *r = cluster_resource(c, f->resource);
 
-        if (g == NULL || (f->resource != 0 && r == NULL))
+        /* A resource that has moved to another group keeps the desired state that it had then. */
+        if (g == NULL || (f->resource != 0 && (r == NULL || r->group != g)))
             continue;
         const char *name = r != NULL ? r->name : g->name;
         if ((r != NULL ? r->persistent : g->persistent_online) != f->desired)

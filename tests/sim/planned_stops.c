@@ -151,6 +151,19 @@ static void origins_find_in_providers(const struct cluster *c, const struct grou
     }
 }
 
+/* A copy that is promoted without the right to be must stop, whatever operation follows. */
+static bool stops_as_found_promoted(const struct cluster *c, const struct resource *r)
+{
+    for (unsigned i = 0; i < cluster_change_count(c); i++) {
+        const struct event *e = cluster_change(c, i);
+
+        if (e->object == OBJECT_RESOURCE && e->id == r->id && e->cause == CAUSE_FOUND_PROMOTED &&
+            e->to == RESOURCE_OFFLINE_PENDING)
+            return true;
+    }
+    return false;
+}
+
 static void origins_find(const struct cluster *c, const struct resource *r, struct origins *o)
 {
     const struct operation *op = &r->group->operation;
@@ -158,7 +171,8 @@ static void origins_find(const struct cluster *c, const struct resource *r, stru
 
     if (cause == CAUSE_PROVIDER_STOPS)
         origins_find_in_providers(c, r->group, o);
-    else if (r->terminate || !operation_runs(op) || op->cause != cause)
+    else if (r->terminate || !operation_runs(op) || op->cause != cause ||
+             stops_as_found_promoted(c, r))
         o->are_unknown = true;
     else if (o->first == NULL)
         o->first = r->group;
