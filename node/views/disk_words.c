@@ -180,12 +180,15 @@ static bool is_alike(const struct disk_verdict *a, const struct disk_verdict *b)
 /* Get the reason with "the node" for the node's name, so that equal reasons are shown once. */
 static const char *general_reason(const struct disk_verdict *d, struct arena *a)
 {
-    const char *word = arena_printf(a, " %s ", d->node->name);
-    const char *at = d->reason != NULL ? strstr(d->reason, word) : NULL;
+    if (d->reason == NULL)
+        return NULL;
+    /* The leading space lets the name match as the first word, too. */
+    const char *text = arena_printf(a, " %s", d->reason);
+    const char *word = arena_printf(a, " %s ", d->node->name), *at = strstr(text, word);
 
     if (at == NULL)
         return d->reason;
-    return arena_printf(a, "%.*s the node %s", (int)(at - d->reason), d->reason, at + strlen(word));
+    return arena_printf(a, "%.*s the node %s", (int)(at - text), text, at + strlen(word)) + 1;
 }
 
 static void case_add(struct disk_case *k, const struct disk_verdict *d, struct arena *a)

@@ -2,6 +2,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "net/msgpack.h"
 #include "node/views/disk_verdict.h"
 #include "tests/unit/node/attention_stage.h"
 
@@ -302,4 +303,20 @@ Test(attention_guard, agents_are_unguarded_until_they_depend_on_a_disk)
     care_apply(&t, &(struct command){
                        .kind = COMMAND_RESOURCE_DEPEND, .name = "vg", .depend.provider = "lun"});
     cr_expect_null(care_find(&t, KEY));
+}
+
+Test(attention_guard, a_reason_that_begins_with_the_name_of_each_node_is_shown_once)
+{
+    static const char reason[] = ": the node runs in a container.";
+    struct bytes answer = {0};
+    struct msgpack_sink m;
+
+    run_with("auto", DISK_GUARD_WAIT, 0, "a runs in a container");
+    predict(B, DISK_GUARD_WAIT, "b runs in a container");
+    predict(C, DISK_GUARD_WAIT, "c runs in a container");
+    msgpack_sink_init(&m, &answer);
+    view_disk_guard(t.cluster, &predictions, data(), NULL, &m.sink);
+    cr_expect_not_null(memmem(answer.data, answer.len, reason, strlen(reason)));
+    cr_expect_null(memmem(answer.data, answer.len, "; on c, ", strlen("; on c, ")));
+    bytes_release(&answer);
 }
