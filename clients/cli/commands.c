@@ -434,7 +434,8 @@ const struct command commands[] = {
      run_access_revoke},
 
     {"token", "create", "create a REST API token", WORD_NEW_GROUP, REST_NONE,
-     OPTIONS(OPTION_READ, OPTION_OPERATE, OPTION_FULL), NULL, token_notes, run_token_create},
+     OPTIONS(OPTION_READ, OPTION_OPERATE, OPTION_FULL, OPTION_CLIENT_FILE), NULL, token_notes,
+     run_token_create},
     {"token", "list", "list the REST API tokens", WORD_NONE, REST_NONE, NULL, NULL, NULL,
      run_token_list},
     {"token", "revoke", "revoke a REST API token", WORD_NEW_GROUP, REST_NONE, NULL, NULL, NULL,

@@ -2,6 +2,7 @@
 #include <getopt.h>
 #include <malloc.h>
 #include <poll.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/signalfd.h>
@@ -13,6 +14,7 @@
 #include "base/log/log.h"
 #include "base/version.h"
 #include "clients/web/alerts/alerts.h"
+#include "clients/web/announce.h"
 #include "clients/web/daemon/change_feed.h"
 #include "clients/web/daemon/daemon_client.h"
 #include "clients/web/http/listener.h"
@@ -94,6 +96,8 @@ static int serve(const struct web *web, struct http_listener *door, int signals)
 /* Make the parts that handlers use, serve, and free them. */
 static int run_parts(struct web *web, struct http_listener *door, int signals)
 {
+    pthread_t announcer;
+
     web->login = web_login_new(web->config);
     if (web->login == NULL)
         return EXIT_FAILURE;
@@ -101,9 +105,14 @@ static int run_parts(struct web *web, struct http_listener *door, int signals)
     web->changes = changes_new(web->link);
     web->alerts = alerts_new(web);
     web_login_start(web);
+    if (pthread_create(&announcer, NULL, announce_run, web) != 0) {
+        log_error("web", "cannot start a thread");
+        log_exit(EXIT_FAILURE);
+    }
 
     int status = serve(web, door, signals);
 
+    pthread_join(announcer, NULL);
     web_login_stop(web->login);
     alerts_free(web->alerts);
     changes_free(web->changes);

@@ -7,18 +7,22 @@
 #include "clients/web/login/login.h"
 #include "clients/web/metrics/metrics.h"
 #include "clients/web/rest/rest.h"
+#include "clients/web/rpc_gateway.h"
 
 /* The first route that fits counts. */
 static const struct route routes[] = {
-    {"/health", ROLE_NONE, changes_handle_health, true},
-    {"/metrics", ROLE_NONE, metrics_handle, false},
-    {"/ready", ROLE_NONE, changes_handle_ready, true},
-    {"/api/v1/session", ROLE_NONE, login_handle_session, false},
-    {"/api/v1/changes", ROLE_READ, changes_handle_stream, false},
-    {REST_PREFIX "/openapi.json", ROLE_NONE, rest_handle_openapi, true},
-    {REST_PREFIX "/", ROLE_READ, rest_handle, false},
-    {"/", ROLE_NONE, assets_handle, true},
+    {"/health", ROLE_NONE, changes_handle_health, .is_public = true},
+    {"/metrics", ROLE_NONE, metrics_handle, .is_public = false},
+    {"/ready", ROLE_NONE, changes_handle_ready, .is_public = true},
+    {"/api/v1/session", ROLE_NONE, login_handle_session, .is_public = false},
+    {"/api/v1/changes", ROLE_READ, changes_handle_stream, .is_public = false},
+    {REST_PREFIX "/openapi.json", ROLE_NONE, rest_handle_openapi, .is_public = true},
+    {REST_PREFIX "/", ROLE_READ, rest_handle, .is_public = false},
+    {"/", ROLE_NONE, assets_handle, .is_public = true},
 };
+
+static const struct route rpc_route = {REST_PREFIX "/rpc", ROLE_READ, rpc_gateway_handle,
+                                       .admit_body = rpc_gateway_admit};
 
 static bool route_fits(const struct route *route, const char *path)
 {
@@ -35,6 +39,11 @@ bool routes_is_health_check(const struct exchange *x)
 
 const struct route *routes_admit(struct exchange *x)
 {
+    /* The gateway accepts no cookie, certificate or anonymous role. So a page of another origin
+     * gains nothing by it, and clients may reach it under any host name. */
+    x->is_rpc = route_fits(&rpc_route, x->path);
+    if (x->is_rpc)
+        return &rpc_route;
     if (!routes_is_health_check(x) && !guard_admit(x))
         return NULL;
     for (size_t i = 0; i < sizeof routes / sizeof routes[0]; i++) {

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
+#include "clients/cli/setup/client_file.h"
 #include "net/auth/api_token.h"
 
 static const char ENTRY_PREFIX[] = "token:";
@@ -23,6 +24,7 @@ int run_token_create(struct cli *cli)
     const char *access = full ? "full" : operate ? "operate" : "read";
     const char *name = plain_name(cli->operand);
     const char *about = arena_printf(&cli->arena, "token %s", name);
+    const char *servers = NULL;
     const struct value *result;
     struct key_id digest;
     struct bearer token;
@@ -30,6 +32,12 @@ int run_token_create(struct cli *cli)
 
     if (full + operate + cli_has(cli, OPTION_READ) > 1)
         return cli_usage(cli, "give one of --read, --operate and --full");
+    if (operate && cli_has(cli, OPTION_CLIENT_FILE))
+        return cli_usage(cli, "ClusAPI.dll needs full access for each change: give --full, or "
+                              "--read for a program that only reads");
+    int status = cli_has(cli, OPTION_CLIENT_FILE) ? client_file_begin(cli, &servers) : CLI_DONE;
+    if (status != CLI_DONE)
+        return status;
     if (bearer_make(&token) != 0 || !bearer_digest(token.text, &digest)) {
         cli_report(cli, about, ERROR_GEN_FAILURE, "cannot generate a token", NULL);
         return CLI_FAILED;
@@ -38,14 +46,20 @@ int run_token_create(struct cli *cli)
     call_str(&call, "name", name);
     call_str(&call, "digest", key_id_text(&digest).text);
     call_str(&call, "access", access);
-    int status = cli_call(cli, &call, about, &cli->arena, &result);
+    status = cli_call(cli, &call, about, &cli->arena, &result);
     if (status != CLI_DONE)
         return status;
+    const char *text = servers != NULL
+                           ? arena_printf(&cli->arena, "%stoken = %s\n", servers, token.text)
+                           : arena_printf(&cli->arena, "%s\n", token.text);
+    struct value json = tree_map_of(&cli->arena, "name", tree_text(name));
+    tree_put(&cli->arena, &json, "access", tree_text(access));
+    tree_put(&cli->arena, &json, "token", tree_text(token.text));
+    if (servers != NULL)
+        tree_put(&cli->arena, &json, "client_file", tree_text(text));
     if (cli_has(cli, OPTION_JSON))
-        return json_print_value(cli, TREE_OF(TREE_PAIR("name", tree_text(name)),
-                                             TREE_PAIR("access", tree_text(access)),
-                                             TREE_PAIR("token", tree_text(token.text))));
-    fprintf(cli->io->out, "%s\n", token.text);
+        return json_print_value(cli, &json);
+    fputs(text, cli->io->out);
     return CLI_DONE;
 }
 

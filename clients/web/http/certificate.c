@@ -186,6 +186,35 @@ time_t certificate_near_expiry(struct certificate *c)
     return expires_soon(v) ? v.until : 0;
 }
 
+static const char *first_name(gnutls_x509_crt_t crt, const struct names *names)
+{
+    for (unsigned i = 0; i < names->count; i++) {
+        struct address address = {0};
+
+        snprintf(address.host, sizeof address.host, "%s", names->items[i]);
+        if (!address_is_loopback(&address) && gnutls_x509_crt_check_hostname(crt, address.host))
+            return names->items[i];
+    }
+    return NULL;
+}
+
+bool certificate_identity(struct certificate *c, struct key_id *ret_key, const char **ret_name)
+{
+    size_t len = sizeof ret_key->bytes;
+    gnutls_x509_crt_t crt = NULL;
+    gnutls_datum_t der;
+    bool is_read =
+        gnutls_certificate_get_crt_raw(atomic_load(&c->newest)->credentials, 0, 0, &der) >= 0 &&
+        gnutls_x509_crt_init(&crt) >= 0 &&
+        gnutls_x509_crt_import(crt, &der, GNUTLS_X509_FMT_DER) >= 0 &&
+        gnutls_x509_crt_get_key_id(crt, GNUTLS_KEYID_USE_SHA256, ret_key->bytes, &len) >= 0;
+
+    if (is_read)
+        *ret_name = first_name(crt, c->names);
+    gnutls_x509_crt_deinit(crt);
+    return is_read;
+}
+
 void certificate_show(struct certificate *c, gnutls_session_t session)
 {
     gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, atomic_load(&c->newest)->credentials);

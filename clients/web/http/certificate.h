@@ -5,6 +5,7 @@
 
 #include <gnutls/gnutls.h>
 
+#include "base/key_id.h"
 #include "clients/web/core/config.h"
 #include "clients/web/http/host_names.h"
 
@@ -24,6 +25,9 @@ bool certificate_reload(struct certificate *c);
 bool certificate_is_valid(struct certificate *c);
 /* Get the time of expiry if that is within CERTIFICATE_WARN_S or past, otherwise 0. Any thread. */
 time_t certificate_near_expiry(struct certificate *c);
+/* Get the key of the certificate, and the first of the server's names that the certificate is valid
+ * for, apart from loopback names; NULL if there is none. The name is borrowed. Any thread. */
+bool certificate_identity(struct certificate *c, struct key_id *ret_key, const char **ret_name);
 /* Make `session` show the certificate. Any thread. */
 void certificate_show(struct certificate *c, gnutls_session_t session);
 

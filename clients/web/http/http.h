@@ -6,9 +6,9 @@
  * answer is sent when the handler has returned. Every text that these functions return lives in
  * `x->arena`.
  *
- * Unless it is a health check, the request has passed clients/web/http/origin_check.h: its Host is
- * this server, and if its method is not GET, it comes from the same origin and its body is declared
- * as JSON or TOML. */
+ * Unless it is a health check or has its token in its body, the request has passed
+ * clients/web/http/origin_check.h: its Host is this server, and if its method is not GET, it comes
+ * from the same origin and its body is declared as JSON or TOML. */
 #ifndef HOLDFAST_CLIENTS_WEB_HTTP_HTTP_H
 #define HOLDFAST_CLIENTS_WEB_HTTP_HTTP_H
 
@@ -17,6 +17,8 @@
 #include "base/value.h"
 #include "clients/web/core/visitor.h"
 #include "clients/web/core/web.h"
+
+#define HTTP_MSGPACK "application/msgpack"
 
 struct http_pair {
     const char *name, *value;
@@ -52,6 +54,9 @@ struct exchange {
     unsigned certificate_count;
     struct visitor visitor;
     struct http_session session;
+    /* The caller speaks MessagePack-RPC, and gets each problem as a response to `rpc_id`. */
+    bool is_rpc;
+    uint64_t rpc_id;
     unsigned status; /* Of the answer; 0 until there is one. */
 };
 
@@ -110,8 +115,8 @@ unsigned http_status_of(uint32_t code);
  * answering with 503, if too many wait or the caller has gone. */
 bool http_may_wait(struct exchange *x);
 
-/* The source of server-sent events. Its functions run in the connection's thread, after the
- * exchange and its arena are gone. */
+/* The source of a stream. Its functions run in the connection's thread, after the exchange and its
+ * arena are gone. */
 struct http_source {
     /* Wait about a second at most, and append the events that have come to `out`. Returns false to
      * close the stream after them. */
@@ -119,7 +124,9 @@ struct http_source {
     void (*release)(void *state); /* Called once, whatever happens. */
     void *state;
 };
-/* Answer with a stream of events; or with 503 if there are too many streams. */
+/* Answer with a stream of server-sent events; or with 503 if there are too many streams. A caller
+ * that speaks MessagePack-RPC gets frames instead, without a time limit: then the source must
+ * never be silent for long, and must end when the caller loses access. */
 void http_stream(struct exchange *x, struct http_source source);
 
 #endif

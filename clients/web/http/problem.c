@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/format/json.h"
 #include "clients/web/http/http.h"
+#include "net/msgpack.h"
 
 enum { DETAIL_BYTES_MAX = 4096 };
 
@@ -111,12 +112,38 @@ void http_problem_for(struct exchange *x, unsigned status, uint32_t code,
     http_problem_with(x, status, code, reason, detail, &(struct value){.type = VALUE_MAP});
 }
 
+/* Answer with the error frame of docs/api/wire.md. */
+static void answer_rpc_error(struct exchange *x, unsigned status, uint32_t code,
+                             const struct reason *reason, const char *message)
+{
+    struct bytes body = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &body);
+    sink_array(&m.sink, 4);
+    sink_uint(&m.sink, 1);
+    sink_uint(&m.sink, x->rpc_id);
+    sink_map(&m.sink, 5);
+    sink_kv_uint(&m.sink, "code", code);
+    sink_kv_str(&m.sink, "name", error_name(code));
+    sink_kv_str(&m.sink, "message", message);
+    reason_write(reason, &m.sink);
+    sink_nil(&m.sink);
+    http_answer_bytes(x, status, HTTP_MSGPACK, &body);
+}
+
 void http_problem_with(struct exchange *x, unsigned status, uint32_t code,
                        const struct reason *reason, const char *detail, const struct value *more)
 {
     struct bytes body = BYTES_INIT;
     struct json_sink j;
 
+    if (status == 503)
+        http_add_header(x, "Retry-After", "1");
+    if (x->is_rpc) {
+        answer_rpc_error(x, status, code, reason, detail);
+        return;
+    }
     json_sink_init(&j, &body);
     sink_map(&j.sink, 8 + more->len);
     sink_kv_str(&j.sink, "type", arena_printf(x->arena, "urn:holdfast:error:%u", code));
@@ -131,8 +158,6 @@ void http_problem_with(struct exchange *x, unsigned status, uint32_t code,
         sink_value(&j.sink, &more->pairs[i].value);
     }
     bytes_append(&body, "\n", 1);
-    if (status == 503)
-        http_add_header(x, "Retry-After", "1");
     http_answer_bytes(x, status, "application/problem+json", &body);
 }
 

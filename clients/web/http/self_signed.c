@@ -110,16 +110,28 @@ static int fill(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key, const struct n
     return rc < 0 ? rc : gnutls_x509_crt_sign2(crt, crt, key, GNUTLS_DIG_SHA256, 0);
 }
 
-static int make_pem(const struct names *names, struct bytes *out)
+/* Client files list the key, so a renewal keeps the one in `path`. */
+static int provide_key(const char *path, gnutls_x509_privkey_t *ret)
+{
+    gnutls_datum_t pem = {0};
+    int rc = gnutls_x509_privkey_init(ret);
+    bool is_kept = rc >= 0 && gnutls_load_file(path, &pem) >= 0 &&
+                   gnutls_x509_privkey_import(*ret, &pem, GNUTLS_X509_FMT_PEM) >= 0;
+
+    gnutls_free(pem.data);
+    if (rc < 0 || is_kept)
+        return rc;
+    return gnutls_x509_privkey_generate(*ret, GNUTLS_PK_ECDSA,
+                                        GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0);
+}
+
+static int make_pem(const char *path, const struct names *names, struct bytes *out)
 {
     gnutls_x509_privkey_t key = NULL;
     gnutls_x509_crt_t crt = NULL;
     gnutls_datum_t crt_pem = {0}, key_pem = {0};
-    int rc = gnutls_x509_privkey_init(&key);
+    int rc = provide_key(path, &key);
 
-    if (rc >= 0)
-        rc = gnutls_x509_privkey_generate(key, GNUTLS_PK_ECDSA,
-                                          GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0);
     if (rc >= 0)
         rc = gnutls_x509_crt_init(&crt);
     if (rc >= 0)
@@ -127,7 +139,8 @@ static int make_pem(const struct names *names, struct bytes *out)
     if (rc >= 0)
         rc = gnutls_x509_crt_export2(crt, GNUTLS_X509_FMT_PEM, &crt_pem);
     if (rc >= 0)
-        rc = gnutls_x509_privkey_export2(key, GNUTLS_X509_FMT_PEM, &key_pem);
+        rc = gnutls_x509_privkey_export2_pkcs8(key, GNUTLS_X509_FMT_PEM, NULL, GNUTLS_PKCS_PLAIN,
+                                               &key_pem);
     bytes_append(out, crt_pem.data, crt_pem.size);
     bytes_append(out, key_pem.data, key_pem.size);
     gnutls_free(crt_pem.data);
@@ -143,7 +156,7 @@ bool certificate_own_provide(const char *path, const struct names *names)
 
     if (still_fits(path, names))
         return true;
-    int rc = make_pem(names, &pem);
+    int rc = make_pem(path, names, &pem);
     bool made = rc >= 0 && web_file_store(path, &pem);
     if (rc < 0)
         log_error("web", "cannot generate a certificate: %s", gnutls_strerror(rc));

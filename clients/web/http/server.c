@@ -2,6 +2,7 @@
 
 #include <gnutls/gnutls.h>
 #include <netdb.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -142,9 +143,17 @@ static void point_to_https(struct exchange *x)
     }
 }
 
+static bool awaits_token(const struct request *r)
+{
+    return r->x.status == 0 && r->route->admit_body != NULL && r->x.visitor.role == ROLE_NONE;
+}
+
+/* A token in the body is judged with the first piece, so no stranger's large body is kept. */
 static size_t body_bytes_max(const struct request *r)
 {
-    return r->x.visitor.role == ROLE_NONE ? STRANGER_BODY_BYTES_MAX : BODY_BYTES_MAX;
+    bool is_stranger = r->x.visitor.role == ROLE_NONE && !awaits_token(r);
+
+    return is_stranger ? STRANGER_BODY_BYTES_MAX : BODY_BYTES_MAX;
 }
 
 static void refuse_body(struct request *r)
@@ -178,6 +187,19 @@ static void on_headers(struct request *r, const struct router *router, enum http
     }
     if (r->x.status == 0 && length != NULL && strtoull(length, NULL, 10) > body_bytes_max(r))
         refuse_body(r);
+    /* Such a caller writes its body apart, and Nagle's algorithm holds that until the headers are
+     * acknowledged. A delayed acknowledgement would cost each call 40 ms. */
+    if (awaits_token(r))
+        setsockopt(info(r->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd, IPPROTO_TCP,
+                   TCP_QUICKACK, &(int){1}, sizeof(int));
+}
+
+static void admit_body(struct request *r)
+{
+    if (!awaits_token(r) || !begin_work(r))
+        return;
+    r->route->admit_body(&r->x, &r->body);
+    connection_slot_enter(r->seat, CONNECTION_SLOT_READING);
 }
 
 /* No answer can be sent in the middle of a body. So the rest of a refused one is dropped, until it
@@ -188,7 +210,9 @@ static void on_body(struct request *r, const char *data, size_t len)
         refuse_body(r);
     if (r->x.status == 0)
         bytes_append(&r->body, data, len);
-    else
+    if (r->body.len >= ROUTE_TOKEN_BYTES)
+        admit_body(r);
+    if (r->x.status != 0)
         bytes_release(&r->body);
     connection_slot_hold(r->seat, r->body.len);
 }
@@ -244,6 +268,7 @@ static enum MHD_Result on_request(void *user, struct MHD_Connection *c, const ch
         *len = 0;
         return MHD_YES;
     }
+    admit_body(r);
     memory_slot_begin(speaker->server->turns);
     if (r->x.status == 0)
         run_handler(r);

@@ -14,12 +14,17 @@ enum http_kind {
     HTTP_KIND_COUNT,
 };
 
+enum { ROUTE_TOKEN_BYTES = 46 }; /* An API token as a string of MessagePack. */
+
 struct route {
     const char *path; /* A path that ends with a slash stands for all that begin with it. */
     enum role needed; /* The least role; a handler may ask for more with login_require(). */
     void (*handle)(struct exchange *x);
     /* The answer is the same for all, and must not wait for the daemon or PAM to authenticate. */
     bool is_public;
+    /* For a request whose token is not in a header; else NULL. Called once, when the body has
+     * ROUTE_TOKEN_BYTES or has ended. Gives the web user a role, or answers. */
+    void (*admit_body)(struct exchange *x, const struct bytes *body);
 };
 
 struct router { /* The functions of clients/web/routes.h. */

@@ -72,7 +72,7 @@ void http_stream(struct exchange *x, struct http_source source)
 
     *s = (struct stream){.source = source,
                          .seat = r->seat,
-                         .end_ms = clock_boot_ms() + LIFE_MS,
+                         .end_ms = x->is_rpc ? UINT64_MAX : clock_boot_ms() + LIFE_MS,
                          .web = x->web,
                          .session = x->session,
                          .check_ms = clock_boot_ms() + SESSION_CHECK_MS};
@@ -88,7 +88,7 @@ void http_stream(struct exchange *x, struct http_source source)
         return;
     }
     http_add_header(x, "X-Accel-Buffering", "no"); /* Makes nginx pass each event on at once. */
-    http_answer(x, 200, "text/event-stream", NULL, 0);
+    http_answer(x, 200, x->is_rpc ? HTTP_MSGPACK : "text/event-stream", NULL, 0);
 }
 
 bool http_may_wait(struct exchange *x)

@@ -24,6 +24,8 @@ void web_login_stop(struct web_login *l); /* After changes_stop(). */
 /* Set `x->visitor` from the headers and the certificate of the request; the body has not been read
  * yet. May ask the daemon and PAM. */
 void login_identify(struct exchange *x);
+/* Make x->visitor the holder of the token `text`, as a login. */
+void login_by_token(struct exchange *x, const char *text);
 /* Return whether the web user has the role `needed`. If not, answer with 401, 403 or 429; or with
  * 503 if nobody can know the role now. */
 bool login_require(struct exchange *x, enum role needed);

@@ -34,8 +34,6 @@ void visitor_refuse(struct visitor *v, unsigned status, uint32_t code, const cha
 void visitor_throttle(struct exchange *x, unsigned wait_s);
 /* Count the web user's refusal as a failed login, and log it. */
 void login_note_failure(struct exchange *x, const char *why);
-/* Make x->visitor the holder of the token `text`, as a login. */
-void login_by_token(struct exchange *x, const char *text);
 
 /* authorize.c: give x->visitor its name and role, or its refusal. If this node's daemon gives it no
  * role and `patient` is set, the daemon catches up with the others, and says why. */

@@ -240,6 +240,23 @@ static struct value own_operation(struct arena *a, const struct own_request *r)
     return op;
 }
 
+/* JSON Schema cannot describe the frames of the gateway, so its bodies have only a media type. */
+static struct value rpc_operation(struct arena *a)
+{
+    static const struct own_request rpc = {
+        "post", "forwardCall",
+        "Forward an API token and one MessagePack-RPC request, as ClusAPI.dll does: see wire.md",
+        ROLE_READ, .status = "200"};
+    struct value frames = tree_map_of(a, HTTP_MSGPACK, TREE_MAP);
+    struct value op = own_operation(a, &rpc), all = TREE_MAP;
+
+    tree_put(a, &all, "200", response(a, "The response, or a stream.", frames, NULL, NULL));
+    tree_put(a, &all, "default", response(a, "Refused, and not forwarded.", frames, NULL, NULL));
+    tree_put(a, &op, "security", TREE_ARRAY);
+    tree_put(a, &op, "requestBody", tree_map_of(a, "content", frames));
+    return *tree_merge(a, &op, TREE_OF(TREE_PAIR("responses", all)));
+}
+
 static struct value own_paths(struct arena *a)
 {
     static const struct own_request of_session[] = {
@@ -265,6 +282,7 @@ static struct value own_paths(struct arena *a)
     for (size_t i = 0; i < sizeof of_session / sizeof of_session[0]; i++)
         tree_put(a, &session, of_session[i].verb, own_operation(a, &of_session[i]));
     tree_put(a, &all, "/session", session);
+    tree_put(a, &all, "/rpc", tree_map_of(a, "post", rpc_operation(a)));
     return all;
 }
 

@@ -269,4 +269,4 @@ def test_each_path_answers_as_described(api, cluster):
     api("DELETE", "/session")
     # tests/machines/types/test_disk_commands.py walks these.
     need_a_disk = {("POST", "/resources/{name}/disk-test"), ("POST", "/disk-release")}
-    assert set(api.operations) - api.served == {("GET", "/changes"), *need_a_disk}
+    assert set(api.operations) - api.served == {("GET", "/changes"), ("POST", "/rpc"), *need_a_disk}

@@ -1,0 +1,195 @@
+#include "clients/cli/setup/client_file.h"
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/key_id.h"
+#include "clients/cli/call/call.h"
+#include "clients/common/web_servers.h"
+#include "net/msgpack.h"
+
+enum { ANSWERS_MS = 8000, POLL_MS = 100, REG_BINARY_TYPE = 3 };
+
+static const char ABOUT[] = "client file";
+
+/* What the holdfast-web of a node has answered. */
+struct server {
+    bool is_running; /* The answer is to the present question, and not to an earlier one. */
+    struct address listen;
+    struct key_id key;
+    bool is_issued;
+    const char *name; /* By which Windows can verify the certificate; "" if there is none. */
+};
+
+struct client_file {
+    const char *nodes, *keys; /* Whole lines. */
+    bool has_authority;
+    unsigned running; /* Listed servers that have answered now. */
+};
+
+/* ------------------------------------------------------------------- asking */
+
+static int ask(struct cli *cli)
+{
+    uint64_t question = request_new_client_id();
+    const struct value *result;
+    struct call call;
+
+    call_init(&call, "registry.write", true);
+    struct sink *s = call_value(&call, "steps");
+    sink_array(s, 1);
+    sink_map(s, 5);
+    sink_kv_str(s, "do", "set");
+    sink_kv_str(s, "key", WEB_SERVERS_KEY);
+    sink_kv_str(s, "value", WEB_SERVERS_QUESTION);
+    sink_kv_uint(s, "type", REG_BINARY_TYPE);
+    sink_kv_bin(s, "data", &question, sizeof question);
+    return cli_call(cli, &call, ABOUT, &cli->arena, &result);
+}
+
+/* Read the answer of `node` among the registry's `values`. Returns false if it has none. The
+ * question may be a later command's, which an answer is then newer than, too. */
+static bool server_read(const struct value *values, const struct value *node, struct arena *a,
+                        struct server *ret)
+{
+    const uint8_t *data, *asked, *seen;
+    size_t len, asked_len, seen_len;
+    const struct value *answer;
+
+    if (!value_get_bin(tree_find_named(values, tree_text_at(node, "name")), "data", &data, &len) ||
+        msgpack_read(data, len, a, &answer) != 0 ||
+        address_parse(tree_text_at(answer, "listen"), 0, &ret->listen) != 0 ||
+        !key_id_parse(tree_text_at(answer, "key"), &ret->key))
+        return false;
+    ret->is_issued = value_is_true(answer, "issued");
+    ret->name = ret->is_issued ? tree_text_at(answer, "name") : "";
+    ret->is_running =
+        value_get_bin(tree_find_named(values, WEB_SERVERS_QUESTION), "data", &asked, &asked_len) &&
+        value_get_bin(answer, "question", &seen, &seen_len) && seen_len == asked_len &&
+        memcmp(seen, asked, seen_len) == 0;
+    return true;
+}
+
+static bool all_have_answered(const struct value *values, const struct value *nodes,
+                              struct arena *a)
+{
+    for (const struct value *node = nodes->items; node < nodes->items + nodes->len; node++) {
+        struct server server;
+
+        if (!value_is_str(value_get(node, "state"), "Down") &&
+            !(server_read(values, node, a, &server) && server.is_running))
+            return false;
+    }
+    return true;
+}
+
+static int await_answers(struct cli *cli, const struct value *nodes, struct value *ret_values)
+{
+    for (uint64_t end_ms = clock_boot_ms() + ANSWERS_MS;; sleep_ms(POLL_MS)) {
+        const struct value *key;
+        struct call call;
+
+        call_init(&call, "registry.get", false);
+        call_str(&call, "key", WEB_SERVERS_KEY);
+        int status = cli_call(cli, &call, ABOUT, &cli->arena, &key);
+        if (status != CLI_DONE)
+            return status;
+        *ret_values = tree_array_at(key, "values");
+        if (all_have_answered(ret_values, nodes, &cli->arena) || clock_boot_ms() >= end_ms)
+            return CLI_DONE;
+    }
+}
+
+/* ------------------------------------------------------------------ writing */
+
+/* Choose where clients reach `server`. Returns false if it listens only on loopback, unless the
+ * whole node does, as in a cluster on one machine. */
+static bool choose_address(const struct server *server, const struct value *node,
+                           struct address *ret)
+{
+    struct address of_node = {0};
+    const char *host = server->listen.host;
+
+    if (address_parse(tree_text_at(node, "client_address"), 0, &of_node) != 0)
+        (void)address_parse(tree_text_at(node, "address"), 0, &of_node);
+    if (address_is_loopback(&server->listen) && !address_is_loopback(&of_node))
+        return false;
+    if (server->name[0] != '\0')
+        host = server->name;
+    else if (strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0)
+        host = of_node.host;
+    *ret = (struct address){.port = server->listen.port};
+    snprintf(ret->host, sizeof ret->host, "%s", host);
+    return true;
+}
+
+static void add_line(struct arena *a, const char **lines, const char *word, const char *value)
+{
+    const char *line = arena_printf(a, "%s = %s\n", word, value);
+
+    if (strstr(*lines, line) == NULL)
+        *lines = arena_printf(a, "%s%s", *lines, line);
+}
+
+/* Add `node` to the file if possible. Returns a warning about its holdfast-web, or NULL. */
+static const char *add_node(struct client_file *f, const struct value *values,
+                            const struct value *node, struct arena *a)
+{
+    struct address address;
+    struct server server;
+    char text[300];
+
+    if (!server_read(values, node, a, &server))
+        return "does not answer, so the node is left out";
+    if (!choose_address(&server, node, &address))
+        return "listens only on loopback, so the node is left out: set `listen` in section [web] "
+               "of its holdfast.conf";
+    add_line(a, &f->nodes, "node", address_format(&address, text, sizeof text));
+    add_line(a, &f->keys, "key", key_id_text(&server.key).text);
+    f->has_authority |= server.name[0] != '\0';
+    f->running += server.is_running;
+    if (!server.is_running)
+        return "does not answer, so its last known address and key are used";
+    if (server.is_issued && server.name[0] == '\0')
+        return "has a certificate for none of its names, so the file works only until the "
+               "certificate gets a new key: add its name to `hosts` in section [web]";
+    return NULL;
+}
+
+int client_file_begin(struct cli *cli, const char **ret_text)
+{
+    struct client_file f = {.nodes = "", .keys = ""};
+    const struct value *cluster;
+    struct value values;
+    int status = cli_read(cli, "cluster.status", NULL, ABOUT, &cluster);
+
+    if (status != CLI_DONE)
+        return status;
+    const struct value nodes = tree_array_at(cluster, "nodes");
+    if ((status = ask(cli)) != CLI_DONE ||
+        (status = await_answers(cli, &nodes, &values)) != CLI_DONE)
+        return status;
+    const char *warnings = "";
+    for (const struct value *node = nodes.items; node < nodes.items + nodes.len; node++) {
+        const char *warning = add_node(&f, &values, node, &cli->arena);
+
+        if (warning != NULL)
+            warnings = arena_printf(&cli->arena, "%swarning: holdfast-web on %s %s\n", warnings,
+                                    tree_text_at(node, "name"), warning);
+    }
+    /* With --json, the report of a failure must be all that standard error has. */
+    if (f.running > 0 || !cli_has(cli, OPTION_JSON))
+        fputs(warnings, cli->io->err);
+    if (f.running == 0) {
+        cli_report(cli, ABOUT, ERROR_SERVICE_NOT_ACTIVE,
+                   "no node runs a holdfast-web that clients can reach, so no token was created",
+                   "on each node, set `listen = [::]` in section [web] of holdfast.conf, and run "
+                   "`systemctl restart holdfast-web`");
+        return CLI_FAILED;
+    }
+    *ret_text = arena_printf(&cli->arena,
+                             "# For ClusAPI.dll. Keep this file secret: it has a token.\n"
+                             "cluster = %s\n%s%s%s",
+                             tree_text_at(cluster, "name"), f.nodes, f.keys,
+                             f.has_authority ? "authority = system\n" : "");
+    return CLI_DONE;
+}

@@ -1,0 +1,189 @@
+#include "clients/web/rpc_gateway.h"
+
+#include <stdlib.h>
+
+#include "api/calls.h"
+#include "base/error.h"
+#include "base/format/json.h"
+#include "base/memory.h"
+#include "clients/common/tree.h"
+#include "clients/web/daemon/change_feed.h"
+#include "clients/web/http/server.h"
+#include "clients/web/login/login.h"
+#include "net/msgpack.h"
+
+enum {
+    CALL_MS = 35000, /* The daemon gives a call up after 30 s. */
+    /* A blocking read of WinHTTP cannot be interrupted safely. A frame this often lets it return,
+     * so that a program can close its notification port. */
+    ALIVE_MS = 250,
+};
+
+enum frame_kind { FRAME_REQUEST, FRAME_RESPONSE, FRAME_NOTIFICATION };
+
+/* --------------------------------------------------------------- the request */
+
+void rpc_gateway_admit(struct exchange *x, const struct bytes *body)
+{
+    const struct value *token;
+
+    if (strcmp(x->method, "POST") != 0) {
+        http_add_header(x, "Allow", "POST");
+        http_problem(x, 405, ERROR_NOT_SUPPORTED, "%s takes only POST", x->path);
+    } else if (!http_body_is(x, HTTP_MSGPACK)) {
+        http_problem(x, 415, ERROR_INVALID_PARAMETER, "send Content-Type: " HTTP_MSGPACK);
+    } else {
+        bool has_token = body->len >= ROUTE_TOKEN_BYTES &&
+                         msgpack_read(body->data, ROUTE_TOKEN_BYTES, x->arena, &token) == 0 &&
+                         token->type == VALUE_STR;
+
+        login_by_token(x, has_token ? token->str : "");
+        login_require(x, ROLE_READ);
+    }
+}
+
+static bool is_request(const struct value *frame)
+{
+    const struct value *items = frame->items;
+
+    return frame->type == VALUE_ARRAY && frame->len == 4 && items[0].type == VALUE_UINT &&
+           items[0].uint == FRAME_REQUEST && items[1].type == VALUE_UINT &&
+           items[2].type == VALUE_STR && items[3].type == VALUE_MAP;
+}
+
+/* Get the four items of the frame after the token. If there is no such frame, answer with 400 and
+ * return NULL. */
+static const struct value *read_request(struct exchange *x)
+{
+    const uint8_t *data = (const uint8_t *)x->body + ROUTE_TOKEN_BYTES;
+    size_t len = x->body_len - ROUTE_TOKEN_BYTES;
+    struct msgpack_scan scan = {0};
+    const struct value *frame;
+
+    if (msgpack_scan(&scan, data, len, len) == MSGPACK_SCAN_DONE &&
+        scan.values <= JSON_READ_VALUES_MAX && msgpack_read(data, len, x->arena, &frame) == 0 &&
+        is_request(frame))
+        return frame->items;
+    http_problem(x, 400, ERROR_INVALID_DATA,
+                 "the token must be followed by one request [0, id, method, {parameters}] of at "
+                 "most %d values",
+                 JSON_READ_VALUES_MAX);
+    return NULL;
+}
+
+/* ------------------------------------------------------------- notifications */
+
+struct follower {
+    struct changes *changes; /* Reports when this process is to exit. */
+    struct client *client;
+    struct bytes response; /* To events.follow; empty once it is sent. */
+    bool is_idle;          /* The last frame was `alive`. */
+};
+
+static bool follower_next(void *state, struct bytes *out)
+{
+    struct follower *f = state;
+    const struct value *params = &TREE_MAP;
+    const char *method = "alive";
+    struct msgpack_sink m;
+    struct arena a = {0};
+
+    if (f->response.len > 0) {
+        bytes_append(out, f->response.data, f->response.len);
+        bytes_clear(&f->response);
+        return true;
+    }
+    /* Wine hands a chunk over only when the next has begun, so `alive` follows events at once. */
+    unsigned wait_ms = f->is_idle ? ALIVE_MS : 0;
+    uint32_t code = client_wait_notification(f->client, wait_ms, &a, &method, &params);
+    f->is_idle = code != 0;
+    msgpack_sink_init(&m, out);
+    sink_array(&m.sink, 3);
+    sink_uint(&m.sink, FRAME_NOTIFICATION);
+    sink_str(&m.sink, method);
+    sink_value(&m.sink, params);
+    arena_release(&a);
+    return (code == 0 || code == ERROR_TIMEOUT) && changes_wait(f->changes, 0, &(struct change){0});
+}
+
+static void follower_release(void *state)
+{
+    struct follower *f = state;
+
+    client_close(f->client);
+    bytes_release(&f->response);
+    free(f);
+}
+
+/* Answer with `response` and then the notifications of `client`. Both are taken. */
+static void follow(struct exchange *x, struct client *client, struct bytes response)
+{
+    struct follower *f = xmalloc(sizeof *f);
+
+    *f = (struct follower){.changes = x->web->changes, .client = client, .response = response};
+    http_stream(x, (struct http_source){follower_next, follower_release, f});
+}
+
+/* ------------------------------------------------------------------ the call */
+
+static uint32_t call_daemon(struct exchange *x, const struct method *m, const struct value *params,
+                            struct client **ret_client, const struct value **ret_result,
+                            const char **ret_message)
+{
+    uint32_t code = link_open(x->web->link, &x->visitor, x->arena, ret_client, ret_message);
+
+    if (code != 0)
+        return code;
+    /* The meter's "too busy" would tell the caller that an applied change was not applied. */
+    if (m->does == CHANGES)
+        client_set_meter(*ret_client, NULL);
+    return request_call(*ret_client, m->name, params, CALL_MS, x->arena, ret_result, ret_message);
+}
+
+static void forward(struct exchange *x, const struct method *m, const struct value *params)
+{
+    struct bytes response = BYTES_INIT;
+    struct client *client = NULL;
+    const struct value *result;
+    const char *message = "";
+    struct msgpack_sink frame;
+    uint32_t code = call_daemon(x, m, params, &client, &result, &message);
+
+    if (code != 0) {
+        const struct reason reason = client_reason(client, code);
+
+        http_problem_for(x, 200, code, &reason, message);
+        client_close(client);
+        return;
+    }
+    msgpack_sink_init(&frame, &response);
+    sink_array(&frame.sink, 4);
+    sink_uint(&frame.sink, FRAME_RESPONSE);
+    sink_uint(&frame.sink, x->rpc_id);
+    sink_nil(&frame.sink);
+    sink_value(&frame.sink, result);
+    if (strcmp(m->name, "events.follow") == 0) {
+        follow(x, client, response);
+        return;
+    }
+    http_answer_bytes(x, 200, HTTP_MSGPACK, &response);
+    client_close(client);
+}
+
+void rpc_gateway_handle(struct exchange *x)
+{
+    const struct value *request = read_request(x);
+
+    if (request == NULL)
+        return;
+    const struct value *name = &request[2], *params = &request[3];
+    const struct method *m = method_find(name->str, false);
+    x->rpc_id = request[1].uint;
+    if (m == NULL || !value_is_str(name, m->name)) {
+        http_problem(x, 200, ERROR_INVALID_FUNCTION, "there is no such method");
+        return;
+    }
+    /* The C API knows only read and full access, and each of its changes needs the latter. */
+    if (m->right != RIGHT_OPERATE || login_require(x, ROLE_FULL))
+        forward(x, m, params);
+}
