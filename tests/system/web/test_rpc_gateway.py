@@ -116,8 +116,9 @@ def test_wrong_tokens_are_throttled(web, full):
 
 def test_a_token_may_come_in_pieces(web, full):
     data = body(full, "group.list")
+    pieces = iter([data[:1], data[1:45], data[45:47], data[47:]])
     with contextlib.closing(web.connect()) as connection:
-        connection.request("POST", PATH, iter([data[:1], data[1:45], data[45:47], data[47:]]), FRAMES)
+        connection.request("POST", PATH, pieces, FRAMES)
         assert msgpack.unpackb(Answer(connection.getresponse()).body)[2] is None
 
 
