@@ -2,11 +2,9 @@
 
 #include <assert.h>
 #include <string.h>
-#include <wchar.h>
 
 #include "base/text.h"
 
-_Static_assert(sizeof(wchar_t) == PROPLIST_WCHAR, "lists in memory have wchar_t of 4 bytes");
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "units are read as they lie in memory");
 
 static bool is_surrogate(uint32_t unit)

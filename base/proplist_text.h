@@ -16,8 +16,8 @@
 
 /* Layouts of text; the value is the size of a character unit in bytes. */
 enum proplist_width {
-    PROPLIST_UTF16 = 2, /* Windows, the wire, the log. */
-    PROPLIST_WCHAR = 4, /* A C program's memory on Linux. */
+    PROPLIST_UTF16 = 2,                  /* Windows, the wire, the log. */
+    PROPLIST_WCHAR = __SIZEOF_WCHAR_T__, /* A C program's memory: 4 on Linux, 2 on Windows. */
 };
 
 /* Decode the code point at `s`. Returns how many bytes it takes; 0 if they are invalid or there are

@@ -25,14 +25,15 @@ uint32_t access_check(uint32_t desired)
 }
 
 /* Decide by `identity`, the answer to identity.get. */
-static uint32_t grant_by(const struct value *identity, bool needs_change, uint32_t *ret_granted)
+static uint32_t grant_by(const struct value *identity, bool needs_change, DWORD *ret_granted)
 {
     const struct value *you = value_get_map(identity, "you");
     const char *access;
 
     if (you == NULL || !value_get_str(you, "access", 16, &access))
         return RPC_S_SERVER_UNAVAILABLE; /* The node was just started, and cannot know. */
-    bool may_read = strcmp(access, "read") == 0;
+    /* A token may have the role `operate`, but each change of this API needs full access. */
+    bool may_read = strcmp(access, "read") == 0 || strcmp(access, "operate") == 0;
     /* An open cluster grants a reader what it asks for, and refuses each change. Programs that
      * local users run on such clusters rely on OpenCluster() for reading. */
     if (strcmp(access, "full") == 0 ||
@@ -45,7 +46,7 @@ static uint32_t grant_by(const struct value *identity, bool needs_change, uint32
     return ERROR_SUCCESS;
 }
 
-uint32_t access_grant(struct session *s, uint32_t desired, uint32_t *ret_granted)
+uint32_t access_grant(struct session *s, uint32_t desired, DWORD *ret_granted)
 {
     static const struct call call = {.method = "identity.get"};
     bool needs_change = (desired & (ASKS_BOTH | CLUSAPI_CHANGE_ACCESS)) != 0;

@@ -3,6 +3,7 @@
 
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/listing.h"
+#include "clients/clusapi/place.h"
 #include "clients/clusapi/reason.h"
 #include "clients/clusapi/session.h"
 #include "clients/clusapi/wide.h"
@@ -15,16 +16,12 @@ enum { REASON_BYTES_MAX = 4096 }; /* The cluster has a lower limit, and says so.
  * that a session needs, so the call goes straight to its node. */
 static uint32_t own_call(struct call call, struct arena *a, const struct value **ret)
 {
-    const char *socket = secure_getenv("HOLDFAST_NODE_SOCKET"), *message = NULL;
+    const char *message = NULL;
     struct client *client = NULL;
-    struct address address;
+    uint32_t code = place_connect_service(a, &client, &call.name);
 
-    call.name = secure_getenv("HOLDFAST_RESOURCE");
-    if (socket == NULL || call.name == NULL ||
-        address_parse(arena_printf(a, "unix:%s", socket), 0, &address) != 0)
-        return reason_report(ERROR_INVALID_HANDLE, call.method,
-                             "only a service that Holdfast has started has a resource of its own");
-    uint32_t code = client_open(&address, SESSION_CALL_MS, &client, NULL);
+    if (code == ERROR_INVALID_HANDLE)
+        message = "only a service that Holdfast has started has a resource of its own";
     if (code == ERROR_SUCCESS)
         code = call_read_at(client, &call, SESSION_CALL_MS, a, ret, &message);
     client_close(client);
@@ -108,10 +105,10 @@ static void lock_copy_out(const struct value *lock, HOLDFAST_LOCK *ret)
     ret->Since = time_at(lock, "since_ms");
     ret->Until = time_at(lock, "until_ms");
     wide_copy_out(tree_text_at(lock, "resource"), ret->Resource,
-                  &(unsigned){ARRAYSIZE(ret->Resource)});
+                  &(DWORD){ARRAYSIZE(ret->Resource)});
     wide_copy_out(tree_text_at(value_get(lock, "by"), "name"), ret->User,
-                  &(unsigned){ARRAYSIZE(ret->User)});
-    wide_copy_out(tree_text_at(lock, "reason"), ret->Reason, &(unsigned){ARRAYSIZE(ret->Reason)});
+                  &(DWORD){ARRAYSIZE(ret->User)});
+    wide_copy_out(tree_text_at(lock, "reason"), ret->Reason, &(DWORD){ARRAYSIZE(ret->Reason)});
 }
 
 DWORD WINAPI HoldfastGetResourceLocks(HRESOURCE hResource, HOLDFAST_LOCK *pLocks, LPDWORD lpcLocks)

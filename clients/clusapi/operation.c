@@ -23,7 +23,7 @@ ULONGLONG WINAPI HoldfastGetLastOperation(void)
 
 static void outcome_copy_out(const struct value *answer, HOLDFAST_OUTCOME *ret)
 {
-    unsigned count = ARRAYSIZE(ret->Message);
+    DWORD count = ARRAYSIZE(ret->Message);
 
     ret->Result = answer_is(answer, "outcome", "done")        ? HoldfastResultDone
                   : answer_is(answer, "outcome", "cancelled") ? HoldfastResultCancelled

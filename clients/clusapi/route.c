@@ -7,6 +7,14 @@
 #include "base/error.h"
 #include "base/memory.h"
 
+/* The addresses that nodes report are those of the cluster's port. ClusAPI.dll calls holdfast-web
+ * instead, at the addresses of its client file. */
+#ifdef _WIN32
+enum { LEARNS_ADDRESSES = false };
+#else
+enum { LEARNS_ADDRESSES = true };
+#endif
+
 enum { PLACES_MAX = ADDRESS_LIST_MAX + 2 * 64, NAME_BYTES = 256 };
 
 /* Each node may have two addresses: where clients reach it, and where the other nodes do. */
@@ -114,7 +122,7 @@ bool route_learn(struct route *r, const struct address *address, const struct va
         here->failed = false;
         r->works[FOR_NODES] |= address->is_unix; /* By a Unix socket: this machine is a node. */
     }
-    if (ours && nodes != NULL)
+    if (LEARNS_ADDRESSES && ours && nodes != NULL)
         addresses_add(r, nodes);
     pthread_mutex_unlock(&r->mutex);
     if (ours)

@@ -36,7 +36,7 @@ static bool copy_bounded(const wchar_t *from, size_t len, wchar_t *buffer, size_
     return fits == len;
 }
 
-uint32_t wide_copy_out(const char *utf8, wchar_t *buffer, unsigned *count)
+uint32_t wide_copy_out(const char *utf8, wchar_t *buffer, DWORD *count)
 {
     if (buffer != NULL && count == NULL)
         return ERROR_INVALID_PARAMETER;
@@ -49,7 +49,7 @@ uint32_t wide_copy_out(const char *utf8, wchar_t *buffer, unsigned *count)
     size_t len = wide.len / sizeof(wchar_t);
     bool fits =
         buffer == NULL || copy_bounded((const wchar_t *)(void *)wide.data, len, buffer, *count);
-    *count = (unsigned)len;
+    *count = (DWORD)len;
     bytes_release(&wide);
     return fits ? ERROR_SUCCESS : ERROR_MORE_DATA;
 }
@@ -126,10 +126,10 @@ struct proplist wide_list_of(const struct proplist_builder *built)
     return list;
 }
 
-uint32_t bytes_copy_out(const void *data, size_t len, void *buffer, size_t size, unsigned *ret_len)
+uint32_t bytes_copy_out(const void *data, size_t len, void *buffer, size_t size, DWORD *ret_len)
 {
     if (ret_len != NULL)
-        *ret_len = (unsigned)len;
+        *ret_len = (DWORD)len;
     if (buffer != NULL && size < len)
         return ERROR_MORE_DATA;
     if (buffer != NULL && len > 0)

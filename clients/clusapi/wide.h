@@ -8,8 +8,11 @@
 #include <wchar.h>
 
 #include "base/bytes.h"
+#include "base/error.h" /* Before windows.h, whose macros have the same names. */
 #include "base/proplist.h"
 #include "base/value.h"
+
+#include <windows.h>
 
 /* Copy `text` into `a`. ERROR_INVALID_PARAMETER for NULL; ERROR_INVALID_NAME if it is not a valid
  * text, or has more than `bytes_max` bytes. */
@@ -21,7 +24,7 @@ uint32_t wide_to_utf8(const wchar_t *text, size_t bytes_max, struct arena *a, co
  *
  * ERROR_MORE_DATA if the text does not fit: `buffer` then holds the part that fits, with a NUL.
  * ERROR_INVALID_PARAMETER for a buffer without a count. */
-uint32_t wide_copy_out(const char *utf8, wchar_t *buffer, unsigned *count);
+uint32_t wide_copy_out(const char *utf8, wchar_t *buffer, DWORD *count);
 
 /* Append `utf8` to `out` as WCHARs, with a NUL; or copy it into `a`. Invalid text is empty. */
 void wide_append(struct bytes *out, const char *utf8);
@@ -29,7 +32,7 @@ wchar_t *wide_from_utf8(const char *utf8, struct arena *a);
 
 /* Copy `len` bytes to the caller's `buffer` of `size` bytes, or return ERROR_MORE_DATA. *ret_len
  * (NULL is fine) is `len` in both cases. If `buffer` is NULL, only set that. */
-uint32_t bytes_copy_out(const void *data, size_t len, void *buffer, size_t size, unsigned *ret_len);
+uint32_t bytes_copy_out(const void *data, size_t len, void *buffer, size_t size, DWORD *ret_len);
 
 /* Get the size of the property list in a caller's buffer, without zeros that follow it: programs
  * give the size of their buffer, or add one more end mark. `size` if the buffer has no such list.

@@ -4,25 +4,21 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "net/client/client_private.h"
+#include "net/client/stream.h"
 #include "net/msgpack.h"
 
-/* Limit for replies, which may be larger than requests: one can hold the whole
- * state of a cluster. */
-#define CLIENT_FRAME_MAX ((size_t)64 << 20)
 /* Limit for requests. A node closes the connection on a larger one, and the
  * call would look lost. */
 #define NODE_FRAME_MAX ((size_t)4 << 20)
 #define CLIENT_NOTIFICATIONS_MAX ((size_t)64 << 20)
 
 struct client {
-    struct client_stream stream;
-    bool broken; /* The stream cannot be read any further: no more calls. */
+    struct client_stream *stream; /* Owned. */
+    bool broken;                  /* The stream cannot be read any further: no more calls. */
     uint32_t call_id;
     char *peer;
     struct bytes in;
@@ -37,41 +33,19 @@ struct client {
     struct reason reason;
 };
 
-uint32_t client_open_tls(const struct address *address, struct tls_key *key, unsigned timeout_ms,
-                         struct client **ret, char **ret_why)
+struct client *client_new(struct client_stream *stream, const struct address *peer)
 {
-    uint64_t deadline_ms = clock_boot_ms() + timeout_ms;
     struct client *c = xcalloc(1, sizeof *c);
     char text[300];
-    char *why = NULL;
-    uint32_t code;
 
-    c->stream.fd = -1;
-    c->peer = xstrdup(address_format(address, text, sizeof text));
-    code = client_connect(address, deadline_ms, &c->stream.fd, &why);
-    if (code == ERROR_SUCCESS && key != NULL)
-        code = client_stream_shake(&c->stream, key, c->peer, deadline_ms, &why);
-    if (code == ERROR_SUCCESS) {
-        *ret = c;
-        return ERROR_SUCCESS;
-    }
-    if (ret_why != NULL)
-        *ret_why = why;
-    else
-        free(why);
-    client_close(c);
-    return code;
+    c->stream = stream;
+    c->peer = xstrdup(address_format(peer, text, sizeof text));
+    return c;
 }
 
-uint32_t client_open(const struct address *address, unsigned timeout_ms, struct client **ret,
-                     char **ret_why)
+const struct client_stream *client_stream_of(const struct client *c)
 {
-    return client_open_tls(address, NULL, timeout_ms, ret, ret_why);
-}
-
-const struct tls_peer *client_tls(const struct client *c)
-{
-    return c->stream.session != NULL ? c->stream.engine->peer(c->stream.session) : NULL;
+    return c->stream;
 }
 
 void client_set_meter(struct client *c, client_meter meter)
@@ -81,14 +55,14 @@ void client_set_meter(struct client *c, client_meter meter)
 
 void client_interrupt(struct client *c)
 {
-    shutdown(c->stream.fd, SHUT_RDWR);
+    client_stream_interrupt(c->stream);
 }
 
 void client_close(struct client *c)
 {
     if (c == NULL)
         return;
-    client_stream_close(&c->stream);
+    client_stream_free(c->stream);
     free(c->peer);
     bytes_release(&c->in);
     bytes_release(&c->notifications);
@@ -123,7 +97,7 @@ static int receive_frame(struct client *c, uint64_t deadline_ms, const uint8_t *
         }
         bytes_consume(&c->in, c->in_start);
         c->in_start = 0;
-        rc = client_stream_receive(&c->stream, &c->in, deadline_ms);
+        rc = client_stream_receive(c->stream, &c->in, deadline_ms);
         if (rc != 0)
             return rc;
     }
@@ -266,7 +240,7 @@ uint32_t client_call(struct client *c, const char *method, const struct bytes *p
         *message_at = "the request exceeds the limit of 4 MiB";
         return ERROR_INVALID_PARAMETER;
     }
-    rc = client_stream_send(&c->stream, &frame, deadline_ms);
+    rc = client_stream_send(c->stream, &frame, deadline_ms);
     bytes_release(&frame);
     if (rc == 0)
         rc = response_wait(c, deadline_ms, a, &code, &result, message_at);

@@ -1,10 +1,11 @@
-/* How client.c gets its socket (client_connect.c), and moves bytes over it (stream.c). */
+/* The stream of stream.h on a socket: connecting (client_connect.c) and moving bytes (stream.c). */
 #ifndef HOLDFAST_NET_CLIENT_CLIENT_PRIVATE_H
 #define HOLDFAST_NET_CLIENT_CLIENT_PRIVATE_H
 
 #include <stdint.h>
 
 #include "net/address.h"
+#include "net/client/stream.h"
 #include "net/tls/session.h"
 
 /* Get the time-out for poll(2): the milliseconds from now to `deadline_ms` (clock_boot_ms()), 0 if
@@ -32,11 +33,7 @@ struct client_stream {
 /* Shake hands with `peer`. Returns 0, or an error code with *ret_why (to free). */
 uint32_t client_stream_shake(struct client_stream *s, struct tls_key *key, const char *peer,
                              uint64_t deadline_ms, char **ret_why);
-/* Send all of `data`. Returns 0 or an errno. */
-int client_stream_send(struct client_stream *s, const struct bytes *data, uint64_t deadline_ms);
-/* Append to `in` the bytes that are there, or wait for some. Returns 0 or an errno; ECONNRESET at
- * the end of the stream. */
-int client_stream_receive(struct client_stream *s, struct bytes *in, uint64_t deadline_ms);
+/* Release what `s` has, but not `s` itself. */
 void client_stream_close(struct client_stream *s);
 
 #endif

@@ -1,9 +1,11 @@
 #include <errno.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "net/client/client_private.h"
@@ -152,4 +154,56 @@ void client_stream_close(struct client_stream *s)
     if (s->fd >= 0)
         close(s->fd);
     bytes_release(&s->wire);
+}
+
+void client_stream_interrupt(struct client_stream *s)
+{
+    shutdown(s->fd, SHUT_RDWR);
+}
+
+void client_stream_free(struct client_stream *s)
+{
+    client_stream_close(s);
+    free(s);
+}
+
+/* ----------------------------------------------------- clients on a socket */
+
+uint32_t client_open_tls(const struct address *address, struct tls_key *key, unsigned timeout_ms,
+                         struct client **ret, char **ret_why)
+{
+    uint64_t deadline_ms = clock_boot_ms() + timeout_ms;
+    struct client_stream *s = xcalloc(1, sizeof *s);
+    char peer[300];
+    char *why = NULL;
+    uint32_t code;
+
+    s->fd = -1;
+    address_format(address, peer, sizeof peer);
+    code = client_connect(address, deadline_ms, &s->fd, &why);
+    if (code == ERROR_SUCCESS && key != NULL)
+        code = client_stream_shake(s, key, peer, deadline_ms, &why);
+    if (code == ERROR_SUCCESS) {
+        *ret = client_new(s, address);
+        return ERROR_SUCCESS;
+    }
+    if (ret_why != NULL)
+        *ret_why = why;
+    else
+        free(why);
+    client_stream_free(s);
+    return code;
+}
+
+uint32_t client_open(const struct address *address, unsigned timeout_ms, struct client **ret,
+                     char **ret_why)
+{
+    return client_open_tls(address, NULL, timeout_ms, ret, ret_why);
+}
+
+const struct tls_peer *client_tls(const struct client *c)
+{
+    const struct client_stream *s = client_stream_of(c);
+
+    return s->session != NULL ? s->engine->peer(s->session) : NULL;
 }

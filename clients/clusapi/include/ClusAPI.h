@@ -14,6 +14,9 @@
 #define HOLDFAST_CLUSAPI_H
 
 #include "windows.h"
+#ifdef _WIN32
+#include "clusapi_mingw.h"
+#endif
 
 #define CLUSAPI_VERSION_SERVER2008 0x00000600
 #define CLUSAPI_VERSION_SERVER2008R2 0x00000700

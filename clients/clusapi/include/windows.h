@@ -26,27 +26,8 @@
 #include <time.h>
 #include <wchar.h>
 #include <wctype.h>
-#if defined(__cplusplus) && !defined(HOLDFAST_NO_OLD_SAL)
-/* Include these headers of libstdc++ before sal.h turns `__in` and `__out` into empty macros. They
- * have parameters with these names, or include a header that does. */
-#if __cplusplus >= 201703L
-#include <filesystem>
-#endif
-#include <algorithm>
-#include <functional>
-#include <iomanip>
-#include <iostream>
-#include <locale>
-#include <map>
-#include <memory>
-#include <regex>
-#include <set>
-#include <sstream>
-#include <string>
-#include <thread>
-#include <utility>
-#include <vector>
-#endif
+
+#include "sal_libstdcxx.h"
 
 #include "sal.h"
 

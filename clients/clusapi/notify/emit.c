@@ -149,7 +149,7 @@ static void membership_emit(struct emitter *t)
 static DWORD group_type(struct emitter *t, const struct mirrored *group, const struct notice *n)
 {
     struct proplist_builder list;
-    DWORD type = ClusGroupTypeUnknown;
+    uint32_t type = ClusGroupTypeUnknown;
 
     proplist_builder_init(&list, PROPLIST_WCHAR);
     if (queue_wants_buffer(t->queue, t->source, n))

@@ -185,7 +185,7 @@ uint32_t port_event_new(void *port, HANDLE *ret)
         return ERROR_INVALID_HANDLE;
     *ret = queue_event_new(p->queue);
     handled_release(p);
-    return ERROR_SUCCESS;
+    return *ret != NULL ? ERROR_SUCCESS : ERROR_NOT_ENOUGH_MEMORY;
 }
 
 void ports_forget_handle(const void *handle)

@@ -4,7 +4,7 @@
 #include <utlist.h>
 
 #include "base/memory.h"
-#include "clients/clusapi/deadline.h"
+#include "clients/clusapi/notify/deadline.h"
 #include "clients/clusapi/notify/filter.h"
 #include "clients/clusapi/registry_store.h"
 
@@ -24,7 +24,7 @@ struct queued {
 };
 
 struct event {
-    HANDLE handle; /* The program closes it. */
+    HANDLE handle; /* The program closes it; on Windows the queue does. */
     struct event *next;
 };
 
@@ -90,6 +90,9 @@ static void queue_free(struct handled *h)
     }
     for (struct event *e = q->events, *next; e != NULL; e = next) {
         next = e->next;
+#ifdef _WIN32
+        CloseHandle(e->handle);
+#endif
         free(e);
     }
     pthread_cond_destroy(&q->changed);
@@ -316,6 +319,25 @@ uint32_t queue_take(struct queue *q, DWORD wait_ms, notification_reader *read, v
     return code;
 }
 
+#ifdef _WIN32
+/* Windows gives the number of a closed handle to the next object, so the queue must not use the
+ * program's handle. It keeps one event of its own, and hands out duplicates. */
+HANDLE queue_event_new(struct queue *q)
+{
+    HANDLE self = GetCurrentProcess(), handle = NULL;
+
+    pthread_mutex_lock(&q->mutex);
+    if (q->events == NULL) {
+        q->events = xcalloc(1, sizeof *q->events);
+        q->events->handle = CreateEventW(NULL, TRUE, FALSE, NULL);
+        events_update(q);
+    }
+    if (q->events != NULL)
+        DuplicateHandle(self, q->events->handle, self, &handle, 0, FALSE, DUPLICATE_SAME_ACCESS);
+    pthread_mutex_unlock(&q->mutex);
+    return handle;
+}
+#else
 HANDLE queue_event_new(struct queue *q)
 {
     struct event *e = xcalloc(1, sizeof *e);
@@ -327,3 +349,4 @@ HANDLE queue_event_new(struct queue *q)
     pthread_mutex_unlock(&q->mutex);
     return handle;
 }
+#endif

@@ -3,7 +3,7 @@
 #include <pthread.h>
 #include <signal.h>
 
-#include "clients/clusapi/deadline.h"
+#include "clients/clusapi/notify/deadline.h"
 #include "clients/clusapi/notify/emitter.h"
 #include "clients/clusapi/notify/stream.h"
 #include "clients/clusapi/session.h"
@@ -116,23 +116,35 @@ static void *watch_run(void *data)
     return NULL;
 }
 
+#ifdef _WIN32
+static DWORD WINAPI watch_run_on_windows(void *data)
+{
+    watch_run(data);
+    return 0;
+}
+
+static bool thread_start(struct watch *w)
+{
+    HANDLE thread = CreateThread(NULL, 0, watch_run_on_windows, w, 0, NULL);
+
+    return thread != NULL && CloseHandle(thread);
+}
+#else
 /* Start the thread with all signals blocked: they are for the program's own threads. */
-static uint32_t thread_start(struct watch *w)
+static bool thread_start(struct watch *w)
 {
     sigset_t all, former;
     pthread_t thread;
 
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &former);
-    int rc = pthread_create(&thread, NULL, watch_run, handled_retain(w));
+    int rc = pthread_create(&thread, NULL, watch_run, w);
     pthread_sigmask(SIG_SETMASK, &former, NULL);
-    if (rc != 0) {
-        atomic_fetch_sub(&w->handled.references, 1);
-        return ERROR_NOT_ENOUGH_MEMORY;
-    }
-    pthread_detach(thread);
-    return ERROR_SUCCESS;
+    if (rc == 0)
+        pthread_detach(thread);
+    return rc == 0;
 }
+#endif
 
 uint32_t watch_open(struct session *s, struct queue *q, struct watch **ret)
 {
@@ -149,8 +161,10 @@ uint32_t watch_open(struct session *s, struct queue *q, struct watch **ret)
         w->emitter.level = session_level(s);
         code = mirror_load(&w->emitter.mirror, s);
     }
-    if (code == ERROR_SUCCESS)
-        code = thread_start(w);
+    if (code == ERROR_SUCCESS && !thread_start(handled_retain(w))) {
+        atomic_fetch_sub(&w->handled.references, 1);
+        code = ERROR_NOT_ENOUGH_MEMORY;
+    }
     if (code == ERROR_SUCCESS)
         *ret = w;
     else

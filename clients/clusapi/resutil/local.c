@@ -1,6 +1,4 @@
-/* Memory that the program frees, texts, paths and worker threads. */
-#include <sys/stat.h>
-
+/* Memory that the program frees, texts and worker threads. */
 #include "clients/clusapi/resutil/resutil.h"
 #include "clients/clusapi/wide.h"
 
@@ -58,26 +56,6 @@ LPWSTR WINAPI ResUtilExpandEnvironmentStrings(LPCWSTR pszSrc)
         room = needed;
     }
     return text;
-}
-
-/* ------------------------------------------------------------------ paths */
-
-BOOL WINAPI ResUtilIsPathValid(LPCWSTR pszPath)
-{
-    return pszPath != NULL && pszPath[0] == L'/' && wcslen(pszPath) < PATH_MAX;
-}
-
-DWORD WINAPI ResUtilCreateDirectoryTree(LPCWSTR pszPath)
-{
-    const char *path = "";
-    struct arena a = {0};
-    uint32_t code = wide_to_utf8(pszPath, PATH_MAX, &a, &path);
-
-    for (size_t i = 1; code == ERROR_SUCCESS && i < strlen(path); i++)
-        if (path[i] == '/' && mkdir(arena_strndup(&a, path, i), 0777) != 0 && errno != EEXIST)
-            code = error_from_errno(errno);
-    arena_release(&a);
-    return code;
 }
 
 /* ---------------------------------------------------------------- workers */

@@ -1,6 +1,6 @@
 /* Deadlines for the waits of pthreads. Any thread. */
-#ifndef HOLDFAST_CLIENTS_CLUSAPI_DEADLINE_H
-#define HOLDFAST_CLIENTS_CLUSAPI_DEADLINE_H
+#ifndef HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_DEADLINE_H
+#define HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_DEADLINE_H
 
 #include <stdint.h>
 #include <time.h>

@@ -1,0 +1,106 @@
+#include "clients/clusapi/place.h"
+
+#include <libgen.h>
+#include <unistd.h>
+
+#include "clients/clusapi/reason.h"
+#include "clients/clusapi/session.h"
+
+#include <ClusAPI.h>
+
+/* Where to connect. */
+struct target {
+    struct address_list addresses;
+    struct login_choice login;
+};
+
+static uint32_t login_target(const char *name, struct target *ret)
+{
+    char *why = NULL;
+    uint32_t code = login_choose(name, &ret->login, &ret->addresses, &why);
+
+    reason_report(code, "login", why);
+    free(why);
+    return code;
+}
+
+/* Get the nodes that `where` lists. If it is "", get this machine's node, or those of the user's
+ * only login. */
+static uint32_t target_of(const char *where, struct arena *a, struct target *ret)
+{
+    *ret = (struct target){0};
+    if (where[0] == '\0')
+        where = secure_getenv("HOLDFAST_SOCKET");
+    if (where == NULL || where[0] == '\0') {
+        if (login_is_default(SOCKET_DEFAULT) && login_target(NULL, ret) == ERROR_SUCCESS)
+            return ERROR_SUCCESS;
+        where = SOCKET_DEFAULT;
+    }
+    if (where[0] == '/')
+        where = arena_printf(a, "unix:%s", where);
+    return login_named_in(where) != NULL ? login_target(login_named_in(where), ret)
+                                         : address_list_parse(where, PORT_DEFAULT, &ret->addresses);
+}
+
+uint32_t place_open(const char *where, struct arena *a, struct session **ret)
+{
+    struct target t;
+    uint32_t code = target_of(where, a, &t);
+
+    return code != ERROR_SUCCESS ? code : session_open_with(&t.login, &t.addresses, ret);
+}
+
+/* Get the state of a node on this machine whose socket does not answer. A graceful stop removes the
+ * socket, but leaves the configuration, and a data directory in which the socket may have been. */
+static DWORD silent_state(const char *socket, struct arena *a)
+{
+    const char *log = arena_printf(a, "%s/raft", dirname(arena_printf(a, "%s", socket)));
+    bool is_node = strcmp(socket, SOCKET_DEFAULT) == 0
+                       ? !login_is_default(socket)
+                       : access(socket, F_OK) == 0 || access(log, F_OK) == 0;
+
+    return is_node ? ClusterStateNotRunning : ClusterStateNotConfigured;
+}
+
+uint32_t place_state(const char *where, struct arena *a, DWORD *ret_state)
+{
+    struct session *s = NULL;
+    struct target t;
+    uint32_t code = target_of(where, a, &t);
+
+    if (code != ERROR_SUCCESS)
+        return code;
+    code = session_open_with(&t.login, &t.addresses, &s);
+    session_release(s);
+    /* A node that denies access is running. If one on another machine does not answer, the network
+     * may be down instead. */
+    if (code == ERROR_SUCCESS || code == ERROR_ACCESS_DENIED)
+        *ret_state = ClusterStateRunning;
+    else if (t.addresses.items[0].is_unix)
+        *ret_state = silent_state(t.addresses.items[0].host, a);
+    else if (where[0] == '\0')
+        *ret_state = ClusterStateNotConfigured;
+    else
+        return code;
+    return ERROR_SUCCESS;
+}
+
+const char *place_host_name(struct arena *a)
+{
+    char *host = arena_alloc(a, HOST_NAME_MAX + 1);
+
+    gethostname(host, HOST_NAME_MAX);
+    return host;
+}
+
+uint32_t place_connect_service(struct arena *a, struct client **ret, const char **ret_resource)
+{
+    const char *socket = secure_getenv("HOLDFAST_NODE_SOCKET");
+    struct address address;
+
+    *ret_resource = secure_getenv("HOLDFAST_RESOURCE");
+    if (socket == NULL || *ret_resource == NULL ||
+        address_parse(arena_printf(a, "unix:%s", socket), 0, &address) != 0)
+        return ERROR_INVALID_HANDLE;
+    return client_open(&address, SESSION_CALL_MS, ret, NULL);
+}
