@@ -101,7 +101,7 @@ tests-build: clusters-build corpora-build $(UNITS) $(BUILD)/tests/play-scenarios
              $(BUILD)/tests/log-lives $(BUILD)/tests/sim-database $(BUILD)/tests/bench/groupmgr
 # Every file of the product, for a look at another compiler's warnings.
 objects: $(call objects,$(shell find base net groupmgr consensus resources api node clients \
-    -path clients/faults -prune -o -name '*.c' -print))
+    -path clients/faults -prune -o -path clients/dll -prune -o -name '*.c' -print))
 # scripts/test builds what each of its steps needs.
 test:
 	@scripts/deps --test
@@ -196,7 +196,7 @@ test-long $(LONG_ALIASES):
 	$(foreach suite,$(filter-out $(LONG_SUITES) docker,$(SUITES)), \
 	    $(error There is no suite $(suite). ONLY takes: $(LONG_SUITES) docker))
 	@scripts/deps --check $(if $(filter-out elections,$(SUITES)),--test-all)
-	@+$(SUBMAKE) MODE=release $(if $(filter-out units,$(SUITES)),clusters-build bench-failover-programs) \
+	@+$(SUBMAKE) MODE=release $(if $(filter-out units,$(SUITES)),clusters-build windows-build bench-failover-programs) \
 	    $(if $(filter units,$(SUITES)),build/release/tests/unit-groupmgr) \
 	    $(if $(filter times,$(SUITES)),$(sort $(call unit_program,$(TIMED_UNITS))))
 	@failed=; $(foreach suite,$(SUITES),echo "The suite $(suite):"; $(long_$(suite)) || failed="$$failed $(suite)";) \
@@ -216,7 +216,7 @@ pictures:
 
 # `make lint`: the linters, on what has changed (docs/internals/testing.md).
 .PHONY: lint
-lint: spellings
+lint: spellings $(WINDOWS)/headers
 	@scripts/deps --check --lint
 	@scripts/lint
 

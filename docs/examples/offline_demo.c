@@ -1,6 +1,7 @@
-/* Takes a group offline and waits for it: offline_demo [GROUP [ACTION]]
+/* Takes a group offline and waits for it: offline_demo [GROUP [ACTION [heed-locks]]]
  *
  * ACTION tells the group's virtual machines how: turn-off, save or shut-down.
+ * The call overrides the locks of resources, unless heed-locks is given.
  *
  * Written as a program for Windows is, except for ReadOutcome(). Exit status
  * 0: the group is offline, and was stopped as asked; 1: otherwise. */
@@ -79,7 +80,7 @@ static DWORD ReadOutcome(__in HCLUSTER hCluster, __in ULONGLONG operation, __in 
     return outcome.Result != HoldfastResultDone ? outcome.Code : status;
 }
 
-static DWORD TakeOffline(__in LPCWSTR lpszGroup, __in_opt VM_INSTRUCTION *pList)
+static DWORD TakeOffline(__in LPCWSTR lpszGroup, __in DWORD dwFlags, __in_opt VM_INSTRUCTION *pList)
 {
     DWORD status = ERROR_SUCCESS;
     HGROUP hGroup = NULL;
@@ -95,8 +96,8 @@ static DWORD TakeOffline(__in LPCWSTR lpszGroup, __in_opt VM_INSTRUCTION *pList)
         status = GetLastError();
         wprintf(L"No group %ls: error %u.\n", lpszGroup, status);
     } else {
-        status = OfflineClusterGroupEx(hGroup, CLUSAPI_GROUP_OFFLINE_IGNORE_RESOURCE_STATUS,
-                                       (PBYTE)pList, pList != NULL ? (DWORD)sizeof(*pList) : 0);
+        status = OfflineClusterGroupEx(hGroup, dwFlags, (PBYTE)pList,
+                                       pList != NULL ? (DWORD)sizeof(*pList) : 0);
         ULONGLONG operation = HoldfastGetLastOperation();
 
         if (status == ERROR_IO_PENDING)
@@ -116,11 +117,17 @@ static DWORD TakeOffline(__in LPCWSTR lpszGroup, __in_opt VM_INSTRUCTION *pList)
 int __cdecl wmain(int argc, __in_ecount(argc) wchar_t **argv)
 {
     LPCWSTR lpszGroup = argc > 1 ? argv[1] : L"DemoGroup";
+    BOOL heedsLocks = argc > 3 && wcscmp(argv[3], L"heed-locks") == 0;
+    DWORD dwFlags = heedsLocks ? 0 : CLUSAPI_GROUP_OFFLINE_IGNORE_RESOURCE_STATUS;
     VM_INSTRUCTION list;
 
+    if (argc > 3 && !heedsLocks) {
+        wprintf(L"Only heed-locks may follow the action, not %ls.\n", argv[3]);
+        return 1;
+    }
     if (argc > 2 && !BuildInstruction(argv[2], &list)) {
         wprintf(L"The action is turn-off, save or shut-down, not %ls.\n", argv[2]);
         return 1;
     }
-    return TakeOffline(lpszGroup, argc > 2 ? &list : NULL) == ERROR_SUCCESS ? 0 : 1;
+    return TakeOffline(lpszGroup, dwFlags, argc > 2 ? &list : NULL) == ERROR_SUCCESS ? 0 : 1;
 }

@@ -121,7 +121,7 @@ static BOOL CheckHandles(VOID)
     SetLastError(ERROR_SUCCESS);
     REQUIRE(GetClusterGroupState(none, owner, &length) == ClusterGroupStateUnknown);
     REQUIRE(GetLastError() == ERROR_INVALID_HANDLE);
-    REQUIRE(!CloseCluster(NULL) && !CloseClusterGroup(NULL) && !CloseClusterNode(NULL));
+    REQUIRE(CloseCluster(NULL) && !CloseClusterGroup(NULL) && !CloseClusterNode(NULL));
     REQUIRE(OpenClusterGroup(NULL, L"DemoGroup") == NULL);
     return TRUE;
 }

@@ -73,24 +73,24 @@ static void operations(HGROUP g, HRESOURCE r)
 
 static void owners(HGROUP g, HRESOURCE r)
 {
-    HGROUP near = group_on(L"near", n1), far = group_on(L"far", n2);
+    HGROUP nearby = group_on(L"nearby", n1), distant = group_on(L"distant", n2);
 
     GIVES(5010, AddClusterResourceNode(r, n2));
     OK(RemoveClusterResourceNode(r, n2));
     GIVES(5042, RemoveClusterResourceNode(r, n2));
     GIVES(6, AddClusterResourceNode(r, NULL));
-    GIVES(5015, ChangeClusterResourceGroup(r, far));
+    GIVES(5015, ChangeClusterResourceGroup(r, distant));
     OK(AddClusterResourceNode(r, n2));
     group_start(g);
     GIVES(5023, RemoveClusterResourceNode(r, n1));
     GIVES(183, ChangeClusterResourceGroup(r, g));
-    GIVES(5019, ChangeClusterResourceGroup(r, far));
-    OK(ChangeClusterResourceGroupEx(r, near, 0));
+    GIVES(5019, ChangeClusterResourceGroup(r, distant));
+    OK(ChangeClusterResourceGroupEx(r, nearby, 0));
     IS(ClusterResourceOnline, GetClusterResourceState(r, NULL, NULL, INTO_TEXT));
-    SAYS(L"near", text);
+    SAYS(L"nearby", text);
     IS(ClusterGroupOffline, group_state(g));
-    group_end(near, NULL);
-    group_end(far, NULL);
+    group_end(nearby, NULL);
+    group_end(distant, NULL);
 }
 
 void resource_checks(void)

@@ -1,7 +1,13 @@
 /* ResUtil: single values in lists and in the registry, texts, paths and workers. */
-#include <stdio.h>
+#include <unistd.h>
 
 #include "world.h"
+
+#ifdef _WIN32
+#define ABSOLUTE_PATH L"D:\\data"
+#else
+#define ABSOLUTE_PATH L"/srv/data"
+#endif
 
 static const WCHAR two[] = L"a\0b\0";
 static const FILETIME when = {1, 2};
@@ -154,11 +160,11 @@ void resutil_value_checks(void)
     key_end(key, L"Conformance");
     SAYS(L"copy", freed(ResUtilDupString(L"copy")));
     SAYS(L"<yes>", freed(ResUtilExpandEnvironmentStrings(L"<%CONFORMANCE%>")));
-    CHECK(ResUtilIsPathValid(L"/srv/data"));
+    CHECK(ResUtilIsPathValid(ABSOLUTE_PATH));
     CHECK(!ResUtilIsPathValid(L"data"));
     OK(ResUtilCreateDirectoryTree(L"made/below/file"));
-    IS(0, remove("made/below"));
-    IS(0, remove("made"));
+    IS(0, rmdir("made/below"));
+    IS(0, rmdir("made"));
     OK(ClusWorkerCreate(&worker, work, &has_ended));
     CHECK(!ClusWorkerCheckTerminate(&worker));
     ClusWorkerTerminate(&worker);

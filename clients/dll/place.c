@@ -1,0 +1,224 @@
+/* clients/clusapi/place.h on Windows, where a client file stands for a cluster. The files are the
+ * one that HOLDFAST_CLUSTER_FILE names, those beside the DLL, and those in %APPDATA%\Holdfast.
+ * %ProgramData% is left out, because every user may create files there. */
+#include "clients/clusapi/place.h"
+
+#include "clients/clusapi/reason.h"
+#include "clients/clusapi/session.h"
+#include "clients/clusapi/wide.h"
+#include "clients/dll/client_file.h"
+#include "clients/dll/https_stream.h"
+
+#include <ClusAPI.h>
+
+#define FILE_VARIABLE "HOLDFAST_CLUSTER_FILE"
+#define FILE_DEFAULT "cluster.conf"
+
+enum { PATH_UNITS = 1024, PATH_BYTES_MAX = sizeof(struct login_choice) - 1 };
+
+/* ------------------------------------------------------------ finding files */
+
+/* Convert what a function of Windows has written to `path`; NULL if it has failed. */
+static const char *path_of(const wchar_t *path, DWORD len, struct arena *a)
+{
+    if (len == 0 || len >= PATH_UNITS)
+        return NULL;
+    return proplist_text_to_utf8(path, len * sizeof *path, PROPLIST_WCHAR, a);
+}
+
+/* Get the full path in a variable, since the program may change its directory later; or NULL. */
+static const char *path_in_variable(const wchar_t *name, struct arena *a)
+{
+    wchar_t value[PATH_UNITS], path[PATH_UNITS];
+    DWORD len = GetEnvironmentVariableW(name, value, PATH_UNITS);
+
+    if (len == 0 || len >= PATH_UNITS)
+        return NULL;
+    return path_of(path, GetFullPathNameW(value, PATH_UNITS, path, NULL), a);
+}
+
+/* Get the DLL's directory; or NULL. This also keeps the DLL loaded until the process exits: the
+ * threads of posts and ports outlive their handles, so FreeLibrary() must not unload their code. */
+static const char *own_directory(struct arena *a)
+{
+    static const wchar_t inside;
+    const DWORD flags = GET_MODULE_HANDLE_EX_FLAG_FROM_ADDRESS | GET_MODULE_HANDLE_EX_FLAG_PIN;
+    wchar_t path[PATH_UNITS];
+    HMODULE module;
+
+    if (!GetModuleHandleExW(flags, &inside, &module))
+        return NULL;
+    const char *dll = path_of(path, GetModuleFileNameW(module, path, PATH_UNITS), a);
+    const char *slash = dll != NULL ? strrchr(dll, '\\') : NULL;
+    return slash != NULL ? arena_strndup(a, dll, (size_t)(slash - dll)) : NULL;
+}
+
+static void files_add(struct value *paths, const char *directory, const char *pattern,
+                      struct arena *a)
+{
+    WIN32_FIND_DATAW found;
+    const char *name;
+
+    if (directory == NULL)
+        return;
+    HANDLE search =
+        FindFirstFileW(wide_from_utf8(arena_printf(a, "%s\\%s", directory, pattern), a), &found);
+    if (search == INVALID_HANDLE_VALUE)
+        return;
+    do {
+        if (wide_to_utf8(found.cFileName, PATH_BYTES_MAX, a, &name) == ERROR_SUCCESS)
+            tree_append(a, paths, tree_text(arena_printf(a, "%s\\%s", directory, name)));
+    } while (FindNextFileW(search, &found));
+    FindClose(search);
+}
+
+/* Get the paths of the variable's file, and of the files that match `pattern`. */
+static struct value files_find(const char *pattern, struct arena *a)
+{
+    const char *named = path_in_variable(L"" FILE_VARIABLE, a);
+    const char *user = path_in_variable(L"APPDATA", a);
+    struct value paths = TREE_ARRAY;
+
+    if (named != NULL)
+        tree_append(a, &paths, tree_text(named));
+    files_add(&paths, own_directory(a), pattern, a);
+    files_add(&paths, user != NULL ? arena_printf(a, "%s\\Holdfast", user) : NULL, pattern, a);
+    return paths;
+}
+
+/* ---------------------------------------------------------- choosing a file */
+
+/* A client file, and whether the program has named one of its nodes, which is then the first. */
+struct target {
+    struct client_file file;
+    bool names_node;
+};
+
+static uint32_t default_target(struct arena *a, struct target *ret)
+{
+    struct value paths = files_find(FILE_DEFAULT, a);
+    const char *why = "there is no client file. Put " FILE_DEFAULT " beside ClusAPI.dll or into "
+                      "%APPDATA%\\Holdfast, or set " FILE_VARIABLE " to its path";
+    uint32_t code = ERROR_FILE_NOT_FOUND;
+
+    ret->names_node = false;
+    if (paths.len > 0)
+        code = client_file_read(paths.items[0].str, a, &ret->file, &why);
+    return reason_report(code, "OpenCluster", why);
+}
+
+/* If `name` is HOST or HOST:PORT of one of `nodes`, make that node the first. */
+static bool node_prefer(struct address_list *nodes, const char *name)
+{
+    struct address wanted;
+    bool has_port = address_parse(name, 0, &wanted) == ERROR_SUCCESS;
+
+    if (address_parse(name, WEB_PORT_DEFAULT, &wanted) != ERROR_SUCCESS)
+        return false;
+    for (unsigned i = 0; i < nodes->count; i++) {
+        struct address node = nodes->items[i];
+
+        if (is_same_host(node.host, wanted.host) && (!has_port || node.port == wanted.port)) {
+            nodes->items[i] = nodes->items[0];
+            nodes->items[0] = node;
+            return true;
+        }
+    }
+    return false;
+}
+
+static uint32_t named_target(const char *name, struct arena *a, struct target *ret)
+{
+    struct value paths = files_find("*.conf", a);
+    const char *damage = NULL;
+
+    for (uint32_t i = 0; i < paths.len; i++) {
+        const char *why = NULL;
+        uint32_t code = client_file_read(paths.items[i].str, a, &ret->file, &why);
+
+        ret->names_node = node_prefer(&ret->file.nodes, name);
+        if (ret->names_node || is_same_host(name, ret->file.cluster))
+            return reason_report(code, "OpenCluster", why);
+        if (damage == NULL)
+            damage = why;
+    }
+    return reason_report(RPC_S_SERVER_UNAVAILABLE, "OpenCluster",
+                         arena_printf(a,
+                                      "no client file names the cluster or node %s. Put its file, "
+                                      "as NAME.conf, beside ClusAPI.dll or into %%APPDATA%%\\"
+                                      "Holdfast%s%s",
+                                      name, damage != NULL ? ". Also, " : "",
+                                      damage != NULL ? damage : ""));
+}
+
+static uint32_t target_of(const char *where, struct arena *a, struct target *ret)
+{
+    if (strncmp(where, LOGIN_PREFIX, strlen(LOGIN_PREFIX)) == 0)
+        where += strlen(LOGIN_PREFIX);
+    return where[0] == '\0' ? default_target(a, ret) : named_target(where, a, ret);
+}
+
+/* --------------------------------------------------------------- connecting */
+
+static uint32_t file_open(const struct client_file *file, struct arena *a, struct session **ret)
+{
+    struct login_choice login;
+
+    if (strlen(file->path) > PATH_BYTES_MAX)
+        return reason_report(ERROR_FILENAME_EXCED_RANGE, "OpenCluster",
+                             "the path of the client file is too long");
+    strcpy(login.folder, file->path);
+    https_take_refusal(a);
+    uint32_t code = session_open_with(&login, &file->nodes, ret);
+    const char *refusal = https_take_refusal(a);
+    if (code == RPC_S_SERVER_UNAVAILABLE && refusal != NULL)
+        return reason_report(ERROR_ACCESS_DENIED, "OpenCluster", refusal);
+    return code;
+}
+
+uint32_t place_open(const char *where, struct arena *a, struct session **ret)
+{
+    struct target t;
+    uint32_t code = target_of(where, a, &t);
+
+    return code != ERROR_SUCCESS ? code : file_open(&t.file, a, ret);
+}
+
+uint32_t place_state(const char *where, struct arena *a, DWORD *ret_state)
+{
+    struct session *s = NULL;
+    struct target t;
+    uint32_t code = target_of(where, a, &t);
+
+    if (code == ERROR_FILE_NOT_FOUND && where[0] == '\0') {
+        *ret_state = ClusterStateNotConfigured;
+        return ERROR_SUCCESS;
+    }
+    if (code != ERROR_SUCCESS)
+        return code;
+    if (t.names_node)
+        t.file.nodes.count = 1;
+    code = file_open(&t.file, a, &s);
+    session_release(s);
+    if (code == ERROR_SUCCESS)
+        *ret_state = ClusterStateRunning;
+    return code;
+}
+
+const char *place_host_name(struct arena *a)
+{
+    DWORD size = 256;
+    char *host = arena_alloc(a, size);
+
+    GetComputerNameExA(ComputerNameDnsHostname, host, &size);
+    return host;
+}
+
+/* Holdfast starts services only on its nodes, which run Linux. */
+uint32_t place_connect_service(struct arena *a, struct client **ret, const char **ret_resource)
+{
+    (void)a;
+    (void)ret;
+    (void)ret_resource;
+    return ERROR_INVALID_HANDLE;
+}

@@ -1,0 +1,207 @@
+#include "clients/dll/post.h"
+
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "clients/clusapi/wide.h"
+#include "clients/dll/trust.h"
+#include "net/msgpack.h"
+
+#include <winhttp.h>
+
+#define MEDIA_TYPE L"application/msgpack"
+#ifndef WINHTTP_FLAG_SECURE_PROTOCOL_TLS1_3
+#define WINHTTP_FLAG_SECURE_PROTOCOL_TLS1_3 0x2000
+#endif
+
+/* These limits only stop posts that nobody waits for any more: callers have earlier deadlines. */
+enum { CONNECT_MS = 10000, TRANSFER_MS = 40000 };
+
+static bool option_set(HINTERNET handle, DWORD option, DWORD value)
+{
+    return WinHttpSetOption(handle, option, &value, sizeof value);
+}
+
+/* Server 2012 offers TLS 1.2 only when asked to, and refuses the flag of TLS 1.3. */
+static bool protocols_set(HINTERNET session)
+{
+    const DWORD least = WINHTTP_FLAG_SECURE_PROTOCOL_TLS1_2;
+
+    return option_set(session, WINHTTP_OPTION_SECURE_PROTOCOLS,
+                      least | WINHTTP_FLAG_SECURE_PROTOCOL_TLS1_3) ||
+           option_set(session, WINHTTP_OPTION_SECURE_PROTOCOLS, least);
+}
+
+/* WinHTTP takes an IPv6 address only in brackets. */
+static const wchar_t *url_host(const struct address *address, struct arena *a)
+{
+    bool is_v6 = strchr(address->host, ':') != NULL;
+
+    return wide_from_utf8(is_v6 ? arena_printf(a, "[%s]", address->host) : address->host, a);
+}
+
+uint32_t server_open(struct server *s, const char *path, const struct address *address,
+                     const char **ret_why)
+{
+    char name[300];
+
+    *s = (struct server){0};
+    uint32_t code = client_file_read(path, &s->arena, &s->file, ret_why);
+    if (code != ERROR_SUCCESS)
+        return code;
+    s->host = wide_from_utf8(address->host, &s->arena);
+    s->name = arena_printf(&s->arena, "%s", address_format(address, name, sizeof name));
+    s->session = WinHttpOpen(L"Holdfast-ClusAPI", WINHTTP_ACCESS_TYPE_NO_PROXY, NULL, NULL, 0);
+    if (s->session != NULL && protocols_set(s->session) &&
+        WinHttpSetTimeouts(s->session, CONNECT_MS, CONNECT_MS, TRANSFER_MS, TRANSFER_MS))
+        s->connection = WinHttpConnect(s->session, url_host(address, &s->arena), address->port, 0);
+    if (s->connection != NULL)
+        return ERROR_SUCCESS;
+    DWORD error = GetLastError();
+    *ret_why = arena_printf(&s->arena, "cannot connect to %s: WinHTTP error %lu", s->name, error);
+    return RPC_S_SERVER_UNAVAILABLE;
+}
+
+void server_close(struct server *s)
+{
+    if (s->connection != NULL)
+        WinHttpCloseHandle(s->connection);
+    if (s->session != NULL)
+        WinHttpCloseHandle(s->session);
+    arena_release(&s->arena);
+}
+
+/* ------------------------------------------------------------------- a post */
+
+static const char *failure_text(DWORD error)
+{
+    switch (error) {
+    case ERROR_WINHTTP_NAME_NOT_RESOLVED:
+        return "the host name is unknown";
+    case ERROR_WINHTTP_TIMEOUT:
+        return "no answer in time";
+    case ERROR_WINHTTP_SECURE_FAILURE:
+    case ERROR_WINHTTP_SECURE_CHANNEL_ERROR:
+        return "the TLS handshake failed";
+    default:
+        return "the connection failed. Check that holdfast-web runs there, and the firewall";
+    }
+}
+
+/* Note the last error of WinHTTP. Returns false. */
+static bool post_fail(struct post *p)
+{
+    DWORD error = GetLastError();
+
+    p->why = xasprintf("%s: %s (WinHTTP error %lu)", p->server->name, failure_text(error), error);
+    return false;
+}
+
+static bool request_configure(HINTERNET request)
+{
+    /* The server may ask for a client certificate, and there is none. */
+    WinHttpSetOption(request, WINHTTP_OPTION_CLIENT_CERT_CONTEXT, WINHTTP_NO_CLIENT_CERT_CONTEXT,
+                     0);
+    /* WinHTTP knows no pinned keys, so server_check() takes the place of its checks. */
+    return option_set(request, WINHTTP_OPTION_SECURITY_FLAGS,
+                      SECURITY_FLAG_IGNORE_UNKNOWN_CA | SECURITY_FLAG_IGNORE_CERT_CN_INVALID |
+                          SECURITY_FLAG_IGNORE_CERT_DATE_INVALID |
+                          SECURITY_FLAG_IGNORE_CERT_WRONG_USAGE) &&
+           option_set(request, WINHTTP_OPTION_DISABLE_FEATURE,
+                      WINHTTP_DISABLE_REDIRECTS | WINHTTP_DISABLE_AUTHENTICATION |
+                          WINHTTP_DISABLE_COOKIES);
+}
+
+static bool server_check(struct post *p)
+{
+    const struct server *s = p->server;
+    PCCERT_CONTEXT certificate = NULL;
+    DWORD size = sizeof(PCCERT_CONTEXT);
+    struct key_id key;
+
+    if (!WinHttpQueryOption(p->request, WINHTTP_OPTION_SERVER_CERT_CONTEXT, &certificate, &size))
+        return post_fail(p);
+    p->is_stranger = !trust_check(&s->file, s->host, certificate, &key);
+    CertFreeCertificateContext(certificate);
+    if (p->is_stranger)
+        p->why = xasprintf("%s shows a certificate with the key %s, which the client file %s does "
+                           "not trust. If the node's key has changed, print the file again",
+                           s->name, key_id_text(&key).text, s->file.path);
+    return !p->is_stranger;
+}
+
+static struct bytes body_of(const struct post *p, const struct bytes *frame)
+{
+    struct bytes body = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &body);
+    sink_str(&m.sink, p->server->file.token);
+    bytes_append(&body, frame->data, frame->len);
+    return body;
+}
+
+bool post_begin(struct post *p, const struct bytes *frame)
+{
+    static const wchar_t headers[] = L"Content-Type: " MEDIA_TYPE L"\r\nAccept: " MEDIA_TYPE;
+    struct bytes body = body_of(p, frame);
+    DWORD len = (DWORD)body.len;
+
+    bytes_release(&body);
+    p->request = WinHttpOpenRequest(p->server->connection, L"POST", L"/api/v1/rpc", NULL, NULL,
+                                    NULL, WINHTTP_FLAG_SECURE);
+    if (p->request == NULL || !request_configure(p->request) ||
+        !WinHttpSendRequest(p->request, headers, ARRAYSIZE(headers) - 1, NULL, 0, len, 0))
+        return post_fail(p);
+    return server_check(p);
+}
+
+/* Check that the answer is frames, and not the page of a proxy or of an older holdfast-web. */
+static bool answer_check(struct post *p)
+{
+    wchar_t type[64];
+    DWORD status = 0, size = sizeof type;
+
+    if (WinHttpQueryHeaders(p->request, WINHTTP_QUERY_CONTENT_TYPE, NULL, type, &size, NULL) &&
+        _wcsicmp(type, MEDIA_TYPE) == 0)
+        return true;
+    size = sizeof status;
+    WinHttpQueryHeaders(p->request, WINHTTP_QUERY_STATUS_CODE | WINHTTP_QUERY_FLAG_NUMBER, NULL,
+                        &status, &size, NULL);
+    p->why = xasprintf("%s does not serve ClusAPI.dll (HTTP status %lu). Check that it is "
+                       "holdfast-web, and upgrade it",
+                       p->server->name, status);
+    return false;
+}
+
+bool post_send(struct post *p, const struct bytes *frame)
+{
+    struct bytes body = body_of(p, frame);
+    bool goes_on = true;
+
+    p->is_sent = true;
+    for (DWORD at = 0, written = 0; goes_on && at < body.len; at += written)
+        goes_on = WinHttpWriteData(p->request, body.data + at, (DWORD)body.len - at, &written) ||
+                  post_fail(p);
+    bytes_release(&body);
+    return goes_on && (WinHttpReceiveResponse(p->request, NULL) ? answer_check(p) : post_fail(p));
+}
+
+bool post_read(struct post *p, struct bytes *in)
+{
+    DWORD len = 0;
+
+    /* A read of more than is there would wait until its buffer is full. */
+    if (!WinHttpQueryDataAvailable(p->request, &len) ||
+        (len > 0 && !WinHttpReadData(p->request, bytes_reserve(in, len), len, &len)))
+        return post_fail(p);
+    in->len += len;
+    return true;
+}
+
+void post_release(struct post *p)
+{
+    if (p->request != NULL)
+        WinHttpCloseHandle(p->request);
+    free(p->why);
+}

@@ -1,0 +1,182 @@
+"""The DLL against servers that are not what they should be. All are mocks on loopback."""
+
+import contextlib
+import hashlib
+import itertools
+import re
+import socket
+import ssl
+import subprocess
+import threading
+
+import msgpack
+import pytest
+from wine import PROGRAMS, windows_path
+
+TOKEN = "hft_" + "5a" * 20
+# One answer serves for cluster.status and identity.get.
+RESULT = {"name": "mock", "you": {"access": "full"}}
+
+
+class Key:
+    def __init__(self, directory, name, *options):
+        self.certificate, self.key = directory / f"{name}.pem", directory / f"{name}.key"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+                        "ec_paramgen_curve:P-256", "-nodes", "-subj", f"/CN={name}", "-keyout",
+                        self.key, "-out", self.certificate, *options],
+                       check=True, capture_output=True)
+        public = subprocess.check_output(["openssl", "pkey", "-in", self.key, "-pubout", "-outform",
+                                          "DER"])
+        self.id = f"sha256:{hashlib.sha256(public).hexdigest()}"
+        self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self.tls.load_cert_chain(self.certificate, self.key)
+
+
+def head(status, *headers):
+    return "\r\n".join([f"HTTP/1.1 {status} X", "Connection: close", *headers, "", ""]).encode()
+
+
+def answer(mock, connection, request):
+    body = msgpack.packb([1, request[1], None, RESULT])
+    connection.sendall(head(200, "Content-Type: application/msgpack",
+                            f"Content-Length: {len(body)}") + body)
+
+
+class Mock:
+    """Shows one of `keys` on each connection, and the last one from then on. `heard` has the bytes
+    that came under each key; it is complete after the `with` block."""
+
+    def __init__(self, *keys, respond=answer, host="127.0.0.1"):
+        self.keys, self.respond = itertools.chain(keys, itertools.repeat(keys[-1])), respond
+        self.heard = {key: bytearray() for key in keys}
+        self.listener = socket.create_server(
+            (host, 0), family=socket.AF_INET6 if ":" in host else socket.AF_INET)
+        self.port = self.listener.getsockname()[1]
+        self.stopped, self.threads = threading.Event(), []
+
+    def spawn(self, function, *arguments):
+        self.threads.append(threading.Thread(target=function, args=arguments, daemon=True))
+        self.threads[-1].start()
+
+    def accept(self):
+        with contextlib.suppress(OSError):
+            for key in self.keys:
+                self.spawn(self.serve, self.listener.accept()[0], key)
+
+    def serve(self, plain, key):
+        with contextlib.suppress(OSError), plain, key.tls.wrap_socket(plain, True) as connection:
+            data = b""
+            while more := connection.recv(65536):
+                self.heard[key] += more
+                data += more
+                headers, _, body = data.partition(b"\r\n\r\n")
+                if body and len(body) == int(re.search(rb"(?i)content-length: (\d+)", headers)[1]):
+                    self.respond(self, connection, msgpack.unpackb(body[2 + len(TOKEN):]))
+                    return
+
+    def __enter__(self):
+        self.spawn(self.accept)
+        return self
+
+    def __exit__(self, *_):
+        self.stopped.set()
+        self.listener.shutdown(socket.SHUT_RDWR)
+        for thread in self.threads:
+            thread.join()
+        self.listener.close()
+
+
+@pytest.fixture
+def ours(tmp_path):
+    return Key(tmp_path, "ours")
+
+
+@pytest.fixture
+def other(tmp_path):
+    return Key(tmp_path, "other")
+
+
+@pytest.fixture
+def call(wine, open_cluster, ours):
+    """Opens the cluster of these mocks. `brief` is for calls that can only time out."""
+    def call(*mocks, trust=f"key = {ours.id}", host="127.0.0.1", brief=False):
+        nodes = "".join(f"node = {host}:{mock.port}\n" for mock in mocks)
+        file = wine.write("mock.conf", f"{nodes}{trust}\ntoken = {TOKEN}\n")
+        return open_cluster(file=file, env={"HOLDFAST_TIMEOUT_MS": "2000"} if brief else {})
+    return call
+
+
+def test_a_server_with_another_key_gets_no_token_and_the_next_node_serves(call, ours, other):
+    with Mock(other) as stranger, Mock(ours) as node:
+        code, message = call(stranger)
+        assert code == 5 and other.id in message
+        assert call(stranger, node) == (0, "mock")
+    assert b"POST" in stranger.heard[other] and b"hft_" not in stranger.heard[other]
+    assert TOKEN.encode() in node.heard[ours]
+
+
+def test_each_connection_is_checked_again(call, ours, other):
+    with Mock(ours, other, ours) as mock:
+        assert call(mock) == (0, "mock")
+    assert b"POST" in mock.heard[other] and b"hft_" not in mock.heard[other]
+
+
+def test_a_redirection_is_not_followed(call, ours, other):
+    with Mock(other) as stranger:
+        moved = head(307, f"Location: https://127.0.0.1:{stranger.port}/", "Content-Length: 0")
+        with Mock(ours, respond=lambda _, connection, __: connection.sendall(moved)) as mock:
+            code, _ = call(mock)
+    assert code == 1722 and stranger.heard[other] == b""
+
+
+def drip(mock, connection, _):
+    """Each byte comes in time for WinHTTP's own limits, and the answer never ends."""
+    connection.sendall(head(200, "Content-Type: application/msgpack", "Content-Length: 99999")
+                       + b"\x94\x01\x01\xc0\xc5\xff\xff")
+    while not mock.stopped.wait(0.1):
+        connection.sendall(b"x")
+
+
+def garbage(_, connection, __):
+    connection.sendall(head(200, "Content-Type: application/msgpack", "Content-Length: 1") + b"\xc1")
+
+
+@pytest.mark.parametrize("respond", [drip, garbage])
+def test_a_server_that_never_completes_an_answer_holds_no_call(call, ours, respond):
+    with Mock(ours, respond=respond) as mock:
+        assert call(mock, brief=True)[0] == 1722
+
+
+def test_a_server_that_never_shakes_hands_is_passed_over(call, ours):
+    silent = Mock(ours)  # It listens, and accepts nothing.
+    with silent.listener, Mock(ours) as node:
+        assert call(silent, node) == (0, "mock")
+
+
+def test_a_node_may_have_an_ipv6_address(call, ours):
+    try:
+        mock = Mock(ours, host="::1")
+    except OSError:
+        pytest.skip("loopback has no IPv6 address")
+    with mock:
+        assert call(mock, host="[::1]") == (0, "mock")
+
+
+def test_the_systems_authorities_count_only_on_request_and_for_the_right_name(wine, call, tmp_path):
+    authority = Key(tmp_path, "authority")
+    issuer = ["-CA", authority.certificate, "-CAkey", authority.key]
+    leaf = ["-addext", "basicConstraints=CA:FALSE", "-addext"]
+    issued = Key(tmp_path, "issued", *issuer, *leaf, "subjectAltName=DNS:localhost")
+    misnamed = Key(tmp_path, "misnamed", *issuer, *leaf, "subjectAltName=DNS:elsewhere.invalid")
+    self_signed = Key(tmp_path, "localhost", *leaf, "subjectAltName=DNS:localhost")
+    der = wine.write("authority.der", ssl.PEM_cert_to_DER_cert(authority.certificate.read_text()))
+    adder = wine.compile(PROGRAMS / "add_authority.c", flags=["-lcrypt32"])
+    assert wine.run(adder, windows_path(der)).returncode == 0
+
+    def code_for(key, **options):
+        with Mock(key) as mock:
+            return call(mock, host="localhost", **options)[0]
+
+    assert code_for(issued) == 5
+    assert [code_for(key, trust="authority = system")
+            for key in (issued, misnamed, self_signed)] == [0, 5, 5]
