@@ -295,7 +295,7 @@ help:
 	@echo "make clean          remove build/"
 	@echo "The other targets are in docs/internals/testing.md and docs/internals/benchmarks.md."
 
-include packaging/install.mk clients/dll/dll.mk
+include packaging/install.mk $(wildcard clients/*/*.mk)
 # The build context of the container image has no tests/.
 TEST_RULES = $(wildcard tests/tests.mk)
 include $(TEST_RULES)
