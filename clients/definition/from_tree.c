@@ -3,6 +3,7 @@
 #include "base/format/spelling.h"
 #include "base/text.h"
 #include "clients/definition/entry.h"
+#include "groupmgr/state/level.h"
 #include "resources/schema/types.h"
 
 struct reading {
@@ -76,6 +77,13 @@ static bool read_property(struct reading *r, struct entry *e, const struct value
             !entry_key_is_reserved(e->kind, earlier->key.str) &&
             (e->kind != ENTRY_GROUP || entry_link_kind(earlier) == LINK_KINDS))
             return REFUSE(r, p->key.str, "remove the duplicate", "%s is given twice", info.name);
+    /* COMPAT(level 4): the word is the default, so no call would carry it for a node to refuse. */
+    if (e->kind == ENTRY_RESOURCE && name_equal(info.name, RETRY_PROPERTY) &&
+        value_is_str(&p->value, "auto") &&
+        value_number(&r->answers->cluster, "level") < BACKOFF_LEVEL)
+        return REFUSE(r, p->key.str, "`holdfast cluster update-level` once all nodes are upgraded",
+                      "resource %s: %s=auto needs functional level %d", e->name, info.name,
+                      BACKOFF_LEVEL);
     wrong = entry_property_take(r->arena, e, &info, &p->value);
     if (tree_find(&e->properties, info.name).type == VALUE_NIL)
         tree_put(r->arena, &e->defaults, info.name, tree_bool(true));

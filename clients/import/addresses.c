@@ -5,8 +5,6 @@
 #include "clients/import/private.h"
 #include "resources/types/address/given.h"
 
-#define NEUTRAL_KEYS "Description Restart* *PollInterval"
-
 /* A service of the provider heartbeat, with its parameters. */
 struct agent_use {
     struct service *service;

@@ -13,28 +13,23 @@ static const struct ruling option_rulings[] = {
      "concurrent-fencing migration-limit",
      "*", FATE_NOT_NEEDED, "tunes Pacemaker's daemons"},
     {"cluster-name", "*", FATE_NOT_NEEDED, "is given when the cluster is created"},
-    {"no-quorum-policy", "stop", FATE_CARRIED, "is always stop"},
     {"no-quorum-policy", "*", FATE_CHANGED, "is always stop: a node without quorum runs nothing"},
-    {"maintenance-mode enable-acl shutdown-lock *-watchdog-timeout node-health-strategy",
-     FALSE_WORDS " 0s none", FATE_NOT_NEEDED, "is off"},
     {"maintenance-mode", "*", FATE_CHANGED,
      "ends with the hand-over; `holdfast cluster maintenance on` begins it again"},
     {"enable-acl", "*", FATE_DROPPED, "has no equivalent in a definition. See `holdfast access`"},
     {"shutdown-lock", "*", FATE_DROPPED, "has no equivalent. Groups leave a node that shuts down"},
-    {"*-watchdog-timeout", "*", FATE_DROPPED,
-     "belongs to SBD. Set SelfFencing on resources instead"},
+    {"*-watchdog-timeout", "*", FATE_NOT_NEEDED, "has no effect"},
     {"node-health-strategy", "*", FATE_DROPPED,
      "has no equivalent. Give groups a condition, such as Requires=#health-cpu!=red"},
     {"node-health-* shutdown-lock-limit", "*", FATE_NOT_NEEDED, "has no effect alone"},
     {"priority-fencing-delay", "*", FATE_NOT_NEEDED, "settles fence races, which quorum prevents"},
-    {"start-failure-is-fatal", FALSE_WORDS, FATE_CARRIED, "is always off"},
-    {"start-failure-is-fatal", "*", FATE_CHANGED, "is always off: RestartThreshold covers starts"},
     {"enable-startup-probes", "*", FATE_CHANGED, "is fixed: only the node of a start is probed"},
     {"startup-fencing fence-reaction fencing-reaction *-max-attempts", "*", FATE_CHANGED,
      "is fixed: a lost node is fenced until that succeeds, or the node returns"},
     {"stop-orphan-resources stop-removed-resources", "*", FATE_NOT_NEEDED,
      "does not apply: only stopped resources can be deleted"},
-    {"default-resource-stickiness default-action-timeout is-managed-default stop-all-resources",
+    {"default-resource-stickiness default-action-timeout is-managed-default stop-all-resources "
+     "start-failure-is-fatal",
      "*", FATE_NOT_NEEDED, "applies to no resource"},
     {"*", "*", FATE_DROPPED, "is an option that the importer does not know"},
 };
@@ -55,6 +50,8 @@ void options_read(struct import *im)
     struct setting *strategy = setting_take(im, &im->options, "placement-strategy");
 
     im->is_opt_in = !setting_flag(im, &im->options, "symmetric-cluster", true);
+    im->is_fencing_enabled =
+        setting_flag(im, &im->options, "stonith-enabled fencing-enabled", true);
     im->uses_capacity = strategy != NULL && !name_equal(strategy->value, "default");
     if (im->uses_capacity && !name_equal(strategy->value, "utilization"))
         report(im, strategy->xml, FATE_CHANGED,
@@ -82,6 +79,9 @@ void options_finish(struct import *im)
             s->is_taken = true;
             hand_over_attribute(im, s, NULL, false);
         }
+    defaults_apply(im, OF_CLUSTER, &im->options, NULL, &im->cluster);
+    if (im->fenced_nodes != 0)
+        defaults_apply(im, OF_FENCING, &im->options, NULL, NULL);
     settings_finish(im, &im->options, option_rulings);
 }
 

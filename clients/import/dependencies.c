@@ -1,6 +1,8 @@
 /* Turns links into dependencies, within and between groups. They never form a circle. */
 #include "clients/import/private.h"
 
+#define STORAGE_AGENTS "Filesystem LVM* ZFS drbd* iscsi Raid1 mdraid crypt sfex *_persist"
+
 bool service_needs(struct import *im, struct service *first, const struct service *other)
 {
     struct list *found = &im->scratch;
@@ -64,6 +66,33 @@ static bool waits_for_address(struct import *im, const struct link *start)
     return false;
 }
 
+static void report_restarts(struct import *im, const struct link *l)
+{
+    report(im, l->xml, FATE_CHANGED,
+           "now also a mandatory order: %s starts after %s, and restarts with it",
+           l->dependent->name, l->provider->name);
+}
+
+/* Return whether the group may run without one of its services, even if none fails repeatedly. */
+static bool may_run_in_part(struct import *im, const struct new_group *g)
+{
+    import_spend(im, g->services.count);
+    EACH(service, s, g->services)
+        if (s->is_stopped || s->copy != NULL ||
+            tree_find(&s->table, "RestartAction").type != VALUE_NIL)
+            return true;
+    return false;
+}
+
+/* A group keeps its services on one node, so a colocation needs a dependency only to stop the
+ * dependent. That also restarts it with its provider, which Pacemaker does not. It is the lesser
+ * harm if the provider may stay down, or is storage, beneath which the dependent would write. */
+static bool colocation_needs_dependency(struct import *im, const struct link *l)
+{
+    return word_is(l->provider->primitive->type, STORAGE_AGENTS) ||
+           may_run_in_part(im, l->provider->group);
+}
+
 static void depend_within(struct import *im, struct link *l)
 {
     struct service *d = l->dependent, *p = l->provider;
@@ -71,12 +100,17 @@ static void depend_within(struct import *im, struct link *l)
     if (service_needs(im, d, p))
         return;
     if (!service_needs(im, p, d)) {
-        if (!link_is_mandatory(l) || d->needs.count == PROVIDERS_MAX)
+        if (l->kind == LINK_COLOCATION && !colocation_needs_dependency(im, l))
+            return;
+        if (d->needs.count == PROVIDERS_MAX) {
             report(im, l->xml, FATE_DROPPED, "%s and %s are in one group, and act in any order",
                    d->name, p->name);
-        else
+        } else {
             list_add(im, &d->needs, p);
-        report_symmetry(im, l);
+            report_symmetry(im, l);
+            if (l->kind >= LINK_COLOCATION)
+                report_restarts(im, l);
+        }
     } else if (l->kind == LINK_COLOCATION || (l->kind == LINK_START && waits_for_address(im, l))) {
         report(im, l->xml, FATE_CHANGED, "%s starts before %s on its node, and stops after it",
                d->name, p->name);
@@ -100,6 +134,8 @@ static void depend_between(struct import *im, struct link *l)
 
     if (present != NULL) {
         present->is_same_node |= l->is_same_node;
+        if (present->kind == LINK_COLOCATION && l->kind == LINK_COLOCATION)
+            report_restarts(im, l);
     } else if (l->kind == LINK_STOP) {
         if (!group_needs(im, d, p))
             report(im, l->xml, FATE_DROPPED, "an order of stops only. %s may stop before %s",
@@ -107,6 +143,8 @@ static void depend_between(struct import *im, struct link *l)
     } else if (d->dependencies.count == PROVIDERS_MAX) {
         report(im, l->xml, FATE_DROPPED, "%s depends on too many groups", d->name);
     } else if (!group_needs(im, p, d)) {
+        if (l->kind == LINK_COLOCATION && !group_needs(im, d, p))
+            report_restarts(im, l);
         list_add(im, &d->dependencies, l);
         report_symmetry(im, l);
     } else if (l->kind == LINK_COLOCATION && (d->copies == 0) == (p->copies == 0)) {
@@ -163,6 +201,21 @@ static unsigned depth_of(struct import *im, struct service *s, unsigned above)
     return s->depth;
 }
 
+/* Report where the failure of one end of a colocation has another effect on the other. */
+static void report_failures(struct import *im, const struct link *l)
+{
+    struct service *d = l->dependent, *p = l->provider;
+
+    if (d->group == p->group && !service_needs(im, d, p) && !service_needs(im, p, d))
+        report(im, l->xml, FATE_CHANGED,
+               "%s and %s move as one group, but %s keeps running if %s fails on every node",
+               d->name, p->name, d->name, p->name);
+    else if (d->group != p->group && p->group->copies == 0 &&
+             is_true(xml_value(l->xml, "influence", "true")))
+        report(im, l->xml, FATE_CHANGED, "a failure of %s no longer moves %s", d->group->name,
+               p->group->name);
+}
+
 void dependencies_make(struct import *im)
 {
     for (enum link_kind kind = LINK_COPY; kind <= LINK_OPTIONAL; kind++)
@@ -172,14 +225,9 @@ void dependencies_make(struct import *im)
             else if (l->kind == kind)
                 depend_between(im, l);
         }
-    EACH(link, l, im->links) {
-        const struct new_group *d = l->dependent->group, *p = l->provider->group;
-
-        if (l->kind == LINK_COLOCATION && d != p && p->copies == 0 &&
-            is_true(xml_value(l->xml, "influence", "true")))
-            report(im, l->xml, FATE_CHANGED, "a failure of %s no longer moves %s", d->name,
-                   p->name);
-    }
+    EACH(link, l, im->links)
+        if (l->kind == LINK_COLOCATION)
+            report_failures(im, l);
     EACH(service, s, im->services)
         depth_of(im, s, 0);
     EACH(new_group, g, im->groups)

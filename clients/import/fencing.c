@@ -31,8 +31,8 @@ static const struct ruling rulings[] = {
 
 static const char *agent_obstacle(struct import *im, const char *agent)
 {
-    if (word_is(agent, "*sbd fence_watchdog"))
-        return "SBD needs Pacemaker. Use a watchdog with SelfFencing, or a power switch";
+    if (sbd_is_agent(agent))
+        return "fencing is disabled, so nothing replaces SBD";
     if (word_is(agent, "fence_scsi fence_mpath"))
         return "Holdfast takes reservations itself. Make the services depend on a resource of the "
                "type disk";
@@ -79,8 +79,25 @@ static bool read_hosts(struct import *im, struct device *d, struct setting *s,
     return words.count > 0;
 }
 
+/* Pacemaker asks a device without hosts for its machines, and does not use it for others. Holdfast
+ * tries it, so it must fail for those: otherwise a running node would count as fenced. */
+static void distrust_missing_machines(struct import *im, struct list *parameters)
+{
+    struct list kept = {0};
+
+    EACH(setting, p, *parameters) {
+        if (word_is(p->name, "missing_as_off"))
+            report(im, p->xml, FATE_CHANGED,
+                   "missing_as_off is omitted, because the device lists no hosts: a node that it "
+                   "does not know would count as off. To keep it, set pcmk_host_list");
+        else
+            list_add(im, &kept, p);
+    }
+    *parameters = kept;
+}
+
 static void find_hosts(struct import *im, struct device *d, struct cib_resource *r,
-                       const struct list *parameters)
+                       struct list *parameters)
 {
     struct setting *plug = setting_take(im, parameters, "plug port");
     struct setting *argument = setting_take(im, parameters, "pcmk_host_argument");
@@ -94,6 +111,7 @@ static void find_hosts(struct import *im, struct device *d, struct cib_resource 
                         setting_take(im, parameters, "ip ipaddr") != NULL);
     if (has_list || has_map)
         return;
+    distrust_missing_machines(im, parameters);
     /* A guess could power off the wrong machine, and count the lost one as fenced. */
     if (d->takes_outlet && word_is(r->type, BY_NAME_AGENTS) &&
         setting_take(im, parameters, "uuid domain") == NULL) {
@@ -102,6 +120,9 @@ static void find_hosts(struct import *im, struct device *d, struct cib_resource 
                "it lists no hosts, so each node's name is taken as its outlet");
     } else if (plug != NULL && node_named(im, plug->value) != NULL) {
         d->hosts = node_named(im, plug->value)->bit;
+        report(im, r->xml, FATE_CHANGED,
+               "it lists no hosts, so it fences only the node %s, which its outlet is named after",
+               plug->value);
     } else {
         report(im, r->xml, FATE_CHANGED,
                "it lists no hosts, so only fence levels that name it use it");
@@ -127,6 +148,7 @@ static struct value device_table(struct import *im, struct cib_resource *r, stru
         setting_duration(im, parameters, "pcmk_reboot_timeout pcmk_off_timeout stonith-timeout");
     int attempts = setting_score(im, parameters, "pcmk_reboot_retries pcmk_off_retries", 0);
 
+    defaults_apply(im, OF_DEVICE, parameters, NULL, &table);
     if (timeout_ms > 0)
         put_number(im, &table, "FenceTimeout", timeout_ms, r->xml);
     if (attempts > 0)
@@ -166,8 +188,12 @@ static void read_device(struct import *im, struct cib_resource *r, struct list *
     struct device *d = arena_alloc(im->arena, sizeof *d);
 
     d->name = r->xml->id;
-    if (role != NULL && word_is(role->value, "Stopped"))
+    if (role != NULL && word_is(role->value, "Stopped")) {
         obstacle = "the device is disabled";
+    } else if (sbd_is_agent(r->type) && im->is_fencing_enabled) {
+        sbd_read_device(im, r, &parameters);
+        return;
+    }
     if (devices->count == FENCE_DEVICES_MAX || !fence_name_is_valid(d->name) ||
         tree_find(&im->fences, d->name).type != VALUE_NIL)
         obstacle = "its name is invalid or taken, or there are too many fence devices";
@@ -211,6 +237,15 @@ static bool level_targets(struct import *im, struct xml *e, const struct cib_nod
            (pattern != NULL && pattern_matches(im, e, pattern, node->name));
 }
 
+static bool names_sbd(struct import *im, const char *name)
+{
+    const struct xml *e = element_find(im, "primitive", name);
+
+    if (e == NULL || e->resource == NULL)
+        return im->sbd_wait_ms > 0 && word_is(name, "watchdog");
+    return im->sbd_wait_ms > 0 && sbd_is_agent(e->resource->type);
+}
+
 /* A level without one of its devices would report success with the power still on. */
 static void read_level(struct import *im, struct xml *e, const struct list *devices,
                        const struct cib_node *node, struct value *levels)
@@ -230,7 +265,9 @@ static void read_level(struct import *im, struct xml *e, const struct list *devi
                 (d->hosts == 0 || (d->hosts & node->bit) != 0) && level_add(im, &level, d, node);
         }
     report_carried(im, e);
-    if (found == 0 || found < names.count)
+    if (names.count == 1 && names_sbd(im, names.items[0]))
+        report(im, e, FATE_CHANGED, "SelfFencing replaces it, and applies if no level succeeds");
+    else if (found == 0 || found < names.count)
         report(im, e, FATE_DROPPED, "one of its devices is left out, or cannot fence %s",
                node->name);
     else if (!word_is(index, "1 2 3 4 5 6 7 8 9") || value_get(levels, index) != NULL)
@@ -268,17 +305,15 @@ static struct value levels_of(struct import *im, const struct cib_node *node,
 
 void fencing_read(struct import *im)
 {
-    static const char switches[] = "stonith-enabled fencing-enabled";
     struct setting *action = setting_take(im, &im->options, "stonith-action fencing-action");
-    struct setting *option = setting_take(im, &im->options, switches);
-    bool is_enabled = setting_flag(im, &im->options, switches, true);
+    struct setting *option = setting_find(im, &im->options, "stonith-enabled fencing-enabled");
     struct list devices = {0};
     uint64_t fenced = 0;
 
     setting_take(im, &im->options, "stonith-timeout fencing-timeout");
     EACH(cib_resource, r, im->devices)
         read_device(im, r, &devices);
-    if (!is_enabled) {
+    if (!im->is_fencing_enabled) {
         XML_EACH(e, xml_child(im->configuration, "fencing-topology"), "fencing-level")
             report(im, e, FATE_NOT_NEEDED, "fencing is disabled");
         if (devices.count > 0)
@@ -287,6 +322,7 @@ void fencing_read(struct import *im)
                 "fencing is disabled, so no node has fence levels. Add them to use the devices");
         return;
     }
+    sbd_read_option(im);
     EACH(cib_node, node, im->nodes) {
         struct value levels = levels_of(im, node, &devices);
 
@@ -305,6 +341,8 @@ void fencing_read(struct import *im)
                    "pcmk_host_map, and import again");
     if (fenced != 0)
         report_task(im, "check the fence devices with `holdfast fence test NODE`");
+    if (im->sbd_wait_ms > 0) /* A failover goes on after the reset, even if all devices fail. */
+        return;
     if (fenced != 0 && fenced == im->all_nodes) {
         table_set(im, &im->cluster, "FencingRequired", "on");
         return;

@@ -144,14 +144,16 @@ static bool translate(struct import *im, struct xml *root)
     resources_read(im);
     fencing_read(im);
     constraints_read(im);
+    status_read(im);
     locations_read(im);
     groups_merge(im);
     dependencies_make(im);
     addresses_simplify(im);
+    guests_translate(im);
+    sbd_write(im);
     affinities_make(im);
     options_finish(im);
     definition_write(im);
-    status_read(im);
     hand_over_write(im);
     report_finish(im);
     return true;

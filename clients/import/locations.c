@@ -95,7 +95,8 @@ static void add_conditions(const struct location *l, struct residue r, bool is_r
         report_widening(l);
     else
         report(l->im, l->xml, FATE_CHANGED,
-               "Prefers outranks the preferred nodes, but moves no running group");
+               "Prefers outranks the preferred nodes, but excludes no node and moves no running "
+               "group");
     if (is_required && r.assumed != NULL)
         report(l->im, l->xml, FATE_CHANGED, "%s now also cannot run where %s is not set",
                l->service->name, r.assumed);
@@ -299,13 +300,30 @@ static void read_location(struct import *im, struct xml *e)
                          e->id));
 }
 
+/* Pacemaker starts nothing where the score is negative, but stickiness can keep it running there.
+ * The hand-over then needs that node as a possible owner. */
+static bool stays_despite_score(struct import *im, struct new_group *g, const struct cib_node *node)
+{
+    int score = g->scores[node->index];
+    uint64_t running = 0;
+
+    EACH(service, s, g->services) {
+        score = score_add(score, (s->running & node->bit) != 0 ? s->stickiness : 0);
+        running |= s->running;
+    }
+    if ((running & g->allowed & node->bit) == 0 || score < 0)
+        return false;
+    report(im, g->xml, FATE_CHANGED,
+           "%s stays a possible owner, because %s runs there despite a negative score. Pacemaker "
+           "would not start it there again",
+           node->name, g->name);
+    return true;
+}
+
 static void allow_nodes(struct import *im, struct new_group *g)
 {
     const struct service *first = g->services.items[0];
-    int stickiness = 0;
 
-    EACH(service, s, g->services)
-        stickiness = score_add(stickiness, s->stickiness > 0 ? s->stickiness : 0);
     if (first->copy != NULL)
         g->allowed &= first->copy->group->allowed;
     else if (g->is_exclusive || im->is_opt_in)
@@ -313,9 +331,16 @@ static void allow_nodes(struct import *im, struct new_group *g)
     EACH(cib_node, node, im->nodes) {
         int *score = &g->scores[node->index];
 
-        /* Pacemaker runs nothing where the sum is negative. An agent adds to a promotion's. */
-        if (score_add(*score, first->copy != NULL ? SCORE_INFINITY : stickiness) < 0)
+        /* An agent adds its own score to that of a promotion. */
+        if (*score == -SCORE_INFINITY) {
             g->allowed &= ~node->bit;
+        } else if (*score < 0 && first->copy == NULL && !stays_despite_score(im, g, node)) {
+            g->allowed &= ~node->bit;
+            if (g->preferred.len > 0)
+                report(im, g->xml, FATE_CHANGED,
+                       "%s never runs on %s, even if its rules outweigh the negative score there",
+                       g->name, node->name);
+        }
         if (first->copy != NULL)
             *score = score_add(*score, first->copy->group->scores[node->index]);
     }

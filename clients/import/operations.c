@@ -1,11 +1,13 @@
 /* Translates the operations of a primitive into timeouts, check intervals and failure policy. */
+#include <sys/param.h>
+
 #include "clients/import/private.h"
 
 enum { PACEMAKER_TIMEOUT_MS = 20000, INTERVAL_MS_MIN = 10, CHECK_LEVEL_MAX = 100 };
+enum { UNIT_TIMEOUT_MS = 100000, THOROUGH_INTERVAL_MS = 60000 }; /* Holdfast's defaults. */
 
 static const struct ruling rulings[] = {
     {"record-pending description", "*", FATE_NOT_NEEDED, "affects only what Pacemaker displays"},
-    {"start-delay", "0 0s", FATE_CARRIED, "is 0"},
     {"start-delay interval-origin", "*", FATE_CHANGED, "is ignored: actions begin without delay"},
     {"requires prereq", "*", FATE_CHANGED, "is the same for all resources"},
     {"depth", "*", FATE_NOT_NEEDED, "has no effect; OCF_CHECK_LEVEL has"},
@@ -22,8 +24,9 @@ struct operations {
     struct import *im;
     struct service *service, *promotion;
     struct value defined; /* For each operation so far: its action, and 1 if promoted or else 0. */
-    struct choice start, stop, demote, notify, monitor, quick, promoted, thorough;
+    struct choice start, stop, demote, notify, migrate, monitor, quick, promoted, thorough;
     int check_level;
+    bool is_agent;
 };
 
 static void choose_longest(struct choice *c, uint32_t ms, struct xml *e)
@@ -76,9 +79,53 @@ static struct choice *timeout_of(struct operations *o, const char *action)
         return &o->stop;
     if (word_is(action, "demote") && o->promotion != NULL)
         return &o->demote;
-    if (word_is(action, "notify") && r->clone != NULL && name_equal(r->class, "ocf"))
+    if (word_is(action, "notify") && r->clone != NULL && o->is_agent)
         return &o->notify;
+    if (word_is(action, "migrate_to migrate_from") && o->service->migration != NULL)
+        return &o->migrate;
     return word_is(action, "monitor") ? &o->monitor : NULL;
+}
+
+/* Get the scope of the action's default for on-fail. */
+static enum scope failure_scope(const struct operations *o, const char *action)
+{
+    if (word_is(action, "monitor"))
+        return o->is_agent ? OF_AGENT_MONITOR : OF_UNIT_MONITOR;
+    if (word_is(action, "stop"))
+        return o->im->is_fencing_enabled ? OF_FENCED_STOP : OF_STOP;
+    return word_is(action, "promote")  ? OF_PROMOTE
+           : word_is(action, "demote") ? OF_DEMOTE
+                                       : OF_START;
+}
+
+static void translate_failure(struct operations *o, const char *action, struct list *settings,
+                              struct service *target)
+{
+    struct setting *on_fail = setting_find(o->im, settings, "on-fail");
+
+    defaults_apply(o->im, failure_scope(o, action), settings, o->service, &o->service->table);
+    if (on_fail == NULL || on_fail->is_taken)
+        return;
+    translate_on_fail(o, setting_take(o->im, settings, "on-fail"), action, target);
+    if (word_is(action, "monitor") && o->is_agent && !word_is(on_fail->value, "ignore"))
+        table_put(o->im, &o->service->table, "CheckFailures", tree_number(1));
+}
+
+/* Only an agent gets Pacemaker's default, which it may rely on to escalate. A unit would be killed
+ * sooner than its author allows. */
+static void translate_timeout(struct operations *o, const char *action, struct list *settings)
+{
+    struct setting *timeout = setting_take(o->im, settings, "timeout");
+    uint32_t ms = setting_duration(o->im, settings, "timeout");
+
+    if (ms > 0) {
+        choose_longest(timeout_of(o, action), ms, timeout->xml);
+    } else if (o->is_agent) {
+        choose_longest(timeout_of(o, action), PACEMAKER_TIMEOUT_MS, NULL);
+        defaults_apply(o->im, OF_AGENT_TIMEOUT, NULL, o->service, NULL);
+    } else if (!word_is(action, "monitor")) {
+        defaults_apply(o->im, OF_UNIT_TIMEOUT, NULL, o->service, NULL);
+    }
 }
 
 /* `e` NULL: only defaults define the operation. */
@@ -94,8 +141,6 @@ static void translate_action(struct operations *o, struct xml *e, const char *ac
                                       .action = action,
                                       .interval_ms = interval_ms});
     setting_add_option(im, settings, "default-action-timeout", "timeout");
-    struct setting *timeout = setting_take(im, settings, "timeout"),
-                   *on_fail = setting_take(im, settings, "on-fail");
     int level = setting_score(im, settings, "OCF_CHECK_LEVEL", 0);
 
     if (!setting_flag(im, settings, "enabled", true)) {
@@ -110,11 +155,12 @@ static void translate_action(struct operations *o, struct xml *e, const char *ac
         if (o->thorough.xml == e)
             o->check_level = level < CHECK_LEVEL_MAX ? level : CHECK_LEVEL_MAX;
     }
-    if (timeout != NULL)
-        choose_longest(timeout_of(o, action), setting_duration(im, settings, "timeout"),
-                       timeout->xml);
-    if (on_fail != NULL && !word_is(action, "notify")) /* A failed notify is ignored. */
-        translate_on_fail(o, on_fail, action, is_promoted ? o->promotion : o->service);
+    translate_timeout(o, action, settings);
+    if (word_is(action, "notify")) /* A failed notify is ignored. */
+        setting_take(im, settings, "on-fail");
+    else
+        translate_failure(o, action, settings, is_promoted ? o->promotion : o->service);
+    defaults_apply(im, OF_OPERATION, settings, o->service, NULL);
     settings_finish(im, settings, rulings);
 }
 
@@ -168,20 +214,29 @@ static void put_time(struct operations *o, struct service *s, const char *proper
         table_set(o->im, &s->table, property, duration_text(o->im, c.ms));
 }
 
-static void note_stop_time(struct operations *o)
+static void note_times(struct operations *o)
 {
-    uint64_t demote_ms = o->demote.ms > 0 ? o->demote.ms : PACEMAKER_TIMEOUT_MS;
-    uint64_t stop_ms = o->stop.ms > 0 ? o->stop.ms : PACEMAKER_TIMEOUT_MS;
-    uint64_t sum_ms = demote_ms + stop_ms;
+    struct service *s = o->service;
+    uint64_t start_ms = o->start.ms > 0 ? o->start.ms : UNIT_TIMEOUT_MS;
+    uint64_t stop_ms = (uint64_t)o->demote.ms + (o->stop.ms > 0 ? o->stop.ms : UNIT_TIMEOUT_MS);
 
-    o->promotion->stop_ms = sum_ms < UINT32_MAX ? (uint32_t)sum_ms : UINT32_MAX;
+    /* An agent is probed, and for a unit that time covers RestartDelay. */
+    s->failed_start_ms = stop_ms + start_ms + (o->is_agent ? o->monitor.ms : PACEMAKER_TIMEOUT_MS);
+    s->transfer_ms = o->migrate.xml != NULL ? MAX(o->migrate.ms, o->start.ms) : 0;
+    if (o->promotion == NULL)
+        return;
+    o->promotion->failed_start_ms = s->failed_start_ms;
+    o->promotion->stop_ms = (uint32_t)MIN(stop_ms, UINT32_MAX);
 }
 
 void operations_translate(struct import *im, struct service *s, struct service *promotion)
 {
-    static const char *const actions[] = {"start",   "stop",   "monitor",
-                                          "promote", "demote", "notify"};
-    struct operations o = {.im = im, .service = s, .promotion = promotion};
+    static const char *const actions[] = {"start",  "stop",   "monitor",   "promote",
+                                          "demote", "notify", "migrate_to"};
+    struct operations o = {.im = im,
+                           .service = s,
+                           .promotion = promotion,
+                           .is_agent = name_equal(s->primitive->class, "ocf")};
 
     read_operations(&o, s->primitive->xml);
     read_operations(&o, s->primitive->template);
@@ -189,15 +244,18 @@ void operations_translate(struct import *im, struct service *s, struct service *
         if (timeout_of(&o, actions[i]) != NULL &&
             !value_has_str(&o.defined, TEXT(im, "%s 0", actions[i])))
             translate_action(&o, NULL, actions[i], &(struct list){0});
-    if (promotion != NULL)
-        note_stop_time(&o);
+    note_times(&o);
+    if (o.quick.ms == 0 && o.thorough.ms == 0 && o.promoted.ms == 0)
+        defaults_apply(im, OF_UNMONITORED, NULL, s, NULL);
+    if (o.thorough.ms == 0 && o.quick.ms > THOROUGH_INTERVAL_MS) /* It is the same monitor. */
+        o.thorough = o.quick;
     put_time(&o, s, "StartTimeout", o.start);
     put_time(&o, s, "StopTimeout", o.stop);
     put_time(&o, s, "LooksAlivePollInterval", o.quick);
     put_time(&o, s, "IsAlivePollInterval", o.thorough);
     if (promotion != NULL)
         put_time(&o, promotion, "LooksAlivePollInterval", o.promoted);
-    if (!name_equal(s->primitive->class, "ocf"))
+    if (!o.is_agent)
         return;
     put_time(&o, s, "MonitorTimeout", o.monitor);
     put_time(&o, s, "DemoteTimeout", o.demote);

@@ -4,7 +4,8 @@
  * services. Services start in the groups that the CIB gives them, colocations merge some groups,
  * and only then does a link become a dependency within a group or between two.
  *
- * Nothing is dropped in silence: report.c names every element and attribute that no pass read. */
+ * Nothing is dropped in silence: report.c names every element and attribute that no pass read.
+ * Nothing changes in silence either: defaults.c accounts for what the CIB leaves unsaid. */
 #ifndef HOLDFAST_CLIENTS_IMPORT_PRIVATE_H
 #define HOLDFAST_CLIENTS_IMPORT_PRIVATE_H
 
@@ -78,6 +79,10 @@ struct service {
     uint64_t running, failed; /* Nodes, by the CIB's status. */
     uint64_t barred;          /* Nodes whose permanent attributes fail its conditions. */
     uint32_t stop_ms;         /* For a promotion: the time to demote and stop its copy. */
+    uint64_t failed_start_ms; /* The longest time from one failure to that of the restart. */
+    uint32_t expiry_hours;    /* After which its failovers no longer count; 0: the default. */
+    struct xml *migration;    /* The allow-migrate of a guest, or NULL. */
+    uint32_t transfer_ms;     /* For a guest's start or migration; 0: not given. */
 };
 
 /* A group of the definition. It is not written if it has no services. */
@@ -142,7 +147,10 @@ struct import {
     struct list options, nodes, resources, devices, services, groups, links;
     uint64_t all_nodes, fenced_nodes;
     struct value transients; /* The names of the node attributes in the status. */
-    bool is_opt_in, uses_capacity;
+    bool is_opt_in, uses_capacity, is_fencing_enabled;
+    uint32_t sbd_wait_ms; /* Until a lost node has reset itself; 0: there is no SBD. */
+    struct list dampenings;
+    struct default_use *default_uses;
     struct value cluster, fences; /* Tables. */
     struct value tasks;
     struct value group_names, service_names, class_names; /* For name_claim(). */
@@ -186,6 +194,8 @@ void report_unused(struct import *im, struct xml *e, const char *why);
 /* Report that a rule of `e` was evaluated only once, unless `attribute` is NULL. */
 void report_frozen(struct import *im, struct xml *e, const char *attribute);
 void report_task(struct import *im, const char *text);
+/* Append an entry at once. `e` is NULL for a task. */
+void report_entry(struct import *im, struct xml *e, enum fate fate, const char *text);
 void report_finish(struct import *im);
 
 /* ------------------------------------------------------------- settings.c */
@@ -219,8 +229,10 @@ void setting_add_option(struct import *im, struct list *settings, const char *op
 /* Add the pairs of those children of `owner` that are named `set_name` and apply to `subject`. */
 void settings_collect(struct import *im, struct list *settings, struct xml *owner,
                       const char *set_name, struct subject subject);
-/* Get the first setting that is among `names`, or NULL, and report it as carried over. The typed
- * variants drop an invalid value, and return `fallback` or 0. */
+/* Get the first setting that is among `names`, or NULL. */
+struct setting *setting_find(struct import *im, const struct list *settings, const char *names);
+/* Find a setting, and report it as carried over. The typed variants drop an invalid value, and
+ * return `fallback` or 0. */
 struct setting *setting_take(struct import *im, const struct list *settings, const char *names);
 bool setting_flag(struct import *im, const struct list *settings, const char *names, bool fallback);
 int setting_score(struct import *im, const struct list *settings, const char *names, int fallback);
@@ -238,6 +250,42 @@ struct ruling {
 void settings_finish(struct import *im, const struct list *settings, const struct ruling *rulings);
 /* Get the value of an agent's parameter, or the mask if it is a password. */
 const char *setting_masked(struct import *im, const struct setting *s, const char *owner);
+
+/* ------------------------------------------------------------- defaults.c */
+
+/* What a default applies to. */
+enum scope {
+    OF_CLUSTER,
+    OF_FENCING,
+    OF_DEVICE,
+    OF_RESOURCE,
+    OF_RESTARTED, /* A resource without a migration-threshold, whose failed start is fatal. */
+    OF_SINGLE,    /* A resource outside a clone. */
+    OF_GROUP,
+    OF_CLONE,
+    OF_CLONED_AGENT,
+    OF_PROMOTABLE,
+    OF_AGENT,
+    OF_OPERATION,
+    OF_AGENT_TIMEOUT,
+    OF_UNIT_TIMEOUT,
+    OF_UNMONITORED,
+    OF_START,
+    OF_UNIT_MONITOR,
+    OF_AGENT_MONITOR,
+    OF_STOP,
+    OF_FENCED_STOP,
+    OF_PROMOTE,
+    OF_DEMOTE,
+    OF_UNDAMPENED, /* A group that requires an attribute which no known agent dampens. */
+};
+
+/* Apply each default of `scope` that `settings` omits or repeats: take the setting, add the
+ * default's property to `table`, and give it an entry in the report, which names `s`. `settings`
+ * and `s` may be NULL, and so may `table` if the scope has no property. */
+void defaults_apply(struct import *im, enum scope scope, const struct list *settings,
+                    struct service *s, struct value *table);
+void defaults_report(struct import *im);
 
 /* ---------------------------------------------------------------- rules.c */
 
@@ -276,8 +324,19 @@ void service_leave_out(struct import *im, struct service *s, const char *why);
 /* Fill the tables of a service and its promotion, which may be NULL. */
 void service_translate(struct import *im, struct service *s, struct service *promotion);
 void operations_translate(struct import *im, struct service *s, struct service *promotion);
+/* Write the failure policy. The operations must have been translated. */
+void recovery_translate(struct import *im, struct service *s);
+
+/* Replace the agent pingd, which needs a daemon of Pacemaker, by ping. */
+void pingd_replace(struct import *im, struct cib_resource *r, struct list *parameters);
+void dampening_read(struct import *im, struct cib_resource *r, const struct list *parameters);
+void dampening_write(struct import *im, struct new_group *g, struct value *table);
 
 void fencing_read(struct import *im);
+bool sbd_is_agent(const char *agent);
+void sbd_read_option(struct import *im);
+void sbd_read_device(struct import *im, struct cib_resource *r, const struct list *parameters);
+void sbd_write(struct import *im);
 
 /* Resources that a constraint treats alike. */
 struct party {
@@ -306,7 +365,10 @@ void groups_merge(struct import *im);
 void dependencies_make(struct import *im);
 /* Return whether `first` is `other`, or depends on it within their group, directly or not. */
 bool service_needs(struct import *im, struct service *first, const struct service *other);
+/* The keys that a service keeps when a native type replaces its agent. */
+#define NEUTRAL_KEYS "Description Restart* Retry* *PollInterval"
 void addresses_simplify(struct import *im);
+void guests_translate(struct import *im);
 void affinities_make(struct import *im);
 void description_copy(struct import *im, struct xml *e, struct value *table);
 void definition_write(struct import *im);

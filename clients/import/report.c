@@ -66,7 +66,7 @@ void report_task(struct import *im, const char *text)
     texts_add(im, &im->tasks, text);
 }
 
-static void add_entry(struct import *im, struct xml *e, enum fate fate, const char *text)
+void report_entry(struct import *im, struct xml *e, enum fate fate, const char *text)
 {
     struct value entry = tree_map_of(im->arena, "result", tree_text(fate_words[fate]));
 
@@ -104,10 +104,10 @@ static void account_for(struct import *im, struct xml *e, const struct xml *lost
     if (lost == NULL)
         report_unread(im, e);
     if (lost != NULL && is_setting && (!e->has_fate || lost->fate == FATE_LEFT_OUT))
-        add_entry(im, e, FATE_NOT_NEEDED,
-                  TEXT(im, "part of %s, which is %s", lost->id, fate_words[lost->fate]));
+        report_entry(im, e, FATE_NOT_NEEDED,
+                     TEXT(im, "part of %s, which is %s", lost->id, fate_words[lost->fate]));
     else if (e->has_fate)
-        add_entry(im, e, e->fate, e->remarks);
+        report_entry(im, e, e->fate, e->remarks);
     for (struct xml *child = e->first; child != NULL; child = child->next)
         account_for(im, child, e->has_fate && e->fate >= FATE_DROPPED ? e : lost);
 }
@@ -117,9 +117,10 @@ void report_finish(struct import *im)
     for (struct xml *e = im->configuration->parent->first; e != NULL; e = e->next)
         if (e != im->status)
             account_for(im, e, NULL);
+    defaults_report(im);
     if (im->is_unsettled)
-        add_entry(im, im->status, FATE_DROPPED,
-                  "the running services cannot be handed over. Keep Pacemaker running");
+        report_entry(im, im->status, FATE_DROPPED,
+                     "the running services cannot be handed over. Keep Pacemaker running");
     for (uint32_t i = 0; i < im->tasks.len; i++)
-        add_entry(im, NULL, FATE_TO_DO, im->tasks.items[i].str);
+        report_entry(im, NULL, FATE_TO_DO, im->tasks.items[i].str);
 }

@@ -5,7 +5,7 @@
 #include "resources/schema/types.h"
 #include "resources/types/systemd/given.h"
 
-enum { PARAMETERS_MAX = 100, RESTARTS_MAX = 100 };
+enum { PARAMETERS_MAX = 100 };
 
 static const struct ruling meta_rulings[] = {
     {"clone-max clone-node-max master-max master-node-max promoted-max promoted-node-max "
@@ -18,11 +18,10 @@ static const struct ruling meta_rulings[] = {
     {"is-managed", FALSE_WORDS, FATE_DROPPED,
      "is off, but Holdfast will manage what it starts. See `holdfast resource maintenance`"},
     {"is-managed", "*", FATE_CARRIED, "is on"},
-    {"maintenance allow-migrate allow-unhealthy-nodes", FALSE_WORDS, FATE_CARRIED, "is off"},
     {"maintenance", "*", FATE_DROPPED,
      "is on, but Holdfast will manage what it starts. See `holdfast resource maintenance`"},
     {"allow-migrate", "*", FATE_DROPPED,
-     "needs the type vm. With an agent, a move is a stop and a start"},
+     "is only for a VirtualDomain. With other agents, a move is a stop and a start"},
     {"multiple-active", "*", FATE_CHANGED, "does not apply: other nodes are never probed"},
     {"requires", "*", FATE_CHANGED,
      "is the same for all resources: quorum, and fencing if FencingRequired is on"},
@@ -135,7 +134,6 @@ static void translate_parameters(struct import *im, struct service *s,
         tree_put(im->arena, &s->table, "Environment", environment);
     if (reserved.len > 0)
         tree_put(im->arena, &s->table, "parameters", reserved);
-    table_set(im, &s->table, "Validate", "off"); /* Pacemaker does not validate before a start. */
 }
 
 /* The budget would be the stop timeout, and delay each failover by 20 s. A short one is safe where
@@ -159,9 +157,6 @@ static void translate_meta(struct import *im, struct service *s)
 {
     struct cib_resource *r = s->primitive;
     struct setting *role = setting_take(im, &r->meta, "target-role");
-    struct setting *threshold = setting_take(im, &r->meta, "migration-threshold");
-    int failures = setting_score(im, &r->meta, "migration-threshold", 0);
-    uint32_t period_ms = setting_duration(im, &r->meta, "failure-timeout");
 
     s->stickiness = setting_score(im, &r->meta, "resource-stickiness", r->clone != NULL);
     s->priority = setting_score(im, &r->meta, "priority", 0);
@@ -169,16 +164,35 @@ static void translate_meta(struct import *im, struct service *s)
         setting_flag(im, &im->options, "stop-all-resources", false) ||
         (role != NULL &&
          word_is(role->value, s->copy != NULL ? "Stopped " UNPROMOTED_WORDS : "Stopped"));
-    if (!setting_flag(im, &r->meta, "critical", true))
-        table_set(im, &s->table, "RestartAction", "restart");
-    /* Failed starts count as restarts, so a huge threshold would prevent every failover. */
-    if (failures > 0 && failures <= RESTARTS_MAX)
-        table_put(im, &s->table, "RestartThreshold", tree_number(failures - 1));
-    else if (threshold != NULL)
-        report(im, threshold->xml, FATE_CHANGED,
-               "restarts are limited by the default RestartThreshold");
-    if (period_ms > 0)
-        table_set(im, &s->table, "RestartPeriod", duration_text(im, period_ms));
+    defaults_apply(im, OF_RESOURCE, &r->meta, s, &s->table);
+    recovery_translate(im, s);
+}
+
+static void apply_defaults(struct import *im, struct service *s, bool is_ocf)
+{
+    struct cib_resource *r = s->primitive;
+
+    if (r->clone != NULL)
+        defaults_apply(im, OF_CLONE, &r->clone->meta, s, NULL);
+    else
+        defaults_apply(im, OF_SINGLE, &r->meta, s, NULL);
+    if (r->parent != NULL && word_is(r->parent->xml->name, "group"))
+        defaults_apply(im, OF_GROUP, &r->parent->meta, s, NULL);
+    if (r->promotions.count > 0)
+        defaults_apply(im, OF_PROMOTABLE, &r->meta, s, NULL);
+    if (is_ocf && r->clone != NULL)
+        defaults_apply(im, OF_CLONED_AGENT, &r->meta, s, NULL);
+    if (is_ocf)
+        defaults_apply(im, OF_AGENT, NULL, s, &s->table);
+}
+
+static void note_migration(struct import *im, struct service *s)
+{
+    const struct list *meta = &s->primitive->meta;
+
+    if (strcmp(tree_text_at(&s->table, "type"), "ocf:heartbeat:VirtualDomain") == 0 &&
+        s->primitive->clone == NULL && setting_flag(im, meta, "allow-migrate", false))
+        s->migration = setting_find(im, meta, "allow-migrate")->xml;
 }
 
 void service_translate(struct import *im, struct service *s, struct service *promotion)
@@ -186,6 +200,8 @@ void service_translate(struct import *im, struct service *s, struct service *pro
     struct cib_resource *r = s->primitive;
     struct list parameters = resource_settings(im, r, "instance_attributes");
     bool is_ocf = name_equal(r->class, "ocf");
+
+    pingd_replace(im, r, &parameters);
     const char *obstacle = is_ocf ? choose_agent(im, s) : choose_unit(im, s);
 
     if (obstacle == NULL && r->clone != NULL)
@@ -197,17 +213,22 @@ void service_translate(struct import *im, struct service *s, struct service *pro
     description_copy(im, r->xml, &s->table);
     EACH(setting, p, parameters)
         report(im, p->xml, FATE_NOT_NEEDED, "a unit takes no parameters");
-    if (is_ocf)
+    if (is_ocf) {
         translate_parameters(im, s, &parameters);
+        dampening_read(im, r, &parameters);
+    }
     shorten_address_budget(im, s);
-    translate_meta(im, s);
+    note_migration(im, s);
     if (promotion != NULL) {
         table_set(im, &promotion->table, "type", "promotion");
         table_set(im, &promotion->table, "Of", s->name);
         shorten_demote_budget(im, s, promotion);
-        translate_meta(im, promotion);
     }
-    settings_finish(im, &r->meta, meta_rulings);
     operations_translate(im, s, promotion);
+    translate_meta(im, s);
+    if (promotion != NULL)
+        translate_meta(im, promotion);
+    apply_defaults(im, s, is_ocf);
+    settings_finish(im, &r->meta, meta_rulings);
     s->utilization = resource_settings(im, r, "utilization");
 }

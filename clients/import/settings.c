@@ -207,6 +207,15 @@ void settings_collect(struct import *im, struct list *settings, struct xml *owne
         collect_pairs(im, settings, set);
 }
 
+struct setting *setting_find(struct import *im, const struct list *settings, const char *names)
+{
+    import_spend(im, 4ULL * settings->count);
+    EACH(setting, s, *settings)
+        if (word_is(s->name, names))
+            return s;
+    return NULL;
+}
+
 struct setting *setting_take(struct import *im, const struct list *settings, const char *names)
 {
     struct setting *first = NULL;

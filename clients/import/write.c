@@ -119,6 +119,17 @@ static void put_dependencies(struct import *im, struct value *table, const struc
     put_filled(im, table, "starts-after", after);
 }
 
+static void put_failover_period(struct import *im, struct value *table, const struct new_group *g)
+{
+    uint32_t hours = 0;
+
+    EACH(service, s, g->services)
+        if (s->expiry_hours > 0 && (hours == 0 || s->expiry_hours < hours))
+            hours = s->expiry_hours;
+    if (hours > 0 && g->copies == 0)
+        table_set(im, table, "FailoverPeriod", TEXT(im, "%" PRIu32 "h", hours));
+}
+
 static struct value service_table(struct import *im, struct service *s)
 {
     struct value needs = TREE_ARRAY;
@@ -153,6 +164,7 @@ static struct value group_table(struct import *im, struct new_group *g)
     put_preferred(im, &table, g);
     put_dependencies(im, &table, g);
     put_filled(im, &table, "Requires", g->required);
+    dampening_write(im, g, &table);
     put_filled(im, &table, "Prefers", g->preferred);
     put_filled(im, &table, "AffinityClassNames", g->together);
     put_filled(im, &table, "AntiAffinityClassNames", g->apart);
@@ -160,6 +172,7 @@ static struct value group_table(struct import *im, struct new_group *g)
         table_set(im, &table, "GivesWay", "on");
     if (g->priority != PRIORITY_USUAL)
         table_put(im, &table, "Priority", tree_number(g->priority));
+    put_failover_period(im, &table, g);
     EACH(service, s, g->services) {
         add_amounts(im, &s->utilization, needs);
         tree_put(im->arena, &resources, s->name, service_table(im, s));

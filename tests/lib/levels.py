@@ -20,11 +20,11 @@ def restart(cluster, name, level=None):
     cluster.wait_daemon(name)
 
 
-def old_cluster(cluster):
-    """All stopped, then founded anew by nodes that know level 1 only."""
+def old_cluster(cluster, level=1):
+    """All stopped, then founded again by nodes that know only that level."""
     cluster.script("stop")
     for name in cluster.names:
         for part in ("raft", "identity", "member", "marks"):
             subprocess.run(["rm", "-rf", cluster.dir / name / part], check=True)
-        hold_back(cluster, name, 1)
+        hold_back(cluster, name, level)
     cluster.script("start")

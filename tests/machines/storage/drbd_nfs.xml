@@ -21,6 +21,8 @@
           </instance_attributes>
           <operations>
             <op id="disk-monitor" name="monitor" interval="20s" timeout="120s"/>
+            <op id="disk-demote" name="demote" interval="0" timeout="90s"/>
+            <op id="disk-notify" name="notify" interval="0" timeout="90s"/>
             <op id="disk-stop" name="stop" interval="0" timeout="60s"/>
           </operations>
         </primitive>

@@ -9,6 +9,7 @@ import pytest
 
 from definitions import Site
 from harness import BIN, ROOMY_LEASE_MS, Cluster
+from levels import old_cluster
 
 
 def xml(tag, id, *children, **attributes):
@@ -96,7 +97,12 @@ class Imported:
         assert done.returncode == (5 if self.lost else 0)
 
     def ids(self, result):
-        return {e["id"] for e in self.all["report"] if e["result"] == result}
+        return {e["id"] for e in self.all["report"] if e["result"] == result
+                and e["element"] != "default"}
+
+    def defaults(self, result="changed"):
+        return sorted(e["id"] for e in self.all["report"]
+                      if e["result"] == result and e.get("element") == "default")
 
     def said(self, result):
         return "\n".join(e["text"] for e in self.all["report"] if e["result"] == result)
@@ -113,7 +119,9 @@ class Imported:
 
 @pytest.mark.parametrize("resources, constraints, shape, lost", [
     (xml("group", "g", agents("abc")), "", "g: a b<a c<b", ""),
-    (agents("abc"), beside("b", "a") + beside("c", "a"), "a: a b<a c<a", ""),
+    (agents("abc"), beside("b", "a") + beside("c", "a") + order("a", "c"), "a: a b c<a", ""),
+    (agents("ab"), beside("b", "a") + order("a", "b", score=0), "a: a b<a", ""),
+    (agent("a", meta("target-role=Stopped")) + agent("b"), beside("b", "a"), "a: a b<a", ""),
     # What restricts a dependent must not hold back its provider, or that one's other dependents.
     (agents("ab"), beside("b", "a") + on("b", "n1", "-INFINITY"), "a: a; b needs-here=a: b", ""),
     (agents("abc"), beside("b", "a") + order("c", "b"), "a: a; b needs=c needs-here=a: b; c: c",
@@ -130,7 +138,7 @@ class Imported:
      "a: a; b: b; c needs=a,b: c", ""),
     (agents("abc"),
      xml("rsc_colocation", "o", resource_set("c"), resource_set("ab"), score="INFINITY"),
-     "a: a b<a c<b", ""),
+     "a: a b c", ""),
     (xml("master", "m", meta("clone_max=2 master_max=2"), agent("d")), "",
      "m copies=2: d; m-promoted copies=2: d-promoted", ""),
     (promotable("d") + promotable("e") + agent("a"),
@@ -154,8 +162,11 @@ def test_constraints_become_groups_and_dependencies(resources, constraints, shap
     assert (result.shape(), result.lost) == (shape, set(lost.split()))
 
 
-def heartbeat(id, type, text):
-    return xml("primitive", id, pairs(text), class_="ocf", provider="heartbeat", type=type)
+UNLIMITED_RESTARTS = {"RestartThreshold": 1, "RestartPeriod": "60s", "RetryPeriodOnFailure": "auto"}
+
+
+def heartbeat(id, type, text, *more):
+    return xml("primitive", id, pairs(text), *more, class_="ocf", provider="heartbeat", type=type)
 
 
 def behind_an_address(*more, address="ip=10.0.0.80 cidr_netmask=24"):
@@ -171,12 +182,12 @@ def test_routes_and_names_lose_their_agents():
         heartbeat("dns", "dnsupdate", "hostname=a.example ip=10.0.0.80 server=ns keyfile=/k"))
     assert got.shape() == "g: ip db<ip dns<db<ip app<dns" and not got.lost
     assert got.resources["ip"] == {
-        "type": "address", "Address": "10.0.0.80", "SubnetMask": "24",
+        "type": "address", "Address": "10.0.0.80", "SubnetMask": "24", **UNLIMITED_RESTARTS,
         "Source": ["default", "10.5.0.0/16"],
         "Routes": ["10.5.0.0/16 via 10.0.0.1", "default via 10.0.0.2 table 7"]}
     assert got.resources["dns"] == {
         "type": "name", "DnsName": "a.example", "HostRecordTTL": 300, "DnsServers": ["ns:53"],
-        "Secrets": ["key=file:/k"], "needs": ["db", "ip"]}
+        "Secrets": ["key=file:/k"], "needs": ["db", "ip"], **UNLIMITED_RESTARTS}
     assert {"src", "r1", "r2", "dns"} <= got.ids("changed")
 
 
@@ -220,7 +231,7 @@ def test_only_the_dependent_of_a_negative_colocation_gives_way():
     a, b, _ = result.groups.values()
     assert a["AntiAffinityClassNames"] == b["AntiAffinityClassNames"]
     assert b["GivesWay"] == "on" and "GivesWay" not in a and b["Priority"] < 2000
-    assert result.tree["cluster"] == {"ClusterEnforcedAntiAffinity": "on"}
+    assert result.tree["cluster"]["ClusterEnforcedAntiAffinity"] == "on"
     assert result.lost == {"c-with-a"}
 
 
@@ -239,7 +250,9 @@ def test_values_come_from_templates_references_and_defaults():
     assert result.resources["a"] == {
         "type": "ocf:p:T", "x": "3", "y": "1", "parameters": {"state": "s"}, "Validate": "off",
         "Environment": ["OCF_RESKEY_role=r"], "RestartThreshold": 2, "StopTimeout": "120s",
-        "LooksAlivePollInterval": "90s"}
+        "LooksAlivePollInterval": "90s", "IsAlivePollInterval": "90s", "StartTimeout": "20s",
+        "MonitorTimeout": "20s", "CheckFailures": 1, "RestartPeriod": "49d",
+        "RetryPeriodOnFailure": "auto"}
     assert result.resources["b"].items() >= {"x": "3", "LooksAlivePollInterval": "90s"}.items()
     assert result.groups["c"]["needs"] == ["a", "b"]
     assert result.ids("not needed") == {"x=1", "x=2"} and not result.lost
@@ -268,7 +281,8 @@ def test_a_node_gets_only_fence_levels_that_power_it_off():
                  xml("fencing-level", "half", target="n2", index=1, devices="pdu,old")))
     assert [n.get("fence") for n in result.tree["node"].values()] == [
         {"1": ["bmc"], "2": ["pdu:1", "pdu:2"]}, None, None]
-    assert result.lost == {"old", "half", "whose"} and "cluster" not in result.tree
+    assert result.lost == {"old", "half", "whose"}
+    assert "FencingRequired" not in result.tree["cluster"]
 
 
 def test_passwords_are_masked_unless_asked_for():
@@ -426,8 +440,8 @@ def test_alternatives_of_an_opt_in_cluster_are_reported():
 
 @pytest.mark.parametrize("timeouts, default, expected", [
     ({"demote": 30, "stop": 120, "notify": 900}, "", ["30s", "120s", "900s"]),
-    ({"demote": 120}, "", ["120s", None, None]),
-    ({}, "timeout=70", ["70s"] * 3), ({}, "", [None] * 3)])
+    ({"demote": 120}, "", ["120s", "20s", "20s"]),
+    ({}, "timeout=70", ["70s"] * 3), ({}, "", ["20s"] * 3)])
 def test_each_action_of_a_copy_keeps_its_time(timeouts, default, expected):
     operations = (xml("op", name, name=name, timeout=s) for name, s in timeouts.items())
     d = Imported(xml("master", "m", agent("d", xml("operations", None, *operations))),
@@ -462,6 +476,183 @@ def test_a_standby_until_reboot_is_paused():
     result = Imported(agent("a"), status=state("n2", "standby=off") + state("n3", "standby=on"))
     assert result.all["hand_over"] == ["holdfast node pause n3"]
     assert "n3 is in standby" in result.said("to do")
+
+
+def operations(*each):
+    return xml("operations", None, *(xml("op", op["name"], **op) for op in each))
+
+
+def test_a_default_means_the_same_whether_it_is_written_or_not():
+    """The values are those of Pacemaker's manual."""
+    def imported(is_written):
+        def written(text):
+            return text if is_written else ""
+
+        actions = operations(*({"name": name, "interval": 10 * (name == "monitor"),
+                                "on_fail": written(on_fail) or None}
+                               for name, on_fail in [("monitor", "restart"), ("start", "restart"),
+                                                     ("stop", "fence")]))
+        return Imported(
+            xml("group", "g", meta(written("ordered=true collocated=true")),
+                agent("a", actions, meta(written("resource-stickiness=0"))), agent("b"))
+            + promotable("d", written("clone-node-max=1 clone-min=0 notify=false ordered=false "
+                                      "globally-unique=false interleave=false promoted-max=1 "
+                                      "promoted-node-max=1 resource-stickiness=1"))
+            + device("f", "fence_xvm", ""),
+            options=written("no-quorum-policy=stop start-failure-is-fatal=true stonith-timeout=60s "
+                            "stonith-enabled=true stonith-watchdog-timeout=0 shutdown-lock=false"),
+            more=xml("rsc_defaults", None, meta(written(
+                "priority=0 critical=true target-role=Started is-managed=true maintenance=false "
+                "requires=fencing migration-threshold=INFINITY failure-timeout=0 "
+                "multiple-active=stop_start allow-migrate=false allow-unhealthy-nodes=false")))
+            + xml("op_defaults", None, meta(written(
+                "timeout=20s enabled=true record-pending=true start-delay=0"))))
+
+    silent, explicit = imported(False), imported(True)
+    assert silent.tree == explicit.tree and not explicit.lost
+    assert silent.tree["cluster"] == {"FencingRequired": "on", "QuarantineThreshold": "never"}
+    assert silent.tree["fence"]["f"]["FenceTimeout"] == 60000
+    assert silent.defaults() == [
+        "enable-startup-probes", "failure-timeout", "interval", "migration-threshold",
+        "multiple-active", "notify", "on-fail", "on-fail", "resource-stickiness", "standby",
+        "start-failure-is-fatal", "stonith-max-attempts"]
+    assert explicit.ids("changed") - silent.ids("changed") == {
+        "failure-timeout=0", "migration-threshold=INFINITY", "multiple-active=stop_start",
+        "notify=false", "monitor", "stop", "resource-stickiness=0", "start-failure-is-fatal=true"}
+    assert "is checked anyway. This concerns b, d\n" in silent.said("changed")
+
+
+def test_a_unit_keeps_the_timeouts_of_systemd():
+    result = Imported(xml("primitive", "a", class_="systemd", type="db"))
+    assert "Timeout" not in str(result.resources) and "timeout" in result.defaults()
+
+
+@pytest.mark.parametrize("text, options, restarts, period, changed", [
+    ("", "", 1, "60s", ""),
+    ("migration-threshold=3", "", 2, "49d", ""),
+    ("migration-threshold=5000", "", 1, "60s", "migration-threshold=5000"),
+    ("migration-threshold=1 failure-timeout=2s", "", 0, None, "failure-timeout=2s"),
+    ("migration-threshold=3 failure-timeout=10min", "", 2, "600s", "failure-timeout=10min"),
+    # Failed starts would expire before the third, and the group would never leave the node.
+    ("migration-threshold=3 failure-timeout=5s", "", 2, "120s", "failure-timeout=5s"),
+    ("", "start-failure-is-fatal=false", 999999, "49d", "")])
+def test_the_failure_policy(text, options, restarts, period, changed):
+    result = Imported(agent("a", meta(text)), options=options)
+    a = result.resources["a"]
+    assert (a["RestartThreshold"], a.get("RestartPeriod")) == (restarts, period)
+    assert result.groups["a"].get("FailoverPeriod") == ("1h" if "timeout" in text else None)
+    assert result.ids("changed") == set(changed.split())
+
+
+@pytest.mark.parametrize("resources, constraints, words", [
+    (agents("ab"), "", "b keeps running if a fails on every node"),
+    (agent("a", type="Filesystem") + agent("b"), "", "b starts after a, and restarts with it"),
+    (agents("ab"), on("b", "n1", "-INFINITY"), "b starts after a, and restarts with it"),
+    (xml("clone", "a", agent("c")) + agent("b"), "", "b starts after c, and restarts with it")],
+    ids=["one group", "storage", "two groups", "clone"])
+def test_a_colocation_without_an_order_is_reported(resources, constraints, words):
+    constraints += beside("b", "a")
+    assert words in Imported(resources, constraints).said("changed")
+    assert words not in Imported(resources, constraints + order("a", "b")).said("changed")
+
+
+@pytest.mark.parametrize("stickiness, node, possible", [
+    (100, "n1", ["n1"]), (100, "n2", ["n1", "n2"]), (10, "n2", ["n1"])])
+def test_stickiness_outweighs_a_ban_only_where_the_resource_runs(stickiness, node, possible):
+    result = Imported(agent("a", meta(f"resource-stickiness={stickiness}")),
+                      on("a", "n2", -50) + on("a", "n3", -50), status=state(node, a=0))
+    assert result.resources["a"]["possible"] == possible
+    assert ("n2 stays a possible owner" in result.said("changed")) == (len(possible) == 2)
+
+
+def test_dampening_becomes_the_condition_delay():
+    result = Imported(
+        xml("clone", "ps", heartbeat("p", "pingd", "name=up dampen=1min user=root"))
+        + xml("clone", "qs", agent("q", pairs("dampen=9s"))) + agents("abc"),
+        ruled("a", "-INFINITY", "up lt 1") + ruled("b", "-INFINITY", "link ne 1")
+        + ruled("c", "-INFINITY", "up lt 1", "link ne 1", boolean_op="or"))
+    assert [result.groups[name].get("ConditionDelay") for name in "abc"] == ["60s", None, "60s"]
+    assert result.resources["p"]["type"] == "ocf:pacemaker:ping"
+    assert "user" not in result.resources["p"] and "dampen" in result.defaults()
+    assert "link=1 is dampened by 60s" in result.said("changed")
+    assert "dampen=9s" in result.ids("changed") and "dampen=1min" not in result.ids("changed")
+
+
+@pytest.mark.parametrize("hosts", ["", "pcmk_host_list=n1"])
+def test_a_missing_guest_counts_as_off_only_for_a_listed_host(hosts):
+    result = Imported(device("f", "fence_virsh", f"ip=a missing_as_off=true {hosts}"))
+    assert ("missing_as_off" in result.tree["fence"]["f"]) == bool(hosts)
+    assert ("missing_as_off=true" in result.ids("changed")) != bool(hosts)
+
+
+def guest(text, *more):
+    return heartbeat("vm", "VirtualDomain", f"config=/srv/vm/a.xml {text}",
+                     meta("allow-migrate=true"), *more)
+
+
+SHARE = xml("clone", "shares", heartbeat("share", "Filesystem",
+                                         "device=nas:/vm directory=/srv/vm fstype=nfs"))
+
+
+def test_a_guest_that_migrates_gets_the_type_vm():
+    result = Imported(SHARE + guest(
+        "migration_transport=ssh migration_user=me migration_network_suffix=-fast migrateport=9",
+        operations({"name": "migrate_to", "timeout": 300}, {"name": "stop", "timeout": 90})),
+        order("shares", "vm"))
+    assert result.resources["vm"] == {
+        "type": "vm", "Domain": "/srv/vm/a.xml", "LiveMigration": "on", "StatePath": "/srv/vm",
+        "MigrationUri": "qemu+ssh://me@{node}-fast/system", "MigrationDataUri": "tcp://{node}-fast",
+        "TransferTimeout": "300s", "StopTimeout": "90s", "OfflineAction": "shut-down-force",
+        "ShutdownAction": "fail", **UNLIMITED_RESTARTS, "RestartPeriod": "130s"}
+    assert not result.lost and "migrateport=9" in result.ids("changed")
+    alone = Imported(guest("remoteuri=qemu+tls://%n.lan/system force_stop=1"))
+    assert alone.resources["vm"].items() >= {"MigrationUri": "qemu+tls://{node}.lan/system",
+                                             "OfflineAction": "turn-off"}.items()
+    assert "StatePath" not in alone.resources["vm"] and "set StatePath of vm" in alone.said("to do")
+
+
+@pytest.mark.parametrize("resources, result", [
+    (guest("hypervisor=xen:///"), "dropped"), (guest("backingfile=/a"), "dropped"),
+    (guest("remoteuri=qemu://me:hush@%n/system"), "dropped"),
+    (xml("group", "g", agent("files"), guest("")), "changed")], ids=range(4))
+def test_a_guest_that_the_type_vm_cannot_migrate_keeps_its_agent(resources, result):
+    got = Imported(resources)
+    assert got.resources["vm"]["type"] == "ocf:heartbeat:VirtualDomain"
+    assert "allow-migrate=true" in got.ids(result) and "hush" not in str(got.tree)
+
+
+@pytest.mark.parametrize("devices, options, budget", [
+    (device("sbd", "external/sbd", ""), "", "10s"), ("", "stonith-watchdog-timeout=-1", "10s"),
+    (device("f", "fence_xvm", ""), "stonith-watchdog-timeout=30", "30s"),
+    ("", "stonith-watchdog-timeout=30 stonith-enabled=false", None)], ids=range(4))
+def test_sbd_becomes_self_fencing(devices, options, budget):
+    result = Imported(agent("a") + devices, options=options)
+    a = result.resources["a"]
+    assert (a.get("SelfFencing"), a.get("TerminateBudget")) == (budget and "on", budget)
+    assert ("self = watchdog" in result.said("to do")) == bool(budget)
+    assert not result.lost and "FencingRequired" not in str(result.tree)
+
+
+def test_the_disk_of_sbd_becomes_the_witness_of_two_nodes():
+    three = cib(device("sbd", "fence_sbd", "devices=/dev/sdx"))
+    two = three.replace('uname="n3"', 'uname="n3" type="remote"')
+    assert [b"cluster witness --disk" in run(text).stderr for text in (three, two)] == [False, True]
+
+
+def test_an_import_needs_functional_level_5():
+    definition = run(cib(guest("monitor_scripts=/bin/true snapshot=/srv/states")
+                         + device("sbd", "fence_sbd", ""))).stdout
+
+    def plan():
+        return subprocess.run([BIN / "holdfast", "--socket", cluster.socket("n1"), "plan", "-"],
+                              input=definition, capture_output=True)
+
+    with Cluster(3, lease_ms=ROOMY_LEASE_MS) as cluster:
+        done = plan()
+        assert b"LiveMigration" in done.stdout, done.stderr
+        old_cluster(cluster, level=4)
+        done = plan()
+        assert done.returncode == 1 and b"=auto needs functional level 5" in done.stderr
 
 
 AGENT = """#!/bin/sh
