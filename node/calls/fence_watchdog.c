@@ -1,12 +1,13 @@
 /* Tests whether a node's watchdog resets the machine, by letting it run out.
  *
- *   fence.watchdog  {name, begin, force}  -> {boot, timeout_ms, lasts_ms}
- *   peer.watchdog   {begin, force}        -> the same, of that node
+ *   fence.watchdog  {name, begin, force, passed}  -> {boot, timeout_ms, lasts_ms}
+ *   peer.watchdog   {begin, force, passed}        -> the same, of that node
  *
  * With `begin` the node's monitor feeds its watchdog for the last time. Without `begin` the node
  * only answers {boot, resets}: the id of the machine's present boot, and whether the test is under
  * way. By repeating that call a client sees when the node falls silent, and when it is back after
- * the reset. The node that the client calls passes the call on, and keeps nothing.
+ * the reset. With `passed` the client then gives the node its verdict, which the node records.
+ * The node that the client calls passes the call on, and keeps nothing.
  *
  * While several nodes are tested at the same time, a majority of the voters must go on running. So
  * a voter first notes that it is about to be reset; its answers show this note as `resets`. After
@@ -17,6 +18,7 @@
  * voters under test. The check needs neither a leader nor an entry in the log. The note lasts for
  * as long as the test; a daemon that is restarted in that time has lost it. Loop thread. */
 #include <assert.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,11 +30,13 @@
 #include "consensus/consensus.h"
 #include "net/msgpack.h"
 #include "node/calls/handlers.h"
+#include "node/config/config.h"
 #include "node/executor/executor.h"
 #include "node/fencing/fence.h"
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
 #include "node/server/server.h"
+#include "resources/os/watchdog_list.h"
 
 enum {
     BEGIN_MS = 10000,
@@ -244,10 +248,51 @@ static void begin(struct api *a, struct rpc_request *r, bool force)
     uv_timer_start(&asked->timer, on_timer, 0, DIAL_LOOK_MS);
 }
 
+struct verdict {
+    uv_work_t work;
+    const struct api *api;
+    struct rpc_request *request;
+    bool passed;
+    int error;
+};
+
+static void write_verdict(uv_work_t *work) /* In a thread of the pool. */
+{
+    struct verdict *v = work->data;
+
+    v->error = watchdog_note_test("", v->api->config.file->data_dir, v->passed) ? 0 : errno;
+}
+
+static void on_verdict_written(uv_work_t *work, int status)
+{
+    struct verdict *v = work->data;
+
+    (void)status;
+    if (v->error != 0)
+        rpc_reply_error(v->request, error_from_errno(v->error),
+                        "the node cannot write to its data directory");
+    else
+        reply_sign(v->api, v->request);
+    free(v);
+}
+
+static void record_verdict(const struct request *r)
+{
+    struct verdict *v = xmalloc(sizeof *v);
+
+    *v = (struct verdict){{.data = v}, r->api, r->rpc, value_is_true(r->params, "passed"), 0};
+    if (uv_queue_work(r->api->config.loop, &v->work, write_verdict, on_verdict_written) != 0)
+        abort(); /* uv_queue_work() fails only without a function to call. */
+}
+
 void serve_watchdog(const struct request *r)
 {
+    bool passed;
+
     if (value_is_true(r->params, "begin"))
         begin(r->api, r->rpc, value_is_true(r->params, "force"));
+    else if (value_get_bool(r->params, "passed", &passed))
+        record_verdict(r);
     else
         reply_sign(r->api, r->rpc);
 }
@@ -277,6 +322,7 @@ static void ask_there(const struct api *a, struct rpc_request *r, const struct n
                       const struct value *params)
 {
     bool begin = value_is_true(params, "begin"), down = n->state == NODE_DOWN;
+    bool passed, has_verdict = value_get_bool(params, "passed", &passed);
     struct rpc_conn *conn = peers_get(a->config.peers, n->id);
     struct bytes asked = BYTES_INIT;
     struct msgpack_sink m;
@@ -287,10 +333,12 @@ static void ask_there(const struct api *a, struct rpc_request *r, const struct n
         return;
     }
     msgpack_sink_init(&m, &asked);
-    sink_map(&m.sink, 2);
+    sink_map(&m.sink, 2U + has_verdict);
+    if (has_verdict) /* COMPAT(level 4): a former release refuses this. */
+        sink_kv_bool(&m.sink, "passed", passed);
     sink_kv_bool(&m.sink, "begin", begin);
     sink_kv_bool(&m.sink, "force", value_is_true(params, "force"));
-    rpc_call(conn, "peer.watchdog", &asked, begin ? BEGIN_MS : SIGN_MS, on_told, r);
+    rpc_call(conn, "peer.watchdog", &asked, begin || has_verdict ? BEGIN_MS : SIGN_MS, on_told, r);
     bytes_release(&asked);
 }
 

@@ -5,7 +5,15 @@
 #include "node/views/disk_verdict.h"
 
 /* Each matter has one item, which names all its resources, and explains the first. */
-enum matter { NO_GUARD, PAUSED_WATCHDOG, WAITS, UNTESTED, DIFFERS, MATTER_COUNT };
+enum matter {
+    NO_GUARD,
+    PAUSED_WATCHDOG,
+    WAITS,
+    UNTESTED,
+    UNTESTED_WATCHDOG,
+    DIFFERS,
+    MATTER_COUNT
+};
 
 struct affected {
     struct attention_names resources, nodes; /* `nodes`: of the first resource. */
@@ -23,7 +31,9 @@ static enum matter matter_of(const struct disk_verdict *d)
     if (d->loss == LOSS_WAITS && d->guard == DISK_GUARD_WAIT && !d->required &&
         d->node->state != NODE_DOWN && d->resource->group->fencing_resource == 0)
         return WAITS;
-    return d->untested ? UNTESTED : MATTER_COUNT;
+    if (!d->untested)
+        return MATTER_COUNT;
+    return d->guard == DISK_GUARD_WATCHDOG ? UNTESTED_WATCHDOG : UNTESTED;
 }
 
 static void affected_add(struct affected *all, const struct disk_verdict *d)
@@ -72,6 +82,11 @@ static const char *text_of(const struct finder *f, enum matter matter, const str
     if (matter == DIFFERS)
         return arena_printf(f->a, "resource%s %s would not use the same disk on all nodes (%s): %s",
                             s, names, w->reason, w->consequence);
+    if (matter == UNTESTED_WATCHDOG)
+        return arena_printf(f->a,
+                            "the watchdog that guards resource%s %s has not been tested on %s, and "
+                            "some watchdogs never reset their machine",
+                            s, names, attention_names_text(f, &all->nodes));
     if (matter == UNTESTED)
         return arena_printf(f->a,
                             "the reservation of resource%s %s has not been tested, and does not "
@@ -89,6 +104,7 @@ static void add_item(const struct finder *f, enum matter matter, const struct af
                                                 [PAUSED_WATCHDOG] = ATTENTION_DISK_UNGUARDED,
                                                 [WAITS] = ATTENTION_FAILOVER_WAITS,
                                                 [UNTESTED] = ATTENTION_DISK_UNTESTED,
+                                                [UNTESTED_WATCHDOG] = ATTENTION_DISK_UNTESTED,
                                                 [DIFFERS] = ATTENTION_DISK_DIFFERS};
     const char *nodes = attention_names_text(f, &all->nodes);
 
@@ -97,8 +113,9 @@ static void add_item(const struct finder *f, enum matter matter, const struct af
     else if (all->first.predicted)
         nodes = arena_printf(f->a, "%s takes it over and", nodes);
     const struct disk_words w = disk_verdict_words(f->facts->cluster, &all->first, nodes, f->a);
+    bool is_of_watchdog = matter == PAUSED_WATCHDOG || matter == UNTESTED_WATCHDOG;
     struct attention_item *item =
-        attention_add(f, kinds[matter], matter == PAUSED_WATCHDOG ? "watchdog" : NULL);
+        attention_add(f, kinds[matter], is_of_watchdog ? "watchdog" : NULL);
     item->names = all->resources;
     item->text = text_of(f, matter, all, &w);
     item->advice = w.remedy;

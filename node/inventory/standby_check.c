@@ -154,7 +154,15 @@ static void write_properties(const struct cluster *c, const struct resource *r, 
         sink_str(s, files.paths[i]);
 }
 
-enum { THOROUGH_PAIRS = 4 };
+static bool group_has_type(const struct group *g, const char *type, const char *other)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (name_equal(g->resources[i]->type, type) || name_equal(g->resources[i]->type, other))
+            return true;
+    return false;
+}
+
+enum { THOROUGH_PAIRS = 8 };
 
 static void write_thorough(const struct resource *r, uint32_t self, struct arena *a, struct sink *s)
 {
@@ -168,6 +176,13 @@ static void write_thorough(const struct resource *r, uint32_t self, struct arena
     sink_kv_bool(s, "has_providers",
                  r->provider_count > 0 || group_definition(r->group)->provider_count > 0);
     sink_kv_bool(s, "runs_here", standby_runs_on(r, self));
+    sink_kv_bool(s, "runs_elsewhere", r->state == RESOURCE_ONLINE && r->group->owner != self);
+    sink_kv_uint(s, "suspend_ms",
+                 r->lease_loss_action != LEASE_LOSS_STOP ? r->suspend_timeout_ms : 0);
+    sink_kv_bool(s, "has_guest",
+                 group_has_type(r->group, "Virtual Machine", "ocf:heartbeat:VirtualDomain"));
+    sink_kv_bool(s, "activates_volumes",
+                 group_has_type(r->group, "ocf:heartbeat:LVM-activate", "ocf:heartbeat:LVM"));
     copy_terms_write(&copy, s);
 }
 
@@ -240,7 +255,7 @@ static void on_done(int end, void *data)
 
     if (end == 0)
         copy_line(lack, standby_parse_guard(k->output, &disk));
-    if (lack[0] != '\0')
+    if (lack[0] != '\0' && lack[strcspn(lack, " =")] != '=') /* A doubt leaves the guard. */
         disk.guard = DISK_GUARD_UNKNOWN;
     copy_line(why, disk.guard != DISK_GUARD_UNKNOWN ? disk.why : lack);
     disk.why = why;

@@ -12,7 +12,7 @@ enum { SYNCS_PER_LEASE = 8 };
 
 struct machine {
     struct inspection *in;
-    struct probe *sync, *watchdog;
+    struct probe *sync, *watchdog, *sleep;
     bool has_watchdog;
     uint64_t elapsed_ms;
 };
@@ -25,6 +25,15 @@ static bool asks_for_watchdog(const struct config *file)
         self_fence_parse(file->self_fence, &how);
     return file->witness_host == 0 &&
            (how == SELF_FENCE_WATCHDOG || (how == SELF_FENCE_AUTO && file->watchdog != NULL));
+}
+
+static bool has_watchdog_guard(const struct cluster *c)
+{
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        for (unsigned i = 0; i < g->resource_count; i++)
+            if (g->resources[i]->disk.guard == DISK_GUARD_WATCHDOG)
+                return true;
+    return false;
 }
 
 static void *begin(struct inspection *in)
@@ -43,6 +52,9 @@ static void *begin(struct inspection *in)
     question.run = probe_watchdog;
     if (m->has_watchdog)
         m->watchdog = probe_start(&in->validator->probes, &question);
+    question.run = probe_sleep;
+    if (m->has_watchdog || (file->witness_host == 0 && has_watchdog_guard(inspection_state(in))))
+        m->sleep = probe_start(&in->validator->probes, &question);
     return m;
 }
 
@@ -51,7 +63,8 @@ static bool step(void *state, uint64_t elapsed_ms)
     struct machine *m = state;
 
     m->elapsed_ms = elapsed_ms;
-    return (probe_is_done(m->sync) && (!m->has_watchdog || probe_is_done(m->watchdog))) ||
+    return (probe_is_done(m->sync) && (!m->has_watchdog || probe_is_done(m->watchdog)) &&
+            (m->sleep == NULL || probe_is_done(m->sleep))) ||
            elapsed_ms > 2 * (uint64_t)m->in->config->file->timing.lease_ms;
 }
 
@@ -108,6 +121,19 @@ static void judge_watchdog(struct inspection *in, const struct probe *p)
     }
 }
 
+static void judge_sleep(struct inspection *in, const struct probe *p)
+{
+    const struct validation_finding f = {
+        "risky-setup", SEVERITY_NOTICE, in->node,
+        "node",        in->node,        .fix = "Run `systemctl mask sleep.target` there."};
+
+    if (probe_is_done(p) && p->fault[0] != '\0')
+        findings_add(&in->findings, f,
+                     "Node %s can be put to sleep, since %s. That stops its watchdog, so it could "
+                     "write beside its successor when it wakes.",
+                     in->node, p->fault);
+}
+
 static void end(void *state)
 {
     const struct machine *m = state;
@@ -115,6 +141,8 @@ static void end(void *state)
     judge_disk(m);
     if (m->has_watchdog)
         judge_watchdog(m->in, m->watchdog);
+    judge_sleep(m->in, m->sleep);
+    probe_abandon(m->sleep);
     probe_abandon(m->sync);
     probe_abandon(m->watchdog);
 }

@@ -68,6 +68,15 @@ static void add_lack(struct inspection *in, const struct resource *r, const char
         f.fix =
             arena_printf(in->a, "Install the program on %s, or correct CheckCommand.", in->node);
         verb = "could not run the CheckCommand of";
+    } else if (skip_prefix(&lack, STANDBY_RISK)) {
+        f.reason = "risky-setup";
+        f.fix = "Do that before the next failover.";
+        verb = "found a risk for";
+    } else if (skip_prefix(&lack, STANDBY_CAVEAT)) {
+        f.reason = "risky-setup";
+        f.severity = SEVERITY_NOTICE;
+        f.fix = "Do that if it applies to the resource.";
+        verb = "found a possible risk for";
     } else if (skip_prefix(&lack, STANDBY_PULLS)) {
         f.reason = "image-missing";
         f.fix = arena_printf(in->a, "Pull or load the image on %s.", in->node);

@@ -67,6 +67,12 @@ void probe_watchdog(struct probe *p)
         snprintf(p->fault, sizeof p->fault, "%s", list.why);
 }
 
+void probe_sleep(struct probe *p)
+{
+    if (watchdog_may_sleep(""))
+        snprintf(p->fault, sizeof p->fault, "sleep.target is not masked");
+}
+
 /* Returns 0 or an errno. */
 static int try_connect(const struct addrinfo *to, unsigned limit_ms)
 {

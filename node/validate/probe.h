@@ -32,6 +32,7 @@ struct probe {
 /* The values of `run`. */
 void probe_sync(struct probe *p);     /* The median time to sync a small write in `dir`. */
 void probe_watchdog(struct probe *p); /* Whether the node in `dir` could use `device`. */
+void probe_sleep(struct probe *p);    /* Whether the machine may sleep: that is the fault. */
 void probe_address(struct probe *p);  /* Resolve `address`; connect unless `limit_ms` is 0. */
 
 /* Start a copy of `question`. Returns NULL if there are too many threads. */

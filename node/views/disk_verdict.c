@@ -4,6 +4,7 @@
 
 #include "groupmgr/alternatives.h"
 #include "node/types/disk_settings.h"
+#include "resources/os/watchdog_list.h"
 
 /* Disks of a group whose waits count for its other disks. Each view of a resource visits them. */
 enum { SIBLINGS_MAX = 32 };
@@ -21,6 +22,8 @@ static void take_report(struct disk_verdict *d, enum disk_guard guard, uint32_t 
 {
     d->in_guest = (flags & DISK_FLAG_VIRTUAL) != 0;
     d->forgets = (flags & DISK_FLAG_FORGETS) != 0;
+    d->cannot_abort = (flags & DISK_FLAG_NO_ABORT) != 0;
+    d->untested = (flags & DISK_FLAG_UNTESTED) != 0;
     if (text == NULL || text[0] == '\0')
         return;
     if (guard == DISK_GUARD_RESERVATION)
@@ -176,7 +179,9 @@ struct disk_verdict disk_verdict_on(const struct disk_hosts *hosts, const struct
         compare_disk(hosts, position, &d);
     if (d.loss != LOSS_CANNOT_START)
         d.loss = loss_of(hosts, &d);
-    d.untested = d.loss == LOSS_FAILS_OVER && d.guard == DISK_GUARD_RESERVATION && d.in_guest &&
-                 r->disk.tested_ms == 0 && !disk_is_below(r);
+    if (d.guard != DISK_GUARD_WATCHDOG)
+        d.untested = d.guard == DISK_GUARD_RESERVATION && d.in_guest && r->disk.tested_ms == 0 &&
+                     !disk_is_below(r);
+    d.untested &= d.loss == LOSS_FAILS_OVER;
     return d;
 }

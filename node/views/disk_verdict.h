@@ -38,7 +38,8 @@ struct disk_verdict {
     bool predicted;     /* The verdict is about the next start on `node`. */
     bool in_guest;      /* `node` is known to be a virtual machine. */
     bool forgets;       /* The target loses reservations when it restarts. */
-    bool untested;      /* A reservation in a guest, and `disk test` has not passed. */
+    bool cannot_abort;  /* The target completes the writes that it had accepted before a take. */
+    bool untested;      /* A watchdog, or a reservation in a guest, has not passed its test. */
     bool failed_test;   /* A reservation counts as `wait`, because `disk test` has failed. */
     bool required;      /* FencingRequired applies to `node`. */
     const char *reason; /* The driver's; NULL: none. */

@@ -53,16 +53,21 @@ static const char *effect_of(const struct disk_verdict *d, struct arena *a)
     }
 }
 
-static const char *caveat_of(const struct disk_verdict *d)
+static const char *caveat_of(const struct disk_verdict *d, struct arena *a)
 {
+    static const char forgets[] = "the target forgets reservations when it restarts: the disk is "
+                                  "then unguarded until the next check fails the resource";
+    static const char completes[] = "the target cannot abort commands, so a write that it has "
+                                    "accepted from the former owner may complete after a failover";
+
     if (d->loss != LOSS_FAILS_OVER)
         return NULL;
     if (d->guard == DISK_GUARD_WATCHDOG)
         return "a watchdog does not stop writes that a storage path has delayed, and softdog does "
                "not reset a kernel that hangs";
-    return d->forgets ? "the target forgets reservations when it restarts: the disk is then "
-                        "unguarded until the next check fails the resource"
-                      : NULL;
+    if (d->forgets && d->cannot_abort)
+        return arena_printf(a, "%s; and %s", forgets, completes);
+    return d->forgets ? forgets : d->cannot_abort ? completes : NULL;
 }
 
 static void advise(struct disk_words *w, struct arena *a, const char *before, const char *command,
@@ -108,6 +113,11 @@ static void find_remedy(const struct cluster *c, const struct disk_verdict *d, s
     else if (d->loss == LOSS_UNKNOWN)
         advise(w, a, "check later with",
                arena_printf(a, "holdfast resource show %s", shell_operand(r->name).text), "");
+    else if (d->untested && d->guard == DISK_GUARD_WATCHDOG)
+        advise(
+            w, a, "drain the node, and let its watchdog reset it with",
+            arena_printf(a, "holdfast fence test %s --watchdog", shell_operand(d->node->name).text),
+            "");
     else if (d->untested)
         advise(w, a,
                arena_printf(a, "to prove that the disk distinguishes these virtual machines, %srun",
@@ -119,7 +129,7 @@ struct disk_words disk_verdict_words(const struct cluster *c, const struct disk_
                                      const char *nodes, struct arena *a)
 {
     const char *group = d->resource->group->name;
-    struct disk_words w = {.reason = reason_of(c, d, a), .caveat = caveat_of(d)};
+    struct disk_words w = {.reason = reason_of(c, d, a), .caveat = caveat_of(d, a)};
 
     if (d->node->state == NODE_DOWN && !d->predicted && d->guard == DISK_GUARD_WAIT) {
         w.consequence = arena_printf(

@@ -206,7 +206,8 @@ static bool check_disk(struct arbiter *a)
     if (clock_boot_ms() - a->checked_ms < CHECK_MS)
         return volume_is_open(&a->volume);
     a->checked_ms = clock_boot_ms();
-    if ((!volume_is_open(&a->volume) && !volume_find(&a->volume, a->setting.disk)) ||
+    if ((!volume_is_open(&a->volume) &&
+         !volume_find(&a->volume, a->setting.disk, a->setting.uuid)) ||
         !volume_has_uuid(&a->volume, a->setting.uuid)) {
         set_trouble(a, a->volume.why);
         volume_close(&a->volume);
@@ -244,6 +245,7 @@ static void compete(struct arbiter *a)
         arbitration_withdraw(&a->arbitration, &a->volume);
         return;
     }
+    a->arbitration.level = value_number(a->daemon.answer, "level");
     enum arbitration_result result =
         arbitration_compete(&a->arbitration, &a->volume, node, a->challenge_ms);
     if (result == ARBITRATION_WON)

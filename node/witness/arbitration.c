@@ -60,8 +60,7 @@ bool arbitration_read_holder(struct volume *v, uint64_t *ret)
     if (!volume_check(v, disk_read_holder(&v->disk, &holder)))
         return false;
     *ret = holder.key;
-    return holder.type == 0 ||
-           (holder.type == DISK_TYPE_EXCLUSIVE && disk_key_tag(holder.key) == DISK_TAG_WITNESS) ||
+    return holder.type == 0 || disk_key_tag(holder.key) == DISK_TAG_WITNESS ||
            volume_fail(v,
                        "%s is reserved by a resource or another program (key 0x%" PRIx64
                        "). If it is no longer used, see `holdfast disk release --help`",
@@ -77,17 +76,41 @@ static bool begin_challenge(struct arbitration *a, struct volume *v, uint32_t no
     return a->is_challenging;
 }
 
-static enum arbitration_result take(struct arbitration *a, struct volume *v)
+static enum disk_result become_holder(const struct arbitration *a, struct disk *d)
 {
     enum disk_result result = DISK_OK;
 
+    if (a->rival != 0 && a->rival != a->key)
+        result = disk_preempt(d, a->key, a->rival);
+    if (result == DISK_OK) /* After a preempt, this proves that this node holds the disk. */
+        result = disk_reserve(d, a->key);
+    /* This node held the disk already, but with the other type, or over another path. */
+    return result == DISK_CONFLICT && a->rival == a->key ? disk_renew(d, a->key) : result;
+}
+
+/* A hypervisor's path that was down may still have an older key of the former holder. A conflict
+ * means that a key is gone: the other one, or this node's, which arbitration_hold() then finds. */
+static enum disk_result remove_others(const struct arbitration *a, struct disk *d)
+{
+    struct disk_keys keys;
+    enum disk_result result = disk_read_keys(d, &keys);
+
+    for (unsigned i = 0; result == DISK_OK && i < keys.count; i++)
+        if (keys.keys[i] != a->key &&
+            (result = disk_preempt(d, a->key, keys.keys[i])) == DISK_CONFLICT)
+            result = DISK_OK;
+    return result;
+}
+
+static enum arbitration_result take(struct arbitration *a, struct volume *v)
+{
     a->is_challenging = false;
     a->challenged_ms = a->outranked_ms = 0;
     a->taken_ms = clock_boot_ms();
-    if (a->rival != 0 && a->rival != a->key)
-        result = disk_preempt(&v->disk, a->key, a->rival);
-    if (result == DISK_OK) /* After a preempt, this proves that this node holds the disk. */
-        result = disk_reserve(&v->disk, a->key);
+    v->disk.is_exclusive = a->level < ARBITRATION_REGISTRANTS_LEVEL;
+    enum disk_result result = become_holder(a, &v->disk);
+    if (result == DISK_OK && disk_type(&v->disk) == DISK_TYPE_REGISTRANTS)
+        result = remove_others(a, &v->disk);
     if (result == DISK_CONFLICT)
         return ARBITRATION_LOST;
     if (!volume_check(v, result))
@@ -119,7 +142,7 @@ enum arbitration_result arbitration_compete(struct arbitration *a, struct volume
 void arbitration_withdraw(struct arbitration *a, struct volume *v)
 {
     if (a->is_challenging)
-        (void)disk_unregister(&v->disk, a->key); /* A key that stays cannot write. */
+        (void)disk_unregister(&v->disk, a->key); /* A key that stays has no mount. */
     a->is_challenging = false;
 }
 

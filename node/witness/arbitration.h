@@ -6,7 +6,8 @@
  * clients can reach it. The holder stops defending against a challenger that outranks it for some
  * seconds. With equal ranks the holder stays, so the loss of a whole switch moves nothing.
  *
- * Invariant: a mount that has lost the disk never writes again. Only the holder can write; the
+ * Invariant: a mount that has lost the disk never writes again. Only a registered node can write;
+ * the winner removes all other keys before it mounts; the
  * reservation is never released; and a node registers only while it has no mount. Every later
  * command names the node's key, which the disk refuses once it is removed. So a node may pause
  * anywhere. tests/model/witness.pml has the model. */
@@ -16,8 +17,11 @@
 #include "node/witness/volume.h"
 
 enum { ARBITRATION_RANK_MAX = 15 };
+/* COMPAT(level 4): former releases never take a disk that is reserved as "registrants only". */
+enum { ARBITRATION_REGISTRANTS_LEVEL = 5 };
 
 struct arbitration {
+    uint64_t level; /* The cluster's functional level, set by the caller. */
     uint64_t key;
     bool is_challenging;
     uint64_t rival, since_ms; /* The challenged key, and since when. */

@@ -195,10 +195,11 @@ void witness_host_poll(struct witness_host *h, struct rpc_request *r, const stru
     bool is_contested = h->challenges || value_is_true(params, "challenged");
     unsigned rank = is_contested ? neighbour_watch_rank(h->config.neighbours) : 0;
     h->may_yield = value_is_true(params, "may_yield") && rank < NEIGHBOUR_RANK_MAX;
-    sink_map(&m.sink, 9 + is_contested);
+    sink_map(&m.sink, 10 + is_contested);
     if (is_contested)
         sink_kv_uint(&m.sink, "rank", rank);
     sink_kv_uint(&m.sink, "node", h->config.self);
+    sink_kv_uint(&m.sink, "level", cluster_level(state_of(h)));
     sink_kv_str(&m.sink, "version", version);
     sink_kv_bool(&m.sink, "quorum", quorum);
     sink_kv_bool(&m.sink, "stopping", h->stopping_ms != 0);

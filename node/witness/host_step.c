@@ -55,10 +55,11 @@ static void write_input(struct witness_host *h, const struct value *params)
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &h->input);
-    sink_map(&m.sink, 5);
+    sink_map(&m.sink, 6);
     sink_str(&m.sink, "params");
     sink_value(&m.sink, params);
     sink_kv_uint(&m.sink, "node", h->config.self);
+    sink_kv_uint(&m.sink, "level", cluster_level(c));
     sink_prefixes(c, &m.sink);
     sink_kv_str(&m.sink, "in_use", witness_setting_of(c, &setting) ? setting.disk : "");
     sink_kv_map(&m.sink, "devices", sink_devices(c, NULL));

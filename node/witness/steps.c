@@ -64,7 +64,7 @@ static bool open_disk(struct step *s)
 {
     if (geteuid() != 0)
         return volume_fail(&s->volume, "holdfastd must run as root to reserve and mount a disk");
-    return param(s, "disk")[0] != '\0' ? volume_find(&s->volume, param(s, "disk"))
+    return param(s, "disk")[0] != '\0' ? volume_find(&s->volume, param(s, "disk"), param(s, "uuid"))
                                        : volume_open(&s->volume, param(s, "device"));
 }
 
@@ -251,6 +251,7 @@ static bool dial(struct step *s)
 
 static enum arbitration_result compete(struct step *s, uint64_t wait_ms)
 {
+    s->arbitration.level = value_number(s->input, "level");
     return arbitration_compete(&s->arbitration, &s->volume,
                                (uint32_t)value_number(s->input, "node"), wait_ms);
 }
@@ -277,6 +278,8 @@ static bool is_locked_out(struct step *s)
 
     if (!open_to_change(s) || compete(s, UINT64_MAX) == ARBITRATION_FAILED)
         return false;
+    if (s->arbitration.level >= ARBITRATION_REGISTRANTS_LEVEL) /* A challenger could write. */
+        arbitration_withdraw(&s->arbitration, v);
     enum disk_result result = disk_try_write(&v->disk);
     arbitration_withdraw(&s->arbitration, v);
     if (result == DISK_OK)

@@ -4,7 +4,7 @@
  *   listen      accepts one connection on the witness's port        -> {address}
  *   dial        connects to `address`
  *   take        reserves the disk, and writes a block back          -> {forgets}
- *   locked-out  registers as a challenger does, and must fail to write
+ *   locked-out  challenges, and must fail to write
  *   format      makes the file system `uuid`, with the invitation `token`
  *   read        finds that file system
  *   release     clears the reservation, after a failed test

@@ -9,11 +9,15 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/log/log.h"
+#include "resources/disk/block.h"
+#include "resources/disk/rescan.h"
 
 enum { BLOCK_BYTES = 4096, CHUNK_BYTES = 64 << 10, MIB = 1 << 20 };
 
@@ -73,9 +77,23 @@ bool volume_open(struct volume *v, const char *path)
     return volume_check(v, disk_open(&v->disk, path)) && finish_open(v);
 }
 
-bool volume_find(struct volume *v, const char *id)
+/* tgt derives a WWID from the numbers of target and LUN, so the disks of two servers may share it.
+ */
+bool volume_find(struct volume *v, const char *id, const char *uuid)
 {
-    return volume_check(v, disk_open_id(&v->disk, id)) && finish_open(v);
+    unsigned count = 0;
+
+    for (; disk_open_id(&v->disk, id, count) == DISK_OK; count++) {
+        if (uuid[0] != '\0' && finish_open(v) && volume_has_uuid(v, uuid))
+            return true;
+        volume_close(v);
+    }
+    if (count > 1)
+        return volume_fail(v,
+                           "%u disks of this node have the WWID %s. Give each LUN its own, or "
+                           "leave only one path to the witness disk",
+                           count, id);
+    return volume_check(v, disk_open_id(&v->disk, id, 0)) && finish_open(v);
 }
 
 void volume_close(struct volume *v)
@@ -211,9 +229,24 @@ bool volume_format(struct volume *v, const char *uuid)
 
 /* -------------------------------------------------------------------- mounting */
 
+static bool rescan(struct volume *v)
+{
+    struct arena a = {0};
+    struct stat s;
+
+    if (fstat(v->fd, &s) != 0)
+        return fail_to(v, "rescan");
+    struct rescan r = rescan_disk(block_directory(s.st_rdev, &a), &a);
+    bool done = r.fault == NULL || volume_fail(v, "%s", r.fault);
+    if (r.warning != NULL)
+        log_warn("witness", "%s", r.warning);
+    arena_release(&a);
+    return done;
+}
+
 bool volume_mount(struct volume *v)
 {
-    if (!volume_is_unused(v))
+    if (!rescan(v) || !volume_is_unused(v))
         return false;
     forget_errors(v);
     /* The witness will vouch for what it reads, even for writes that the former host never synced.

@@ -30,9 +30,10 @@ bool volume_fail(struct volume *v, const char *format, ...) __attribute__((forma
 /* Return whether a function of resources/disk has succeeded. */
 bool volume_check(struct volume *v, enum disk_result result);
 
-/* Open the disk by its path, or by its identity. Both refuse a disk that cannot be a witness. */
+/* Open the disk by its path, or by its WWID. Both refuse a disk that cannot be a witness. Of
+ * several disks with that WWID, only the one with the file system `uuid` will do. */
 bool volume_open(struct volume *v, const char *path);
-bool volume_find(struct volume *v, const char *id);
+bool volume_find(struct volume *v, const char *id, const char *uuid);
 /* Also unmounts. The reservation stays. */
 void volume_close(struct volume *v);
 

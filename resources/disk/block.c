@@ -37,14 +37,31 @@ const char **block_list(const char *directory, const char *name, struct arena *a
     return paths;
 }
 
+bool block_is_mapping(const char *directory, const char *prefix, struct arena *a)
+{
+    return strncmp(block_attribute(directory, "dm/uuid", a), prefix, strlen(prefix)) == 0;
+}
+
+uint64_t block_sectors(const char *directory, struct arena *a)
+{
+    return strtoull(block_attribute(directory, "size", a), NULL, 10);
+}
+
+bool block_flushes(const char *directory, struct arena *a)
+{
+    if (block_attribute(directory, "partition", a)[0] != '\0')
+        directory = arena_printf(a, "%s/..", directory);
+    return strcmp(block_attribute(directory, "queue/write_cache", a), "write back") == 0;
+}
+
 const char **block_logical_volumes(dev_t device, struct arena *a)
 {
     const char *stacked[STACKED_MAX] = {block_directory(device, a)};
-    const char **names = arena_alloc(a, (STACKED_MAX + 1) * sizeof *names), **next = names;
+    const char **found = arena_alloc(a, (STACKED_MAX + 1) * sizeof *found), **next = found;
 
     for (size_t i = 0, count = 1; i < count; i++) {
-        if (strncmp(block_attribute(stacked[i], "dm/uuid", a), "LVM-", 4) == 0) {
-            *next++ = block_attribute(stacked[i], "dm/name", a);
+        if (block_is_mapping(stacked[i], "LVM-", a)) {
+            *next++ = block_directory(block_number(stacked[i], a), a);
             continue;
         }
         /* Below other drivers, such as DRBD, a volume belongs to this node alone. */
@@ -54,7 +71,7 @@ const char **block_logical_volumes(dev_t device, struct arena *a)
              *below != NULL && count < STACKED_MAX; below++)
             stacked[count++] = *below;
     }
-    return names;
+    return found;
 }
 
 /* LVM reserves these parts of a name for the legs. */
@@ -113,7 +130,7 @@ const char *block_node(const char *directory, struct arena *a)
 bool block_is_partition(const char *directory, struct arena *a)
 {
     return block_attribute(directory, "partition", a)[0] != '\0' ||
-           strncmp(block_attribute(directory, "dm/uuid", a), "part", 4) == 0;
+           block_is_mapping(directory, "part", a);
 }
 
 /* Append `directory` to a list with NULL after the last, unless it is there. */
@@ -154,7 +171,7 @@ static void add_disks(const char ***disks, const char *directory, struct arena *
 {
     const char **below = block_list(directory, "slaves", a);
     bool is_layer = block_attribute(directory, "dm/name", a)[0] != '\0'
-                        ? strncmp(block_attribute(directory, "dm/uuid", a), "mpath-", 6) != 0
+                        ? !block_is_mapping(directory, "mpath-", a)
                         : block_attribute(directory, "md/level", a)[0] != '\0';
 
     if (block_attribute(directory, "partition", a)[0] != '\0')
@@ -193,7 +210,7 @@ bool block_is_stacked(const char *directory, struct arena *a)
 {
     return major(block_number(directory, a)) == DRBD_MAJOR ||
            (*block_list(directory, "slaves", a) != NULL &&
-            strncmp(block_attribute(directory, "dm/uuid", a), "mpath-", 6) != 0);
+            !block_is_mapping(directory, "mpath-", a));
 }
 
 /* If the kernel knows a WWID of the same form, it has chosen the same designator, or the SCSI name

@@ -12,8 +12,12 @@ const char *block_directory(dev_t device, struct arena *a);
 const char *block_attribute(const char *directory, const char *name, struct arena *a);
 /* List the paths in the subdirectory `name`, such as "slaves" or "holders"; NULL after the last. */
 const char **block_list(const char *directory, const char *name, struct arena *a);
-/* List the names of the topmost logical volumes of LVM that the device is, or lies on, as in
- * /dev/mapper; NULL after the last. */
+/* Return whether device-mapper has the device with a UUID that begins so, such as "CRYPT-". */
+bool block_is_mapping(const char *directory, const char *prefix, struct arena *a);
+uint64_t block_sectors(const char *directory, struct arena *a); /* Of 512 bytes. */
+/* Return whether the kernel knows of a write cache. Otherwise it drops the device's flushes. */
+bool block_flushes(const char *directory, struct arena *a);
+/* List the topmost logical volumes of LVM that the device is, or lies on; NULL after the last. */
 const char **block_logical_volumes(dev_t device, struct arena *a);
 /* Return whether the device is a RAID or mirror volume of LVM, or lies on one. */
 bool block_is_on_lvm_raid(const char *directory, struct arena *a);

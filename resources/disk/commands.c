@@ -21,10 +21,17 @@ enum disk_result disk_fail(struct disk *d, enum disk_result result, const char *
 const char *disk_action_name(enum disk_action action)
 {
     static const char *const names[] = {
-        [DISK_REPLACE_KEY] = "update a key",         [DISK_RESERVE] = "reserve the disk",
-        [DISK_CLEAR] = "clear the reservation",      [DISK_PREEMPT] = "preempt a key",
-        [DISK_PREEMPT_ABORT] = "preempt a key",      [DISK_REGISTER] = "register a key",
-        [DISK_READ_HOLDER] = "read the reservation", [DISK_READ_KEYS] = "read the keys",
+        [DISK_REPLACE_KEY] = "update a key",
+        [DISK_RESERVE] = "reserve the disk",
+        [DISK_CLEAR] = "clear the reservation",
+        [DISK_PREEMPT] = "preempt a key",
+        [DISK_PREEMPT_ABORT] = "preempt a key",
+        [DISK_REGISTER] = "register a key",
+        [DISK_READ_HOLDER] = "read the reservation",
+        [DISK_READ_KEYS] = "read the keys",
+        [DISK_EMPTY_WRITE] = "write",
+        [DISK_FLUSH] = "flush its cache",
+        [DISK_READ_SIZE] = "read its size",
     };
 
     return names[action];
@@ -40,8 +47,10 @@ bool disk_keys_have(const struct disk_keys *keys, uint64_t key)
 
 bool disk_keys_add(struct disk_keys *keys, uint64_t key)
 {
-    if (disk_keys_have(keys, key))
+    if (disk_keys_have(keys, key)) {
+        keys->has_repeats = true;
         return true;
+    }
     if (keys->count == DISK_KEYS_MAX)
         return false;
     keys->keys[keys->count++] = key;
@@ -94,6 +103,7 @@ enum disk_result disk_read_holder(struct disk *d, struct disk_holder *ret)
 
 enum disk_result disk_read_keys(struct disk *d, struct disk_keys *ret)
 {
+    ret->has_repeats = false;
     return send_any(d, (struct disk_command){.action = DISK_READ_KEYS, .keys = ret});
 }
 
@@ -157,6 +167,27 @@ enum disk_result disk_preempt(struct disk *d, uint64_t key, uint64_t victim)
     }
     command.action = DISK_PREEMPT;
     return send_any(d, command);
+}
+
+/* The preempt unregisters all paths but one. On a map, the registration also tells multipathd that
+ * the key is valid: version 0.14 gives up on a key whose count has fallen. */
+enum disk_result disk_renew(struct disk *d, uint64_t key)
+{
+    enum disk_result result = disk_preempt(d, key, key);
+
+    return result == DISK_OK && disk_type(d) == DISK_TYPE_REGISTRANTS ? disk_register(d, key)
+                                                                      : result;
+}
+
+enum disk_result disk_probe_write(struct disk *d, bool flushes)
+{
+    const struct disk_command write = {.action = DISK_EMPTY_WRITE}, flush = {.action = DISK_FLUSH};
+
+    for (unsigned path = 0, count = d->nvme ? 0 : find_paths(d); path < count; path++)
+        if (d->transport->send(d, path, &write) == DISK_CONFLICT ||
+            (flushes && d->transport->send(d, path, &flush) == DISK_CONFLICT))
+            return DISK_CONFLICT;
+    return DISK_OK;
 }
 
 enum disk_result disk_clear(struct disk *d, uint64_t key)

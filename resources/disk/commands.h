@@ -1,7 +1,9 @@
 /* The single commands of persistent reservations. They check no invariant; reservation.h does.
  *
- * A disk with one path gets the type "write exclusive": only the holder writes. A multipath map
- * gets "write exclusive, registrants only": every registered path of ANY node writes. */
+ * A SCSI disk gets the type "write exclusive, registrants only": every registered path of ANY node
+ * writes. What looks like one path may be several of a hypervisor, which registers them all.
+ * "Write exclusive" lets only the holder write. It is for NVMe, where the holder is a whole host,
+ * and for a single path that cannot or must not have the other type. */
 #ifndef HOLDFAST_RESOURCES_DISK_COMMANDS_H
 #define HOLDFAST_RESOURCES_DISK_COMMANDS_H
 
@@ -17,12 +19,14 @@ struct disk_holder {
 
 struct disk_keys {
     unsigned count;
+    bool has_repeats;             /* Several paths have the same key. */
     uint64_t keys[DISK_KEYS_MAX]; /* Each key once, however many paths have registered it. */
 };
 
 static inline unsigned disk_type(const struct disk *d)
 {
-    return d->multipath ? DISK_TYPE_REGISTRANTS : DISK_TYPE_EXCLUSIVE;
+    return d->multipath || (d->offers_registrants && !d->is_exclusive) ? DISK_TYPE_REGISTRANTS
+                                                                       : DISK_TYPE_EXCLUSIVE;
 }
 
 enum disk_result disk_read_holder(struct disk *d, struct disk_holder *ret);
@@ -41,6 +45,13 @@ enum disk_result disk_reserve(struct disk *d, uint64_t key);
 /* Remove the registrations of `victim`, and abort its commands unless `cannot_abort` gets set. This
  * node becomes the holder only if `victim` was: read the holder afterwards. */
 enum disk_result disk_preempt(struct disk *d, uint64_t key, uint64_t victim);
+/* Preempt this node's own key, and register it again. That changes the type in one step, and
+ * removes the node's former sessions. Like any registration, it is only for a node that has no
+ * mount. */
+enum disk_result disk_renew(struct disk *d, uint64_t key);
+/* Ask each path whether it would accept a write, and write nothing. DISK_CONFLICT: one would not.
+ * QEMU answers an empty write itself, so `flushes` adds a flush, which it passes on. */
+enum disk_result disk_probe_write(struct disk *d, bool flushes);
 /* Remove the reservation and all registrations. This node must be registered with `key`. */
 enum disk_result disk_clear(struct disk *d, uint64_t key);
 

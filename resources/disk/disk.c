@@ -58,9 +58,9 @@ static unsigned find_paths(struct disk *d)
     if (!d->multipath)
         return 1;
     arena_release(&v->arena);
-    v->paths = multipath_paths(block_directory(v->number, &v->arena), &v->arena);
-    while (v->paths[count] != NULL)
-        count++;
+    v->paths = multipath_working(block_directory(v->number, &v->arena), &v->arena);
+    for (; v->paths[count] != NULL; count++)
+        v->paths[count] = block_node(v->paths[count], &v->arena);
     return count;
 }
 
@@ -172,7 +172,7 @@ enum disk_result disk_open(struct disk *d, const char *path)
 }
 
 /* Any disk may hang, so ask only those that may be the one. */
-enum disk_result disk_open_id(struct disk *d, const char *id)
+enum disk_result disk_open_id(struct disk *d, const char *id, unsigned skip)
 {
     struct arena a = {0};
     bool found = false;
@@ -181,7 +181,7 @@ enum disk_result disk_open_id(struct disk *d, const char *id)
     for (const char **one = block_list("/sys", "block", &a); *one != NULL && *id != '\0' && !found;
          one++) {
         found = block_may_have_id(*one, id, &a) && disk_open(d, block_node(*one, &a)) == DISK_OK &&
-                strcmp(d->id, id) == 0;
+                strcmp(d->id, id) == 0 && skip-- == 0;
         if (!found)
             disk_close(d);
     }
@@ -208,7 +208,10 @@ void disk_close(struct disk *d)
 
 enum disk_result disk_check_setup(struct disk *d)
 {
-    return d->multipath ? multipath_check_setup(d) : DISK_OK;
+    struct device *v = d->data;
+
+    return d->multipath ? multipath_check_setup(d, block_directory(v->number, &v->arena), &v->arena)
+                        : DISK_OK;
 }
 
 /* It takes a real block: qemu acknowledges a write of no blocks without asking the disk. */

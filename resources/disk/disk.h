@@ -34,6 +34,8 @@ struct disk {
     bool nvme;         /* Linux's NVMe target ignores it if the holder preempts another key. */
     bool persists;     /* Reservations survive a restart of the target. Final after a take. */
     bool cannot_abort; /* A preempt had to leave the victim's outstanding commands running. */
+    bool offers_registrants; /* It takes the type "registrants only" of commands.h. */
+    bool is_exclusive;       /* A single path is to get "write exclusive" nevertheless. */
     char error[DISK_ERROR_BYTES];
     const char *node; /* This node, for commands in `error`. The caller may set it after opening. */
 
@@ -45,8 +47,9 @@ struct disk {
  * reservations. Changes nothing on the disk. Files, volumes and other partitions are
  * DISK_UNSUPPORTED: block_disks() finds the disks below them. One path of a map is DISK_INVALID. */
 enum disk_result disk_open(struct disk *d, const char *path);
-/* Open the disk that has this WWID. DISK_UNAVAILABLE: this node does not see it. */
-enum disk_result disk_open_id(struct disk *d, const char *id);
+/* Open a disk that has this WWID, after passing over `skip` such disks: the LUNs of two servers may
+ * have the same. DISK_UNAVAILABLE: this node sees no more. */
+enum disk_result disk_open_id(struct disk *d, const char *id, unsigned skip);
 /* Leaves the reservation and the public fields. Harmless if `d` is zeroed or failed to open. */
 void disk_close(struct disk *d);
 

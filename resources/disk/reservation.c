@@ -65,13 +65,15 @@ static enum disk_result may_take(struct disk *d, uint64_t key, struct disk_holde
                          "DiskFencing=wait",
                          d->path);
     enum disk_result result = read_holder(d, key, holder);
-    if (result != DISK_OK || !d->multipath)
+    if (result != DISK_OK || disk_type(d) != DISK_TYPE_REGISTRANTS)
         return result;
     /* Our reservation would let a foreign registrant write, and we must not remove its key. */
     result = disk_read_keys(d, &keys);
-    for (unsigned i = 0; result == DISK_OK && i < keys.count; i++)
-        if (is_foreign(keys.keys[i], key))
-            result = refuse_foreign(d, "registered", keys.keys[i]);
+    for (unsigned i = 0; result == DISK_OK && i < keys.count; i++) {
+        if (is_foreign(keys.keys[i], key) && d->multipath)
+            return refuse_foreign(d, "registered", keys.keys[i]);
+        d->is_exclusive |= is_foreign(keys.keys[i], key);
+    }
     return result;
 }
 
@@ -84,31 +86,39 @@ enum disk_result disk_may_take(struct disk *d, uint64_t key)
 
 /* Preempting the holder is not enough: a path that was down when its node changed keys still has
  * the older key, and can write under "registrants only". Higher keys belong to a successor. */
-static enum disk_result remove_former_owners(struct disk *d, uint64_t key)
+static enum disk_result remove_former_owners(struct disk *d, uint64_t key, uint64_t spared)
 {
     struct disk_keys keys;
     enum disk_result result = disk_read_keys(d, &keys);
 
     for (unsigned i = 0; result == DISK_OK && i < keys.count; i++)
-        if (!is_foreign(keys.keys[i], key) && keys.keys[i] < key)
+        if (!is_foreign(keys.keys[i], key) && keys.keys[i] < key && keys.keys[i] != spared)
             result = disk_preempt(d, key, keys.keys[i]);
     return result;
 }
 
 /* Reading `key` as the holder does not prove that this node can write: the registration may belong
- * to a session that is gone. Neither command registers a path that is not registered. */
-static enum disk_result prove_access(struct disk *d, uint64_t key)
+ * to a session that is gone. Neither command registers a path that is not registered. RESERVE
+ * would prove only the holder's path, whereas a hypervisor passes REGISTER to all its paths. */
+static enum disk_result prove_access(struct disk *d, uint64_t key, struct disk_holder holder)
 {
-    return d->multipath ? disk_replace_key(d, key, key) : disk_reserve(d, key);
+    if (d->multipath || holder.type == DISK_TYPE_REGISTRANTS)
+        return disk_replace_key(d, key, key);
+    d->is_exclusive = true;
+    return disk_reserve(d, key);
 }
 
 /* Complete a take. DISK_CONFLICT: this node does not hold the disk yet. */
 static enum disk_result confirm(struct disk *d, uint64_t key, struct disk_holder holder)
 {
-    if (holder.key != key || holder.type != disk_type(d))
+    /* A target may keep "write exclusive", which is as safe, and works on a true single path. */
+    bool is_safe =
+        holder.type == disk_type(d) || (holder.type == DISK_TYPE_EXCLUSIVE && !d->multipath);
+
+    if (holder.key != key || !is_safe)
         return DISK_CONFLICT;
-    enum disk_result result = prove_access(d, key);
-    return result == DISK_OK ? remove_former_owners(d, key) : result;
+    enum disk_result result = prove_access(d, key, holder);
+    return result == DISK_OK ? remove_former_owners(d, key, 0) : result;
 }
 
 /* Register, and try once to become the holder. `holder` is read again at the end. */
@@ -118,6 +128,9 @@ static enum disk_result acquire(struct disk *d, uint64_t key, struct disk_holder
 
     if (result == DISK_OK)
         result = read_holder(d, key, holder);
+    /* The keys that "write exclusive" keeps from writing must be gone before the type changes. */
+    if (result == DISK_OK && holder->type == DISK_TYPE_EXCLUSIVE && disk_type(d) != holder->type)
+        result = remove_former_owners(d, key, holder->key);
     if (result != DISK_OK)
         return result;
     /* Preempting our own key would remove the registrations of our other paths. */
@@ -125,21 +138,28 @@ static enum disk_result acquire(struct disk *d, uint64_t key, struct disk_holder
         return DISK_OK;
     result = holder->type == 0 || holder->key == key ? disk_reserve(d, key) : DISK_CONFLICT;
     if (result == DISK_CONFLICT && holder->type != 0)
-        result = disk_preempt(d, key, holder->key);
+        result = holder->key == key ? disk_renew(d, key) : disk_preempt(d, key, holder->key);
     return result == DISK_OK || result == DISK_CONFLICT ? read_holder(d, key, holder) : result;
+}
+
+/* A key that appears twice shows the paths of a hypervisor. */
+static bool has_several_paths(struct disk *d)
+{
+    struct disk_keys keys;
+
+    return d->multipath || disk_read_keys(d, &keys) != DISK_OK || keys.has_repeats;
 }
 
 /* LIO has one flag "registered" for each initiator name. Removing the key of an old session clears
  * it, so that a path is registered and yet cannot write. Only a new registration sets the flag. */
 static enum disk_result renew_lio_paths(struct disk *d, uint64_t key, struct disk_holder *holder)
 {
-    if (!d->multipath || strncmp(d->id, LIO_WWID, strlen(LIO_WWID)) != 0)
+    if (holder->type != DISK_TYPE_REGISTRANTS || strncmp(d->id, LIO_WWID, strlen(LIO_WWID)) != 0 ||
+        !has_several_paths(d))
         return DISK_OK;
-    enum disk_result result = disk_preempt(d, key, key); /* Unregisters all paths but one. */
-    if (result != DISK_OK)
-        return result;
-    disk_replace_key(d, 0, key); /* That one path conflicts; confirm() checks them all. */
-    result = read_holder(d, key, holder);
+    enum disk_result result = disk_renew(d, key);
+    if (result == DISK_OK)
+        result = read_holder(d, key, holder);
     return result == DISK_OK ? confirm(d, key, *holder) : result;
 }
 
@@ -159,7 +179,7 @@ enum disk_result disk_take(struct disk *d, uint64_t key, uint64_t *ret_former)
 
     if (result != DISK_OK)
         return result;
-    result = confirm(d, key, holder);
+    result = holder.type == disk_type(d) ? confirm(d, key, holder) : DISK_CONFLICT;
     for (unsigned round = 0; result == DISK_CONFLICT && round < ROUNDS_MAX; round++) {
         /* If a successor has caused the conflict, do not register again. */
         result = holder.key == key ? read_holder(d, key, &holder) : DISK_OK;
@@ -183,32 +203,42 @@ enum disk_result disk_take(struct disk *d, uint64_t key, uint64_t *ret_former)
     return result;
 }
 
-enum disk_result disk_check(struct disk *d, uint64_t key)
+static enum disk_result check(struct disk *d, uint64_t key, struct disk_holder *holder)
 {
-    struct disk_holder holder;
-    enum disk_result result = read_holder(d, key, &holder);
+    enum disk_result result = read_holder(d, key, holder);
 
     if (result != DISK_OK)
         return result;
-    if (holder.type == 0 || holder.key != key)
+    if (holder->type == 0 || holder->key != key)
         return disk_fail(d, DISK_CONFLICT,
                          "%s has lost this node's reservation: the target has restarted, or the "
                          "reservation was cleared. The next start takes the disk again",
                          d->path);
-    if (holder.type != DISK_TYPE_REGISTRANTS)
+    if (holder->type != DISK_TYPE_REGISTRANTS)
         return DISK_OK;
     /* A former owner that withdraws its key meanwhile causes a conflict, too. */
-    result = remove_former_owners(d, key);
+    result = remove_former_owners(d, key, 0);
     return result == DISK_CONFLICT ? DISK_OK : result;
 }
 
-enum disk_result disk_verify(struct disk *d, uint64_t key)
+enum disk_result disk_check(struct disk *d, uint64_t key)
 {
-    enum disk_result result = disk_check(d, key);
+    struct disk_holder holder;
+
+    return check(d, key, &holder);
+}
+
+enum disk_result disk_verify(struct disk *d, uint64_t key, bool thorough)
+{
+    struct disk_holder holder;
+    enum disk_result result = check(d, key, &holder);
 
     if (result != DISK_OK)
         return result;
-    result = prove_access(d, key);
+    /* LIO and tgt answer a repeated RESERVE from memory, but may write a REGISTER to a file. */
+    if (!thorough && holder.type == DISK_TYPE_REGISTRANTS && disk_reserve(d, key) == DISK_OK)
+        return DISK_OK;
+    result = prove_access(d, key, holder);
     if (result != DISK_CONFLICT)
         return result;
     return disk_fail(

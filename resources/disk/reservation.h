@@ -7,7 +7,7 @@
  * - take the disk before it reads what it will rely on, and before it writes;
  * - leave the reservation when the resource stops, or a paused node would find an open disk;
  * - never call disk_take() while this node has the disk mounted or has unwritten data for it. If
- *   the holder uses multipath, the registration alone would let those writes through.
+ *   the type is "registrants only", the registration alone would let those writes through.
  *
  * multipathd breaks the last rule if it is paused between finding its key and registering a path
  * that has returned. The holder's next disk_check() removes that registration.
@@ -38,14 +38,16 @@ static inline uint64_t disk_key_token(uint64_t key)
 /* Predict whether the keys on the disk allow disk_take(). Only reads. */
 enum disk_result disk_may_take(struct disk *d, uint64_t key);
 /* Take the disk; call disk_check_setup() first. If this node holds the disk with `key` already,
- * nothing is registered. `ret_former`, unless NULL, gets the key that held it before, or 0. After a
+ * nothing is registered unless the type changes. The disk is reserved all the while.
+ * `ret_former`, unless NULL, gets the key that held it before, or 0. After a
  * failure the node may be the holder, but must not use the disk. */
 enum disk_result disk_take(struct disk *d, uint64_t key, uint64_t *ret_former);
 /* Check that `key` holds the disk: the quick check. DISK_CONFLICT, DISK_SUPERSEDED and DISK_FOREIGN
  * mean that the disk is lost; other failures do not. Never registers. */
 enum disk_result disk_check(struct disk *d, uint64_t key);
-/* Like disk_check(), and prove that each working path may write: the thorough check. */
-enum disk_result disk_verify(struct disk *d, uint64_t key);
+/* Like disk_check(), and prove that this node is registered: if `thorough`, on each working path.
+ */
+enum disk_result disk_verify(struct disk *d, uint64_t key, bool thorough);
 /* Remove the reservation and all keys, whoever owns them, provided that `holder` (0: no key) still
  * holds the disk. DISK_CONFLICT: a node has taken the disk since the caller read `holder`. */
 enum disk_result disk_release(struct disk *d, uint64_t holder);

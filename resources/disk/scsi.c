@@ -10,7 +10,8 @@
 #include "resources/disk/private.h"
 #include "resources/disk/replies.h"
 
-enum { INQUIRY = 0x12, RESERVE_IN = 0x5e, RESERVE_OUT = 0x5f };
+enum { INQUIRY = 0x12, READ_CAPACITY = 0x25, WRITE = 0x2a, SYNCHRONIZE_CACHE = 0x35 };
+enum { RESERVE_IN = 0x5e, RESERVE_OUT = 0x5f };
 enum { READ_KEYS, READ_RESERVATION, REPORT_CAPABILITIES };
 enum { GOOD = 0, BUSY = 8, RESERVATION_CONFLICT = 0x18, TASK_SET_FULL = 0x28, TASK_ABORTED = 0x40 };
 enum { RECOVERED = 1, NOT_READY, ILLEGAL_REQUEST = 5, UNIT_ATTENTION, DATA_PROTECT, ABORTED = 11 };
@@ -20,7 +21,7 @@ enum {
     CODE_NO_SUCH_UNIT = 0x25,
     CODE_NO_RESOURCES = 0x55
 };
-enum { BECOMING_READY = 1, CHANGING_ACCESS_STATE = 10 };
+enum { BECOMING_READY = 1, POOL_IS_FULL = 7, CHANGING_ACCESS_STATE = 10 };
 /* The kernel's DID_* codes. Those from HOST_SOFT_ERROR to HOST_DISRUPTED ask for a retry. */
 enum { HOST_BUSY = 2, HOST_TIMEOUT, HOST_RESET = 8, HOST_SOFT_ERROR = 11, HOST_DISRUPTED = 14 };
 enum { RETRIES_MAX = 20, RETRY_MS = 50, ATTENTIONS_MAX = 256 };
@@ -55,7 +56,8 @@ static enum disk_result explain_sense(struct disk *d, const struct request *r,
             "The target has no space for more keys. Remove old ones with `holdfast disk release`";
     else if (sense.code == CODE_COMMUNICATION && r->cdb[0] == RESERVE_OUT)
         advice = "Check the target's log. A Linux target needs the directory /etc/target/pr or "
-                 "/var/target/pr";
+                 "/var/target/pr. Below qemu-pr-helper, check `reservation_key file` in the "
+                 "hypervisor's multipath.conf";
     else if (sense.key == DATA_PROTECT)
         advice = "Give this node write access to the LUN";
     else if (sense.key == ABORTED)
@@ -74,7 +76,19 @@ static enum disk_result explain_sense(struct disk *d, const struct request *r,
 static enum disk_result conclude(struct disk *d, struct request *r, const sg_io_hdr_t *io,
                                  struct scsi_sense sense)
 {
+    bool writes = r->cdb[0] == WRITE || r->cdb[0] == SYNCHRONIZE_CACHE;
+
+    if (writes && sense.key == DATA_PROTECT && sense.qualifier != POOL_IS_FULL)
+        return disk_fail(d, DISK_CONFLICT,
+                         "%s refuses this node's writes: it is write-protected. Give this node "
+                         "write access to the LUN",
+                         d->path);
     /* Older kernels set a host status beside a conflict, so the SCSI status comes first. */
+    if (writes && io->status == RESERVATION_CONFLICT)
+        return disk_fail(d, DISK_CONFLICT,
+                         "%s refuses this node's writes: reservation conflict. Check that no other "
+                         "program reserves the disk, and that a hypervisor registers all its paths",
+                         d->path);
     if (io->status == RESERVATION_CONFLICT && r->cdb[0] == RESERVE_OUT)
         return disk_fail(d, DISK_CONFLICT, "%s refused the command to %s: reservation conflict",
                          d->path, r->what);
@@ -100,12 +114,14 @@ static enum disk_result conclude(struct disk *d, struct request *r, const sg_io_
 
 static enum disk_result execute(struct disk *d, int fd, struct request *r)
 {
+    int direction = r->cdb[0] == RESERVE_OUT ? SG_DXFER_TO_DEV : SG_DXFER_FROM_DEV;
+
     for (unsigned retries = 0, attentions = 0;;) {
         uint8_t sense_data[64] = {0};
         struct scsi_sense sense = {0};
         sg_io_hdr_t io = {
             .interface_id = 'S',
-            .dxfer_direction = r->cdb[0] == RESERVE_OUT ? SG_DXFER_TO_DEV : SG_DXFER_FROM_DEV,
+            .dxfer_direction = r->len > 0 ? direction : SG_DXFER_NONE,
             .cmd_len = r->cdb[0] == INQUIRY ? 6 : 10,
             .cmdp = r->cdb,
             .dxfer_len = (unsigned)r->len,
@@ -154,6 +170,18 @@ static enum disk_result read_state(struct disk *d, int fd, const struct disk_com
                      d->path, r.what);
 }
 
+static enum disk_result ask(struct disk *d, int fd, enum disk_action action)
+{
+    uint8_t size[8];
+    struct request r = {.what = disk_action_name(action), .cdb = {WRITE}}; /* Of no blocks. */
+
+    if (action == DISK_FLUSH)
+        r = (struct request){.what = r.what, .cdb = {SYNCHRONIZE_CACHE, [8] = 1}}; /* One block. */
+    if (action == DISK_READ_SIZE)
+        r = (struct request){r.what, {READ_CAPACITY}, size, sizeof size};
+    return execute(d, fd, &r);
+}
+
 enum disk_result scsi_send(struct disk *d, int fd, const struct disk_command *c)
 {
     uint64_t keys[] = {htobe64(c->key), htobe64(c->other)};
@@ -166,6 +194,8 @@ enum disk_result scsi_send(struct disk *d, int fd, const struct disk_command *c)
 
     if (c->action == DISK_READ_HOLDER || c->action == DISK_READ_KEYS)
         return read_state(d, fd, c);
+    if (c->action >= DISK_EMPTY_WRITE)
+        return ask(d, fd, c->action);
     memcpy(data, keys, sizeof keys);
     return execute(d, fd, &r);
 }
@@ -190,6 +220,7 @@ enum disk_result scsi_probe(struct disk *d, int fd)
     if (result == DISK_OK)
         scsi_decode_capabilities(data, report.len, &capabilities);
     d->persists = capabilities.persists;
+    d->offers_registrants = (capabilities.types & 1u << DISK_TYPE_REGISTRANTS) != 0;
     if ((capabilities.types & 1u << disk_type(d)) == 0)
         return disk_fail(d, DISK_UNSUPPORTED,
                          "%s takes no reservations of the type \"write exclusive%s\"", d->path,

@@ -16,6 +16,10 @@ enum disk_action {
     DISK_REGISTER = 6, /* REGISTER AND IGNORE EXISTING KEY: to `other`, on ALL working paths. */
     DISK_READ_HOLDER,
     DISK_READ_KEYS,
+    DISK_EMPTY_WRITE, /* This and the rest are for SCSI only, and return nothing but their result.
+                       */
+    DISK_FLUSH,
+    DISK_READ_SIZE,
 };
 
 struct disk_command {

@@ -10,6 +10,10 @@
  *   thorough      an operator waits for the answer: it may take longer, and may be a doubt
  *   has_providers with `thorough`: the resource depends on another resource or group
  *   runs_here     with `thorough`: the resource is online or pending on this node
+ *   runs_elsewhere  with `thorough`: the resource is Online on another node
+ *   suspend_ms    with `thorough`: its SuspendTimeout; 0 if it is never suspended
+ *   has_guest, activates_volumes  with `thorough`: its group has a virtual machine; an agent for
+ * LVM
  *
  * If the question has `disk`, the answer may begin with a line that predicts the guard.
  *
@@ -26,6 +30,8 @@
 #define STANDBY_SKIPPED "skipped=" /* A check would have changed the node. */
 #define STANDBY_PULLS "pulls="     /* The start would depend on an image registry. */
 #define STANDBY_UNWATCHED "unwatched=" /* The start would work, but CheckCommand would not. */
+#define STANDBY_RISK "risk=" /* The start would work, but the setup is unsafe. Has the remedy. */
+#define STANDBY_CAVEAT "caveat=" /* Like a risk, but it may not apply. */
 
 /* Read the question from standard input into `a`; NULL if it is malformed. */
 const struct value *standby_read_question(struct arena *a);

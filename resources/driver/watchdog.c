@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/os/reset_mark.h"
+#include "resources/disk/tool.h"
 #include "resources/driver/driver.h"
 #include "resources/driver/private.h"
 #include "resources/driver/program.h"
@@ -32,6 +33,15 @@ static const char *without_softdog(struct driver *d, const char *why)
     return arena_printf(&d->call, "%s, and `modprobe softdog` fails", why);
 }
 
+/* With RuntimeWatchdogSec=, systemd tries to open the first watchdog until there is one. */
+static bool systemd_awaits_watchdog(struct driver *d)
+{
+    const char *const argv[] = {"systemctl", "show", "--value", "-p", "RuntimeWatchdogUSec", NULL};
+    struct tool_result r = tool_run(argv, DRY_RUN_MS / 2, &d->call);
+
+    return r.status == 0 && r.output[0] >= '1' && r.output[0] <= '9';
+}
+
 static const char *predict(struct driver *d)
 {
     const char *name = "auto", *device = NULL;
@@ -42,6 +52,10 @@ static const char *predict(struct driver *d)
     value_get_str(d->question, "watchdog", SIZE_MAX, &device);
     self_fence_parse(name, &how);
     watchdog_list("", how, device, reset_mark_is_set(d->dir), &list);
+    bool needs_softdog = list.count > 0 ? list.entries[0].is_softdog : list.softdog_helps;
+    if (needs_softdog && !list.has_hardware && systemd_awaits_watchdog(d))
+        return "systemd would take softdog for itself (remove RuntimeWatchdogSec= from "
+               "system.conf)";
     if (list.count > 0)
         return NULL;
     if (list.softdog_helps)

@@ -7,7 +7,9 @@
 #include "resources/disk/block.h"
 #include "resources/disk/reservation.h"
 #include "resources/driver/machine.h"
+#include "resources/driver/standby_question.h"
 #include "resources/guard/disk_claim.h"
+#include "resources/os/watchdog_list.h"
 
 static bool predicts(const struct driver *d)
 {
@@ -105,7 +107,7 @@ static enum disk_result plan_own(struct driver *d, struct guard *g, struct disk_
         return g->takes_disk && !g->is_groups ? disk_may_take(&g->disk, key_of(d)) : result;
     }
     if (holder.key == key_of(d))
-        return disk_verify(&g->disk, holder.key);
+        return disk_verify(&g->disk, holder.key, true);
     g->why = arena_printf(&d->call,
                           "%s was mounted already, and can be reserved only by a start that finds "
                           "it unmounted",
@@ -124,7 +126,8 @@ static enum disk_result plan_reservation(struct driver *d, struct guard *g)
         if (result != DISK_OK)
             return result;
         if (is_held_below(d, *one, holder))
-            result = predicts(d) ? disk_check_setup(&g->disk) : disk_verify(&g->disk, holder.key);
+            result =
+                predicts(d) ? disk_check_setup(&g->disk) : disk_verify(&g->disk, holder.key, true);
         else if (block_fills_disk(directory, &d->call))
             result = plan_own(d, g, holder);
         else
@@ -198,6 +201,15 @@ enum driver_outcome guard_plan(struct driver *d, struct guard *g)
 
 /* ------------------------------------------------------------------ applying */
 
+/* Guests that passed `disk test` may have migrated to one host since, and share its initiator. */
+static bool has_holders_key(struct disk *disk)
+{
+    struct disk_holder holder;
+
+    return disk_read_holder(disk, &holder) == DISK_OK && holder.key != 0 &&
+           disk_replace_key(disk, holder.key, holder.key) == DISK_OK;
+}
+
 static enum driver_outcome apply_reservation(struct driver *d, struct guard *g)
 {
     if (g->takes_disk && !predicts(d)) {
@@ -212,6 +224,13 @@ static enum driver_outcome apply_reservation(struct driver *d, struct guard *g)
      * disks below a volume have resources of their own. */
     bool is_whole = block_fills_disk(block_directory(g->device, &d->call), &d->call);
     driver_report_guard(d, DISK_GUARD_RESERVATION, g->flags, is_whole ? g->disk.id : "");
+    if (g->takes_disk && predicts(d) && value_is_true(d->question, "runs_elsewhere") &&
+        has_holders_key(&g->disk))
+        return driver_fail(ERROR_NOT_SUPPORTED,
+                           STANDBY_RISK "%s cannot tell this node from the owner, so a failover "
+                                        "would lock nobody out: move one of these virtual machines "
+                                        "to another host, or give each its own initiator",
+                           g->disk.path);
     return DRIVER_DONE;
 }
 
@@ -228,7 +247,9 @@ enum driver_outcome guard_apply(struct driver *d, struct guard *g)
     }
     const char *why_not = driver_hold_watchdog(d);
     if (why_not == NULL)
-        driver_report_guard(d, DISK_GUARD_WATCHDOG, 0, fencing == DISK_FENCING_AUTO ? g->why : "");
+        driver_report_guard(d, DISK_GUARD_WATCHDOG,
+                            watchdog_is_tested("", d->dir) ? 0 : DISK_FLAG_UNTESTED,
+                            fencing == DISK_FENCING_AUTO ? g->why : "");
     else if (fencing == DISK_FENCING_AUTO && d->guard != DISK_GUARD_WATCHDOG)
         driver_report_guard(d, DISK_GUARD_WAIT, 0,
                             arena_printf(&d->call, "%s, and %s", why_not, g->why));

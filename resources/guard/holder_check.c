@@ -11,10 +11,12 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "resources/disk/block.h"
+#include "resources/disk/rescan.h"
 #include "resources/disk/reservation.h"
 #include "resources/guard/disk_claim.h"
+#include "resources/guard/warnings.h"
 
-enum { ANSWER_MS = 1000, TOPIC_FREE_DISK = DRIVER_TOPICS - 1 };
+enum { ANSWER_MS = 1000 };
 enum { AGAIN_MS = 50, CONFIRM_MS = 120000 }; /* iSCSI waits as long for a target by default. */
 
 struct finding {
@@ -44,9 +46,14 @@ static enum disk_result check_disk(struct driver *d, const char *directory, bool
     uint64_t key = disk_key(d->disk.key_tag, d->token);
     struct disk_holder holder;
 
-    if (disk_open(disk, block_node(directory, &d->call)) != DISK_OK ||
-        disk_read_holder(disk, &holder) != DISK_OK)
+    if (disk_open(disk, block_node(directory, &d->call)) != DISK_OK)
         return DISK_UNAVAILABLE;
+    if (d->guard != DISK_GUARD_RESERVATION)
+        return below_volume ? DISK_OK : disk_probe_write(disk, thorough);
+    if (disk_read_holder(disk, &holder) != DISK_OK)
+        return DISK_UNAVAILABLE;
+    if (disk->multipath) /* A path may have been added. */
+        rescan_align_caches(directory, &d->call);
     disk->node = d->node;
     /* A volume can grow to a new disk while it is in use. No other node starts it without taking
      * that disk, and each disk that was reserved has a "Physical Disk" that notices its loss. */
@@ -59,10 +66,11 @@ static enum disk_result check_disk(struct driver *d, const char *directory, bool
     if (holder.key < key && disk_key_tag(holder.key) == d->disk.key_tag &&
         becomes_claimed(d, directory, holder.key))
         key = holder.key;
-    /* After a new login, the key may belong to the old session. On one SCSI path the proof is a
-     * repeated RESERVE, which changes nothing, and which LIO and tgt answer from memory. */
-    bool is_cheap = !disk->multipath && !disk->nvme;
-    return thorough || is_cheap ? disk_verify(disk, key) : disk_check(disk, key);
+    if (!thorough && (disk->multipath || disk->nvme))
+        return disk_check(disk, key);
+    /* After a new login, the key may belong to the old session. */
+    enum disk_result result = disk_verify(disk, key, thorough);
+    return result == DISK_OK ? disk_probe_write(disk, thorough) : result;
 }
 
 static _Noreturn void ask(struct driver *d, dev_t device, bool thorough, int output)
@@ -115,10 +123,18 @@ static void collect(int wait_ms)
     waitpid(child, NULL, 0);
 }
 
+/* A "File System" has its own check of writes. With `none`, another program may reserve. */
+static bool is_due(const struct driver *d, bool thorough)
+{
+    return d->guard == DISK_GUARD_RESERVATION ||
+           (thorough && d->disk.fencing != DISK_FENCING_NONE && d->type == type_find("disk"));
+}
+
 enum driver_outcome holder_check(struct driver *d, dev_t device, bool thorough)
 {
     collect(0);
-    if (d->guard == DISK_GUARD_RESERVATION && answer < 0 && found.loss[0] == '\0') {
+    warnings_review();
+    if (is_due(d, thorough) && answer < 0 && found.loss[0] == '\0') {
         begin(d, device, thorough);
         collect(ANSWER_MS);
     }

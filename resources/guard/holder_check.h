@@ -1,4 +1,5 @@
-/* Checks that this node still holds the disks below a resource. Never registers a key.
+/* Checks that this node still holds the disks below a resource, and that they take its writes.
+ * Never registers a key.
  *
  * Only an answer that says so counts as a loss. A command can hang for minutes while a target fails
  * over, and a driver that hung with it would fail a service that is merely waiting. So a child
@@ -8,8 +9,8 @@
 
 #include "resources/driver/driver.h"
 
-/* Blocks for a second at most. Does nothing unless the guard is a reservation. A loss is final for
- * this process, so the thorough check confirms what the quick one has found. */
+/* Blocks for a second at most. A loss is final for this process,
+ * so the thorough check confirms what the quick one has found. */
 enum driver_outcome holder_check(struct driver *d, dev_t device, bool thorough);
 /* For resume(): wait until each disk answers that this node holds it. The storage may have been
  * away for the same reason as the lease. Does nothing unless the guard is a reservation. */

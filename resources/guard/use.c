@@ -27,7 +27,10 @@ const char *use_find_array(const char *directory, struct arena *a)
 {
     for (const char **one = block_above(directory, a) + 1; *one != NULL; one++)
         if (is_array(*one, a))
-            return arena_printf(a, "%s is active", block_node(*one, a));
+            return arena_printf(a, "%s is active%s", block_node(*one, a),
+                                block_is_mapping(*one, "LVM-", a)
+                                    ? " (`vgchange --setautoactivation n` keeps the boot from that)"
+                                    : "");
     return NULL;
 }
 

@@ -1,5 +1,6 @@
 #include "resources/os/watchdog_list.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <linux/watchdog.h>
 #include <stdio.h>
@@ -11,6 +12,9 @@
 #include "resources/os/machine_kind.h"
 
 enum { NUMBERS = 32 }; /* The kernel's limit of watchdogs. */
+enum { IDENTITIES_BYTES = 512 };
+
+#define TEST_FILE "%s/watchdog-tested"
 
 /* One watchdog in /sys/class/watchdog. */
 struct sysfs {
@@ -76,6 +80,24 @@ static void consider(struct watchdog_list *l, struct sysfs *s, const char *path,
     }
 }
 
+static bool has_line(const char *root, const char *name, const char *line)
+{
+    char path[PATH_MAX], found[64];
+
+    snprintf(path, sizeof path, "%s%s", root, name);
+    return file_read_line(path, found, sizeof found) && strcmp(found, line) == 0;
+}
+
+/* ipmi_watchdog is /dev/watchdog without an entry in /sys/class/watchdog. */
+static const char *flaw_of_ipmi(const char *root)
+{
+    if (has_line(root, "/sys/module/ipmi_watchdog/parameters/nowayout", "Y"))
+        return "cannot be disarmed (ipmi_watchdog has nowayout)";
+    if (has_line(root, "/sys/module/ipmi_watchdog/parameters/action", "none"))
+        return "resets nothing (ipmi_watchdog has action=none)";
+    return NULL;
+}
+
 /* /dev/watchdog is another name of watchdog0. */
 static void list_named(struct watchdog_list *l, const char *root, const char *path, bool is_held)
 {
@@ -86,7 +108,10 @@ static void list_named(struct watchdog_list *l, const char *root, const char *pa
 
     if (name != NULL)
         s.number = (unsigned)strtoul(name + strlen(stem), NULL, 10);
-    consider(l, &s, path, flaw_of(&s, path, is_held));
+    const char *flaw = flaw_of(&s, path, is_held);
+    if (flaw == NULL && name != NULL && attribute(&s, "dev")[0] == '\0')
+        flaw = flaw_of_ipmi(root);
+    consider(l, &s, path, flaw);
 }
 
 /* Returns whether the machine has any watchdog of this kind. */
@@ -124,7 +149,50 @@ void watchdog_list(const char *root, enum self_fence how, const char *device, bo
     } else if (how == SELF_FENCE_WATCHDOG || device != NULL) {
         list_named(ret, root, device != NULL ? device : "/dev/watchdog", is_held);
     } else {
-        list_kind(ret, root, false, is_held);
+        ret->has_hardware = list_kind(ret, root, false, is_held);
         ret->softdog_helps = !list_kind(ret, root, true, is_held);
     }
+}
+
+/* softdog is left out, as it is loaded only on demand. */
+static void identify_hardware(const char *root, char ret[IDENTITIES_BYTES])
+{
+    snprintf(ret, IDENTITIES_BYTES, "hardware:");
+    for (struct sysfs s = {.root = root}; s.number < NUMBERS; s.number++)
+        if (attribute(&s, "dev")[0] != '\0' && !is_softdog(&s))
+            snprintf(ret + strlen(ret), IDENTITIES_BYTES - strlen(ret), " %s",
+                     attribute(&s, "identity"));
+}
+
+bool watchdog_note_test(const char *root, const char *dir, bool passed)
+{
+    char path[PATH_MAX], identities[IDENTITIES_BYTES];
+
+    snprintf(path, sizeof path, TEST_FILE, dir);
+    identify_hardware(root, identities);
+    if (!passed)
+        return unlink(path) == 0 || errno == ENOENT;
+    return file_replace(path, identities, strlen(identities), (struct file_options){0});
+}
+
+bool watchdog_is_tested(const char *root, const char *dir)
+{
+    char path[PATH_MAX], identities[IDENTITIES_BYTES], tested[IDENTITIES_BYTES + 1];
+
+    snprintf(path, sizeof path, TEST_FILE, dir);
+    identify_hardware(root, identities);
+    return file_read_line(path, tested, sizeof tested) && strcmp(tested, identities) == 0;
+}
+
+/* Each kind of sleep needs sleep.target. */
+bool watchdog_may_sleep(const char *root)
+{
+    char path[PATH_MAX], text[PATH_MAX] = "";
+
+    snprintf(path, sizeof path, "%s/etc/systemd/system/sleep.target", root);
+    if (readlink(path, text, sizeof text - 1) > 0 && strcmp(text, "/dev/null") == 0)
+        return false;
+    snprintf(path, sizeof path, "%s/sys/power/state", root);
+    return file_read_line(path, text, sizeof text) && text[0] != '\0' &&
+           machine_kind(root) == MACHINE_PHYSICAL;
 }

@@ -19,6 +19,7 @@ struct watchdog_list {
         bool is_softdog;
     } entries[WATCHDOGS_MAX]; /* Hardware comes first. */
     unsigned count;
+    bool has_hardware;  /* The machine has a watchdog besides softdog, fit or not. */
     bool softdog_helps; /* The module softdog is not loaded, and would add an entry. */
     char why[WATCHDOG_PATH_BYTES + 128]; /* If there is no entry: a clause that says why. */
 };
@@ -30,5 +31,15 @@ void watchdog_list(const char *root, enum self_fence how, const char *device, bo
 /* Get why a watchdog with these WDIOF_* options cannot guard a disk; NULL if it can, or if they are
  * 0, which means unknown. */
 const char *watchdog_options_flaw(unsigned long options);
+
+/* A further flag of base/disk_guard.h: the watchdog has not passed `fence test --watchdog`. */
+enum { DISK_FLAG_UNTESTED = 1 << 5 };
+
+/* Record in the data directory `dir` whether the watchdog has passed its test, and look that up. A
+ * pass counts until the machine has other hardware watchdogs. Both block. False has set errno. */
+bool watchdog_note_test(const char *root, const char *dir, bool passed);
+bool watchdog_is_tested(const char *root, const char *dir);
+/* Return whether systemd may put this physical machine to sleep, which stops its watchdog. */
+bool watchdog_may_sleep(const char *root);
 
 #endif

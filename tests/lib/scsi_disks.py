@@ -96,7 +96,9 @@ class ScsiDisk(Disk):
         are by name. `log` has the last commands, as [name, action, key, other key]; `asked` counts
         all commands by name. `last_write` is put on the disk just before the next registration.
         `supports` False: no reservations. `initiators` maps a machine to another whose initiator it
-        shares. `delays` holds back each [name, action or "write"]; `delayed` names who waits."""
+        shares. `delays` holds back each [name, action or "write"]; `delayed` names who waits.
+        `type` is the reservation's. With `hidden_paths`, writes alternate between two paths of a
+        hypervisor. `refuses` lists machines that cannot write, whatever their keys."""
         self.control.send(json.dumps(changes).encode())
         return json.loads(self.control.recv(1 << 16))
 

@@ -31,7 +31,7 @@ API_PORT = 7001
 MANUAL = TOP / "docs/how-to/shared-disks.md"
 
 TGT = """
-tgtd --foreground --iscsi portal=0.0.0.0:3260 </dev/null >logs/tgtd.log 2>&1 &
+{environment} tgtd --foreground --iscsi portal=0.0.0.0:3260 </dev/null >logs/tgtd.log 2>&1 &
 until tgtadm --op show --mode target >/dev/null 2>&1; do kill -0 $!; sleep 0.05; done
 tgtadm --op new --mode target --tid 1 --targetname {iqn}
 for lun in $(seq {luns}); do
@@ -174,6 +174,7 @@ class Node(LeanGuest):
 class Lab:
     """The nodes n1 and n2, and the witness w outside the guests if there is a `third_voter`."""
     node_type = Node
+    tgt_environment = ""
     timing = timing(LEASE_MS) if os.environ.get("LEASE_MS") else ""
 
     def __init__(self, site: Site, target: str, paths: int, luns: int, third_voter: bool):
@@ -209,7 +210,7 @@ class Lab:
             self.lio.boot()
             self.lio.sh(LIO.format(iqn=IQN))
         else:
-            self.sh(TGT.format(iqn=IQN, luns=self.luns))
+            self.sh(TGT.format(iqn=IQN, luns=self.luns, environment=self.tgt_environment))
 
     def start(self) -> None:
         self.start_target()

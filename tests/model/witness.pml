@@ -9,7 +9,8 @@
 #define WRITES 3 /* Votes and log entries. */
 #define NOBODY 2
 #define HOLDER_KEY (holder == NOBODY -> 0 : key[holder])
-#define MAY_WRITE(n) (holder == NOBODY || holder == n)
+/* "Registrants only" allows all that "write exclusive" does. */
+#define MAY_WRITE(n) (holder == NOBODY || key[n] != 0)
 
 /* The disk. */
 byte key[2];

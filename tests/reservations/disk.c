@@ -14,7 +14,6 @@ static enum disk_result act(struct disk *d, const char *verb, uint64_t key)
         const char *verb;
         enum disk_result (*call)(struct disk *d, uint64_t key);
     } calls[] = {{"check", disk_check},
-                 {"verify", disk_verify},
                  {"release", disk_release},
                  {"register", disk_register},
                  {"unregister", disk_unregister}};
@@ -22,9 +21,14 @@ static enum disk_result act(struct disk *d, const char *verb, uint64_t key)
     for (size_t i = 0; i < sizeof calls / sizeof *calls; i++)
         if (strcmp(verb, calls[i].verb) == 0)
             return calls[i].call(d, key);
+    if (strcmp(verb, "verify") == 0)
+        return disk_verify(d, key, true);
+    if (strcmp(verb, "probe") == 0)
+        return disk_probe_write(d, true);
     if (strcmp(verb, "write") == 0)
         return disk_try_write(d);
-    if (strcmp(verb, "take") == 0) {
+    d->is_exclusive = strcmp(verb, "take-exclusive") == 0;
+    if (strcmp(verb, "take") == 0 || d->is_exclusive) {
         enum disk_result result = disk_check_setup(d);
 
         return result == DISK_OK ? disk_take(d, key, NULL) : result;
@@ -43,7 +47,8 @@ int main(int argc, char **argv)
 
     if (argc < 3)
         return 2;
-    enum disk_result result = (argv[2][0] == '/' ? disk_open : disk_open_id)(&d, argv[2]);
+    enum disk_result result =
+        argv[2][0] == '/' ? disk_open(&d, argv[2]) : disk_open_id(&d, argv[2], 0);
     if (result == DISK_OK)
         result = act(&d, argv[1], argc > 3 ? strtoull(argv[3], NULL, 0) : 0);
     printf("%s in %" PRIu64 " ms: ", names[result], clock_boot_ms() - begin_ms);

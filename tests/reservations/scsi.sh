@@ -45,11 +45,11 @@ path_is() { dmsetup status m | grep " $(cat "/sys/block/$(device "$1")/dev") $2 
 down() { echo offline >"/sys/block/$(device "$1")/device/state"; await path_is "$1" F; }
 up() { echo running >"/sys/block/$(device "$1")/device/state"; await path_is "$1" A; }
 
-start_multipathd() { # SETTING
+start_multipathd() { # SETTING [SETTING-OF-THE-MAP]
     printf '%s\n' 'defaults {' 'find_multipaths no' 'polling_interval 1' 'max_polling_interval 1' "$1" '}' \
         'blacklist {' "devnode ^(${a#/dev/}|${b#/dev/})\$" '}' 'blacklist_exceptions {' 'property .*' '}' \
         'overrides {' 'path_grouping_policy multibus' 'path_selector "round-robin 0"' 'no_path_retry queue' '}' \
-        'multipaths {' 'multipath {' "wwid $(/lib/udev/scsi_id -g "$a")" 'alias m' '}' '}' >/etc/multipath.conf
+        'multipaths {' 'multipath {' "wwid $(/lib/udev/scsi_id -g "$a")" 'alias m' "${2:-}" '}' '}' >/etc/multipath.conf
     multipathd -d >>/run/multipathd.log 2>&1 &
     daemon=$!
     await multipathd show map m topology
@@ -67,9 +67,19 @@ single_path() {
     log_in a
     a=/dev/$(device a)
     expect conflict disk verify "$a" 10
+    [ "$target" = lio ] || expect conflict disk probe "$a" # LIO refuses only writes that have data.
     expect ok disk take "$a" 10
     expect yes writes "$a"
+    expect ok disk probe "$a"
     expect ok disk release "$a" 10
+    echo "== The exclusive reservation of a former release"
+    for heir in "$a" "$b"; do
+        expect 'ok.*type=1' disk take-exclusive "$a" 11
+        expect ok disk verify "$a" 11
+        expect 'ok.*holder=12 type=5 keys=1' disk take "$heir" 12
+        expect yes writes "$heir"
+        expect ok disk release "$heir" 12
+    done
     echo "== The disk does not answer"
     echo offline >"/sys/block/$(device b)/device/state"
     expect unavailable disk show "$b"
@@ -82,6 +92,9 @@ setup_of_multipath() {
     expect 'invalid.*/dev/mapper/m' disk take "/dev/$(device p)" 1
     stop_multipathd
     expect 'unavailable.*Start multipathd' disk take $m 1
+    start_multipathd 'reservation_key file' 'reservation_key 0xabc'
+    expect 'unsupported.*of its own' disk take $m 1
+    stop_multipathd
     start_multipathd 'reservation_key file'
 }
 

@@ -100,6 +100,21 @@ static int follow(struct cli *cli, struct trial *t)
     return CLI_DONE;
 }
 
+/* The node warns of its watchdog until it has a pass on record. */
+static void record(struct cli *cli, const struct trial *t, bool passed)
+{
+    struct call call;
+
+    call_init(&call, "fence.watchdog", false);
+    call_str(&call, "name", cli->operand);
+    sink_bool(call_value(&call, "passed"), passed);
+    if (cli_call_quietly(cli, &call) == NULL)
+        fprintf(cli->io->err,
+                "%s: the result was not recorded; check that all nodes run this release, and test "
+                "again\n",
+                t->about);
+}
+
 static void print_json(const struct cli *cli, const struct trial *t, bool in_time)
 {
     json_print_value(
@@ -153,6 +168,7 @@ int run_fence_test_watchdog(struct cli *cli)
     if (status != CLI_DONE)
         return status;
     in_time = t.back_ms != 0 && t.alive_ms <= t.timeout_ms;
+    record(cli, &t, in_time);
     if (cli_has(cli, OPTION_JSON))
         print_json(cli, &t, in_time);
     else

@@ -313,8 +313,14 @@ class FenceCalls(Family[Read, Changed]):
         *,
         begin: bool | None = None,
         force: bool | None = None,
+        passed: bool | None = None,
     ) -> Changed:
-        return self._change("fence.watchdog", {"name": name, "begin": begin, "force": force})
+        return self._change("fence.watchdog", {
+            "name": name,
+            "begin": begin,
+            "force": force,
+            "passed": passed,
+        })
 
 
 class WitnessCalls(Family[Read, Changed]):

@@ -20,14 +20,16 @@
 #include "resources/guard/duplicates.h"
 #include "resources/guard/guard.h"
 #include "resources/guard/holder_check.h"
+#include "resources/guard/refresh.h"
 #include "resources/guard/step.h"
 #include "resources/guard/use.h"
+#include "resources/guard/warnings.h"
+#include "resources/types/disk/lvm_setup.h"
 
 enum {
     BRIEF_USE_MS = 1000, /* Programs such as udev's claim a device for a moment. */
     LOOK_MS = 100,
     CLEAN_UP_MS = 600000, /* The pauses between two clean-ups would use up a watchdog's budget. */
-    TOPIC_NAME = 0,
 };
 
 /* A process is the driver of one resource, so these are the state of the process. */
@@ -170,8 +172,10 @@ static enum driver_outcome disk_online(struct driver *d)
     if ((outcome = locate(d, &node)) != DRIVER_DONE || (outcome = claim(d, 0)) != DRIVER_DONE ||
         (outcome = refuse_use(d, use_after(d, directory(d), BRIEF_USE_MS))) != DRIVER_DONE ||
         (outcome = check_identity(d, node)) != DRIVER_DONE ||
-        (outcome = guard(d, node)) != DRIVER_DONE)
+        (outcome = guard(d, node)) != DRIVER_DONE ||
+        (outcome = refresh_storage(d, device, REFRESH_ABOVE)) != DRIVER_DONE)
         return outcome;
+    driver_progress(INT32_MAX, "%s to answer", driver_text(d, "Device"));
     if ((error = use_drop_caches(directory(d), &d->call)) != 0)
         return driver_fail(error_from_errno(error), "cannot drop this node's cache of %s: %s", node,
                            strerror(error));
@@ -191,7 +195,10 @@ static enum driver_outcome disk_could_start(struct driver *d)
     if ((outcome = check_identity(d, node)) != DRIVER_DONE ||
         (outcome = guard(d, node)) != DRIVER_DONE || disk_claim_covers(node, &d->call))
         return outcome;
-    return refuse_use(d, use_find_array(directory(d), &d->call));
+    if ((outcome = refuse_use(d, use_find_array(directory(d), &d->call))) != DRIVER_DONE ||
+        (outcome = refresh_foresee(d, device, REFRESH_ABOVE)) != DRIVER_DONE)
+        return outcome;
+    return lvm_setup_check(d, directory(d));
 }
 
 /* ------------------------------------------------------------------ watching */

@@ -27,6 +27,7 @@
 #include "resources/driver/secrets.h"
 #include "resources/guard/duplicates.h"
 #include "resources/guard/holder_check.h"
+#include "resources/guard/refresh.h"
 #include "resources/holds/mount.h"
 #include "resources/schema/filesystem_kinds.h"
 #include "resources/types/filesystem/checks.h"
@@ -274,6 +275,21 @@ static enum driver_outcome prepare_device(struct driver *d, struct source *s)
     return outcome == DRIVER_DONE ? size_check(d, s) : outcome;
 }
 
+/* A whole disk is refreshed after its take. The disks below a volume were taken by other resources,
+ * and the guard must cover those to which another node has extended or moved the volume. */
+static enum driver_outcome guard_and_refresh(struct driver *d, struct source *s)
+{
+    bool is_whole =
+        s->device == 0 || block_fills_disk(block_directory(s->device, &d->call), &d->call);
+    enum driver_outcome outcome = is_whole ? fencing_apply(d, s, NULL) : DRIVER_DONE;
+
+    if (outcome != DRIVER_DONE || s->device == 0)
+        return outcome;
+    outcome = refresh_storage(d, s->device, REFRESH_BELOW);
+    driver_progress(UNLIMITED_MS, "%s to answer", driver_text(d, "Device"));
+    return outcome == DRIVER_DONE && !is_whole ? fencing_apply(d, s, NULL) : outcome;
+}
+
 static enum driver_outcome mount_fresh(struct driver *d, struct source *s, const char *point)
 {
     enum driver_outcome outcome = describe_hold(s, point);
@@ -283,11 +299,8 @@ static enum driver_outcome mount_fresh(struct driver *d, struct source *s, const
                           "%s is in use on this node, for example by a container, a lazy unmount, "
                           "fsck, LVM or multipath: release the device, or correct Device",
                           driver_text(d, "Device"));
-    /* The guard must cover the disks to which another node has extended or moved a volume. */
-    if (outcome == DRIVER_DONE && s->device != 0)
-        outcome = mounting_refresh(d, s);
     if (outcome == DRIVER_DONE)
-        outcome = fencing_apply(d, s, NULL);
+        outcome = guard_and_refresh(d, s);
     if (outcome == DRIVER_DONE && s->device != 0)
         outcome = prepare_device(d, s);
     if (outcome == DRIVER_DONE)
@@ -426,9 +439,11 @@ static enum driver_outcome filesystem_could_start(struct driver *d)
         outcome = check_others(d, &mounts, &s, point != NULL ? point : directory);
     if (outcome != DRIVER_DONE || s.device == 0)
         return outcome;
-    if (*block_logical_volumes(s.device, &d->call) == NULL) /* A start would refresh those. */
+    if (!refresh_resizes(s.device, &d->call))
         outcome = size_check(d, &s);
-    return outcome == DRIVER_DONE ? duplicates_check(d, s.name, s.device) : outcome;
+    if (outcome == DRIVER_DONE)
+        outcome = duplicates_check(d, s.name, s.device);
+    return outcome == DRIVER_DONE ? refresh_foresee(d, s.device, REFRESH_BELOW) : outcome;
 }
 
 int main(int argc, char **argv)

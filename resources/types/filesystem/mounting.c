@@ -9,7 +9,6 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "resources/disk/block.h"
 #include "resources/driver/program.h"
 #include "resources/driver/secrets.h"
 #include "resources/schema/filesystem_kinds.h"
@@ -30,10 +29,9 @@ static char *search_path(struct driver *d)
 
 static const char *const *environment(struct driver *d)
 {
-    const char **all = arena_alloc(&d->call, 3 * sizeof *all);
+    const char **all = arena_alloc(&d->call, 2 * sizeof *all);
 
     all[0] = arena_printf(&d->call, "PATH=%s", search_path(d));
-    all[1] = "LVM_SUPPRESS_FD_WARNINGS=1";
     return all;
 }
 
@@ -65,35 +63,6 @@ enum driver_outcome mounting_check_programs(struct driver *d, const struct sourc
         return DRIVER_DONE;
     return driver_say(DRIVER_NOT_HERE, ERROR_FILE_NOT_FOUND, "this node has no %s: install it",
                       needed);
-}
-
-enum driver_outcome mounting_refresh(struct driver *d, const struct source *s)
-{
-    struct program_result r;
-
-    for (const char **name = block_logical_volumes(s->device, &d->call); *name != NULL; name++) {
-        const char *path = arena_printf(&d->call, "/dev/mapper/%s", *name);
-        const char *argv[] = {"lvm", "lvchange", "--refresh", path, NULL};
-        const struct program lvm = {
-            .argv = argv, .environment = environment(d), .limit_ms = UNLIMITED_MS};
-
-        driver_progress(UNLIMITED_MS, "LVM to refresh %s", path);
-        program_run(&lvm, &r);
-        if (r.error == ENOENT) /* As in a container that was given the volume. */
-            driver_log("the logical volume %s is not refreshed, because lvm is not installed",
-                       path);
-        /* LVM refreshes no RAID that has lost a disk. A RAID is active on one node only, so this
-         * node's mapping is current. */
-        else if (r.status != 0 &&
-                 block_is_on_lvm_raid(block_directory(s->device, &d->call), &d->call))
-            driver_log("the logical volume %s is not refreshed; its RAID may be degraded", path);
-        else if (r.status != 0)
-            return driver_say(DRIVER_NOT_HERE, ERROR_IO_DEVICE,
-                              "this node's mapping of %s may be outdated, and lvchange --refresh "
-                              "%s: see the resource's log; rescan the disks if they were grown",
-                              path, program_describe(&r, &d->call));
-    }
-    return DRIVER_DONE;
 }
 
 /* Pass on what `e2fsck -C` writes, a line "PASS DONE ALL DEVICE" for each step. Runs in a thread,

@@ -1,4 +1,4 @@
-/* Runs lvm, fsck and mount(8) for a "File System". None has a time limit of its own: PendingTimeout
+/* Runs fsck and mount(8) for a "File System". Neither has a time limit of its own: PendingTimeout
  * aborts a start that shows no progress. Blocks. */
 #ifndef HOLDFAST_RESOURCES_FILESYSTEM_MOUNTING_H
 #define HOLDFAST_RESOURCES_FILESYSTEM_MOUNTING_H
@@ -9,9 +9,6 @@ enum { UNLIMITED_MS = INT32_MAX };
 
 /* Check that this node has the programs that a start would run for `s`. */
 enum driver_outcome mounting_check_programs(struct driver *d, const struct source *s);
-/* Reload the logical volumes below `s` from LVM's metadata. Each node keeps the mapping with which
- * it has activated a volume, although another node may have grown or moved the volume since. */
-enum driver_outcome mounting_refresh(struct driver *d, const struct source *s);
 /* Check and repair the block device of `s`, if its type and the properties ask for that. */
 enum driver_outcome mounting_fsck(struct driver *d, const struct source *s);
 enum driver_outcome mounting_mount(struct driver *d, const struct source *s, const char *point);

@@ -65,7 +65,7 @@ enum driver_outcome size_check(struct driver *d, const struct source *s)
         return DRIVER_DONE;
     return driver_say(DRIVER_NOT_HERE, ERROR_IO_DEVICE,
                       "the file system on %s has %" PRIu64 " KiB, but this node sees only %" PRIu64
-                      " KiB of the device: if it was grown on another node, rescan the disk and "
-                      "its partitions here, and do not run fsck",
+                      " KiB of the device: if it was grown on another node, rescan the disk here, "
+                      "run `cryptsetup resize` if it is encrypted, and do not run fsck",
                       driver_text(d, "Device"), needed / 1024, present / 1024);
 }

@@ -430,7 +430,9 @@ static enum driver_outcome systemd_could_start(struct driver *d)
     enum driver_outcome outcome = refusal_foresee(d, &manager, &s);
     if (outcome == DRIVER_DONE && value_is_true(d->question, "guards"))
         gate_guard_standby(d, &manager, &s);
-    return outcome == DRIVER_DONE ? unit_check_needs(d, &manager, &s) : outcome;
+    if (outcome == DRIVER_DONE)
+        outcome = unit_check_needs(d, &manager, &s);
+    return outcome == DRIVER_DONE ? freezing_foresee(d, &s) : outcome;
 }
 
 static enum driver_outcome systemd_online(struct driver *d)

@@ -1,8 +1,11 @@
 #include "resources/types/systemd/freezing.h"
 
+#include <inttypes.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "resources/driver/shared_storage.h"
+#include "resources/driver/standby_question.h"
 #include "resources/types/systemd/parts.h"
 
 /* A service notifies twice in each WatchdogSec, so this outlasts the default SuspendTimeout. */
@@ -46,4 +49,18 @@ void freezing_report(struct driver *d, const struct service *s, bool has_unheld_
     if (r.why == NULL)
         r = shared_storage_rate(s->main_pid != 0 ? (pid_t)s->main_pid : getpid(), &d->call);
     driver_report_suspendable(r.rating, r.why);
+}
+
+enum driver_outcome freezing_foresee(const struct driver *d, const struct service *s)
+{
+    uint64_t safe_s = s->watchdog_us / 2 / 1000000;
+
+    if (s->watchdog_us < LONG_WATCHDOG_US ||
+        value_number(d->question, "suspend_ms") <= safe_s * 1000)
+        return DRIVER_DONE;
+    return driver_fail(ERROR_TIMEOUT,
+                       STANDBY_RISK
+                       "systemd may abort %s after %" PRIu64 " s of a suspension: "
+                       "lower SuspendTimeout to that, or raise the unit's WatchdogSec=",
+                       s->id, safe_s);
 }

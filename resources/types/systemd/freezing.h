@@ -8,5 +8,7 @@
 #include "resources/types/systemd/service.h"
 
 void freezing_report(struct driver *d, const struct service *s, bool has_unheld_process);
+/* For a thorough could_start(): warn of a WatchdogSec that a longer SuspendTimeout outlasts. */
+enum driver_outcome freezing_foresee(const struct driver *d, const struct service *s);
 
 #endif

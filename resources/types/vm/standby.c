@@ -77,6 +77,19 @@ static enum driver_outcome note_silence(const struct driver *d, const char *erro
                        driver_may_be_provided(d, NULL) ? STANDBY_UNSURE : STANDBY_UNCHECKED, error);
 }
 
+/* Freezing QEMU does not stop its clock. libvirt gives each q35 guest an `itco`, which few use. */
+static enum driver_outcome check_watchdogs(const struct driver *d, const struct xml *domain)
+{
+    for (const struct xml *e = xml_find(domain, "devices/watchdog"); e != NULL; e = xml_next(e))
+        if (value_number(d->question, "suspend_ms") != 0 && !xml_is(e, "model", "itco") &&
+            !xml_is(e, "action", "none"))
+            return driver_fail(
+                ERROR_TIMEOUT, STANDBY_CAVEAT
+                "the guest's watchdog counts on during a suspension, and may fire "
+                "when the guest resumes: keep its timeout above twice SuspendTimeout");
+    return DRIVER_DONE;
+}
+
 static enum driver_outcome check_definition(struct guest *g)
 {
     struct resumption from = {.guest = g, .dir_count = 1};
@@ -91,7 +104,8 @@ static enum driver_outcome check_definition(struct guest *g)
         return driver_may_be_provided(g->driver, NULL) ? DRIVER_DONE : guest_fail_undefined(g);
     from.dirs[0] = guest_state_dir(g, g->driver->properties);
     l = launch_read(&from);
-    return lacks_device(g, devices_apply(&l.devices, NULL)) ? DRIVER_NOT_HERE : DRIVER_DONE;
+    const struct xml *domain = devices_apply(&l.devices, NULL);
+    return lacks_device(g, domain) ? DRIVER_NOT_HERE : check_watchdogs(g->driver, domain);
 }
 
 enum driver_outcome guest_could_start(struct guest *g)

@@ -15,16 +15,19 @@ import threading
 GOOD, ILLEGAL, CONFLICT, NO_PATH = b"\0", b"\2", b"\x18", b"\xff"
 GETATTR, OPEN, READ, WRITE, RELEASE, FSYNC, INIT = 3, 14, 15, 16, 18, 20, 26
 UNANSWERED = (2, 36, 42)
+REGISTRANTS_ONLY = 5
 
 
 class Target:
     def __init__(self, image):
         self.image = image
-        self.wwid = b"\x60" + os.urandom(15)
         self.changed = threading.Condition()
         self.state = {"keys": {}, "holder": None, "hangs": [], "fails": [], "persists": True,
                       "aborts": True, "enforces": True, "log": [], "refused": {}, "asked": {},
-                      "supports": True, "initiators": {}, "delays": [], "delayed": []}
+                      "supports": True, "initiators": {}, "delays": [], "delayed": [],
+                      "type": 1, "hidden_paths": False, "refuses": [],
+                      "wwid": "60" + os.urandom(15).hex()}
+        self.writes = 0
 
     def reaches(self, who):
         self.changed.wait_for(lambda: who not in self.state["hangs"])
@@ -38,7 +41,14 @@ class Target:
 
     def may_write(self, who):
         who = self.state["initiators"].get(who, who)
-        return self.state["holder"] in (None, who) or not self.state["enforces"]
+        if who in self.state["refuses"]:
+            return False
+        if self.state["holder"] is None or not self.state["enforces"]:
+            return True
+        if self.state["type"] == REGISTRANTS_ONLY:
+            return who in self.state["keys"]
+        self.writes += self.state["hidden_paths"]
+        return self.state["holder"] == who and self.writes // 4 % 2 == 0
 
     def reserve_in(self, action):
         keys, holder = self.state["keys"], self.state["holder"]
@@ -46,10 +56,10 @@ class Target:
             return GOOD + struct.pack(">HB5x", 8, self.state["persists"])
         data = b"".join(struct.pack(">Q", key) for key in keys.values())
         if action == 1:
-            data = struct.pack(">Q5xB2x", keys[holder], 1) if holder else b""
+            data = struct.pack(">Q5xB2x", keys[holder], self.state["type"]) if holder else b""
         return GOOD + struct.pack(">II", 0, len(data)) + data
 
-    def reserve_out(self, who, action, key, other):
+    def reserve_out(self, who, action, kind, key, other):
         state, keys = self.state, self.state["keys"]
         entry = [who, action, key, other]
         if action != 1 or state["log"][-1:] != [entry]:  # Each check repeats its RESERVE.
@@ -62,13 +72,13 @@ class Target:
             return ILLEGAL
         elif keys.get(who) != key:
             return CONFLICT
-        elif action == 1 and state["holder"] in (None, who):
-            state["holder"] = who
+        elif action == 1 and (not state["holder"] or (state["holder"], state["type"]) == (who, kind)):
+            state.update(holder=who, type=kind)
         elif action == 3:
             keys.clear()
         elif action in (4, 5) and other in keys.values():
             if keys.get(state["holder"]) == other:
-                state["holder"] = who
+                state.update(holder=who, type=kind)
             keys.update({name: 0 for name in keys if keys[name] == other and name != who})
         else:
             return CONFLICT
@@ -82,7 +92,7 @@ class Target:
         if not self.reaches(who):
             return NO_PATH
         if cdb[:3] == b"\x12\1\x83":
-            return GOOD + b"\0\x83\0\x14\1\3\0\x10" + self.wwid
+            return GOOD + b"\0\x83\0\x14\1\3\0\x10" + bytes.fromhex(self.state["wwid"])
         if cdb[0] == 0x2A:
             return GOOD if self.may_write(who) else CONFLICT
         if not self.state["supports"]:
@@ -92,7 +102,7 @@ class Target:
         if cdb[0] == 0x5F:
             self.delay(who, cdb[1])
             who = self.state["initiators"].get(who, who)
-            return self.reserve_out(who, cdb[1], *struct.unpack_from(">QQ", cdb, 16))
+            return self.reserve_out(who, cdb[1], cdb[2], *struct.unpack_from(">QQ", cdb, 16))
         return ILLEGAL
 
     def file_request(self, who, kind, body):

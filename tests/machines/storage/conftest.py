@@ -6,6 +6,7 @@
 - `witness`: Either of two nodes with a witness disk is killed, paused or cut off, or has a pulled
   cable or a dead port towards its clients.
 - `refused`: Refusals by disks, targets and tools; `disk test`, `disk release`, LVM.
+- `refresh`: A new owner flushes the target's cache, and sees volumes that have grown or moved.
 - `drbd`: NFS on DRBD, also imported: hand-over, a killed or cut-off primary, a stale replica. Takes
   30 minutes and two cores.
 - `cost`: A reservation adds at most 100 ms to a failover; needs a quiet machine.

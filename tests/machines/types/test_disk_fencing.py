@@ -15,7 +15,7 @@ from scsi_disks import scsi_disk, why_no_scsi_disks
 pytestmark = pytest.mark.skipif(bool(why_no_disks()), reason=why_no_disks())
 needs_scsi = pytest.mark.skipif(bool(why_no_scsi_disks()), reason=why_no_scsi_disks())
 LVM = "/usr/local/sbin/lvm"
-RESERVE, REGISTER = 1, 6  # Actions in the log of a fake disk.
+RESERVE, RELEASE, CLEAR, REGISTER = 1, 2, 3, 6  # Actions in the log of a fake disk.
 
 
 class Group:
@@ -424,6 +424,50 @@ def test_only_a_lost_key_fails_the_quick_check_also_of_a_new_driver(scsi, kind):
     assert "has lost this node" in scsi.failure(name)
     assert len(commands_of(scsi.disk, REGISTER)) == 1
     scsi.do("online")
+    assert scsi.disk.holder() == "n1"
+
+
+def test_each_path_of_a_hypervisor_can_write(scsi):
+    scsi.disk.set(hidden_paths=True)
+    scsi.lun()
+    scsi.do("online")
+    assert all(can_write(scsi.n1, scsi.disk, "row") for _ in range(10))
+    assert not can_write(scsi.n2, scsi.disk, "row")
+
+
+@pytest.mark.parametrize("heir", ["n1", "n2"])
+def test_an_exclusive_reservation_of_a_former_release_is_kept_and_then_changed(scsi, heir):
+    lun = scsi.lun("LooksAlivePollInterval=50ms", "IsAlivePollInterval=100ms")
+    scsi.do("online")
+    enough = scsi.disk.set(type=1)["asked"]["n1"] + 40
+    wait_for(lambda: scsi.disk.set()["asked"]["n1"] >= enough, "the disk is checked", 60)
+    assert scsi.show(lun)["state"] == "Online"
+    scsi.do("offline")
+    scsi.disk.set(log=[])
+    scsi.do("online", f"--node={heir}")
+    state = scsi.disk.set()
+    assert (state["holder"], state["type"], [*state["keys"]]) == (heir, 5, [heir])
+    assert not [line for line in state["log"]  # Nothing has released the disk in between.
+                if line[1] in (RELEASE, CLEAR) or line[1] in (0, REGISTER) and line[3] == 0]
+
+
+@pytest.mark.parametrize("setting", ["auto", "wait"])
+def test_a_disk_whose_writes_are_refused_fails(scsi, setting):
+    lun = scsi.lun(f"DiskFencing={setting}", "IsAlivePollInterval=100ms")
+    scsi.do("online")
+    scsi.disk.set(refuses=["n1"])
+    assert "refuses this node" in scsi.failure(lun)
+
+
+def test_validate_finds_guests_that_have_come_to_share_an_initiator(scsi):
+    def findings():
+        return scsi.n1.machine.try_run("holdfast", "--json", "cluster", "validate").stdout
+
+    scsi.lun()
+    scsi.do("online")
+    assert "its own initiator" not in findings()
+    scsi.disk.set(initiators={"n2": "n1"})
+    wait_for(lambda: "its own initiator" in findings(), "validate warns", 90)
     assert scsi.disk.holder() == "n1"
 
 

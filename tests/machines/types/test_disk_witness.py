@@ -27,6 +27,7 @@ def nodes():
 def disk(nodes):
     with scsi_disk([node.machine for node in nodes]) as made:
         nodes[1].sh("mv /dev/sdx /dev/sdq")
+        made.set(hidden_paths=True)
         yield made
 
 
@@ -81,6 +82,9 @@ def test_an_unfit_disk_is_refused_and_left_unchanged(nodes):
     with scsi_disk([n1.machine], "sdy") as unfit:
         assert "no disk with the WWID" in refusal(n1, *words)
         unfit.plug(n2.machine)
+        with scsi_disk([n2.machine], "sdw", 16) as twin:
+            twin.set(wwid=unfit.set()["wwid"])
+            assert "2 disks of this node have the WWID" in refusal(n1, *words)
         with firewall(n2, "tcp dport 7403 reject with tcp reset"):
             assert "Open that TCP port" in refusal(n1, *words)
         unfit.set(enforces=False)

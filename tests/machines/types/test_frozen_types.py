@@ -228,6 +228,17 @@ def test_a_disk_without_a_reservation_is_given_up_unless_it_is_read_only(node):
         reader.wait_for_resumption()
 
 
+def test_validate_finds_a_suspension_that_outlasts_a_units_watchdog(node):
+    def is_found():
+        said = node.machine.try_run("holdfast", "--json", "cluster", "validate").stdout
+        return f"may abort {group.name}.service after 570 s" in said
+
+    group = Group(node).unit(text="WatchdogSec=19min").online()
+    assert not is_found()
+    node.holdfast("resource", "set", group.resources[0], "SuspendTimeout=10min")
+    wait_for(is_found, "validate warns", PATIENCE)
+
+
 def test_a_unit_says_why_it_would_be_stopped(node):
     Group(node).unit(text="WatchdogSec=59").online().wait_for_obstacle("WatchdogSec")
     Group(node).unit(text="ExecStopPost=/bin/true").online().wait_for_obstacle("stop commands")

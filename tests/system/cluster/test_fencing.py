@@ -421,6 +421,7 @@ def test_a_watchdog_that_resets_its_node_is_tried_once_nothing_runs_there():
         assert done.returncode == 0, done.stderr + done.stdout
         assert "node n2: reset in time: " in done.stdout, done.stdout
         assert machine.boots == 2 and b"V" not in machine.written
+        assert (machine.dir / "watchdog-tested").exists(), done.stderr
 
 
 def test_trials_of_watchdogs_leave_a_majority():
@@ -449,6 +450,7 @@ def test_a_watchdog_that_does_not_reset_its_node_is_told_and_closed():
         assert "without the node, quorum would be lost" in refused.stderr, refused.stderr
         cluster.script("start", "n3")
         wait_for(lambda: cluster.json("n2", "node", "show", "n3")["state"] == "Up")
+        (machine.dir / "watchdog-tested").touch()
         with concurrent.futures.ThreadPoolExecutor() as pool:
             trial = pool.submit(try_watchdog, cluster, "n2", "n1")
             wait_for(lambda: machine.written)
@@ -457,4 +459,5 @@ def test_a_watchdog_that_does_not_reset_its_node_is_told_and_closed():
             done = trial.result()
         assert done.returncode == 1, done.stderr + done.stdout
         assert "node n2: NOT reset: " in done.stdout, done.stdout
+        assert not (machine.dir / "watchdog-tested").exists(), done.stderr
         wait_for(lambda: machine.written.endswith(b"V"))

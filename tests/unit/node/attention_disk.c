@@ -4,6 +4,7 @@
 
 #include "net/msgpack.h"
 #include "node/views/disk_verdict.h"
+#include "resources/os/watchdog_list.h"
 #include "tests/unit/node/attention_stage.h"
 
 #define KEY "disk-unguarded"
@@ -280,6 +281,20 @@ Test(attention_guard, a_reservation_in_a_guest_asks_for_a_test_and_tells_what_th
     const struct disk_verdict d = verdict(A);
     cr_expect_not_null(
         strstr(disk_verdict_words(t.cluster, &d, "a", &t.found.arena).caveat, "forgets"));
+}
+
+Test(attention_guard, a_target_without_abort_has_a_caveat)
+{
+    run_with("auto", DISK_GUARD_RESERVATION, DISK_FLAG_NO_ABORT, NULL);
+    const struct disk_verdict d = verdict(A);
+    cr_expect_not_null(
+        strstr(disk_verdict_words(t.cluster, &d, "a", &t.found.arena).caveat, "cannot abort"));
+}
+
+Test(attention_guard, an_untested_watchdog_asks_for_a_test)
+{
+    run_with("auto", DISK_GUARD_WATCHDOG, DISK_FLAG_UNTESTED, NULL);
+    expect_advice("disk-untested:watchdog", "data", "--watchdog`");
 }
 
 Test(attention_guard, a_reserved_disk_promises_no_failover_if_another_disk_of_its_group_waits)

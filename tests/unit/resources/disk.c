@@ -63,7 +63,7 @@ Test(disk, a_take_does_without_persistence_abort_and_a_path_and_registers_once)
 
         cr_assert(disk_take(&d, 5, &former) == DISK_OK && former == 4 && p.holder.key == 5);
         cr_assert(!d.persists && d.cannot_abort);
-        cr_assert(disk_take(&d, 5, NULL) == DISK_OK && disk_verify(&d, 5) == DISK_OK);
+        cr_assert(disk_take(&d, 5, NULL) == DISK_OK && disk_verify(&d, 5, true) == DISK_OK);
         cr_assert_eq(p.registrations, 1);
     }
 }
@@ -93,6 +93,19 @@ Test(disk, a_refused_take_registers_nothing_and_names_the_remedy)
     }
 }
 
+Test(disk, a_foreign_registrant_keeps_a_single_path_exclusive)
+{
+    for (uint16_t tag = 1; tag <= 2; tag++) {
+        struct plain p = {.registrant = disk_key(tag, 4)};
+        struct disk d = disk_of(&p, false);
+
+        d.offers_registrants = true;
+        cr_assert_eq(disk_take(&d, disk_key(2, 5), NULL), DISK_OK);
+        cr_assert_eq(p.holder.type, tag == 2 ? DISK_TYPE_REGISTRANTS : DISK_TYPE_EXCLUSIVE);
+        cr_assert_eq(p.registrant, tag == 2 ? 0 : disk_key(tag, 4));
+    }
+}
+
 Test(disk, a_disk_that_only_acknowledges_is_not_taken)
 {
     struct plain p = {.ignores = true};
@@ -110,9 +123,10 @@ Test(disk, a_check_removes_former_owners_and_distinguishes_loss_from_silence)
     p.registrant = 6;
     cr_assert(disk_check(&d, 5) == DISK_OK && p.registrant == 6);
     p.is_silent = true;
-    cr_assert_eq(disk_verify(&d, 5), DISK_UNAVAILABLE);
+    cr_assert_eq(disk_verify(&d, 5, true), DISK_UNAVAILABLE);
     p = (struct plain){0};
-    cr_assert(disk_verify(&d, 5) == DISK_CONFLICT && p.registrations == 0 && p.holder.type == 0);
+    cr_assert(disk_verify(&d, 5, true) == DISK_CONFLICT && p.registrations == 0 &&
+              p.holder.type == 0);
 }
 
 Test(disk, a_truncated_reply_is_never_read_as_a_free_disk)

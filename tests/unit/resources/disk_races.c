@@ -129,7 +129,7 @@ static unsigned two_paths(struct disk *d)
 struct search {
     struct world first;
     uint64_t *seen; /* Hashes of worlds. */
-    bool is_lio;
+    bool is_lio, offers_registrants;
     unsigned states;
     const char *fault;
 };
@@ -139,6 +139,7 @@ static void advance(const struct search *s, struct run *r)
     static const struct disk_transport transport = {two_paths, on_send};
     struct disk d = {.id = "naa.6001405",
                      .multipath = r->w->nodes[r->node].multipath,
+                     .offers_registrants = s->offers_registrants,
                      .transport = &transport,
                      .data = r};
 
@@ -171,6 +172,9 @@ static const char *fault_of(const struct search *s, const struct world *w)
         for (unsigned port = 0; w->nodes[later].job == MOUNTED && port < 2 * later; port++)
             if (w->nodes[port / 2].job == MOUNTED && can_write(&w->lun, port))
                 return "a former owner can write";
+    /* Node 0 has a mount, which an exclusive reservation of another node keeps from writing. */
+    if (!can_write(&s->first.lun, 0) && can_write(&w->lun, 0))
+        return "the change of type lets a former owner write";
     if (w->nodes[last].job == REFUSED && s->first.lost_replies == 0)
         return "the last owner is refused";
     if (w->nodes[last].job == MOUNTED && s->first.lost_replies == 0 &&
@@ -220,11 +224,12 @@ static void explore(struct search *s, const struct world *w)
 }
 
 /* `jobs` has a letter for each of the nodes 1 to 3: take or release, in capitals with multipath.
- * A final L makes the target LIO. */
+ * A final L makes the target LIO, and a final 5 gives single paths "registrants only". */
 static void check(struct lun lun, const char *jobs, uint8_t lost_replies)
 {
     struct search s = {.first = {lun, lost_replies, {{.job = MOUNTED}}},
                        .is_lio = jobs[3] == 'L',
+                       .offers_registrants = jobs[3] == '5',
                        .seen = calloc(SEEN_MAX, sizeof *s.seen)};
 
     for (unsigned i = 1; i < NODES; i++) {
@@ -263,6 +268,23 @@ Test(disk_races, single_path_and_multipath_nodes_mix_even_if_a_reply_is_lost)
     check_from_each_start("-TTL", 0);
 }
 
+Test(disk_races, single_paths_lock_each_other_out_as_registrants)
+{
+    check_from_each_start("-tt5", 0);
+    check_from_each_start("-tt5", 1);
+    check_from_each_start("-tT5", 0);
+    check_from_each_start("-Tt5", 0);
+    check_from_each_start("-rt5", 0);
+}
+
+/* The holder is the idle node 1, or the last node itself, as after its upgrade. */
+Test(disk_races, an_exclusive_reservation_changes_its_type_without_a_gap)
+{
+    check((struct lun){{OLDER_KEY, [2] = FIRST_KEY + 1}, DISK_TYPE_EXCLUSIVE, 2}, "-tt5", 0);
+    check((struct lun){{OLDER_KEY, [2] = FIRST_KEY + 1}, DISK_TYPE_EXCLUSIVE, 2}, "--T", 0);
+    check((struct lun){{OLDER_KEY, [6] = FIRST_KEY + 3}, DISK_TYPE_EXCLUSIVE, 6}, "--t5", 0);
+}
+
 Test(disk_races, a_paused_release_does_not_open_the_disk_of_a_new_owner)
 {
     check_from_each_start("-rt", 0);
@@ -279,5 +301,6 @@ Test(disk_races, a_holder_whose_session_was_reset_takes_the_disk_again)
         for (int key = FIRST_KEY + 2; key <= FIRST_KEY + 3; key++) {
             check((struct lun){{[2] = (uint8_t)key}, (uint8_t)type, 2}, "-tt", 0);
             check((struct lun){{[2] = (uint8_t)key}, (uint8_t)type, 2}, "-TT", 0);
+            check((struct lun){{[2] = (uint8_t)key}, (uint8_t)type, 2}, "-tt5", 0);
         }
 }

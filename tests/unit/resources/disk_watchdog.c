@@ -90,7 +90,7 @@ static void teardown(void)
     uv_run(&loop, UV_RUN_DEFAULT);
     uv_loop_close(&loop);
     mark_writer_close(marks);
-    sh("rm -rf proc sys dev; rmdir \"$PWD\"");
+    sh("rm -rf proc sys dev etc; rmdir \"$PWD\"");
 }
 
 static uint32_t admit(void)
@@ -222,4 +222,40 @@ Test(disk_watchdog, without_a_disk_auto_behaves_like_none)
     self_fencing_update(&fencing, &(struct self_fencing_facts){.overdue = true});
     cr_assert_not(loop_timer_is_pending(&fencing.overdue));
     sh("test ! -s dev/watchdog1");
+}
+
+Test(disk_watchdog, ipmi_watchdog_shows_its_flaws_only_as_a_module)
+{
+    char *device = xasprintf("%s/dev/watchdog", root);
+    struct watchdog_list list;
+
+    sh("put dev/watchdog ''; put sys/module/ipmi_watchdog/parameters/nowayout 'N\\n'");
+    watchdog_list(root, SELF_FENCE_WATCHDOG, device, false, &list);
+    cr_expect_eq(list.count, 1);
+    sh("put sys/module/ipmi_watchdog/parameters/nowayout 'Y\\n'");
+    watchdog_list(root, SELF_FENCE_WATCHDOG, device, false, &list);
+    cr_expect(list.count == 0 && strstr(list.why, "nowayout") != NULL, "%s", list.why);
+    free(device);
+}
+
+Test(disk_watchdog, a_pass_counts_until_a_failure_or_other_hardware)
+{
+    sh("dog 1 hpwdt");
+    cr_assert_not(watchdog_is_tested(root, root));
+    cr_assert(watchdog_note_test(root, root, true) && watchdog_is_tested(root, root));
+    sh("dog 2 'Software Watchdog'");
+    cr_assert(watchdog_is_tested(root, root));
+    sh("dog 1 iTCO_wdt");
+    cr_assert_not(watchdog_is_tested(root, root));
+    cr_assert(watchdog_note_test(root, root, true) && watchdog_note_test(root, root, false));
+    cr_assert_not(watchdog_is_tested(root, root));
+}
+
+Test(disk_watchdog, a_machine_may_sleep_until_that_is_masked)
+{
+    cr_assert_not(watchdog_may_sleep(root));
+    sh("put sys/power/state 'freeze mem'");
+    cr_assert(watchdog_may_sleep(root));
+    sh("mkdir -p etc/systemd/system; ln -s /dev/null etc/systemd/system/sleep.target");
+    cr_assert_not(watchdog_may_sleep(root));
 }

@@ -1,0 +1,148 @@
+#include "resources/disk/rescan.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "resources/disk/block.h"
+#include "resources/disk/multipath.h"
+#include "resources/disk/private.h"
+#include "resources/disk/tool.h"
+
+enum { PATHS_MAX = 64, LOOK_MS = 2, LAGGARD_MS = 5000 };
+enum path_result { PATH_RESCANNED, PATH_DENIED, PATH_SILENT }; /* The best comes first. */
+
+bool rescan_applies(const char *directory, struct arena *a)
+{
+    return multipath_is_map(directory, a) ||
+           access(arena_printf(a, "%s/device/rescan", directory), F_OK) == 0;
+}
+
+/* A rescan that gets no answer sets the path's size to 0, so the path must answer first. */
+static enum path_result rescan_path(const char *path, struct arena *a)
+{
+    const struct disk_command question = {.action = DISK_READ_SIZE};
+    struct disk unread = {0};
+
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    closefrom(STDIN_FILENO); /* If this process hangs, it must not keep the caller's claims. */
+    int fd = open(block_node(path, a), O_RDONLY | O_NONBLOCK);
+    if (fd >= 0 ? scsi_send(&unread, fd, &question) == DISK_UNAVAILABLE : errno == ENXIO)
+        return PATH_SILENT;
+    return file_write_setting(arena_printf(a, "%s/device/rescan", path), "1") ? PATH_RESCANNED
+                                                                              : PATH_DENIED;
+}
+
+/* Each path gets a process, since one that has just died blocks for minutes. `*ret_path` is a path
+ * with the best result, unless that is PATH_SILENT. */
+static enum path_result rescan_paths(const char **paths, const char **ret_path, struct arena *a)
+{
+    uint64_t end_ms = clock_boot_ms() + RESCAN_MS;
+    enum path_result best = PATH_SILENT;
+    pid_t children[PATHS_MAX];
+    unsigned count = 0, running = 0;
+    int status;
+
+    for (; count < PATHS_MAX && paths[count] != NULL; count++) {
+        children[count] = fork();
+        if (children[count] == 0)
+            _exit((int)rescan_path(paths[count], a));
+        running += children[count] > 0;
+    }
+    while (running > 0 && clock_boot_ms() < end_ms) {
+        poll(NULL, 0, LOOK_MS);
+        for (unsigned i = 0; i < count; i++) {
+            if (children[i] <= 0 || waitpid(children[i], &status, WNOHANG) != children[i])
+                continue;
+            children[i] = 0;
+            running--;
+            if (!WIFEXITED(status) || WEXITSTATUS(status) >= (int)best)
+                continue;
+            best = (enum path_result)WEXITSTATUS(status);
+            *ret_path = paths[i];
+            end_ms = clock_boot_ms() + LAGGARD_MS;
+        }
+    }
+    for (unsigned i = 0; i < count; i++)
+        if (children[i] > 0)
+            kill(children[i], SIGKILL);
+    return best;
+}
+
+void rescan_align_caches(const char *directory, struct arena *a)
+{
+    const char **paths = block_list(directory, "slaves", a);
+    bool has_cache = false;
+
+    for (const char **path = paths; *path != NULL; path++)
+        has_cache |= block_flushes(*path, a);
+    for (const char **path = paths; has_cache && *path != NULL; path++) {
+        const char *disk = *block_list(*path, "device/scsi_disk", a);
+
+        if (disk != NULL && !block_flushes(*path, a))
+            file_write_setting(arena_printf(a, "%s/cache_type", disk), "temporary write back");
+    }
+}
+
+/* The kernel refuses a map that is larger than one of its paths, and a dead path keeps its size. */
+static void resize_map(const char *map, uint64_t sectors, struct rescan *r, struct arena *a)
+{
+    const char *name = block_attribute(map, "dm/name", a), *dropped = "";
+
+    for (const char **path = block_list(map, "slaves", a); *path != NULL; path++) {
+        const char *device = strrchr(*path, '/') + 1;
+
+        if (block_sectors(*path, a) == sectors ||
+            TOOL_RUN(a, "multipathd", "del", "path", device).status != 0)
+            continue;
+        r->dropped = arena_printf(a, "/sys/block/%s", device);
+        dropped = arena_printf(a, "%s %s", dropped, device);
+    }
+    struct tool_result resized = TOOL_RUN(a, "multipathd", "resize", "map", name);
+    if (r->dropped != NULL)
+        r->warning = arena_printf(a,
+                                  "the map %s has grown without its dead paths%s: once such a PATH "
+                                  "is back, run `echo 1 >/sys/block/PATH/device/rescan` and "
+                                  "`multipathd add path PATH`",
+                                  name, dropped);
+    if (block_sectors(map, a) != sectors)
+        r->warning = arena_printf(a,
+                                  "the map %s does not have its disk's size, and multipathd has "
+                                  "not resized it (%s): check `multipath -ll`",
+                                  name, tool_line(resized, a));
+}
+
+struct rescan rescan_disk(const char *directory, struct arena *a)
+{
+    bool is_map = multipath_is_map(directory, a);
+    const char *single[] = {directory, NULL}, *fresh = directory, *node = block_node(directory, a);
+    const char **paths = is_map ? multipath_working(directory, a) : single;
+    struct rescan r = {0};
+
+    if (*paths != NULL && !rescan_applies(*paths, a))
+        return r;
+    enum path_result result = rescan_paths(paths, &fresh, a);
+    if (result == PATH_SILENT)
+        r.fault = arena_printf(
+            a, "%s does not report its size: check the connection to the storage", node);
+    if (result == PATH_DENIED && !block_flushes(directory, a))
+        r.warning = arena_printf(a,
+                                 "%s cannot be rescanned, so this node may not know of its write "
+                                 "cache, and never flush it: let Holdfast write to /sys",
+                                 node);
+    if (result != PATH_RESCANNED || !is_map)
+        return r;
+    rescan_align_caches(directory, a);
+    if (block_sectors(fresh, a) != block_sectors(directory, a) && block_sectors(fresh, a) != 0)
+        resize_map(directory, block_sectors(fresh, a), &r, a);
+    if (block_flushes(fresh, a) && !block_flushes(directory, a))
+        TOOL_RUN(a, "multipathd", "reload", "map", block_attribute(directory, "dm/name", a));
+    return r;
+}

@@ -1,0 +1,27 @@
+/* Has the kernel read a shared disk's size and properties again, once this node has taken it.
+ *
+ * The disk may have grown under another owner. And a target may refuse MODE SENSE to a node that
+ * logs in beside a reservation. Linux then assumes that the disk has no write cache, and never
+ * flushes it. Only SCSI needs this: NVMe and virtio disks announce their changes.
+ *
+ * `directory` names a whole disk or a multipath map as in block.h. Texts live in `a`. */
+#ifndef HOLDFAST_RESOURCES_DISK_RESCAN_H
+#define HOLDFAST_RESOURCES_DISK_RESCAN_H
+
+#include "base/value.h"
+
+enum { RESCAN_MS = 60000 };
+
+struct rescan {
+    const char *fault;   /* Why the disk must not be used now, and the remedy; or NULL. */
+    const char *warning; /* What is still outdated, and the remedy; or NULL. */
+    const char *dropped; /* The directory of a dead path that had to leave the map, or NULL. */
+};
+
+bool rescan_applies(const char *directory, struct arena *a);
+/* Waits RESCAN_MS at most for the paths, and TOOL_MS for each call of multipathd. */
+struct rescan rescan_disk(const char *directory, struct arena *a);
+/* Let all paths of a map send flushes if one does. Does no I/O, so it reaches dead paths, too. */
+void rescan_align_caches(const char *directory, struct arena *a);
+
+#endif

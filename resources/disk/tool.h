@@ -1,0 +1,21 @@
+/* Runs an administrator's tool, such as lvm or multipathd, and keeps its output. Blocks. */
+#ifndef HOLDFAST_RESOURCES_DISK_TOOL_H
+#define HOLDFAST_RESOURCES_DISK_TOOL_H
+
+#include "base/value.h"
+
+enum { TOOL_MS = 90000, TOOL_NO_ANSWER = -1, TOOL_NOT_FOUND = 127 };
+
+struct tool_result {
+    int status;         /* The exit status, or TOOL_NO_ANSWER. */
+    const char *output; /* Of both streams. */
+};
+
+/* Return after `limit_ms` at the latest, even if the tool hangs in the kernel. The tool dies with
+ * the caller. */
+struct tool_result tool_run(const char *const *argv, unsigned limit_ms, struct arena *a);
+#define TOOL_RUN(a, ...) tool_run((const char *const[]){__VA_ARGS__, NULL}, TOOL_MS, a)
+/* Get the end of the output as one short, printable line. */
+const char *tool_line(struct tool_result r, struct arena *a);
+
+#endif

@@ -1,0 +1,45 @@
+#include "resources/guard/lvm.h"
+
+#include "base/clock.h"
+
+enum { CHECK_MS = DRIVER_PATIENCE_MS * 3 / 5 };
+
+struct tool_result lvm_run(struct driver *d, const char *const *argv)
+{
+    static uint64_t check_end_ms; /* A check has a process of its own. */
+    uint64_t now_ms = clock_boot_ms();
+
+    if (d->question == NULL) {
+        driver_progress(TOOL_MS, "LVM's %s", argv[1]);
+        return tool_run(argv, TOOL_MS, &d->call);
+    }
+    if (check_end_ms == 0)
+        check_end_ms = now_ms + CHECK_MS;
+    if (now_ms >= check_end_ms)
+        return (struct tool_result){TOOL_NO_ANSWER, "timed out"};
+    return tool_run(argv, (unsigned)(check_end_ms - now_ms), &d->call);
+}
+
+/* Warnings come between the rows, and have no separator. LVM's names cannot have one either. */
+struct lvm_report lvm_report(struct driver *d, const char *command, const char *fields,
+                             bool foreign)
+{
+    struct tool_result r =
+        LVM_RUN(d, command, "--noheadings", "--separator=|", "--units=s", "--nosuffix", "--binary",
+                "-o", fields, foreign ? "--foreign" : NULL);
+    struct lvm_report report = {.status = r.status};
+    size_t lines = 1;
+
+    for (const char *at = r.output; *at != '\0'; at++)
+        lines += *at == '\n';
+    report.rows = arena_alloc(&d->call, lines * sizeof *report.rows);
+    for (char *rest = arena_printf(&d->call, "%s", r.output); rest != NULL;) {
+        char *line = strsep(&rest, "\n");
+        unsigned count = 0;
+
+        for (line += strspn(line, " "); line != NULL && count < LVM_FIELDS; count++)
+            report.rows[report.count].fields[count] = strsep(&line, "|");
+        report.count += count == LVM_FIELDS;
+    }
+    return report;
+}

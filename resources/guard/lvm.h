@@ -1,0 +1,27 @@
+/* Asks LVM. Blocks: in a start for TOOL_MS each time, and in could_start() for so short a time in
+ * all that the check can still answer. Results live as long as the call. */
+#ifndef HOLDFAST_RESOURCES_GUARD_LVM_H
+#define HOLDFAST_RESOURCES_GUARD_LVM_H
+
+#include "resources/disk/tool.h"
+#include "resources/driver/driver.h"
+
+enum { LVM_FIELDS = 4 };
+
+struct lvm_report {
+    int status; /* As in struct tool_result. Only with 0 are the rows complete. */
+    unsigned count;
+    struct lvm_row {
+        const char *fields[LVM_FIELDS];
+    } * rows;
+};
+
+/* `argv` begins with "lvm". */
+struct tool_result lvm_run(struct driver *d, const char *const *argv);
+#define LVM_RUN(d, ...) lvm_run(d, (const char *const[]){"lvm", __VA_ARGS__, NULL})
+/* Run `command`, lvs or pvs, for LVM_FIELDS `fields`. Sizes are in sectors. With `foreign`, the
+ * report includes volume groups that have another system ID. */
+struct lvm_report lvm_report(struct driver *d, const char *command, const char *fields,
+                             bool foreign);
+
+#endif

@@ -1,0 +1,139 @@
+/* partx and BLKRRPART would remove unchanged partitions for a moment, while their users start. */
+#include "resources/guard/partitions.h"
+
+#include <blkid/blkid.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/blkpg.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+
+#include "base/error.h"
+#include "base/format/shell_quote.h"
+#include "resources/disk/block.h"
+#include "resources/disk/multipath.h"
+#include "resources/disk/tool.h"
+
+enum { SECTOR_BYTES = 512 };
+
+struct table {
+    struct driver *driver;
+    const char *disk;
+    int fd;
+    blkid_partlist entries;
+    bool has_changed;
+};
+
+static long long number_in(struct table *t, const char *directory, const char *name)
+{
+    return strtoll(block_attribute(directory, name, &t->driver->call), NULL, 10);
+}
+
+/* Returns 0 or an errno. `entry` may be NULL for a deletion. */
+static int change(struct table *t, int operation, int number, blkid_partition entry)
+{
+    struct blkpg_partition p = {.pno = number};
+    struct blkpg_ioctl_arg argument = {.op = operation, .datalen = sizeof p, .data = &p};
+
+    if (t->driver->question != NULL)
+        return 0;
+    if (entry != NULL) {
+        p.start = blkid_partition_get_start(entry) * SECTOR_BYTES;
+        p.length = blkid_partition_get_size(entry) * SECTOR_BYTES;
+    }
+    int error = ioctl(t->fd, BLKPG, &argument) == 0 ? 0 : errno;
+    t->has_changed |= error == 0;
+    return error;
+}
+
+/* Remove the partitions that were moved or deleted. */
+static enum driver_outcome remove_outdated(struct table *t)
+{
+    struct arena *a = &t->driver->call;
+
+    for (const char **one = block_list(t->disk, ".", a); *one != NULL; one++) {
+        int number = (int)number_in(t, *one, "partition");
+        blkid_partition entry = blkid_partlist_get_partition_by_partno(t->entries, number);
+
+        if (number == 0 ||
+            (entry != NULL && blkid_partition_get_start(entry) == number_in(t, *one, "start")))
+            continue;
+        if (*block_list(*one, "holders", a) != NULL ||
+            change(t, BLKPG_DEL_PARTITION, number, NULL) == EBUSY)
+            return driver_say(DRIVER_NOT_HERE, ERROR_BUSY,
+                              "another node has moved or deleted the partition %s, but this node "
+                              "has it open: close what lies on it, and run `partprobe %s`",
+                              block_node(*one, a), shell_path(block_node(t->disk, a)).text);
+    }
+    return DRIVER_DONE;
+}
+
+/* A failure leaves a partition missing or too small, which its user then reports. */
+static void add_or_resize(struct table *t)
+{
+    for (int i = 0; i < blkid_partlist_numof_partitions(t->entries); i++) {
+        blkid_partition entry = blkid_partlist_get_partition(t->entries, i);
+        int number = blkid_partition_get_partno(entry);
+        const char **one = block_list(t->disk, ".", &t->driver->call);
+
+        while (*one != NULL && number_in(t, *one, "partition") != number)
+            one++;
+        if (!blkid_partition_is_extended(entry) &&
+            (*one == NULL || number_in(t, *one, "size") != blkid_partition_get_size(entry)))
+            change(t, *one == NULL ? BLKPG_ADD_PARTITION : BLKPG_RESIZE_PARTITION, number, entry);
+    }
+}
+
+/* A map without partitions is left alone: multipath.conf may say so. kpartx would rename the
+ * partitions unless it is given the delimiter that they have. */
+static enum driver_outcome refresh_map(struct driver *d, const char *map)
+{
+    struct arena *a = &d->call;
+    const char **one = block_list(map, "holders", a), *name = block_attribute(map, "dm/name", a);
+
+    while (*one != NULL && !block_is_partition(*one, a))
+        one++;
+    if (*one == NULL || d->question != NULL)
+        return DRIVER_DONE;
+    const char *part = block_attribute(*one, "dm/name", a);
+    const char *rest = strncmp(part, name, strlen(name)) == 0 ? part + strlen(name) : "-part";
+    const char *delimiter = arena_strndup(a, rest, strcspn(rest, "0123456789"));
+
+    driver_progress(TOOL_MS, "kpartx to read the partitions of %s", name);
+    struct tool_result r = TOOL_RUN(a, "kpartx", "-us", "-p", delimiter, block_node(map, a));
+    if (r.status == 0 || r.status == TOOL_NOT_FOUND)
+        return DRIVER_DONE;
+    return driver_fail(ERROR_IO_DEVICE,
+                       "this node's partitions of %s may be outdated, and `kpartx -u` has failed "
+                       "(%s): close what lies on them",
+                       name, tool_line(r, a));
+}
+
+enum driver_outcome partitions_refresh(struct driver *d, const char *disk)
+{
+    struct table t = {.driver = d, .disk = disk};
+    enum driver_outcome outcome = DRIVER_DONE;
+
+    if (multipath_is_map(disk, &d->call))
+        return refresh_map(d, disk);
+    if (number_in(&t, disk, "ext_range") <= 1 ||
+        strcmp(block_attribute(disk, "loop/partscan", &d->call), "0") == 0)
+        return DRIVER_DONE; /* The kernel keeps no partitions of it. */
+    blkid_probe probe = blkid_new_probe_from_filename(block_node(disk, &d->call));
+    if (probe == NULL)
+        return DRIVER_DONE;
+    t.fd = blkid_probe_get_fd(probe);
+    posix_fadvise(t.fd, 0, 0, POSIX_FADV_DONTNEED);
+    blkid_probe_filter_partitions_type(probe, BLKID_FLTR_ONLYIN,
+                                       (char *[]){(char[]){"dos"}, (char[]){"gpt"}, NULL});
+    t.entries = blkid_probe_get_partitions(probe);
+    if (t.entries != NULL && blkid_partlist_get_table(t.entries) != NULL &&
+        (outcome = remove_outdated(&t)) == DRIVER_DONE)
+        add_or_resize(&t);
+    blkid_free_probe(probe);
+    if (t.has_changed) {
+        driver_progress(TOOL_MS, "udev to name the partitions of %s", block_node(disk, &d->call));
+        TOOL_RUN(&d->call, "udevadm", "settle", "--timeout=30");
+    }
+    return outcome;
+}

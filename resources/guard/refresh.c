@@ -1,0 +1,117 @@
+#include "resources/guard/refresh.h"
+
+#include "base/error.h"
+#include "resources/disk/block.h"
+#include "resources/disk/rescan.h"
+#include "resources/disk/tool.h"
+#include "resources/guard/disk_claim.h"
+#include "resources/guard/partitions.h"
+#include "resources/guard/volumes.h"
+#include "resources/guard/warnings.h"
+
+enum driver_outcome refresh_disks(struct driver *d, const char *directory)
+{
+    struct arena *a = &d->call;
+
+    for (const char **disk = block_disks(directory, a); *disk != NULL; disk++) {
+        if (!rescan_applies(*disk, a))
+            continue;
+        driver_progress(INT32_MAX, "the rescan of %s", block_node(*disk, a));
+        struct rescan r = rescan_disk(*disk, a);
+        if (r.fault != NULL)
+            return driver_fail(ERROR_IO_DEVICE, "%s", r.fault);
+        if (r.warning != NULL)
+            warnings_raise(TOPIC_OUTDATED,
+                           r.dropped != NULL ? arena_printf(a, "%s/holders/*", r.dropped) : NULL,
+                           r.warning);
+    }
+    return DRIVER_DONE;
+}
+
+/* A mapping learns of a write cache only with a new table, and LVM loads none that is unchanged.
+ * The table of LUKS2 names a key that only cryptsetup had, so it cannot be loaded again. */
+static void reload(struct driver *d, const char *directory)
+{
+    static const char script[] = "dmsetup table --showkeys \"$0\" | dmsetup load \"$0\" && "
+                                 "dmsetup resume --noflush --nolockfs \"$0\"";
+    struct arena *a = &d->call;
+    const char *node = block_node(directory, a);
+
+    driver_progress(TOOL_MS, "the reload of %s", node);
+    struct tool_result r =
+        TOOL_RUN(a, "sh", "-c", script, block_attribute(directory, "dm/name", a));
+    if (block_flushes(directory, a))
+        return;
+    driver_log("%s was not reloaded: %s", node, tool_line(r, a));
+    warnings_raise(
+        TOPIC_FLUSHES, NULL,
+        arena_printf(a,
+                     "%s never flushes its disk's cache, so a power loss of the storage would lose "
+                     "acknowledged writes: take the group offline, and open the mapping again on "
+                     "this node%s",
+                     node,
+                     block_is_mapping(directory, "CRYPT-", a)
+                         ? "; with `cryptsetup open --disable-keyring` this does not recur"
+                         : ""));
+}
+
+static void restore_flushes(struct driver *d, const char *directory)
+{
+    struct arena *a = &d->call;
+    bool has_cache = false;
+
+    if (block_attribute(directory, "dm/name", a)[0] == '\0' || block_flushes(directory, a) ||
+        strcmp(block_attribute(directory, "ro", a), "1") == 0)
+        return;
+    for (const char **below = block_list(directory, "slaves", a); *below != NULL; below++) {
+        restore_flushes(d, *below);
+        has_cache |= block_flushes(*below, a);
+    }
+    if (has_cache)
+        reload(d, directory);
+}
+
+/* A "Physical Disk" below has refreshed its disk, which other resources may be using by now. */
+static bool is_left_to_disk(struct driver *d, const char *disk, enum refresh_scope scope)
+{
+    return scope == REFRESH_BELOW && disk_claim_covers(block_node(disk, &d->call), &d->call);
+}
+
+/* The disks of a volume group start at the same time, and need no order. Each rescans before it
+ * lists its volumes. So a volume that another one moves onto it is either listed, or loaded after
+ * the rescan. */
+enum driver_outcome refresh_storage(struct driver *d, dev_t device, enum refresh_scope scope)
+{
+    const char *directory = block_directory(device, &d->call);
+    enum driver_outcome outcome;
+
+    for (const char **disk = block_disks(directory, &d->call); *disk != NULL; disk++)
+        if (!is_left_to_disk(d, *disk, scope) &&
+            ((outcome = refresh_disks(d, *disk)) != DRIVER_DONE ||
+             (outcome = partitions_refresh(d, *disk)) != DRIVER_DONE))
+            return outcome;
+    if ((outcome = volumes_refresh(d, device, scope)) != DRIVER_DONE)
+        return outcome;
+    restore_flushes(d, directory);
+    for (const char **one = block_above(directory, &d->call) + 1;
+         scope == REFRESH_ABOVE && *one != NULL; one++)
+        restore_flushes(d, *one);
+    return DRIVER_DONE;
+}
+
+enum driver_outcome refresh_foresee(struct driver *d, dev_t device, enum refresh_scope scope)
+{
+    for (const char **disk = block_disks(block_directory(device, &d->call), &d->call);
+         *disk != NULL; disk++)
+        if (partitions_refresh(d, *disk) != DRIVER_DONE)
+            return DRIVER_NOT_HERE;
+    return volumes_foresee(d, device, scope);
+}
+
+bool refresh_resizes(dev_t device, struct arena *a)
+{
+    const char *directory = block_directory(device, a);
+
+    return block_is_mapping(directory, "LVM-", a) || block_is_partition(directory, a) ||
+           rescan_applies(directory, a);
+}

@@ -1,0 +1,25 @@
+/* Makes a new owner forget what it learned about shared storage as a standby: sizes, write caches,
+ * partitions, and the mappings of multipath and LVM. Each step has a time limit. Blocks.
+ *
+ * Invariant: after a refresh, no partition or logical volume within `scope` leads to other blocks
+ * than the disk's metadata says. What is merely too small, or cannot flush, raises a warning.
+ * The caller has locked the former owners out, and drops the page cache afterwards. */
+#ifndef HOLDFAST_RESOURCES_GUARD_REFRESH_H
+#define HOLDFAST_RESOURCES_GUARD_REFRESH_H
+
+#include "resources/driver/driver.h"
+
+enum refresh_scope {
+    REFRESH_BELOW, /* The device, and all that it lies on. */
+    REFRESH_ABOVE, /* Also all that lies on the device. */
+};
+
+enum driver_outcome refresh_storage(struct driver *d, dev_t device, enum refresh_scope scope);
+/* For could_start(): fail if a refresh would fail, or would deactivate a volume that exists. */
+enum driver_outcome refresh_foresee(struct driver *d, dev_t device, enum refresh_scope scope);
+/* Rescan the disks below a device, which is named as in resources/disk/block.h. */
+enum driver_outcome refresh_disks(struct driver *d, const char *directory);
+/* Return whether a refresh gives the device the size that it has on other nodes. */
+bool refresh_resizes(dev_t device, struct arena *a);
+
+#endif

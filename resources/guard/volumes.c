@@ -1,0 +1,230 @@
+#include "resources/guard/volumes.h"
+
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "base/error.h"
+#include "resources/disk/block.h"
+#include "resources/guard/lvm.h"
+#include "resources/guard/warnings.h"
+
+#define ADVICE "check this node's `lvmdevices`, `lvm systemid` and `pvs`"
+
+/* The UUID of a mapping is "LVM-", that of its group, and its own. Inner layers have a suffix. */
+enum { PREFIX_BYTES = 4, ID_BYTES = 32, UUID_BYTES = PREFIX_BYTES + 2 * ID_BYTES };
+enum { VG_UUID, LV_UUID, LV_PATH, LV_ATTRIBUTES };
+
+struct volume {
+    const char *directory, *uuid;
+    const char *path;    /* By which LVM knows it now; NULL: LVM does not know it. */
+    bool is_needed;      /* The resource's device lies on it. */
+    bool is_removed;     /* LVM knows its group, but not the volume. */
+    bool has_namesake;   /* LVM has a plain volume with the mapping's name. */
+    const char *trouble; /* Why it cannot be refreshed, or NULL. */
+};
+
+struct volumes {
+    struct driver *driver;
+    struct volume *items;
+    unsigned count;
+};
+
+static const char *mapped_path(const char *directory, struct arena *a)
+{
+    return arena_printf(a, "/dev/mapper/%s", block_attribute(directory, "dm/name", a));
+}
+
+static void add(struct volumes *all, const char *directory, bool is_needed)
+{
+    struct arena *a = &all->driver->call;
+    const char *uuid = block_attribute(directory, "dm/uuid", a);
+
+    if (block_is_mapping(directory, "LVM-", a) && strlen(uuid) <= UUID_BYTES)
+        all->items[all->count++] =
+            (struct volume){block_directory(block_number(directory, a), a), uuid,
+                            mapped_path(directory, a), .is_needed = is_needed};
+}
+
+static struct volumes find_volumes(struct driver *d, dev_t device, enum refresh_scope scope)
+{
+    const char **below = block_logical_volumes(device, &d->call);
+    const char **above = block_above(block_directory(device, &d->call), &d->call) + 1;
+    struct volumes all = {.driver = d};
+    size_t room = 1;
+
+    for (const char **one = below; *one != NULL; one++)
+        room++;
+    for (const char **one = above; *one != NULL; one++)
+        room++;
+    all.items = arena_alloc(&d->call, room * sizeof *all.items);
+    for (; *below != NULL; below++)
+        add(&all, *below, true);
+    for (; scope == REFRESH_ABOVE && *above != NULL; above++)
+        add(&all, *above, false);
+    return all;
+}
+
+/* Compare a UUID that LVM has printed with the start of `bare`, which has no dashes. */
+static bool is_id(const char *printed, const char *bare)
+{
+    const char *at = bare;
+
+    for (; *printed != '\0'; printed++)
+        if (*printed != '-' && *printed != *at++)
+            return false;
+    return at - bare == ID_BYTES;
+}
+
+/* Names mislead: LVM would refresh a new volume of the same name, and leave the old mapping. */
+static void identify(struct volume *v, const struct lvm_report *known)
+{
+    const char *name = v->path;
+
+    if (known->status != 0 || strlen(v->uuid) != UUID_BYTES)
+        return;
+    v->path = NULL;
+    for (const struct lvm_row *r = known->rows; r < known->rows + known->count; r++) {
+        bool is_of_group = is_id(r->fields[VG_UUID], v->uuid + PREFIX_BYTES);
+
+        if (is_of_group && is_id(r->fields[LV_UUID], v->uuid + PREFIX_BYTES + ID_BYTES))
+            v->path = r->fields[LV_PATH];
+        v->is_removed |= is_of_group;
+        v->has_namesake |=
+            strcmp(r->fields[LV_PATH], name) == 0 && *r->fields[LV_ATTRIBUTES] == '-';
+    }
+    v->is_removed &= v->path == NULL;
+    if (v->path == NULL)
+        v->trouble = v->is_removed ? "it was removed" : "LVM does not find it";
+}
+
+/* Refresh those of `count` volumes that LVM knows. In could_start(), only try that. */
+static struct tool_result change(struct driver *d, const struct volume *items, unsigned count)
+{
+    const char **argv = arena_alloc(&d->call, (count + 5) * sizeof *argv), **next = argv;
+
+    *next++ = "lvm";
+    *next++ = "lvchange";
+    *next++ = "--refresh";
+    if (d->question != NULL)
+        *next++ = "--test";
+    const char **first = next;
+    for (unsigned i = 0; i < count; i++)
+        if (items[i].path != NULL)
+            *next++ = items[i].path;
+    return next != first ? lvm_run(d, argv) : (struct tool_result){0, ""};
+}
+
+/* A volume may have been extended to a disk that has grown, and that is not rescanned yet. */
+static void rescan_grown_disks(const struct volumes *all)
+{
+    enum { PV_GROUP, PV_NAME, PV_SIZE, DEVICE_SIZE };
+    struct driver *d = all->driver;
+    struct lvm_report disks = lvm_report(d, "pvs", "vg_uuid,pv_name,pv_size,dev_size", false);
+    struct stat s;
+
+    for (const struct lvm_row *r = disks.rows; r < disks.rows + disks.count; r++) {
+        bool is_of_group = false;
+
+        for (unsigned i = 0; i < all->count; i++)
+            is_of_group |= is_id(r->fields[PV_GROUP], all->items[i].uuid + PREFIX_BYTES);
+        if (is_of_group && stat(r->fields[PV_NAME], &s) == 0 &&
+            strtoull(r->fields[PV_SIZE], NULL, 10) > strtoull(r->fields[DEVICE_SIZE], NULL, 10))
+            refresh_disks(d, block_directory(s.st_rdev, &d->call));
+    }
+}
+
+/* Refresh the volumes, and note the trouble of each. Returns TOOL_NOT_FOUND, TOOL_NO_ANSWER or 0.
+ */
+static int refresh_all(struct volumes *all)
+{
+    struct driver *d = all->driver;
+    struct lvm_report known = lvm_report(d, "lvs", "vg_uuid,lv_uuid,lv_dm_path,lv_attr", false);
+
+    if (known.status == TOOL_NOT_FOUND || known.status == TOOL_NO_ANSWER)
+        return known.status;
+    for (unsigned i = 0; i < all->count; i++)
+        identify(&all->items[i], &known);
+    struct tool_result r = change(d, all->items, all->count);
+    if (r.status <= 0)
+        return r.status;
+    if (d->question == NULL)
+        rescan_grown_disks(all);
+    for (struct volume *v = all->items; v < all->items + all->count; v++) {
+        if ((r = change(d, v, 1)).status == TOOL_NO_ANSWER)
+            return r.status;
+        /* LVM refreshes no RAID that has lost a disk. A RAID is active on one node only, so this
+         * node's mapping is current. */
+        if (r.status != 0 && !block_is_on_lvm_raid(v->directory, &d->call))
+            v->trouble = tool_line(r, &d->call);
+        else if (r.status != 0 && d->question == NULL)
+            driver_log("%s is not refreshed; its RAID may be degraded: %s", v->path,
+                       tool_line(r, &d->call));
+    }
+    return 0;
+}
+
+static enum driver_outcome refuse(struct driver *d, const struct volume *v)
+{
+    return driver_say(DRIVER_NOT_HERE, ERROR_IO_DEVICE,
+                      "this node's mapping of %s may be outdated, and cannot be refreshed (%s): %s",
+                      mapped_path(v->directory, &d->call), v->trouble,
+                      v->is_removed ? "close what lies on it, and remove it with `dmsetup remove`"
+                                    : ADVICE);
+}
+
+/* dmsetup works also if LVM does not know the volume. */
+static bool deactivate(struct driver *d, const struct volume *v)
+{
+    struct arena *a = &d->call;
+    const char *path = mapped_path(v->directory, a);
+
+    driver_progress(TOOL_MS, "the deactivation of %s", path);
+    if (TOOL_RUN(a, "dmsetup", "remove", "--retry", strrchr(path, '/') + 1).status != 0)
+        return false;
+    if (v->has_namesake && LVM_RUN(d, "lvchange", "-ay", path).status == 0)
+        return true;
+    const char *text = arena_printf(a, "%s was deactivated, because it cannot be refreshed (%s)",
+                                    path, v->trouble);
+    if (v->is_removed)
+        driver_log("%s", text);
+    else
+        warnings_raise(TOPIC_OUTDATED, path,
+                       arena_printf(a, "%s: " ADVICE ", and activate it again", text));
+    return true;
+}
+
+enum driver_outcome volumes_refresh(struct driver *d, dev_t device, enum refresh_scope scope)
+{
+    struct volumes all = find_volumes(d, device, scope);
+    int status = all.count > 0 ? refresh_all(&all) : 0;
+
+    if (status == TOOL_NO_ANSWER)
+        return driver_fail(ERROR_TIMEOUT,
+                           "LVM has not refreshed the volumes of %s in time: check that `lvs` "
+                           "answers on this node",
+                           driver_text(d, "Device"));
+    if (status == TOOL_NOT_FOUND) /* As in a container that was given the volume. */
+        driver_log("the logical volumes are not refreshed, because lvm is not installed");
+    for (unsigned i = all.count; i-- > 0;) { /* Upper volumes come last in the list. */
+        const struct volume *v = &all.items[i];
+
+        if (v->trouble != NULL && (v->is_needed || !deactivate(d, v)))
+            return refuse(d, v);
+    }
+    return DRIVER_DONE;
+}
+
+enum driver_outcome volumes_foresee(struct driver *d, dev_t device, enum refresh_scope scope)
+{
+    struct volumes all = find_volumes(d, device, scope);
+
+    if (all.count > 0)
+        refresh_all(&all);
+    for (const struct volume *v = all.items; v < all.items + all.count; v++) {
+        bool is_held = v->is_needed || *block_list(v->directory, "holders", &d->call) != NULL;
+
+        if (v->trouble != NULL && (is_held || !v->is_removed))
+            return refuse(d, v);
+    }
+    return DRIVER_DONE;
+}

@@ -1,0 +1,107 @@
+#include "resources/types/disk/lvm_setup.h"
+
+#include <blkid/blkid.h>
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "base/format/shell_quote.h"
+#include "resources/disk/block.h"
+#include "resources/driver/machine.h"
+#include "resources/driver/standby_question.h"
+#include "resources/guard/lvm.h"
+
+enum { PV_NAME, PV_GROUP, PV_SIZE, DEVICE_SIZE };
+
+static bool is_physical_volume(const char *node)
+{
+    blkid_probe probe = blkid_new_probe_from_filename(node);
+    const char *type = "";
+
+    if (probe != NULL && blkid_do_safeprobe(probe) == 0)
+        blkid_probe_lookup_value(probe, "TYPE", &type, NULL);
+    bool is_one = strcmp(type, "LVM2_member") == 0;
+    blkid_free_probe(probe);
+    return is_one;
+}
+
+/* Get the row of `node`; NULL if LVM does not list it. Sets `*status` as in struct lvm_report. */
+static const struct lvm_row *find_row(struct driver *d, const char *node, bool foreign, int *status)
+{
+    struct lvm_report all = lvm_report(d, "pvs", "pv_name,vg_name,pv_size,dev_size", foreign);
+
+    *status = all.status;
+    for (const struct lvm_row *r = all.rows; r < all.rows + all.count; r++)
+        if (machine_is_same_file(r->fields[PV_NAME], node))
+            return r;
+    return NULL;
+}
+
+/* A node that has activated such a volume at boot refuses the disk, and may damage the volume. */
+static enum driver_outcome check_autoactivation(struct driver *d, const char *group)
+{
+    enum { GROUP, ATTRIBUTES, BY_VOLUME, BY_GROUP };
+    struct lvm_report all =
+        lvm_report(d, "lvs", "vg_name,lv_attr,lv_autoactivation,vg_autoactivation", true);
+    bool activates = false;
+
+    for (const struct lvm_row *r = all.rows; r < all.rows + all.count; r++)
+        activates |= strcmp(r->fields[GROUP], group) == 0 && *r->fields[ATTRIBUTES] != '-' &&
+                     *r->fields[BY_VOLUME] == '1' && *r->fields[BY_GROUP] == '1';
+    if (!activates || LVM_RUN(d, "config", "activation/auto_activation_volume_list").status <= 0)
+        return DRIVER_DONE;
+    return driver_fail(ERROR_BUSY,
+                       STANDBY_RISK "each boot activates the thin, snapshot, cache or RAID volumes "
+                                    "of %s, which only the owner may do: run `vgchange "
+                                    "--setautoactivation n %s` on the owner",
+                       group, shell_word(group).text);
+}
+
+static enum driver_outcome check_volume(struct driver *d, const char *node, bool is_encrypted)
+{
+    bool thorough = standby_is_thorough(d->question);
+    int status;
+    const struct lvm_row *own = find_row(d, node, false, &status);
+    const struct lvm_row *r = own == NULL && status == 0 ? find_row(d, node, true, &status) : own;
+
+    if (r != NULL && is_encrypted &&
+        strtoull(r->fields[PV_SIZE], NULL, 10) > strtoull(r->fields[DEVICE_SIZE], NULL, 10))
+        return driver_fail(ERROR_IO_DEVICE,
+                           "%s was grown on another node: rescan its disk here, and run "
+                           "`cryptsetup resize %s`",
+                           node, shell_path(node).text);
+    if (!thorough || status == TOOL_NOT_FOUND)
+        return DRIVER_DONE;
+    if (status != 0 && r == NULL)
+        return driver_fail(ERROR_TIMEOUT, STANDBY_UNCHECKED "LVM's `pvs` has failed or timed out");
+    /* A guest may have the disk to itself. */
+    const char *gravity = value_is_true(d->question, "has_guest") ? STANDBY_CAVEAT : STANDBY_RISK;
+    if (r == NULL)
+        return driver_fail(ERROR_NOT_FOUND,
+                           "%sLVM ignores the physical volume %s, so its volumes cannot be "
+                           "activated: add it to the devices file with `lvmdevices --adddev %s`, "
+                           "or correct the filter in lvm.conf",
+                           gravity, node, shell_path(node).text);
+    if (own == NULL && !value_is_true(d->question, "activates_volumes"))
+        return driver_fail(ERROR_ACCESS_DENIED,
+                           "%sthe volume group %s has another node's system ID, so its volumes "
+                           "cannot be activated: run `vgchange --systemid '' %s` on that node, or "
+                           "let the agent LVM-activate move the ID",
+                           gravity, r->fields[PV_GROUP], shell_word(r->fields[PV_GROUP]).text);
+    return check_autoactivation(d, r->fields[PV_GROUP]);
+}
+
+/* Only the size of LUKS is checked regularly: no start can change it without the passphrase. */
+enum driver_outcome lvm_setup_check(struct driver *d, const char *directory)
+{
+    struct arena *a = &d->call;
+
+    for (const char **one = block_above(directory, a); *one != NULL; one++) {
+        bool is_encrypted = block_is_mapping(*one, "CRYPT-", a);
+
+        if ((is_encrypted || standby_is_thorough(d->question)) &&
+            !block_is_mapping(*one, "LVM-", a) && is_physical_volume(block_node(*one, a)) &&
+            check_volume(d, block_node(*one, a), is_encrypted) != DRIVER_DONE)
+            return DRIVER_NOT_HERE;
+    }
+    return DRIVER_DONE;
+}

@@ -1,0 +1,206 @@
+"""A new owner trusts nothing that it has learned as a standby, and `validate` knows LVM's traps."""
+
+import contextlib
+import pathlib
+import shlex
+
+import pytest
+from rounds import in_lab, progress
+from storage_guest import PATH_1
+from storage_lab import storage_lab, until
+
+COUNTER = shlex.quote(str(pathlib.Path(__file__).with_name("count_flushes.c")))
+ONE_PATH, TWO_PATHS = in_lab("refresh-single", 1), in_lab("refresh-multipath", 2)
+with_one_path = pytest.mark.parametrize("lab", [ONE_PATH], indirect=True)
+with_either = pytest.mark.parametrize("lab", [ONE_PATH, TWO_PATHS], indirect=True)
+MIB = 1 << 20
+
+
+@contextlib.contextmanager
+def counting_lab(logs, paths):
+    with storage_lab(logs, "tgt", paths) as lab:
+        lab.sh(f"cc -shared -fPIC -o count.so {COUNTER}; touch flushes")
+        lab.tgt_environment = "LD_PRELOAD=$PWD/count.so"
+        lab.start()
+        for node in lab.nodes:
+            node.sh("modprobe dm_mod")
+        yield lab
+
+
+@pytest.fixture
+def lab(shared, request):
+    """It has the offline group db, with the `disk` lun. The LUN is blank."""
+    lab = shared(counting_lab, request.param)
+    if lab.ask("group show db"):
+        lab.holdfast("group offline db --wait")
+        lab.holdfast("group delete db --with-resources --yes")
+    for node in lab.nodes:
+        node.sh("""for name in $(ls /dev/mapper | grep -e ^secret -e ^vg-); do
+                       dmsetup remove --retry $name
+                   done""")
+    lab.sh("dd if=/dev/zero of=lun1 bs=1M count=2 conv=notrunc status=none")
+    lab.holdfast("group create db")
+    links = lab.nodes[0].sh(f"udevadm info --query=symlink {lab.nodes[0].device()}").split()
+    lab.link = "/dev/" + next(link for link in links if link.startswith("disk/by-id/scsi-"))
+    lab.holdfast(f"resource create db/lun --type disk Device={lab.link} IsAlivePollInterval=1h")
+    with progress("done"):
+        yield lab
+
+
+def make_volumes(lab, *names):
+    """Leaves the group on n1, and the volumes active on both nodes."""
+    n1, n2 = lab.nodes
+    n1.sh(f"""vgcreate -qy vg {lab.link}
+              for name in {' '.join(names)}; do lvcreate -qy -n $name -L 16M vg; done""")
+    n2.sh("vgchange -qay vg")
+    lab.holdfast("group online db --node n1 --wait")
+
+
+def log_in_again(lab, node):
+    """As at a boot."""
+    if len(lab.portals) > 1:  # A standby check may have the map open.
+        until(lambda: node.try_sh("multipath -F").returncode == 0, "the map is removed")
+    node.sh("iscsiadm -m node --logout; iscsiadm -m node --login")
+    until(node.device, "the node has its disk again")
+    assert node.sh(f"cat /sys/block/$(basename $(realpath {lab.link}))/queue/write_cache") == \
+        "write through\n", "the target has not refused MODE SENSE, so this test shows nothing"
+
+
+def flushes(lab, node, path):
+    """Counts at the target what five synchronous writes cause."""
+    before = (lab.directory / "flushes").stat().st_size
+    node.sh(f"dd if=/dev/zero of={path} bs=4k seek=1000 count=5 oflag=sync conv=notrunc")
+    return (lab.directory / "flushes").stat().st_size - before
+
+
+def grow(lab):
+    """Only n1 learns of it. tgt reads a LUN's size when the LUN is made."""
+    unit = "tgtadm --mode logicalunit --tid 1 --lun 1"
+    lab.sh(f"truncate -s +64M lun1; {unit} --op delete; {unit} --op new --backing-store $PWD/lun1")
+    lab.nodes[0].sh("for path in /sys/block/sd*; do echo 1 >$path/device/rescan; done")
+    if len(lab.portals) > 1:
+        lab.nodes[0].sh(f"multipathd resize map $(basename {lab.nodes[0].device()})")
+
+
+def size(node, path):
+    return int(node.sh(f"blockdev --getsize64 {path}"))
+
+
+def warning(lab):
+    return (lab.ask("resource show lun")["notice"] or {}).get("text", "")
+
+
+@pytest.mark.safety
+@with_either
+def test_flushes_reach_the_target_through_each_layer(lab):
+    n1, n2 = lab.nodes
+    make_volumes(lab, "image")
+    assert flushes(lab, n1, "/dev/vg/image") >= 5
+    n2.sh("vgchange -qan vg")
+    log_in_again(lab, n2)
+    n2.sh("""vgchange -qay vg; modprobe -a dm_crypt ecb aes_generic
+             dmsetup create secret --table "0 16384 crypt aes-ecb $(printf %032d 1) 0 /dev/vg/image 0"
+          """)
+    lab.holdfast("group move db --to n2 --wait")
+    for path in (lab.link, "/dev/vg/image", "/dev/mapper/secret"):
+        assert flushes(lab, n2, path) >= 5, path
+    assert warning(lab) == ""
+
+
+@pytest.mark.safety
+@with_one_path
+def test_flushes_of_a_file_system_reach_the_target(lab):
+    lab.holdfast("resource delete lun")
+    lab.sh("mkfs.ext4 -q -F lun1")
+    lab.holdfast(f"resource create db/data --type filesystem Device={lab.link} Directory=/srv/db "
+                 "Type=ext4 Fsck=off IsAlivePollInterval=1h")
+    lab.holdfast("group online db --node n1 --wait")
+    log_in_again(lab, lab.nodes[1])
+    lab.holdfast("group move db --to n2 --wait")
+    assert flushes(lab, lab.nodes[1], "/srv/db/file") >= 5
+
+
+@pytest.mark.safety
+@with_one_path
+def test_a_volume_that_was_moved_replaced_or_removed(lab):
+    n1, n2 = lab.nodes
+    make_volumes(lab, "moved", "replaced", "removed")
+    n1.sh(f"""modprobe dm_mirror; pv=$(realpath {lab.link})
+        pvmove -q -i 1 --config global/use_lvmpolld=0 --alloc anywhere $pv:0-3 $pv:20-23
+        lvremove -qy vg/replaced vg/removed; lvcreate -qy -n replaced -L 16M vg $pv:30-33
+        for name in moved replaced; do echo $name | dd of=/dev/vg/$name conv=fsync; done""")
+    lab.holdfast("group move db --to n2 --wait")
+    assert n2.sh("head -qn 1 /dev/vg/moved /dev/vg/replaced") == "moved\nreplaced\n"
+    assert "removed" not in n2.sh("dmsetup ls") and warning(lab) == ""
+
+
+@with_either
+def test_a_volume_that_has_grown_with_its_disk(lab):
+    """With multipath, the new owner has a dead path."""
+    n1, n2 = lab.nodes
+    make_volumes(lab, "image")
+    lab.holdfast("group offline db --wait")
+    grow(lab)
+    n1.sh(f"pvresize -q {lab.link}; lvextend -ql +100%FREE vg/image")
+    if len(lab.portals) > 1:
+        n2.cut(PATH_1)
+        until(lambda: " F " in n2.sh("sleep 1; dmsetup status"), "n2 has a dead path")
+    lab.holdfast("group online db --node n2 --wait")
+    assert size(n2, "/dev/vg/image") == size(n1, "/dev/vg/image") > 256 * MIB
+    if len(lab.portals) > 1:
+        assert "without its dead paths" in warning(lab)
+        n2.reconnect(PATH_1)
+        until(lambda: n2.try_sh("""for path in $(ls /sys/block | grep ^sd); do
+                grep -x running /sys/block/$path/device/state
+                echo 1 >/sys/block/$path/device/rescan; multipathd add path $path
+            done""") and n2.device(), "the advice brings the path back")
+        until(lambda: warning(lab) == "", "the warning ends")
+
+
+@with_one_path
+def test_validate_knows_what_keeps_lvm_from_a_failover(lab):
+    def findings():
+        return str(until(lambda: "not-checked" not in (
+            said := lab.try_holdfast("--json cluster validate").stdout) and said, "all is checked"))
+
+    n1, n2 = lab.nodes
+    make_volumes(lab, "image")
+    assert "risky-setup" not in findings() and "cannot-start" not in findings()
+    n2.sh("""mkdir -p /etc/lvm/devices; touch /etc/lvm/devices/system.devices
+             echo 'devices { use_devicesfile = 1 }' >/etc/lvm/lvmlocal.conf""")
+    assert "cannot be refreshed" in findings()
+    lab.holdfast("group move db --to n2 --wait")
+    assert "was deactivated" in warning(lab) and "vg-image" not in n2.sh("dmsetup ls")
+    lab.holdfast("group move db --to n1 --wait")
+    assert "lvmdevices --adddev" in findings()
+    n2.sh("rm -r /etc/lvm/devices /etc/lvm/lvmlocal.conf")
+    n1.sh("modprobe dm_snapshot; lvcreate -qy --snapshot -L 4M -n backup vg/image")
+    assert "--setautoactivation n vg" in findings()
+    n1.sh("vgchange --setautoactivation n vg")
+    assert "risky-setup" not in findings()
+    n1.sh("lvremove -qy vg/backup; vgchange -qan vg; vgchange -qy --systemid other vg")
+    assert "another node's system ID" in findings()
+
+
+@with_either
+def test_a_partition_that_has_grown_with_its_disk(lab):
+    """This comes last, because it leaves a partition."""
+    n1, n2 = lab.nodes
+    lab.holdfast("resource delete lun")
+    reread = "partx -u" if len(lab.portals) == 1 else "kpartx -us -p -part"
+    part = f"{lab.link}-part1"
+
+    def partition(table, *nodes):
+        n1.sh(f"echo {table} | sfdisk -q --no-reread --no-tell-kernel -W never {n1.device()}")
+        for node in nodes:
+            node.sh(f"blockdev --flushbufs {lab.link}; {reread} {node.device()}; udevadm settle")
+
+    partition(",32M", n1, n2)
+    lab.holdfast(f"resource create db/data --type filesystem Device={part} Directory=/srv/db "
+                 "Type=ext4")
+    grow(lab)
+    partition(",+", n1)
+    n1.sh(f"mkfs.ext4 -q -F -E nodiscard {part}")
+    assert size(n2, part) == 32 * MIB
+    lab.holdfast("group online db --node n2 --wait")
+    assert size(n2, part) == size(n1, part) > 256 * MIB
