@@ -3,6 +3,7 @@
 #include "clients/import/private.h"
 #include "groupmgr/claim.h"
 #include "resources/schema/types.h"
+#include "resources/types/ocf/given_agents.h"
 #include "resources/types/systemd/given.h"
 
 enum { PARAMETERS_MAX = 100 };
@@ -30,21 +31,6 @@ static const struct ruling meta_rulings[] = {
     {"*", "*", FATE_DROPPED, "is a meta attribute that the importer does not know"},
 };
 
-static const struct {
-    const char *agents, *obstacle, *task;
-} special_agents[] = {
-    {"remote", "Holdfast has no remote nodes", NULL},
-    {"controld o2cb", "the lock manager needs Corosync", NULL},
-    {"rabbitmq-cluster rabbitmq-server-ha", "the agent needs cibadmin", NULL},
-    {"ClusterMon booth-site", "the agent needs Pacemaker itself", NULL},
-    {"drbd", NULL,
-     "before you stop Pacemaker, give DRBD `fencing resource-and-stonith` and Holdfast's "
-     "fence-peer handler, or "
-     "a stale disk can be promoted (docs/how-to/nfs-on-drbd.md)"},
-    {"SAPHana SAPHanaController", NULL,
-     "test the SAP HANA agents and their hooks: they call tools that Holdfast may lack"},
-};
-
 /* The functions for a type return why the service must be left out, or NULL. */
 
 static const char *choose_agent(struct import *im, struct service *s)
@@ -53,14 +39,14 @@ static const char *choose_agent(struct import *im, struct service *s)
 
     if (!is_plain_word(r->provider) || !is_plain_word(r->type))
         return TEXT(im, "ocf:%s:%s is not the name of an agent", r->provider, r->type);
-    for (size_t i = 0; i < sizeof special_agents / sizeof special_agents[0]; i++) {
-        if (!word_is(r->type, special_agents[i].agents))
-            continue;
-        if (special_agents[i].obstacle != NULL)
-            return special_agents[i].obstacle;
-        report_task(im, special_agents[i].task);
-    }
-    table_set(im, &s->table, "type", TEXT(im, "ocf:%s:%s", r->provider, r->type));
+    const char *type = TEXT(im, "ocf:%s:%s", r->provider, r->type);
+    if (given_agent_obstacle(type) != NULL)
+        return given_agent_obstacle(type);
+    if (word_is(r->type, "drbd"))
+        report_task(im, "before you stop Pacemaker, give DRBD `fencing resource-and-stonith` and "
+                        "Holdfast's fence-peer handler, or a stale disk can be promoted "
+                        "(docs/how-to/nfs-on-drbd.md)");
+    table_set(im, &s->table, "type", type);
     return NULL;
 }
 

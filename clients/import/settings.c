@@ -3,6 +3,7 @@
 
 #include "base/secret.h"
 #include "clients/import/private.h"
+#include "resources/types/ocf/given_agents.h"
 
 static bool same_letters(const char *a, const char *b, size_t len)
 {
@@ -291,10 +292,7 @@ static bool embeds_password(const char *value)
 const char *setting_masked(struct import *im, const struct setting *s, const char *owner)
 {
     bool is_elsewhere = strcmp(s->value, "lrm://") == 0; /* Stored by cibsecret. */
-    bool is_secret = embeds_password(s->value) ||
-                     word_is(s->name, "*password *passwd *passphrase pass *_pass *_pw *pwd *secret "
-                                      "*token *apikey *api_key *secret_key *secretkey *access_key "
-                                      "community *credentials");
+    bool is_secret = embeds_password(s->value) || given_sounds_secret(s->name);
 
     if (!is_elsewhere && (im->with_secrets || !is_secret))
         return s->value;

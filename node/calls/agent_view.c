@@ -4,9 +4,11 @@
  *
  *   {index, incarnation, list: the answer of attribute.list,
  *    nodes: [{id, name, up, paused, unclean}], without witnesses,
- *    resources: [{name, type, node, active, failed, maintenance, promotable, promoted, budget_ms}]}
+ *    resources: [{name, type, node, active, failed, maintenance, promotable, promoted, budget_ms}],
+ *    requirements: [{group, attribute, delay_ms}], for each condition in a Requires}
  *
- * A copy has the name of its original. `resources` and `unclean` need the parameter `resources`.
+ * A copy has the name of its original. `resources`, `requirements` and `unclean` need the parameter
+ * `resources`.
  *
  * With the parameter `copy`, the answer is only about the set's resource of that copy, for a driver
  * that asks many times in a second (resources/types/postgresql/cluster.h):
@@ -16,6 +18,8 @@
  *
  * Each `attributes` is a map of those whose names end with the original's, secret ones included.
  * `promoted` says that the promotion runs on that node, or is starting or stopping there. */
+#include <stdio.h>
+
 #include "base/error.h"
 #include "groupmgr/attributes.h"
 #include "groupmgr/promotion.h"
@@ -88,13 +92,41 @@ static void write_resources(const struct cluster *c, struct sink *s)
             write_resource(c, g->resources[i], s);
 }
 
+/* Write the conditions of all groups to `s`, unless that is NULL. Returns their number. */
+static uint32_t write_requirements(const struct cluster *c, struct sink *s)
+{
+    uint32_t count = 0;
+
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
+        const struct strings *list = &g->requirements;
+
+        for (const char *item = list->text; g->set == NULL && item < list->text + list->len;
+             item += strlen(item) + 1) {
+            char name[NAME_BYTES_MAX + 1];
+
+            count++;
+            if (s == NULL)
+                continue;
+            snprintf(name, sizeof name, "%.*s", (int)attribute_name_length(item), item);
+            sink_map(s, 3);
+            sink_kv_str(s, "group", g->name);
+            sink_kv_str(s, "attribute", name);
+            sink_kv_uint(s, "delay_ms", g->condition_delay_ms);
+        }
+    }
+    return count;
+}
+
 static void write_cluster(const struct view *v, bool with_resources, struct sink *s)
 {
     sink_str(s, "list");
     view_attributes(v, NULL, "", s);
     write_nodes(v, with_resources, s);
-    if (with_resources)
-        write_resources(v->cluster, s);
+    if (!with_resources)
+        return;
+    write_resources(v->cluster, s);
+    sink_kv_array(s, "requirements", write_requirements(v->cluster, NULL));
+    write_requirements(v->cluster, s);
 }
 
 /* ------------------------------------------------------------------ one set */
@@ -187,7 +219,7 @@ static void reply(const struct request *r, const struct view *v)
         return;
     }
     msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, copy != NULL || with_resources ? 5 : 4);
+    sink_map(&m.sink, copy != NULL ? 5 : with_resources ? 6 : 4);
     sink_kv_uint(&m.sink, "index", cluster_index(v->cluster));
     sink_kv_uint(&m.sink, "incarnation", executor_incarnation(v->executor));
     if (copy != NULL)

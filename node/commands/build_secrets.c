@@ -149,6 +149,12 @@ uint32_t build_resource_secrets(struct building *b, const struct type *t, const 
 
         if (may_be_masked && is_mask(p) && property_of(r, p->name) != NULL)
             continue;
+        if (!secret && may_be_masked && p->type == PROPERTY_SZ && p->text_len > 0 &&
+            secret_path(p->text) != NULL)
+            build_warn(b, arena_printf(&b->arena,
+                                       "%s is no secret parameter, so the agent gets the text "
+                                       "\"file:...\" instead of the file's content",
+                                       p->name));
         if (secret && is_mask(p))
             code = refuse_mask(b, p->name, strlen(p->name));
         else if (secret && known != NULL && known->assignments)

@@ -118,7 +118,9 @@ static void find_udp_blocked(const struct finder *f)
                               "lost packets would not interrupt services",
                               attention_names_text(f, &names));
     item->advice = arena_printf(
-        f->a, "open %s between the nodes, and check that no other program uses it",
+        f->a,
+        "open %s between the nodes, also as the source port of answers if the firewall is "
+        "stateless, and check that no other program uses it",
         port[0] != '\0' ? arena_printf(f->a, "UDP port %s", port) : "each node's port for UDP");
 }
 

@@ -1,7 +1,9 @@
 #include "node/explain/settings_warnings.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/format/duration.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "base/timer_unit.h"
@@ -113,6 +115,23 @@ static const char *blind_scores(const struct cluster *c, const struct command *c
                         original->name);
 }
 
+/* The agent computes SQL Server's write lease from CRM_meta_interval, which is always the type's.
+ */
+static const char *short_write_lease(const struct command *cmd, const char *type, struct arena *a)
+{
+    const struct property *p = settings_property(cmd, "LooksAlivePollInterval");
+
+    if (p == NULL || !name_equal(type, "ocf:mssql:ag"))
+        return NULL;
+    uint64_t interval_ms = p->text_len > 0 ? strtoull(p->text, NULL, 10) : p->dword;
+    if (interval_ms == UINT32_MAX || interval_ms <= type_find(type)->looks_alive_ms)
+        return NULL;
+    return arena_printf(a,
+                        "the agent expects a check every %s, so SQL Server's write lease may "
+                        "expire: keep the default LooksAlivePollInterval",
+                        text_duration(a, type_find(type)->looks_alive_ms));
+}
+
 /* Warn if LeaseLossAction=continue will have no effect in `set` after `cmd`, which creates a
  * resource there or sets `r`: node/executor/suspension.h. */
 static const char *partial_continue(const struct command *cmd, const struct group *set,
@@ -155,6 +174,8 @@ const char *settings_warning_of_settings(const struct cluster *c, const struct c
             lost->name, cluster_node(c, lost->group->owner)->name, cmd->name);
     const char *type = is_new ? cmd->settings.type : r->type;
     const char *wrong = wrong_value(cmd, type_find(type), r, a);
+    if (wrong == NULL)
+        wrong = short_write_lease(cmd, type, a);
     if (wrong != NULL)
         return wrong;
     if (is_new && name_equal(type, "ocf:heartbeat:pgsqlms"))

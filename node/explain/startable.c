@@ -10,6 +10,7 @@
 #include "node/types/type_names.h"
 #include "resources/monitor/self_fencing.h"
 #include "resources/schema/types.h"
+#include "resources/types/ocf/given_agents.h"
 
 static const struct property *find(const struct property *list, unsigned count, const char *name)
 {
@@ -119,12 +120,12 @@ static bool is_trial_address(const struct cluster *c, const struct command *cmd,
            cluster_network_of(c, &address) != NULL;
 }
 
-static uint32_t refuse(struct reply *reply, const char *fault)
+static uint32_t refuse(struct reply *reply, uint32_t code, const char *fault)
 {
     snprintf(reply->detail, sizeof reply->detail, "%s", fault);
     for (size_t len = strlen(reply->detail); !utf8_is_valid(reply->detail, len);)
         reply->detail[--len] = '\0';
-    reply->code = ERROR_INVALID_PARAMETER;
+    reply->code = code;
     return reply->code;
 }
 
@@ -145,8 +146,14 @@ uint32_t startable_check(const struct cluster *c, const struct command *cmd, str
     const struct type *member = member_kept(c, name, &a);
     const struct type *t = member != NULL ? member : type_find(name);
     const char *fault = t != NULL ? new_fault(t, r, &cmd->settings.properties, &a) : NULL;
-    uint32_t code = fault != NULL ? refuse(ret, fault) : 0;
+    const char *obstacle = r == NULL ? given_agent_obstacle(name) : NULL;
+    uint32_t code = 0;
 
+    if (obstacle != NULL)
+        code = refuse(ret, ERROR_NOT_SUPPORTED,
+                      arena_printf(&a, "%s does not work under Holdfast: %s", name, obstacle));
+    else if (fault != NULL)
+        code = refuse(ret, ERROR_INVALID_PARAMETER, fault);
     arena_release(&a);
     return code;
 }

@@ -10,7 +10,7 @@
 struct type;
 
 /* Check `cmd`, of any kind, against the state before it. Returns 0, or ERROR_INVALID_PARAMETER and
- * fills `ret`.
+ * fills `ret`; ERROR_NOT_SUPPORTED for a new resource of an agent that is known not to work.
  *
  * Only a new fault is refused, so a resource that was stored with faults can be corrected step by
  * step. A resource may also get its required properties one by one. It may not lose one while it

@@ -159,6 +159,8 @@ static void judge(struct inspection *in, const struct path *p, const char *fault
     } else if (p->awaits_udp) {
         f.reason = "udp-blocked";
         f.severity = SEVERITY_NOTICE;
+        f.fix = arena_printf(
+            in->a, "%s A stateless firewall must also pass UDP from that port to any port.", f.fix);
         findings_add(&in->findings, f,
                      "Node %s gets no answer by UDP from %s at %s, so lost packets can delay lease "
                      "renewals.",

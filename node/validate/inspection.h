@@ -28,7 +28,7 @@ void inspection_start(struct validator *v, const struct value *params, inspectio
 
 /* ------------------------------------------------------------- for the checks */
 
-enum { CHECKS_MAX = 4 };
+enum { CHECKS_MAX = 5 };
 
 struct inspection {
     struct validator *validator;
@@ -60,7 +60,8 @@ struct check {
     /* Stop what still runs, and add a finding for all that has no result. Called once. */
     void (*end)(void *state);
 };
-extern const struct check check_machine, check_boot, check_paths, check_resources, check_fencing;
+extern const struct check check_machine, check_boot, check_paths, check_resources, check_fencing,
+    check_selinux;
 
 void inspection_drop(struct inspection *in);
 

@@ -76,7 +76,8 @@ static struct cluster_view view_of(enum view_kind kind, const struct value *answ
                                  .index = value_number(answer, "index"),
                                  .nodes = list_in(answer, "nodes"),
                                  .attributes = list_in(value_get(answer, "list"), "attributes"),
-                                 .resources = list_in(answer, "resources")};
+                                 .resources = list_in(answer, "resources"),
+                                 .requirements = list_in(answer, "requirements")};
 }
 
 static const char *memory_path(enum view_extent extent, struct arena *a)

@@ -28,7 +28,8 @@ enum view_kind {
 struct cluster_view {
     enum view_kind kind;
     uint64_t index;
-    const struct value *nodes, *attributes, *resources; /* Arrays, as attribute.view has them. */
+    /* Arrays, as attribute.view has them. */
+    const struct value *nodes, *attributes, *resources, *requirements;
 };
 
 enum view_extent { VIEW_ATTRIBUTES, VIEW_WITH_RESOURCES };

@@ -1,7 +1,7 @@
 #include "resources/types/ocf/commands.h"
 
 #include "net/msgpack.h"
-#include "resources/types/ocf/drbd.h"
+#include "resources/types/ocf/drbd/drbd.h"
 #include "resources/types/ocf/metadata.h"
 
 static int flushed(void)
@@ -59,6 +59,8 @@ int commands_run(int argc, char **argv)
         return drbd_unfence_peer();
     if (argc == 2 && strcmp(argv[1], "drbd-resume") == 0)
         return drbd_resume();
+    if (argc == 2 && strcmp(argv[1], "drbd-fence-stale-peers") == 0)
+        return drbd_fence_stale_peers();
     fprintf(stderr, "usage: %s list | describe ocf:PROVIDER:AGENT\n", argv[0]);
     return 2;
 }

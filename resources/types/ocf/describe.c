@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "base/text.h"
+#include "resources/types/ocf/given_agents.h"
 #include "resources/types/ocf/metadata.h"
 
 static uint32_t longer(const struct metadata *m, enum action one, enum action other)
@@ -32,6 +33,21 @@ static bool is_displaced(const struct metadata *m, const struct type_property *p
         if (name_equal(m->parameters[i].name, p->name))
             return !type_property_is_named(p, m->parameters[i].name);
     return false;
+}
+
+void metadata_assume(const struct value *properties, struct metadata *ret)
+{
+    *ret = (struct metadata){.description = ""};
+    for (uint32_t i = 0; i < properties->len && i < METADATA_PARAMETERS_MAX; i++) {
+        const char *name = properties->pairs[i].key.str;
+
+        ret->parameters[ret->parameter_count++] =
+            (struct type_property){.name = name,
+                                   .kind = TYPE_SZ,
+                                   .secret = given_sounds_secret(name),
+                                   .default_text = "",
+                                   .description = ""};
+    }
 }
 
 struct type metadata_describe(const struct metadata *m, const struct agent *agent, struct arena *a)

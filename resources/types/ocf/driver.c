@@ -25,11 +25,12 @@
 #include "resources/types/ocf/cluster_view.h"
 #include "resources/types/ocf/commands.h"
 #include "resources/types/ocf/controls.h"
-#include "resources/types/ocf/drbd.h"
+#include "resources/types/ocf/drbd/drbd.h"
 #include "resources/types/ocf/last_resort.h"
 #include "resources/types/ocf/pgsqlms.h"
 #include "resources/types/ocf/roles.h"
 #include "resources/types/ocf/standby.h"
+#include "resources/types/ocf/tool_warnings.h"
 #include "resources/types/ocf/tools.h"
 
 enum {
@@ -37,7 +38,7 @@ enum {
     /* Pause before the clean-up repeats a stop that has failed; doubled each time. */
     AGAIN_MS = 100,
     AGAIN_MS_MAX = 1000,
-    TOPIC_UNCHECKED = 2,
+    TOPIC_AGENT = 2, /* The agent cannot check the service, or lacks something of Pacemaker. */
 };
 
 /* A process is the driver of one resource, so these are the state of the process. */
@@ -60,10 +61,13 @@ static enum driver_outcome load(struct driver *d, bool for_start)
                           ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, "%s", wrong);
     driver_progress(METADATA_LIMIT_MS, "the agent's meta-data");
     wrong = metadata_load(&resource.agent, !for_start, &d->arena, &resource.metadata);
-    if (wrong != NULL && for_start)
+    /* Only the metadata says whether an agent has roles, and needs notifications. */
+    if (wrong != NULL && for_start &&
+        (!resource.metadata.is_absent || d->copy.promotable ||
+         driver_number(d, "Role") != ROLE_NONE))
         return driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s", wrong);
     if (wrong != NULL) /* A running resource must be checked and stopped all the same. */
-        resource.metadata = (struct metadata){.description = ""};
+        metadata_assume(d->properties, &resource.metadata);
     resource.tools = tools_install(d);
     if (resource.tools == NULL && for_start)
         return driver_fail(error_from_errno(errno),
@@ -288,6 +292,7 @@ static enum driver_outcome ocf_offline(struct driver *d)
         return DRIVER_DONE; /* No start was attempted. */
     if (load(d, false) != DRIVER_DONE)
         return DRIVER_FAILED;
+    tool_warnings_begin_stop(&d->call);
     s = stop(role_is_held(&resource), false);
     /* A stop that was killed at its limit may have left more than the probe sees. */
     if (!is_gone(s) || s.stop.status < 0)
@@ -442,7 +447,7 @@ static enum driver_outcome fail_check(struct ending e, bool thorough)
     if (!has_started || !(is_refusal(e) || e.is_unrun) || pgsqlms_lacks_data(&resource) ||
         !(service_has_processes() || pgsqlms_is_up(&resource)))
         return DRIVER_FAILED;
-    driver_report_notice(TOPIC_UNCHECKED, NOTICE_WARNING,
+    driver_report_notice(TOPIC_AGENT, NOTICE_WARNING,
                          "the service runs, but cannot be checked, and may not start again: "
                          "correct its configuration; %s",
                          e.text);
@@ -463,7 +468,7 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
         return DRIVER_NOT_HERE;
     if (!ending_runs(e))
         return fail_check(e, thorough);
-    driver_drop_notice(TOPIC_UNCHECKED);
+    driver_report_notice(TOPIC_AGENT, NOTICE_WARNING, "%s", tool_warning(&resource));
     if (ending_runs_promoted(e) && pgsqlms_check_space(&resource) != DRIVER_DONE)
         return driver_no_recheck(true);
     pgsqlms_check_timeline(&resource);
@@ -498,7 +503,11 @@ static enum driver_outcome ocf_act(struct driver *d, enum copy_action action)
 {
     if (load(d, false) != DRIVER_DONE)
         return DRIVER_FAILED;
-    return tools_heed_ban(d, copy_act(&resource, action));
+    enum driver_outcome outcome = copy_act(&resource, action);
+
+    if (outcome == DRIVER_DONE && action == COPY_PROMOTE)
+        outcome = drbd_complete_promotion(&resource);
+    return tools_heed_ban(d, outcome);
 }
 
 static enum driver_outcome ocf_find(struct driver *d)

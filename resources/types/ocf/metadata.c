@@ -1,17 +1,19 @@
 /* Parses the XML of an agent: metadata_parse() of metadata.h. Agents keep to the schema only
- * loosely, so unknown elements and unreadable values are passed over. */
+ * loosely, so unknown elements and unreadable values are passed over. Pacemaker also reads XML that
+ * is not well-formed. Such text is repaired, and expat starts again after each remaining error. */
 #include "resources/types/ocf/metadata.h"
 
 #include <expat.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #include "base/bytes.h"
-#include "base/format/xml_line.h"
 #include "base/text.h"
 #include "resources/schema/describe.h"
+#include "resources/types/ocf/given_agents.h"
 
-enum { DESCRIPTION_BYTES_MAX = 200, DEFAULT_BYTES_MAX = 1024 };
+enum { DESCRIPTION_BYTES_MAX = 200, DEFAULT_BYTES_MAX = 1024, RESTARTS_MAX = 2000 };
 
 struct reader {
     struct metadata *m;
@@ -66,8 +68,7 @@ static const char *one_line(const char *text, size_t len, size_t bytes_max, stru
     return line;
 }
 
-/* Read a time such as "20", "20s", "500ms" or "2min"; 0 if it is none. */
-static uint32_t time_ms(const char *text)
+uint32_t metadata_time_ms(const char *text)
 {
     static const struct measure_word units[] = {
         {"", 1000},   {"s", 1000},    {"sec", 1000},  {"ms", 1},       {"msec", 1},
@@ -83,24 +84,12 @@ static uint32_t time_ms(const char *text)
     return 0;
 }
 
-static bool sounds_secret(const char *name)
-{
-    static const char *const endings[] = {"password", "passwd",     "passphrase", "_pass",
-                                          "_pw",      "secret",     "token",      "apikey",
-                                          "api_key",  "secret_key", "access_key"};
-    size_t len = strlen(name);
-
-    for (unsigned i = 0; i < COUNT(endings); i++)
-        if (len >= strlen(endings[i]) && name_equal(name + len - strlen(endings[i]), endings[i]))
-            return true;
-    return name_equal(name, "pass");
-}
-
 static void begin_parameter(struct reader *r, const char **pairs)
 {
     const char *name = attribute(pairs, "name");
     struct metadata *m = r->m;
 
+    r->parameter = NULL;
     if (!name_is_valid(name) || strchr(name, '=') != NULL)
         return;
     for (unsigned i = 0; i < m->parameter_count; i++)
@@ -114,7 +103,7 @@ static void begin_parameter(struct reader *r, const char **pairs)
         .name = arena_printf(r->a, "%s", name),
         .kind = TYPE_SZ,
         .required = is_true(attribute(pairs, "required")),
-        .secret = is_true(attribute(pairs, "private")) || sounds_secret(name),
+        .secret = is_true(attribute(pairs, "private")) || given_sounds_secret(name),
         .default_text = "",
         .description = "",
     };
@@ -134,7 +123,7 @@ static void read_content(struct reader *r, const char **pairs)
 
 static void read_action(struct metadata *m, const char **pairs)
 {
-    uint32_t ms = time_ms(attribute(pairs, "timeout"));
+    uint32_t ms = metadata_time_ms(attribute(pairs, "timeout"));
 
     for (unsigned i = 0; i < ACTION_COUNT; i++) {
         if (strcmp(attribute(pairs, "name"), action_name((enum action)i)) != 0)
@@ -204,29 +193,133 @@ static void on_end(void *data, const char *tag)
     r->depth--;
 }
 
-const char *metadata_parse(const char *xml, size_t len, struct arena *a, struct metadata *ret)
+/* Read `xml` up to its first error, and return whether there is none. `encoding` overrides the
+ * declared one, unless it is NULL. `*ret_read` is the error's offset. */
+static bool parse(struct reader *r, const char *xml, size_t len, const char *encoding,
+                  size_t *ret_read)
 {
-    struct reader r = {.m = ret, .a = a};
-    XML_Parser parser = XML_ParserCreate(NULL);
-    const char *wrong = NULL;
+    XML_Parser parser = XML_ParserCreate(encoding);
 
     if (parser == NULL)
         abort(); /* No memory is left. */
+    XML_SetUserData(parser, r);
+    XML_SetElementHandler(parser, on_start, on_end);
+    XML_SetCharacterDataHandler(parser, on_text);
+    bool is_whole = XML_Parse(parser, xml, (int)len, XML_TRUE) == XML_STATUS_OK;
+    XML_Index at = XML_GetCurrentByteIndex(parser);
+    *ret_read = at > 0 ? MIN((size_t)at, len) : 0;
+    XML_ParserFree(parser);
+    return is_whole;
+}
+
+/* ------------------------------------------------------------------ loose XML */
+
+static bool begins_with(const char *text, size_t len, const char *prefix)
+{
+    return len >= strlen(prefix) && memcmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static bool begins_reference(const char *text, size_t len)
+{
+    static const char *const known[] = {"&amp;", "&lt;", "&gt;", "&quot;", "&apos;", "&#"};
+
+    for (unsigned i = 0; i < COUNT(known); i++)
+        if (begins_with(text, len, known[i]))
+            return true;
+    return false;
+}
+
+/* Escape each bare "&", and each "<" that cannot begin a tag. Make control characters blanks, and
+ * take bytes that are not UTF-8 for Latin-1. */
+static void repair(const char *xml, size_t len, struct bytes *out)
+{
+    for (size_t at = 0, step; at < len; at += MAX(step, 1)) {
+        uint32_t code = 0;
+        char encoded[4];
+
+        step = utf8_decode(xml + at, len - at, &code);
+        if (step == 0)
+            code = (unsigned char)xml[at];
+        if ((code == '&' && !begins_reference(xml + at, len - at)) ||
+            (code == '<' && at + 1 < len && strchr(" =$0123456789", xml[at + 1]) != NULL))
+            bytes_printf(out, "&#%u;", code);
+        else
+            bytes_append(out, encoded, utf8_encode_one(MAX(code, ' '), encoded));
+    }
+}
+
+/* Get the offset of the next tag from `at` that matters, and set the reader's depth to that of its
+ * parent. Returns `len` if there is none. */
+static size_t find_restart(struct reader *r, const char *xml, size_t len, size_t at)
+{
+    static const struct {
+        const char *tag;
+        unsigned depth, depth_in_parameter;
+    } tags[] = {
+        {"<resource-agent", 0, 0}, {"<version", 1, 3}, {"<shortdesc", 1, 3}, {"<longdesc", 1, 3},
+        {"<parameter ", 2, 2},     {"<action ", 2, 2}, {"<content", 3, 3},   {"<deprecated", 3, 3},
+    };
+
+    for (; at < len; at++) {
+        const char *end = NULL;
+
+        if (begins_with(xml + at, len - at, "<!--"))
+            end = memmem(xml + at, len - at, "-->", strlen("-->"));
+        at = end != NULL ? (size_t)(end - xml) : at;
+        if (begins_with(xml + at, len - at, "</parameter"))
+            r->parameter = NULL;
+        for (unsigned i = 0; i < COUNT(tags); i++) {
+            if (begins_with(xml + at, len - at, tags[i].tag)) {
+                r->depth = r->parameter != NULL ? tags[i].depth_in_parameter : tags[i].depth;
+                return at;
+            }
+        }
+    }
+    return len;
+}
+
+/* Returns false if there are too many errors. */
+static bool parse_loosely(struct reader *r, const char *given, size_t given_len)
+{
+    struct bytes repaired = BYTES_INIT;
+    unsigned restarts = 0;
+
+    repair(given, given_len, &repaired);
+    const char *xml = (const char *)repaired.data;
+    size_t len = repaired.len, at = find_restart(r, xml, len, 0), read;
+
+    for (; at < len && restarts < RESTARTS_MAX; restarts++) {
+        /* The element counts even if its attributes cannot be read. */
+        r->is_agent |= r->depth == 0;
+        if (parse(r, xml + at, len - at, "UTF-8", &read))
+            break;
+        at = find_restart(r, xml, len, at + MAX(read, 1));
+    }
+    bytes_release(&repaired);
+    return restarts < RESTARTS_MAX;
+}
+
+const char *metadata_parse(const char *xml, size_t len, struct arena *a, struct metadata *ret)
+{
+    struct reader r = {.m = ret, .a = a};
+    bool is_read = true;
+    size_t read;
+
     *ret = (struct metadata){.description = ""};
     /* XML allows no blank line before its declaration, but agents print one. */
     for (; len > 0 && (unsigned char)*xml <= ' '; len--)
         xml++;
-    XML_SetUserData(parser, &r);
-    XML_SetElementHandler(parser, on_start, on_end);
-    XML_SetCharacterDataHandler(parser, on_text);
-    if (XML_Parse(parser, xml, (int)len, XML_TRUE) != XML_STATUS_OK)
-        wrong = arena_printf(a, "is not valid XML: %s in line %llu",
-                             XML_ErrorString(XML_GetErrorCode(parser)), xml_line(parser));
-    else if (!r.is_agent)
-        wrong = "has no element resource-agent";
-    else if (r.too_many)
-        wrong = arena_printf(a, "has more than %d parameters", METADATA_PARAMETERS_MAX);
-    XML_ParserFree(parser);
+    if (!parse(&r, xml, len, NULL, &read)) {
+        *ret = (struct metadata){.description = ""};
+        r = (struct reader){.m = ret, .a = a, .text = r.text};
+        is_read = parse_loosely(&r, xml, len);
+    }
     bytes_release(&r.text);
-    return wrong;
+    ret->is_absent = !r.is_agent;
+    if (!r.is_agent)
+        return "has no element resource-agent";
+    if (!is_read)
+        return "is not valid XML, and has too many errors";
+    return r.too_many ? arena_printf(a, "has more than %d parameters", METADATA_PARAMETERS_MAX)
+                      : NULL;
 }

@@ -20,6 +20,7 @@ enum action {
 
 struct metadata {
     const char *description;
+    bool is_absent;   /* After a failure: the agent has run, and offers no metadata. */
     bool follows_1_1; /* The agent follows OCF 1.1 or later. */
     struct type_property parameters[METADATA_PARAMETERS_MAX];
     unsigned parameter_count;
@@ -28,6 +29,8 @@ struct metadata {
 };
 
 const char *action_name(enum action action);
+/* Read a time such as "20", "20s", "500ms" or "2min"; 0 if it is none. */
+uint32_t metadata_time_ms(const char *text);
 
 /* Read `xml`, which may hold anything. Returns NULL, or what is wrong. Texts are in `a`. */
 const char *metadata_parse(const char *xml, size_t len, struct arena *a, struct metadata *ret);
@@ -37,6 +40,9 @@ const char *metadata_parse(const char *xml, size_t len, struct arena *a, struct 
  * NULL, or a sentence that says what is wrong. Texts are in `a`. */
 const char *metadata_load(const struct agent *agent, bool may_be_old, struct arena *a,
                           struct metadata *ret);
+
+/* Make up metadata for an agent that has none: it takes the parameters in the map `properties`. */
+void metadata_assume(const struct value *properties, struct metadata *ret);
 
 /* Describe the agent as a type: its parameters, then the family's properties. */
 struct type metadata_describe(const struct metadata *m, const struct agent *agent, struct arena *a);

@@ -12,6 +12,7 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "resources/driver/program.h"
+#include "resources/types/ocf/actions.h"
 #include "resources/types/ocf/files.h"
 #include "resources/types/ocf/metadata.h"
 
@@ -59,8 +60,10 @@ static const char *run_captured(const struct program *p, struct arena *a,
     return output;
 }
 
-/* Get the XML from the agent. Returns NULL, or what is wrong. */
-static const char *ask(const struct agent *agent, struct arena *a, const char **ret_xml)
+/* Get the XML from the agent. Returns NULL, or what is wrong; `*ret_lacks_action` then says whether
+ * the agent does not know the action. */
+static const char *ask(const struct agent *agent, struct arena *a, const char **ret_xml,
+                       bool *ret_lacks_action)
 {
     const struct program p = {
         .argv = (const char *const[]){agent->path, "meta-data", NULL},
@@ -87,6 +90,7 @@ static const char *ask(const struct agent *agent, struct arena *a, const char **
         *ret_xml = xml;
         return NULL;
     }
+    *ret_lacks_action = r.status == OCF_ERR_ARGS || r.status == OCF_ERR_UNIMPLEMENTED;
     line = program_last_line(&r, "", a);
     return arena_printf(a, "%s%s%.200s", program_describe(&r, a), line[0] != '\0' ? ": " : "",
                         line);
@@ -116,7 +120,8 @@ const char *metadata_load(const struct agent *agent, bool may_be_old, struct are
     if (xml != NULL && metadata_parse(xml, strlen(xml), a, ret) == NULL)
         return NULL;
     xml = "";
-    wrong = ask(agent, a, &xml);
+    ret->is_absent = false;
+    wrong = ask(agent, a, &xml, &ret->is_absent);
     if (wrong == NULL)
         wrong = metadata_parse(xml, strlen(xml), a, ret);
     if (wrong != NULL)

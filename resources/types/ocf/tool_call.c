@@ -5,7 +5,18 @@
 #include <sys/utsname.h>
 
 #include "base/text.h"
+#include "resources/types/ocf/tool_warnings.h"
 #include "resources/types/ocf/tools.h"
+
+/* Pacemaker's tools take the word after an option as its optional argument; getopt does not. */
+static const char *argument_of(const struct tool_call *c, int letter, const char *letters)
+{
+    bool is_optional = strstr(letters, (char[]){(char)letter, ':', ':', '\0'}) != NULL;
+
+    if (optarg == NULL && is_optional && optind < c->argc && c->argv[optind][0] != '-')
+        return c->argv[optind++];
+    return either(optarg, "");
+}
 
 bool tool_read_options(struct tool_call *c, const char *letters, const struct option *words)
 {
@@ -15,7 +26,7 @@ bool tool_read_options(struct tool_call *c, const char *letters, const struct op
     while ((letter = getopt_long(c->argc, c->argv, letters, words, NULL)) != -1) {
         if (letter == '?')
             return false;
-        c->option[letter] = either(optarg, "");
+        c->option[letter] = argument_of(c, letter, letters);
         c->last_option = letter;
     }
     return true;
@@ -23,10 +34,12 @@ bool tool_read_options(struct tool_call *c, const char *letters, const struct op
 
 int tool_refuse(const struct tool_call *c, const char *reason)
 {
-    fprintf(stderr, TOOLS_REFUSAL_PREFIX "%s", c->tool);
+    const char *call = c->tool;
+
     if (c->argc > 1) /* Later words may be secret values. */
-        fprintf(stderr, " %.*s", (int)strcspn(c->argv[1], "="), c->argv[1]);
-    fprintf(stderr, ": %s\n", reason);
+        call = arena_printf(c->a, "%s %.*s", call, (int)strcspn(c->argv[1], "="), c->argv[1]);
+    fprintf(stderr, TOOLS_REFUSAL_PREFIX "%s: %s\n", call, reason);
+    tool_note_refusal(call, reason, c->a);
     return TOOL_UNIMPLEMENTED;
 }
 

@@ -14,6 +14,7 @@
 #include "resources/types/ocf/cluster_view.h"
 #include "resources/types/ocf/files.h"
 #include "resources/types/ocf/tool_call.h"
+#include "resources/types/ocf/tool_warnings.h"
 
 static int ha_logger(struct tool_call *c)
 {
@@ -152,6 +153,7 @@ const char *tools_install(struct driver *d)
         setenv("SHELL", "/bin/bash", 1);
     if (!holds_find(d->holds, HOLD_UNDO, NULL)) { /* The run begins. */
         unlink(ban_path(&d->call));
+        tool_warnings_begin_run(&d->call);
         cluster_view_prepare(&d->call);
     }
     return make_links(is_copy, &d->arena);

@@ -1,10 +1,23 @@
 /* The substitutes for crm_attribute, crm_master and attrd_updater. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
+#include "base/format/duration.h"
+#include "base/format/shell_quote.h"
 #include "base/text.h"
+#include "resources/schema/describe.h"
 #include "resources/types/ocf/attributes.h"
+#include "resources/types/ocf/metadata.h"
 #include "resources/types/ocf/tool_call.h"
+#include "resources/types/ocf/tool_warnings.h"
+
+enum {
+    VALUE_BYTES_MAX = 1024,    /* The cluster refuses longer values. */
+    CONDITION_DELAY_MS = 5000, /* The default of ConditionDelay, and of most agents' dampening. */
+    SCORE_INFINITY = 1000000,
+};
 
 /* Nothing in the cluster acts on utilization, so it stays in files of this node. */
 static const struct cluster_view files_only = {.kind = VIEW_NONE};
@@ -28,13 +41,75 @@ static const char *find_node(const struct cluster_view *v, const char *given)
     return v->kind == VIEW_AFTER_LEASE ? given : NULL;
 }
 
+static long score_of(const char *text)
+{
+    long score = strtol(text, NULL, 10);
+
+    if (name_equal(text + strspn(text, "+-"), "INFINITY"))
+        score = text[0] == '-' ? -SCORE_INFINITY : SCORE_INFINITY;
+    return MAX(-SCORE_INFINITY, MIN(score, SCORE_INFINITY));
+}
+
+/* Expand "value++" and "value+=N", which add to the present value. */
+static const char *expanded(const char *value, const struct cluster_view *v,
+                            struct attribute_key key, struct arena *a)
+{
+    static const char add[] = "value+=";
+    bool is_increment = strcmp(value, "value++") == 0;
+
+    if (!is_increment && strncmp(value, add, strlen(add)) != 0)
+        return value;
+    long sum = score_of(either(attribute_read(v, key, a), "0")) +
+               (is_increment ? 1 : score_of(value + strlen(add)));
+    return arena_printf(a, "%ld", MIN(sum, SCORE_INFINITY));
+}
+
+/* Return whether Pacemaker itself acts on the attribute. */
+static bool controls_pacemaker(struct attribute_key key)
+{
+    static const char *const of_nodes[] = {"standby", "maintenance", "terminate", NULL};
+    static const char *const of_cluster[] = {"maintenance-mode", "stop-all-resources",
+                                             "stonith-enabled", "no-quorum-policy", NULL};
+
+    for (const char *const *name = key.node != NULL ? of_nodes : of_cluster; *name != NULL; name++)
+        if (strcmp(key.name, *name) == 0)
+            return true;
+    return false;
+}
+
+static int write_attribute(const struct tool_call *c, const struct cluster_view *v,
+                           struct attribute_key key, const char *value)
+{
+    if (value != NULL && controls_pacemaker(key))
+        return tool_refuse(c, arena_printf(c->a, "setting %s would have no effect", key.name));
+    const char *why =
+        attribute_write(v, key, value != NULL ? expanded(value, v, key, c->a) : NULL, c->a);
+    if (why != NULL && value != NULL && strlen(value) > VALUE_BYTES_MAX)
+        tool_note_refusal(c->tool, why, c->a);
+    return why == NULL ? 0 : tool_fail(c, TOOL_ERROR, key.name, why);
+}
+
+/* Get what Pacemaker itself would have stored under `key`; NULL: nothing. */
+static const char *built_in(const struct cluster_view *v, struct attribute_key key)
+{
+    /* Agents choose their way to list the nodes by this. */
+    if (key.node == NULL)
+        return strcmp(key.name, "cluster-infrastructure") == 0 ? "corosync" : NULL;
+    if (v->kind == VIEW_NONE || !key.lasting || strcmp(key.name, "standby") != 0)
+        return NULL;
+    for (uint32_t i = 0; i < v->nodes->len; i++)
+        if (name_equal(cluster_view_text(&v->nodes->items[i], "name"), key.node))
+            return value_is_true(&v->nodes->items[i], "paused") ? "on" : NULL;
+    return NULL;
+}
+
 static int access_attribute(const struct tool_call *c, const struct cluster_view *v,
                             const struct access *x)
 {
     struct attribute_key key = x->key;
-    const char *value, *why;
+    const char *value;
 
-    if (!name_is_valid(key.name))
+    if (key.name == NULL || !name_is_valid(key.name))
         return tool_refuse(c, "an attribute name is required");
     if (key.node != NULL)
         key.node = find_node(v, key.node);
@@ -44,11 +119,12 @@ static int access_attribute(const struct tool_call *c, const struct cluster_view
         return tool_refuse_level(c);
     if (key.node == NULL && x->key.node != NULL)
         return tool_fail(c, TOOL_NO_SUCH, x->key.node, "the cluster has no such node");
-    if (x->deletes || x->value != NULL) {
-        why = attribute_write(v, key, x->deletes ? NULL : x->value, c->a);
-        return why == NULL ? 0 : tool_fail(c, TOOL_ERROR, key.name, why);
-    }
-    value = either(attribute_read(v, key, c->a), x->preset);
+    if (x->deletes || x->value != NULL)
+        return write_attribute(c, v, key, x->deletes ? NULL : x->value);
+    value = either(attribute_read(v, key, c->a), built_in(v, key));
+    if (value == NULL && key.node == NULL && controls_pacemaker(key))
+        return tool_refuse(c, arena_printf(c->a, "Holdfast has no option %s", key.name));
+    value = either(value, x->preset);
     if (value == NULL)
         return tool_fail(c, TOOL_NO_SUCH, key.name, "not set");
     printf("%s%s%s\n", either(x->before, ""), value, either(x->after, ""));
@@ -64,9 +140,8 @@ static const char *score_name(const struct tool_call *c)
 {
     const char *of = either(c->option['r'], either(c->option['p'], ""));
 
-    if (of[0] == '\0') /* getopt does not see the argument in "-p NAME". */
-        of = optind < c->argc ? c->argv[optind] : tool_variable("OCF_RESOURCE_INSTANCE");
-    return arena_printf(c->a, "master-%s", of);
+    return arena_printf(c->a, "master-%s",
+                        of[0] != '\0' ? of : tool_variable("OCF_RESOURCE_INSTANCE"));
 }
 
 /* Get the section of Pacemaker's configuration that the options mean. */
@@ -145,7 +220,39 @@ static int query_all_nodes(const struct tool_call *c, const struct cluster_view 
     return is_set ? 0 : tool_fail(c, TOOL_NO_SUCH, key.name, "not set");
 }
 
-/* Delays are ignored: a group's ConditionDelay has their purpose. */
+static bool any_node_has(const struct cluster_view *v, struct attribute_key key)
+{
+    for (uint32_t i = 0; key.name != NULL && i < v->nodes->len; i++) {
+        key.node = cluster_view_text(&v->nodes->items[i], "name");
+        if (cluster_view_attribute(v, key) != NULL)
+            return true;
+    }
+    return false;
+}
+
+/* A write is never delayed: the ConditionDelay of each group that requires the attribute takes the
+ * place of dampening. Get a warning if one is too short for that; else NULL. */
+static const char *short_delay(const char *name, uint32_t dampen_ms, struct arena *a)
+{
+    if (dampen_ms <= CONDITION_DELAY_MS)
+        return NULL;
+    const struct cluster_view v = cluster_view_get(VIEW_WITH_RESOURCES, a);
+
+    for (uint32_t i = 0; i < v.requirements->len; i++) {
+        const struct value *r = &v.requirements->items[i];
+        const char *group = cluster_view_text(r, "group");
+
+        if (strcmp(cluster_view_text(r, "attribute"), name) == 0 &&
+            value_number(r, "delay_ms") < dampen_ms)
+            return arena_printf(a,
+                                "the agent dampens %s for %s, but the group %s reacts to it "
+                                "sooner: run `holdfast group set %s ConditionDelay=%" PRIu32 "`",
+                                name, text_duration(a, dampen_ms), group, shell_operand(group).text,
+                                dampen_ms);
+    }
+    return NULL;
+}
+
 int tool_attrd_updater(struct tool_call *c)
 {
     static const struct option words[] = {
@@ -168,11 +275,15 @@ int tool_attrd_updater(struct tool_call *c)
                         .after = "\""};
     x.before = attrd_prefix(x.key, c->a);
     bool writes = x.deletes || x.value != NULL;
+    if (x.key.name != NULL && o['d'] != NULL)
+        tool_note_dampening(x.key.name, short_delay(x.key.name, metadata_time_ms(o['d']), c->a),
+                            c->a);
     if (!writes && (o['R'] != NULL || o['Y'] != NULL))
         return 0;
     v = attributes_get_view(c->a);
     if (!writes && o['A'] != NULL && x.key.name != NULL)
         return query_all_nodes(c, &v, x.key);
+    x.preset = any_node_has(&v, x.key) ? "" : NULL;
     return access_attribute(c, &v, &x);
 }
 

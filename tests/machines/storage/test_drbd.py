@@ -89,6 +89,7 @@ def cut_off(scene, networks):
     for network in networks:
         old.reconnect(network)
     lab.wait_until_in_sync()
+    until(lambda: "blackhole" not in old.sh("ip rule"), "no client of the old primary is blocked")
     clients.check(old, new)
 
 

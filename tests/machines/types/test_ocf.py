@@ -111,7 +111,7 @@ def test_no_name_leads_out_of_the_agents_folder(root, name):
 
 @pytest.mark.parametrize("script, reason", [
     ("echo no python >&2; exit 5", "exited with status 5: no python"),
-    ("echo '<resource-agent>'", "is not valid XML"),
+    ("echo '<resource-agent>'; yes '<action x>' | head -3000", "too many errors"),
     ("echo '<html/>'", "has no element resource-agent"),
     ("exec yes", "was killed by signal"),
 ])
@@ -119,6 +119,53 @@ def test_bad_metadata_is_refused_with_its_reason(root, script, reason):
     root.add("test/Bad", f"#!/bin/sh\n{script}\n")
     done = root.run("describe", "ocf:test:Bad")
     assert done.returncode == 1 and reason in done.stderr
+
+
+@pytest.mark.parametrize("old, new", [
+    (">Long<", ">Sales & stock&nbsp;<"),
+    (">Long<", ">if a < b, use <host>:<port><"),
+    (">Long<", ">$(printf 'Gr\\366\\337e \\033')<"),
+    ('default="red"', 'default="red" example="a&b<2"'),
+    ('version="1.0"', 'version="1.0" encoding="utf8"'),
+    ('version="1.0"', 'version="1.0" encoding="ISO-8859-15"'),
+    ("<?xml", "warning: no locale\n<?xml"),
+    ("</resource-agent>", "</resource-agent>\ndone"),
+    ("</actions>\n</resource-agent>", ""),
+    ("<parameters>", '<parameters></b><!-- <parameter name="old"/> -- -->'),
+])
+def test_loose_metadata_says_the_same(root, old, new):
+    root.add("test/Loose", PUPPET.replace(old, new))
+    loose = root.describe("ocf:test:Loose")
+    assert loose["description"] == "Does as it is told"
+    assert loose["properties"] == root.describe("ocf:test:Puppet")["properties"]
+
+
+def test_an_agent_without_metadata_runs_and_gets_its_secret(node):
+    node.write(f"{PUPPET_PATH}Mute", PUPPET.replace("echo run >>", "exit 3 #"), 0o755)
+    node.write("/etc/dbpwd", "sesame", 0o600)
+    mute = Resource(node, "test:PuppetMute", "dbpwd=file:/etc/dbpwd")
+    node.write(f"/tmp/{mute.name}.start", "echo $OCF_RESKEY_dbpwd >$me.got")
+    mute.online()
+    assert node.sh(f"cat /tmp/{mute.name}.got") == "sesame"
+    mute.offline()
+
+
+def test_a_file_reference_in_a_plain_parameter_gets_a_warning(node, puppet):
+    for name, warns in (("colour", True), ("db_password", False)):
+        done = node.machine.try_run("holdfast", "resource", "set", puppet.name, f"{name}=file:/x")
+        assert ("no secret parameter" in done.stderr) == warns
+
+
+@pytest.mark.parametrize("name, setting, status, words", [
+    ("suse:SAPHanaController", "Validate=on", 1, "does not work under Holdfast"),
+    ("mssql:ag", "LooksAlivePollInterval=2min", 0, "write lease may expire"),
+])
+def test_the_limits_of_known_agents_show_at_creation(node, name, setting, status, words):
+    node.write(f"/usr/lib/ocf/resource.d/{name.replace(':', '/')}", PUPPET, 0o755)
+    node.holdfast("group", "create", f"known{status}")
+    done = node.machine.try_run("holdfast", "resource", "create", f"known{status}/agent{status}",
+                                "--type", f"ocf:{name}", setting)
+    assert min(done.returncode, 1) == status and words in done.stderr
 
 
 @long

@@ -64,6 +64,16 @@ CALLS = [
     ("""crm_mon -1 --output-as=xml | grep -c '<node name="n." .* online="true"'""", "3"),
     ("""crm_mon -1X | grep -c '<resource id="one" .* role="Started" active="true"'""", "3"),
     ("crm_resource -B -r one -N n2", "status 3"),
+    ("crm_attribute '' '' -v 7 --promotion; crm_attribute word -qp", "7"),
+    ("crm_attribute --promotion two -v 8; crm_attribute -l reboot -qn master-two", "8"),
+    ("crm_attribute -qn cluster-infrastructure", "corosync"),
+    ("crm_attribute -N n3 -qn standby -d off; holdfast node pause n3 >&2; "
+     "crm_attribute -N n3 -qn standby -d off; holdfast node resume n3 >&2", "off\non"),
+    ("crm_attribute -N n3 -n standby -v on", "status 3"),
+    ("crm_attribute -qn stonith-enabled -d true", "status 3"),
+    ("attrd_updater -n sum -U value++; attrd_updater -n sum -U value+=4; attrd_updater -n sum -Q",
+     'name="sum" host="n1" value="5"'),
+    ("attrd_updater -n sum -N n3 -Q", 'name="sum" host="n3" value=""'),
 ]
 
 
@@ -73,6 +83,38 @@ def test_agents_see_and_change_the_cluster(nodes):
     copies(nodes, "one")
     assert [(call, as_agent(n1, "one", call)) for call, _ in CALLS] == CALLS
     assert attributes(n2, "a") == {"n1": "", "n2": "x y"}
+
+
+def warns(node, words):
+    return words in " ".join(node.machine.try_run("holdfast", "cluster", "status").stdout.split())
+
+
+def test_a_refused_call_raises_a_warning_although_the_action_succeeds(nodes):
+    n1 = nodes[0]
+    puppet = Puppet(n1, "LooksAlivePollInterval=200")
+    n1.holdfast("resource", "owners", puppet.name, "set", "n1")
+    puppet.before("start", "rm $me.start; crm_simulate -LS >/dev/null 2>&1")
+    puppet.before("stop", "rm $me.stop; crm_ticket -l >/dev/null 2>&1")
+    puppet.online()
+    wait_for(lambda: warns(n1, "its start called `crm_simulate -LS`"), "the refusal is shown")
+    puppet.offline()
+    puppet.online()
+    wait_for(lambda: warns(n1, "its stop called `crm_ticket -l`"), "the stop's refusal is shown")
+    puppet.offline()
+
+    n1.sh("holdfast group create hasty; holdfast group set hasty 'Requires=link>=1'")
+    puppet.before("monitor", "attrd_updater -n link -U 1 -d 30s; attrd_updater -n x -U 1 -d 30")
+    puppet.online()
+    wait_for(lambda: warns(n1, "set hasty ConditionDelay=30000"), "the dampening is missed")
+    n1.holdfast("group", "set", "hasty", "ConditionDelay=30s")
+    wait_for(lambda: not warns(n1, "dampens"), "ConditionDelay takes its place")
+    puppet.offline()
+
+    n1.write(PUPPET_PATH, PUPPET + "test -x /usr/sbin/crm_node || true\n", 0o755)
+    puppet.online()
+    wait_for(lambda: warns(n1, "it names /usr/sbin/crm_node"), "the full path is noticed")
+    puppet.offline()
+    n1.write(PUPPET_PATH, PUPPET, 0o755)
 
 
 def test_a_copy_bans_itself(nodes):

@@ -2,8 +2,8 @@
  * not: a secondary keeps a positive one when it loses its primary.
  *
  * With `fencing resource-and-stonith`, a primary that loses its peer freezes its writes and calls
- * the fence-peer handler. So does a promotion without the peer. The handler gives the other nodes
- * the attribute outdated-RESOURCE, which excludes them from the promotion.
+ * the fence-peer handler. So does a promotion without the peer. The handler gives the lost peer
+ * the attribute outdated-RESOURCE, which excludes it from the promotion. A diskless peer gets none.
  *
  * Invariant: DRBD completes a write without its peer only while the peer has that attribute.
  * - The handler succeeds only after its write is committed, which a deposed node cannot achieve.
@@ -11,6 +11,10 @@
  * - The attribute is removed only by a node that is not outdated, that has read the value and then
  *   found the peer up to date, and only if the value is still the same. Each fencing writes a new
  *   value, so a late removal cannot undo it.
+ * - That node is the primary, or the only one that is not outdated. So no other writes meanwhile.
+ * - DRBD calls no handler for a peer that it remembers as outdated, although a third node may have
+ *   resynced and unfenced it since. So with three copies a promotion also fences each peer that is
+ *   not current, before the dependents start.
  * - DRBD never repeats a handler that has failed. The driver then fences and resumes the writes
  *   itself. A lock keeps this node from removing the attribute between those two steps.
  *
@@ -25,6 +29,8 @@ enum driver_outcome drbd_register(const struct instance *in);
 /* After the agent's check: do the work of handlers that have failed. Warn of outdated peers, and
  * of a configuration that does not fence. Fails if the writes stay frozen. */
 enum driver_outcome drbd_check(const struct instance *in, bool thorough);
+/* After the agent's promote: fails if a stale peer cannot be fenced. */
+enum driver_outcome drbd_complete_promotion(const struct instance *in);
 /* Before a demote or stop: try to resume frozen writes, or fail them if the lease has expired.
  * Without this the device could never be closed, and the node could not rejoin. */
 void drbd_release_frozen(const struct instance *in);
@@ -34,6 +40,8 @@ int drbd_fence_peer(void);
 int drbd_unfence_peer(void);
 /* Fence the peer, then resume the frozen writes. Returns 0, or 1 after printing the cause. */
 int drbd_resume(void);
+/* With three copies or more, fence the peers that are not current. Returns likewise. */
+int drbd_fence_stale_peers(void);
 
 #define DRBDADM "drbdadm ${DRBDCONF:+-c \"$DRBDCONF\"} "
 #define DRBD_LOG_NAME "holdfast-drbd"

@@ -1,0 +1,177 @@
+/* Checks what enforcing SELinux changes for this node, since Holdfast has no policy of its own. */
+#include <stdio.h>
+#include <string.h>
+#include <sys/xattr.h>
+
+#include "base/format/shell_quote.h"
+#include "base/text.h"
+#include "groupmgr/alternatives.h"
+#include "groupmgr/networks.h"
+#include "node/config/config.h"
+#include "node/validate/inspection.h"
+#include "node/validate/probe.h"
+#include "resources/os/selinux.h"
+#include "resources/schema/types.h"
+
+enum { LABELS_MAX = 64, LABEL_MS = 5000 };
+
+struct labels {
+    struct inspection *in;
+    unsigned count;
+    struct probe *probes[LABELS_MAX]; /* Of the data directory, then of mounted file systems. */
+};
+
+/* A label is read from the disk. The probe leaves it in `fault`. */
+static void probe_label(struct probe *p)
+{
+    (void)getxattr(p->dir, "security.selinux", p->fault, SELINUX_LABEL_BYTES - 1);
+}
+
+static void read_label(struct labels *l, const char *dir)
+{
+    struct probe question = {.run = probe_label};
+
+    _Static_assert(sizeof question.fault >= SELINUX_LABEL_BYTES, "a label fits");
+    snprintf(question.dir, sizeof question.dir, "%s", dir);
+    if (l->count < LABELS_MAX)
+        l->probes[l->count++] = probe_start(&l->in->validator->probes, &question);
+}
+
+static void check_drbd(struct inspection *in, const struct resource *r)
+{
+    const struct validation_finding f = {
+        "selinux-denies",
+        SEVERITY_WARNING,
+        in->node,
+        "resource",
+        r->name,
+        .fix = arena_printf(in->a, "Run `" SELINUX_DRBD_REMEDY "` on %s.", in->node)};
+
+    if (selinux_blocks_drbd_handlers())
+        findings_add(&in->findings, f,
+                     "SELinux on %s keeps DRBD from running Holdfast's handlers, so %s could not "
+                     "be promoted in a failover.",
+                     in->node, r->name);
+}
+
+static void note_unconfined(struct inspection *in, const struct resource *example)
+{
+    const struct validation_finding f = {
+        "selinux-unconfined",
+        SEVERITY_NOTICE,
+        in->node,
+        "node",
+        in->node,
+        .fix = "To keep the domain of a service, run it as a resource of the type systemd."};
+
+    findings_add(&in->findings, f,
+                 "SELinux on %s may not confine what processes, scripts and agents such as %s "
+                 "start: it inherits the daemon's domain.",
+                 in->node, example->name);
+}
+
+static void check_group(struct labels *l, const struct group *g, const struct resource **unconfined)
+{
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        const struct resource *r = g->resources[i];
+        const struct type *t = type_find(r->type);
+
+        if (name_equal(r->type, "ocf:linbit:drbd"))
+            check_drbd(l->in, r);
+        else if (t == type_find("ocf") || t == type_find("process") || t == type_find("script"))
+            *unconfined = r;
+        if (r->state != RESOURCE_ONLINE || g->owner != l->in->config->self)
+            continue;
+        if (t == type_find("filesystem") || name_equal(r->type, "ocf:heartbeat:Filesystem"))
+            read_label(l, resource_private_text(r, "Directory"));
+    }
+}
+
+static void *begin(struct inspection *in)
+{
+    const struct cluster *c = inspection_state(in);
+    const struct node *self = cluster_node(c, in->config->self);
+    struct labels *l = arena_alloc(in->a, sizeof *l);
+    const struct resource *unconfined = NULL;
+
+    l->in = in;
+    if (!selinux_is_enforcing())
+        return l;
+    read_label(l, in->config->file->data_dir);
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        if (self != NULL && !self->witness && group_is_allowed_on(g, self))
+            check_group(l, g, &unconfined);
+    if (unconfined != NULL)
+        note_unconfined(in, unconfined);
+    return l;
+}
+
+static bool step(void *state, uint64_t elapsed_ms)
+{
+    const struct labels *l = state;
+
+    for (unsigned i = 0; i < l->count; i++)
+        if (!probe_is_done(l->probes[i]))
+            return elapsed_ms >= LABEL_MS;
+    return true;
+}
+
+static void judge_logs(struct inspection *in, const struct probe *p)
+{
+    const struct validation_finding f = {
+        "selinux-denies",
+        SEVERITY_WARNING,
+        in->node,
+        "device",
+        p->dir,
+        .fix = arena_printf(
+            in->a,
+            "On %s, run `semanage fcontext -a -t var_log_t %s` and `restorecon -R "
+            "%s`.",
+            in->node, shell_word(arena_printf(in->a, "%s(/(monitor\\.)?log.*)?", p->dir)).text,
+            shell_path(p->dir).text)};
+
+    if (selinux_denies("logrotate_t", p->fault, "dir", "remove_name"))
+        findings_add(&in->findings, f,
+                     "SELinux on %s keeps logrotate from rotating the logs in %s.", in->node,
+                     p->dir);
+}
+
+static void judge_mount(struct inspection *in, const struct probe *p)
+{
+    const char *label = p->fault;
+    const struct validation_finding f = {
+        "selinux-unlabeled",
+        SEVERITY_WARNING,
+        in->node,
+        "device",
+        p->dir,
+        .fix = arena_printf(in->a, "Run `restorecon -R %s` on %s, or mount it with context=.",
+                            shell_path(p->dir).text, in->node)};
+
+    if (strstr(label, ":unlabeled_t:") != NULL)
+        findings_add(&in->findings, f,
+                     "The file system at %s on %s has no SELinux labels, so a confined service "
+                     "cannot use it.",
+                     p->dir, in->node);
+}
+
+static void end(void *state)
+{
+    const struct labels *l = state;
+
+    for (unsigned i = 0; i < l->count; i++) {
+        const struct probe *p = l->probes[i];
+
+        if (!probe_is_done(p))
+            findings_add(&l->in->findings, finding_not_checked(l->in->node, "node", l->in->node),
+                         "Node %s did not finish reading an SELinux label.", l->in->node);
+        else if (i == 0)
+            judge_logs(l->in, p);
+        else
+            judge_mount(l->in, p);
+        probe_abandon(l->probes[i]);
+    }
+}
+
+const struct check check_selinux = {begin, step, end};

@@ -1,0 +1,191 @@
+#include "resources/types/ocf/drbd/clients.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <linux/fib_rules.h>
+
+#include "base/file.h"
+#include "resources/driver/driver.h"
+#include "resources/os/netlink.h"
+#include "resources/os/tcp_sockets.h"
+#include "resources/types/ocf/files.h"
+
+enum { PORT_NFS = 2049, PORT_ISCSI = 3260, PORT_NVME = 4420, IPV4_AT = 12 };
+
+/* A record of the file. It has no padding. */
+struct blocked {
+    struct in6_addr local, client;
+    uint32_t port;
+    uint32_t listener[2]; /* The kernel's cookie of a listener at `port`; zeros: there was none. */
+};
+
+static uint16_t port_of(const struct tcp_socket *s)
+{
+    return ntohs(s->kernel.id.idiag_sport);
+}
+
+static void take_socket(const struct tcp_socket *s, void *data)
+{
+    if (port_of(s) == PORT_NFS || port_of(s) == PORT_ISCSI || port_of(s) == PORT_NVME)
+        bytes_append(data, s, sizeof *s);
+}
+
+static const struct tcp_socket *socket_at(const struct bytes *sockets, size_t position)
+{
+    return position < sockets->len / sizeof(struct tcp_socket)
+               ? (const struct tcp_socket *)(const void *)sockets->data + position
+               : NULL;
+}
+
+static const struct blocked *blocked_at(const struct bytes *list, size_t position)
+{
+    return position < list->len / sizeof(struct blocked)
+               ? (const struct blocked *)(const void *)list->data + position
+               : NULL;
+}
+
+static const char *address_text(const struct in6_addr *address, char text[INET6_ADDRSTRLEN])
+{
+    return IN6_IS_ADDR_V4MAPPED(address)
+               ? inet_ntop(AF_INET, address->s6_addr + IPV4_AT, text, INET6_ADDRSTRLEN)
+               : inet_ntop(AF_INET6, address, text, INET6_ADDRSTRLEN);
+}
+
+/* Without a priority, a new rule comes before all but that for local addresses. */
+static int change_rule(uint16_t type, const struct blocked *b)
+{
+    size_t at = IN6_IS_ADDR_V4MAPPED(&b->local) ? IPV4_AT : 0, len = sizeof b->local - at;
+    const struct fib_rule_hdr fixed = {.family = at != 0 ? AF_INET : AF_INET6,
+                                       .src_len = (uint8_t)(len * 8),
+                                       .dst_len = (uint8_t)(len * 8),
+                                       .action = FR_ACT_BLACKHOLE};
+    const struct fib_rule_port_range ports = {(uint16_t)b->port, (uint16_t)b->port};
+    struct netlink_request request;
+
+    netlink_init(&request, type, type == RTM_NEWRULE ? NLM_F_CREATE : 0, &fixed, sizeof fixed);
+    netlink_add(&request, FRA_SRC, b->local.s6_addr + at, len);
+    netlink_add(&request, FRA_DST, b->client.s6_addr + at, len);
+    netlink_add(&request, FRA_IP_PROTO, &(uint8_t){IPPROTO_TCP}, 1);
+    netlink_add(&request, FRA_SPORT_RANGE, &ports, sizeof ports);
+    return netlink_ask(&request, NULL, NULL);
+}
+
+/* A floating IP that has left the node sends nothing. */
+static bool is_local(const struct tcp_socket *s)
+{
+    struct sockaddr_in ipv4 = {.sin_family = AF_INET};
+    const struct sockaddr_in6 ipv6 = {
+        .sin6_family = AF_INET6, .sin6_addr = s->local, .sin6_scope_id = s->kernel.id.idiag_if};
+    bool is_ipv4 = IN6_IS_ADDR_V4MAPPED(&s->local);
+    int fd = socket(is_ipv4 ? AF_INET : AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+    if (fd < 0)
+        return true;
+    memcpy(&ipv4.sin_addr, s->local.s6_addr + IPV4_AT, sizeof ipv4.sin_addr);
+    int result = is_ipv4 ? bind(fd, (const struct sockaddr *)&ipv4, sizeof ipv4)
+                         : bind(fd, (const struct sockaddr *)&ipv6, sizeof ipv6);
+    bool has_address = result == 0 || errno != EADDRNOTAVAIL;
+    close(fd);
+    return has_address;
+}
+
+/* A listed rule is made again, because a former driver may have died before making it. */
+static int block(const char *path, const struct bytes *sockets, const struct tcp_socket *connection,
+                 struct bytes *list)
+{
+    struct blocked b = {connection->local, connection->peer, .port = port_of(connection)};
+    const struct tcp_socket *s;
+    char client[INET6_ADDRSTRLEN];
+    bool is_listed = false;
+
+    for (size_t i = 0; (s = socket_at(sockets, i)) != NULL; i++)
+        if (s->is_listener && port_of(s) == b.port)
+            memcpy(b.listener, s->kernel.id.idiag_cookie, sizeof b.listener);
+    for (size_t i = 0; blocked_at(list, i) != NULL; i++)
+        is_listed |= memcmp(blocked_at(list, i), &b, sizeof b) == 0;
+    if (!is_listed) {
+        bytes_append(list, &b, sizeof b);
+        if (!file_replace(path, list->data, list->len, (struct file_options){0}))
+            return errno;
+        driver_log("blocking the answers of port %u to %s until that server is restarted: they "
+                   "could acknowledge discarded writes",
+                   b.port, address_text(&b.client, client));
+    }
+    return change_rule(RTM_NEWRULE, &b);
+}
+
+int drbd_clients_block(const char *path)
+{
+    struct bytes sockets = BYTES_INIT, list = BYTES_INIT;
+    int error = tcp_sockets_walk(true, take_socket, &sockets);
+    const struct tcp_socket *s;
+
+    file_load(path, 0, FILE_BYTES_MAX, &list);
+    for (size_t i = 0; error == 0 && (s = socket_at(&sockets, i)) != NULL; i++) {
+        if (s->is_listener)
+            continue;
+        if (is_local(s))
+            error = block(path, &sockets, s, &list);
+        /* The rule suffices on a kernel that cannot reset connections. */
+        tcp_sockets_reset(s, 1, UINT64_MAX);
+    }
+    bytes_release(&list);
+    bytes_release(&sockets);
+    return error;
+}
+
+static bool server_has_stopped(const struct blocked *b, const struct bytes *sockets)
+{
+    const struct tcp_socket *s;
+
+    for (size_t i = 0; (s = socket_at(sockets, i)) != NULL; i++)
+        if (memcmp(b->listener, s->kernel.id.idiag_cookie, sizeof b->listener) == 0)
+            return false;
+    return true;
+}
+
+/* A client with several connections has several equal rules. */
+static void delete_rules(const struct blocked *b)
+{
+    while (change_rule(RTM_DELRULE, b) == 0)
+        continue;
+}
+
+const char *drbd_clients_unblock(const char *path, struct arena *a)
+{
+    struct bytes sockets = BYTES_INIT, list = BYTES_INIT, kept = BYTES_INIT;
+    const char *warning = NULL;
+    const struct blocked *b;
+
+    if (!file_load(path, 0, FILE_BYTES_MAX, &list)) {
+        bytes_release(&list);
+        return NULL;
+    }
+    bool is_known = tcp_sockets_walk(true, take_socket, &sockets) == 0;
+    for (size_t i = 0; (b = blocked_at(&list, i)) != NULL; i++) {
+        char client[INET6_ADDRSTRLEN], local[INET6_ADDRSTRLEN];
+
+        if (is_known && server_has_stopped(b, &sockets)) {
+            delete_rules(b);
+            continue;
+        }
+        bytes_append(&kept, b, sizeof *b);
+        warning =
+            arena_printf(a,
+                         "the client %s is blocked from port %u of %s, whose server could "
+                         "acknowledge writes that DRBD has discarded: restart that server, "
+                         "and have clients use a floating IP",
+                         address_text(&b->client, client), b->port, address_text(&b->local, local));
+    }
+    if (kept.len == 0)
+        unlink(path);
+    else if (kept.len < list.len)
+        file_replace(path, kept.data, kept.len, (struct file_options){0});
+    bytes_release(&kept);
+    bytes_release(&list);
+    bytes_release(&sockets);
+    return warning;
+}

@@ -1,0 +1,286 @@
+#include "resources/types/ocf/drbd/drbd.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/file.h"
+#include "base/format/shell_quote.h"
+#include "base/text.h"
+#include "resources/driver/daemon_call.h"
+#include "resources/driver/program.h"
+#include "resources/guardian/orphans.h"
+#include "resources/os/selinux.h"
+#include "resources/schema/describe.h"
+#include "resources/types/ocf/cluster_view.h"
+#include "resources/types/ocf/drbd/clients.h"
+#include "resources/types/ocf/files.h"
+#include "resources/types/ocf/roles.h"
+#include "resources/types/ocf/tool_call.h"
+
+#define STATE "drbdsetup events2 --now \"$DRBD_RESOURCE\" | "
+#define IS_DRBD_9 STATE "grep ' conn-name:' | grep -qv ' conn-name:peer '"
+
+enum { TOPIC_CONFIGURATION, TOPIC_STATE };
+enum { PROGRAM_MS = 20000, KILL_MS = 2000 };
+
+static bool is_drbd_copy(const struct instance *in)
+{
+    return getenv(COPY_VARIABLE) != NULL && strcmp(in->agent.name, "drbd") == 0;
+}
+
+static const char *search_path(struct arena *a)
+{
+    return arena_printf(a, "PATH=%s:/usr/sbin:/sbin", either(getenv("PATH"), "/usr/bin"));
+}
+
+const char *drbd_registration(const char *drbd_resource, struct arena *a)
+{
+    const char *dir = files_dir("ocf-drbd", a);
+
+    if (dir == NULL)
+        return NULL;
+    return arena_printf(a, "%s/%016" PRIx64, dir,
+                        digest_bytes(drbd_resource, strlen(drbd_resource)));
+}
+
+enum driver_outcome drbd_register(const struct instance *in)
+{
+    static const char *const names[] = {DAEMON_SOCKET_VARIABLE, HOLDS_VARIABLE,
+                                        COPY_VARIABLE,          ORPHANS_MARK,
+                                        "HOLDFAST_NODE",        "HOLDFAST_RESOURCE"};
+    struct arena *a = &in->d->call;
+    const char *path, *text = search_path(a);
+
+    if (!is_drbd_copy(in))
+        return DRIVER_DONE;
+    for (unsigned i = 0; i < COUNT(names); i++)
+        text = arena_printf(a, "%s\n%s=%s", text, names[i], tool_variable(names[i]));
+    path = drbd_registration(action_parameter(in, "drbd_resource"), a);
+    if (path != NULL && file_replace(path, text, strlen(text), (struct file_options){0}))
+        return DRIVER_DONE;
+    return driver_fail(error_from_errno(errno), "cannot write the file for DRBD's handlers: %s",
+                       strerror(errno));
+}
+
+static struct program_result run(const struct instance *in, const char *const *argv)
+{
+    struct arena *a = &in->d->call;
+    const char *const environment[] = {
+        arena_printf(a, "DRBD_RESOURCE=%s", action_parameter(in, "drbd_resource")),
+        arena_printf(a, "DRBDCONF=%s", action_parameter(in, "drbdconf")), search_path(a), NULL};
+    struct program_result r;
+
+    program_run(&(struct program){.argv = argv,
+                                  .environment = environment,
+                                  .limit_ms = PROGRAM_MS,
+                                  .progress = "DRBD's fencing"},
+                &r);
+    return r;
+}
+
+static int run_script(const struct instance *in, const char *script)
+{
+    return run(in, (const char *const[]){"/bin/sh", "-c", script, NULL}).status;
+}
+
+static struct program_result run_command(const struct instance *in, const char *command)
+{
+    return run(in, (const char *const[]){"/proc/self/exe", command, NULL});
+}
+
+/* `causes` is an extended regular expression. */
+static bool is_frozen_by(const struct instance *in, const char *causes)
+{
+    return run_script(in, arena_printf(&in->d->call, STATE "grep -Eq ' suspended:[a-z,-]*(%s)'",
+                                       causes)) == 0;
+}
+
+static const char *failure_of(const struct instance *in, const struct program_result *r)
+{
+    struct arena *a = &in->d->call;
+    const char *prefix =
+        arena_printf(a, DRBD_LOG_NAME ": %s: ", action_parameter(in, "drbd_resource"));
+    const char *why = program_last_line(r, prefix, a);
+
+    return *why != '\0' ? why : program_describe(r, a);
+}
+
+/* Get the file of drbd/clients.h; "" if there is no directory for it. */
+static const char *blocked_path(const struct instance *in)
+{
+    const char *path = drbd_registration(action_parameter(in, "drbd_resource"), &in->d->call);
+
+    return path != NULL ? arena_printf(&in->d->call, "%s.blocked", path) : "";
+}
+
+static enum driver_outcome check_writes(const struct instance *in)
+{
+    if (!is_frozen_by(in, "fencing"))
+        return DRIVER_DONE;
+    const struct program_result r = run_command(in, "drbd-resume");
+
+    /* A timeout means that there is no quorum. Then the lease decides. */
+    if (r.status == 0 || r.timed_out || holds_lease_end_ms(in->d->holds) != 0 ||
+        !is_frozen_by(in, "fencing"))
+        return DRIVER_DONE;
+    return driver_fail(ERROR_RESOURCE_FAILED,
+                       "DRBD has lost its peer, and its writes stay frozen: %s. See `drbdadm "
+                       "status %s`, and reconnect the peer",
+                       failure_of(in, &r), shell_word(action_parameter(in, "drbd_resource")).text);
+}
+
+/* Get a warning about DRBD's own settings; NULL if they are right, or cannot be read. */
+static const char *settings_fault(const struct instance *in)
+{
+    /* DRBD 9 has a policy for each connection. A tiebreaker's needs none. */
+    static const char script[] =
+        "live=$(drbdsetup show \"$DRBD_RESOURCE\") || exit 1\n"
+        "case $(" DRBDADM "-d fence-peer \"$DRBD_RESOURCE\" 2>&1) in\n"
+        "*/drbd-fence-peer*) ;; *) exit 100; esac\n"
+        "case $live in *resource-and-stonith*) ;; *) exit 101; esac\n"
+        "! echo \"$live\" | tr -d '\\n' | sed 's/connection *{/\\n/g' | sed 1d |\n"
+        "grep -qv -e resource-and-stonith -e 'bitmap[[:space:]]*no;' || exit 101\n"
+        "! echo \"$live\" | grep -q 'protocol[[:space:]]*[AB];' || exit 102";
+    static const char *const lacks[] = {"Holdfast's drbd-fence-peer as its fence-peer handler",
+                                        "`fencing resource-and-stonith`", "`protocol C`"};
+    unsigned lack = (unsigned)(run_script(in, script) - 100);
+
+    if (lack >= COUNT(lacks))
+        return NULL;
+    return arena_printf(&in->d->call,
+                        "a failover can lose acknowledged writes: configure the DRBD resource %s "
+                        "with %s (docs/how-to/nfs-on-drbd.md)",
+                        action_parameter(in, "drbd_resource"), lacks[lack]);
+}
+
+/* Return whether DRBD 8.4 has a server in the kernel that drbd/clients.h cannot block. */
+static bool has_unblockable_server(const struct instance *in)
+{
+    static const char script[] =
+        "{ cat /proc/fs/nfsd/portlist; cd /sys/kernel/config || exit\n"
+        "ls -d target/*/*/tpgt_*/lun/* | grep -v -e ^target/iscsi/ -e ^target/loopback/ "
+        "-e ^target/vhost/\n"
+        "ls -d target/iscsi/*/tpgt_*/np/*\n"
+        "for port in nvmet/ports/*; do\n"
+        "[ ! -d $port ] || echo $(cat $port/addr_trtype $port/addr_trsvcid); done\n"
+        "} 2>/dev/null | grep -Eqv '^tcp (2049|4420)$|:3260$' && ! " IS_DRBD_9;
+
+    /* An NFS server that hangs in its stop would block the reader of its ports, too. */
+    return !is_frozen_by(in, "fencing") && run_script(in, script) == 0;
+}
+
+static const char *configuration_fault(const struct instance *in)
+{
+    const char *fault = settings_fault(in);
+
+    if (fault != NULL)
+        return fault;
+    if (selinux_blocks_drbd_handlers())
+        return "SELinux keeps DRBD from running Holdfast's handlers, so this node could not be "
+               "promoted in a failover: run `" SELINUX_DRBD_REMEDY "`";
+    if (role_is_held(in) && has_unblockable_server(in))
+        return "if this node is cut off, its NFS server or storage target can acknowledge writes "
+               "that DRBD 8.4 discards: serve only TCP at the standard port, or use DRBD 9";
+    return "";
+}
+
+/* `unfencing` is the exit status of drbd_unfence_peer(). */
+static void report_state(const struct instance *in, int unfencing)
+{
+    const char *blocked = drbd_clients_unblock(blocked_path(in), &in->d->call);
+    const char *name = action_parameter(in, "drbd_resource");
+
+    if (role_is_held(in) && is_frozen_by(in, "quorum"))
+        driver_report_notice(TOPIC_STATE, NOTICE_WARNING,
+                             "DRBD has lost its own quorum, and its writes are frozen: see "
+                             "`drbdadm status %s`, and reconnect a peer",
+                             shell_word(name).text);
+    else if (unfencing == DRBD_STILL_OUTDATED)
+        driver_report_notice(TOPIC_STATE, NOTICE_WARNING,
+                             "the DRBD peer is outdated, and cannot take over before a resync: see "
+                             "`drbdadm status %s`",
+                             shell_word(name).text);
+    else if (unfencing == 0)
+        driver_report_notice(TOPIC_STATE, NOTICE_WARNING, "%s", either(blocked, ""));
+}
+
+enum driver_outcome drbd_check(const struct instance *in, bool thorough)
+{
+    static bool is_checked; /* A process is the driver of one resource. */
+
+    if (!is_drbd_copy(in))
+        return DRIVER_DONE;
+    if (check_writes(in) != DRIVER_DONE)
+        return DRIVER_FAILED;
+    if (thorough || !is_checked)
+        driver_report_notice(TOPIC_CONFIGURATION, NOTICE_WARNING, "%s", configuration_fault(in));
+    is_checked = true;
+    report_state(in, run_command(in, "drbd-unfence-peer").status);
+    return DRIVER_DONE;
+}
+
+enum driver_outcome drbd_complete_promotion(const struct instance *in)
+{
+    if (!is_drbd_copy(in))
+        return DRIVER_DONE;
+    const struct program_result r = run_command(in, "drbd-fence-stale-peers");
+
+    if (r.status == 0)
+        return DRIVER_DONE;
+    return driver_fail(ERROR_RESOURCE_FAILED, "cannot fence the DRBD peers that are behind: %s",
+                       failure_of(in, &r));
+}
+
+/* Get the time after the lease by which every resource of this node is stopped or killed. */
+static uint64_t longest_budget_ms(struct driver *d)
+{
+    const struct cluster_view v = cluster_view_get(VIEW_WITH_RESOURCES, &d->call);
+    uint64_t longest_ms = d->budget_ms;
+
+    for (uint32_t i = 0; i < v.resources->len; i++) {
+        const struct value *r = &v.resources->items[i];
+
+        if (name_equal(cluster_view_text(r, "node"), d->node) &&
+            value_number(r, "budget_ms") > longest_ms)
+            longest_ms = value_number(r, "budget_ms");
+    }
+    return longest_ms;
+}
+
+/* With the disk detached first, DRBD treats this node as a crashed primary, and not as one half of
+ * a split brain. A forced demotion fails all frozen writes, but only DRBD 9.1.7 and later have it.
+ * Otherwise a write that has reached the local disk completes with success. */
+static void discard_frozen(const struct instance *in)
+{
+    static const char script[] =
+        DRBDADM "disconnect --force \"$DRBD_RESOURCE\"\n" DRBDADM
+                "detach --force \"$DRBD_RESOURCE\" && " DRBDADM "resume-io \"$DRBD_RESOURCE\"";
+    int error = drbd_clients_block(blocked_path(in));
+
+    if (error != 0) {
+        driver_log("DRBD's writes stay frozen, since the clients of this node cannot be blocked: "
+                   "%s. Reboot the node",
+                   strerror(error));
+        return;
+    }
+    run_script(in, IS_DRBD_9 " && " DRBDADM "secondary --force \"$DRBD_RESOURCE\"");
+    if (run_script(in, script) == 0)
+        driver_log("detached DRBD's disk to fail its frozen writes: the lease has expired");
+}
+
+/* Writes are discarded only once no process or floating IP is left that could acknowledge them. */
+void drbd_release_frozen(const struct instance *in)
+{
+    uint64_t end_ms = holds_lease_end_ms(in->d->holds);
+
+    if (!is_drbd_copy(in) || !is_frozen_by(in, end_ms == 0 ? "fencing" : "fencing|quorum"))
+        return;
+    if (end_ms == 0)
+        run_command(in, "drbd-resume");
+    else if (clock_boot_ms() >= end_ms + longest_budget_ms(in->d) + KILL_MS)
+        discard_frozen(in);
+}

@@ -1,0 +1,326 @@
+/* DRBD's handlers fence-peer and unfence-peer. drbd.h has their invariant. */
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <sys/file.h>
+#include <syslog.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "resources/types/ocf/cluster_view.h"
+#include "resources/types/ocf/drbd/drbd.h"
+#include "resources/types/ocf/drbd/state.h"
+#include "resources/types/ocf/files.h"
+#include "resources/types/ocf/tool_call.h"
+
+#define VALUE_PREFIX "fenced by "
+
+enum {
+    PEER_IS_OUTDATED = 4, /* With this exit status DRBD resumes its writes. */
+    UNFENCE_S = 10,       /* DRBD waits for the handler. The next check tries again. */
+};
+
+struct handler {
+    struct arena arena;
+    const char *resource, *attribute;
+    struct cluster_view view;
+    struct drbd_state state; /* After read_state(). */
+};
+
+static void say(int priority, const char *text)
+{
+    syslog(priority, "%s: %s", tool_variable("DRBD_RESOURCE"), text);
+}
+
+/* The functions that return a text return NULL, or why they have failed. */
+static const char *refresh(struct handler *h)
+{
+    h->view = cluster_view_get(VIEW_WITH_RESOURCES, &h->arena);
+    return h->view.kind == VIEW_CURRENT ? NULL
+                                        : "this node has lost its lease, or its copy is offline";
+}
+
+static const char *begin(struct handler *h)
+{
+    const char *path = drbd_registration(tool_variable("DRBD_RESOURCE"), &h->arena);
+    const char *text = path != NULL ? file_read(path, &h->arena) : NULL;
+
+    openlog(DRBD_LOG_NAME, LOG_PERROR, LOG_DAEMON);
+    if (text == NULL)
+        return "Holdfast runs no copy of this DRBD resource on this node";
+    for (char *rest = arena_printf(&h->arena, "%s", text); rest != NULL;) {
+        char *value = strsep(&rest, "\n"), *name = strsep(&value, "=");
+
+        if (value != NULL)
+            setenv(name, value, 1);
+    }
+    text = tool_variable("HOLDFAST_RESOURCE");
+    h->resource = arena_strndup(&h->arena, text, strcspn(text, "@"));
+    h->attribute = arena_printf(&h->arena, "outdated-%s", h->resource);
+    return refresh(h);
+}
+
+static struct attribute_key key_of(const struct handler *h, const char *node)
+{
+    return (struct attribute_key){.node = node, .name = h->attribute, .lasting = true};
+}
+
+static const char *outdated(const struct handler *h, const char *node)
+{
+    return cluster_view_attribute(&h->view, key_of(h, node));
+}
+
+/* Get the next other node that has a copy; NULL after the last. Begin with *at = 0. */
+static const char *next_peer(const struct handler *h, uint32_t *at)
+{
+    while (*at < h->view.resources->len) {
+        const struct value *r = &h->view.resources->items[(*at)++];
+
+        if (name_equal(cluster_view_text(r, "name"), h->resource) &&
+            !name_equal(cluster_view_text(r, "node"), tool_node()))
+            return cluster_view_text(r, "node");
+    }
+    return NULL;
+}
+
+static const char *commit(struct handler *h, const char *node, struct attribute_change change)
+{
+    const char *why = NULL;
+
+    change.key = key_of(h, node);
+    return cluster_view_commit(&change, &h->arena, &why) == 0 ? NULL : why;
+}
+
+/* ------------------------------------------------------- copies and connections */
+
+/* DRBD names a connection after the peer's host, which may have a domain. */
+static bool is_named(const struct drbd_connection *c, const char *node)
+{
+    size_t len = strlen(node);
+
+    return strncasecmp(c->name, node, len) == 0 && (c->name[len] == '\0' || c->name[len] == '.');
+}
+
+static void read_state(struct handler *h)
+{
+    const char *peer;
+
+    drbd_state_read(&h->arena, &h->state);
+    for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;)
+        for (unsigned i = 0; i < h->state.count; i++)
+            if (is_named(&h->state.connections[i], peer))
+                h->state.connections[i].node = peer;
+}
+
+static const struct drbd_connection *own_connection(const struct handler *h, const char *node)
+{
+    for (unsigned i = 0; i < h->state.count; i++)
+        if (h->state.connections[i].node == node)
+            return &h->state.connections[i];
+    return NULL;
+}
+
+/* Get the next connection that may lead to the replica on `node`; NULL after the last. Begin with
+ * *at = 0. Unless one has the node's name, each that has no node's name may be the one. */
+static const struct drbd_connection *next_connection(const struct handler *h, const char *node,
+                                                     unsigned *at)
+{
+    const char *wanted = own_connection(h, node) != NULL ? node : NULL;
+
+    while (*at < h->state.count) {
+        const struct drbd_connection *c = &h->state.connections[(*at)++];
+
+        if (c->has_disk && c->node == wanted)
+            return c;
+    }
+    return NULL;
+}
+
+/* Return whether DRBD is connected to `node`, whose disk is UpToDate if it has one. */
+static bool is_current(const struct handler *h, const char *node)
+{
+    const struct drbd_connection *c = own_connection(h, node);
+
+    if (c != NULL)
+        return c->is_connected && !c->has_stale_disk;
+    for (unsigned at = 0; (c = next_connection(h, node, &at)) != NULL;)
+        if (!c->is_connected || c->has_stale_disk)
+            return false;
+    return next_connection(h, node, &(unsigned){0}) != NULL;
+}
+
+/* ---------------------------------------------------------------------- fencing */
+
+/* Return whether `node` may have a replica. */
+static bool has_replica(const struct handler *h, const char *node)
+{
+    return h->state.count == 0 || next_connection(h, node, &(unsigned){0}) != NULL;
+}
+
+static bool is_behind(const struct handler *h, const char *node)
+{
+    return has_replica(h, node) && !is_current(h, node);
+}
+
+/* DRBD 9 calls the handler for each lost connection. DRBD 8.4 has only one, and gives no id. */
+static bool is_lost(const struct handler *h, const char *node)
+{
+    const char *id = tool_variable("DRBD_PEER_NODE_ID");
+    const struct drbd_connection *c;
+    bool is_known = false;
+
+    for (unsigned i = 0; i < h->state.count; i++)
+        is_known |= strcmp(h->state.connections[i].id, id) == 0;
+    for (unsigned at = 0; (c = next_connection(h, node, &at)) != NULL;)
+        if (strcmp(c->id, id) == 0)
+            return true;
+    return !is_known && has_replica(h, node);
+}
+
+/* A node without a disk has the data of its peers. */
+static bool has_current_data(const struct handler *h)
+{
+    const char *peer;
+
+    for (uint32_t at = 0; h->state.is_diskless && (peer = next_peer(h, &at)) != NULL;)
+        if (has_replica(h, peer) && is_current(h, peer) && outdated(h, peer) == NULL)
+            return true;
+    return !h->state.is_diskless;
+}
+
+static const char *fence(struct handler *h,
+                         bool (*is_chosen)(const struct handler *h, const char *node))
+{
+    const char *value = arena_printf(&h->arena, VALUE_PREFIX "%s (%" PRIu64 ".%d)", tool_node(),
+                                     h->view.index, (int)getpid());
+    const char *peer;
+
+    if (outdated(h, tool_node()) != NULL)
+        return "this node's own data is outdated";
+    if (next_peer(h, &(uint32_t){0}) == NULL)
+        return "no other node is a possible owner. Add the peer with `holdfast resource owners`, "
+               "or disable DRBD's fencing";
+    read_state(h);
+    if (!has_current_data(h))
+        return "this node has no disk, and reaches no replica with current data";
+    for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;) {
+        if (!is_chosen(h, peer))
+            continue;
+        const char *why = commit(h, peer, (struct attribute_change){.value = value});
+        if (why != NULL)
+            return why;
+        say(LOG_WARNING,
+            arena_printf(&h->arena, "%s is outdated, and will not be promoted before a resync",
+                         peer));
+    }
+    return NULL;
+}
+
+int drbd_fence_peer(void)
+{
+    struct handler h = {0};
+    const char *why = begin(&h);
+
+    if (why == NULL)
+        why = fence(&h, is_lost);
+    int status = why == NULL ? PEER_IS_OUTDATED : 1;
+    if (why != NULL)
+        say(LOG_ERR, arena_printf(&h.arena, "cannot fence the peer: %s", why));
+    arena_release(&h.arena);
+    return status;
+}
+
+int drbd_fence_stale_peers(void)
+{
+    struct handler h = {0};
+    const char *why = begin(&h);
+    uint32_t at = 0;
+
+    if (why == NULL && next_peer(&h, &at) != NULL && next_peer(&h, &at) != NULL)
+        why = fence(&h, is_behind);
+    int status = why != NULL;
+    if (why != NULL)
+        say(LOG_ERR, why);
+    arena_release(&h.arena);
+    return status;
+}
+
+/* The lock lasts until this process and its children have exited. */
+static bool lock(struct handler *h, int how)
+{
+    const char *path = drbd_registration(tool_variable("DRBD_RESOURCE"), &h->arena);
+    int fd = path != NULL ? open(path, O_RDONLY) : -1;
+
+    return fd >= 0 && flock(fd, how) == 0;
+}
+
+/* resume-io also ends the freeze for a peer that is lost in this instant. So every replica is
+ * fenced, and the check then unfences those that are connected. */
+int drbd_resume(void)
+{
+    struct handler h = {0};
+    const char *why = begin(&h);
+
+    if (why == NULL)
+        why =
+            lock(&h, LOCK_EX) ? fence(&h, has_replica) : "cannot lock the file for DRBD's handlers";
+    /* NOLINTNEXTLINE(cert-env33-c): a constant. */
+    if (why == NULL && system(DRBDADM "resume-io \"$DRBD_RESOURCE\"") != 0)
+        why = "`drbdadm resume-io` has failed";
+    int status = why != NULL;
+    say(LOG_WARNING, either(why, "fenced the peer, and resumed the frozen writes"));
+    arena_release(&h.arena);
+    return status;
+}
+
+/* -------------------------------------------------------------------- unfencing */
+
+static bool is_fenced(const struct handler *h, const char *node)
+{
+    return strncmp(either(outdated(h, node), ""), VALUE_PREFIX, strlen(VALUE_PREFIX)) == 0;
+}
+
+static int unfence(struct handler *h)
+{
+    bool has_fenced = false, has_rival = false;
+    const char *peer;
+    int status = 0;
+
+    for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;) {
+        has_fenced |= is_fenced(h, peer);
+        has_rival |= outdated(h, peer) == NULL;
+    }
+    if (outdated(h, tool_node()) != NULL || !has_fenced)
+        return 0;
+    if (!lock(h, LOCK_SH | LOCK_NB))
+        return DRBD_STILL_OUTDATED;
+    read_state(h);
+    /* A secondary may see a peer as UpToDate while the primary writes without it. */
+    if (has_rival && !h->state.is_primary)
+        return 0;
+    for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;) {
+        const struct attribute_change removal = {.if_value = outdated(h, peer)};
+
+        if (!is_fenced(h, peer))
+            continue;
+        if (is_current(h, peer) && commit(h, peer, removal) == NULL)
+            say(LOG_NOTICE, arena_printf(&h->arena, "%s is up to date again", peer));
+        else
+            status = DRBD_STILL_OUTDATED;
+    }
+    return status;
+}
+
+int drbd_unfence_peer(void)
+{
+    struct handler h = {0};
+
+    alarm(UNFENCE_S);
+    const char *why = begin(&h);
+    int status = why == NULL ? unfence(&h) : 1;
+    if (why != NULL)
+        say(LOG_WARNING, arena_printf(&h.arena, "cannot unfence the peer: %s", why));
+    arena_release(&h.arena);
+    return status;
+}

@@ -1,0 +1,30 @@
+/* The state of a DRBD resource, from `drbdsetup events2 --now` of DRBD 8.4 or 9. */
+#ifndef HOLDFAST_RESOURCES_OCF_DRBD_STATE_H
+#define HOLDFAST_RESOURCES_OCF_DRBD_STATE_H
+
+#include "base/value.h"
+
+enum { DRBD_CONNECTIONS_MAX = 32 };
+
+struct drbd_connection {
+    const char *id, *name; /* DRBD 8.4 has one, with the id 0 and the name "peer". */
+    bool is_connected;
+    bool has_disk;       /* Some volume of the peer is not diskless on purpose. */
+    bool has_stale_disk; /* Such a volume is not known to be UpToDate. */
+    unsigned volume_count;
+    /* The node of a copy that has this name; NULL: none has. The caller fills it in. */
+    const char *node;
+};
+
+struct drbd_state {
+    bool is_primary;
+    bool is_diskless; /* Some local volume has no disk. */
+    unsigned count;
+    struct drbd_connection connections[DRBD_CONNECTIONS_MAX];
+};
+
+/* Read the state of $DRBD_RESOURCE. It has no connections if that fails. Texts are in `a`. Blocks.
+ */
+void drbd_state_read(struct arena *a, struct drbd_state *ret);
+
+#endif

@@ -1,0 +1,14 @@
+/* What is known about agents and their parameters from the names alone. The importer, the daemon
+ * and the driver share it. Pure. */
+#ifndef HOLDFAST_RESOURCES_TYPES_OCF_GIVEN_AGENTS_H
+#define HOLDFAST_RESOURCES_TYPES_OCF_GIVEN_AGENTS_H
+
+#include <stdbool.h>
+
+/* Get why the agent of a type such as "ocf:heartbeat:clvm" cannot work under Holdfast, as a clause.
+ * NULL if no obstacle is known, or the type is no agent. */
+const char *given_agent_obstacle(const char *type_name);
+/* Return whether a parameter of this name is taken for a secret. */
+bool given_sounds_secret(const char *name);
+
+#endif

@@ -1,0 +1,118 @@
+#include "resources/types/ocf/tool_warnings.h"
+
+#include <inttypes.h>
+#include <unistd.h>
+
+#include "base/digest.h"
+#include "base/file.h"
+#include "resources/schema/describe.h"
+#include "resources/types/ocf/files.h"
+#include "resources/types/ocf/given_agents.h"
+#include "resources/types/ocf/tool_call.h"
+
+#define REFUSAL "refusal"
+#define REFUSAL_IN_STOP "refusal-in-stop"
+#define DAMPENING "dampening"
+#define DAMPENED_ATTRIBUTE "dampened-attribute"
+
+/* The path is "" outside a run, as in a standby check. */
+static const char *note_path(const char *kind, struct arena *a)
+{
+    const char *dir = files_node_dir("ocf-notes", a), *id = tool_variable("HOLDFAST_RESOURCE");
+
+    if (dir == NULL)
+        return "";
+    return arena_printf(a, "%s/%016" PRIx64 ".%s", dir, digest_bytes(id, strlen(id)), kind);
+}
+
+static void write_note(const char *path, const char *text, bool keep_existing)
+{
+    if (path[0] != '\0')
+        file_replace(
+            path, text, strlen(text),
+            (struct file_options){.keep_existing = keep_existing, .durability = FILE_SYNC_NOTHING});
+}
+
+/* The first refusal stays, because each new text of a warning is replicated. */
+void tool_note_refusal(const char *call, const char *reason, struct arena *a)
+{
+    const char *action = either(tool_meta("name", a), "action");
+    const char *text = arena_printf(a,
+                                    "the agent may work wrongly, because its %s called `%s`, which "
+                                    "Holdfast refused: %s. Correct or replace the agent, and "
+                                    "restart the resource",
+                                    action, call, reason);
+
+    write_note(note_path(strcmp(action, "stop") == 0 ? REFUSAL_IN_STOP : REFUSAL, a), text, true);
+}
+
+/* An agent may write several attributes, and only that of the note may remove it. */
+void tool_note_dampening(const char *attribute, const char *warning, struct arena *a)
+{
+    const char *path = note_path(DAMPENING, a), *owner_path = note_path(DAMPENED_ATTRIBUTE, a);
+    const char *owner = access(path, F_OK) == 0 ? file_read(owner_path, a) : NULL;
+
+    if (owner != NULL && strcmp(owner, attribute) != 0)
+        return;
+    if (warning == NULL) {
+        unlink(path);
+        return;
+    }
+    write_note(owner_path, attribute, false);
+    write_note(path, warning, false);
+}
+
+void tool_warnings_begin_run(struct arena *a)
+{
+    unlink(note_path(REFUSAL, a));
+    unlink(note_path(DAMPENING, a));
+}
+
+void tool_warnings_begin_stop(struct arena *a)
+{
+    unlink(note_path(REFUSAL_IN_STOP, a));
+}
+
+/* Get the first tool that the agent's file names by the path of the original; "" if none. No
+ * substitute would notice such a call. */
+static const char *bypassed_tool(const struct instance *in)
+{
+    static const char *const paths[] = {
+        "/usr/sbin/attrd_updater", "/usr/sbin/cibadmin", "/usr/sbin/crm_attribute",
+        "/usr/sbin/crm_master",    "/usr/sbin/crm_mon",  "/usr/sbin/crm_node",
+        "/usr/sbin/crm_resource",
+    };
+    const char *text = either(file_read(in->agent.path, &in->d->call), "");
+
+    for (unsigned i = 0; i < COUNT(paths); i++)
+        if (strstr(text, paths[i]) != NULL)
+            return paths[i];
+    return "";
+}
+
+const char *tool_warning(const struct instance *in)
+{
+    static const char *const kinds[] = {REFUSAL, REFUSAL_IN_STOP, DAMPENING};
+    static const char *bypassed; /* A process is the driver of one resource. */
+    const char *obstacle = given_agent_obstacle(in->type.name);
+    struct arena *a = &in->d->call;
+
+    if (obstacle != NULL)
+        return arena_printf(a, "replace %s, which does not work under Holdfast: %s", in->type.name,
+                            obstacle);
+    for (unsigned i = 0; i < COUNT(kinds); i++) {
+        const char *note = file_read(note_path(kinds[i], a), a);
+
+        if (note != NULL)
+            return note;
+    }
+    if (bypassed == NULL)
+        bypassed = bypassed_tool(in);
+    if (bypassed[0] == '\0')
+        return "";
+    return arena_printf(a,
+                        "the agent may work wrongly, because it names %s, which cannot reach "
+                        "Holdfast. Replace /usr/sbin by $HA_SBIN_DIR in %s, and restart the "
+                        "resource",
+                        bypassed, in->agent.path);
+}
