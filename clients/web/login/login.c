@@ -142,8 +142,12 @@ void login_by_token(struct exchange *x, const char *text)
         visitor_check(x, true);
     if (wait_s == 0 && (v->role != ROLE_NONE || v->refusal.status == 503))
         throttle_return(tokens, x->peer);
-    if (wait_s != 0 && v->refusal.status != 503)
+    if (wait_s != 0 && v->refusal.status != 503) {
         visitor_throttle(x, wait_s);
+        /* A program that retries soon gets only this refusal, and waiting would not help it. */
+        v->refusal.why = "this token is unknown or revoked, and there were too many failed logins "
+                         "from this address: create a new token with `holdfast token create`";
+    }
     if (v->role == ROLE_NONE)
         login_note_failure(x, v->refusal.why);
 }
