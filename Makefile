@@ -290,9 +290,9 @@ help:
 	@echo "make lint           the linters, on what has changed"
 	@echo "make deb            five Debian packages, in build/deb"
 	@echo "make portable       a tarball and .rpm packages for glibc 2.34 and later, in build/portable"
-	@echo "make windows        ClusAPI.dll and its headers, as a zip in build/windows"
 	@echo "make install        to PREFIX=/usr/local; make uninstall removes it"
 	@echo "make clean          remove build/"
+	@echo "ClusAPI.dll for Windows is built by the target windows."
 	@echo "The other targets are in docs/internals/testing.md and docs/internals/benchmarks.md."
 
 include packaging/install.mk $(wildcard clients/*/*.mk)
