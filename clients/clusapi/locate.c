@@ -78,7 +78,7 @@ uint32_t locate_cluster(LPCWSTR name, struct session **ret)
     /* A host comes first: another cluster may have a node with the same name as one of ours. */
     if (code == ERROR_SUCCESS)
         code = place_open(where, &a, ret);
-    if (code != ERROR_SUCCESS && is_bare_name(where)) {
+    if (code != ERROR_SUCCESS && is_bare_name(where) && place_may_mean_another(where, &a)) {
         if (known_open(where, &a, ret, &node))
             code = ERROR_SUCCESS;
         else if (is_this_machine(where, &a))
@@ -98,7 +98,7 @@ uint32_t locate_node_state(LPCWSTR name, DWORD *ret_state)
 
     if (code == ERROR_SUCCESS)
         code = place_state(where, &a, ret_state);
-    if (code != ERROR_SUCCESS && is_bare_name(where)) {
+    if (code != ERROR_SUCCESS && is_bare_name(where) && place_may_mean_another(where, &a)) {
         if (is_this_machine(where, &a)) {
             code = place_state("", &a, ret_state);
         } else if (known_open(where, &a, &s, &node)) {

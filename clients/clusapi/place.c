@@ -85,6 +85,14 @@ uint32_t place_state(const char *where, struct arena *a, DWORD *ret_state)
     return ERROR_SUCCESS;
 }
 
+/* Any name is tried as a host, so a failure says nothing about what the program has meant. */
+bool place_may_mean_another(const char *where, struct arena *a)
+{
+    (void)where;
+    (void)a;
+    return true;
+}
+
 const char *place_host_name(struct arena *a)
 {
     char *host = arena_alloc(a, HOST_NAME_MAX + 1);

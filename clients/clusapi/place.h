@@ -11,6 +11,8 @@
 uint32_t place_open(const char *where, struct arena *a, struct session **ret);
 /* Get the NODE_CLUSTER_STATE of the node at `where`. */
 uint32_t place_state(const char *where, struct arena *a, DWORD *ret_state);
+/* Return whether `where`, which has failed, may still be a name within another known cluster. */
+bool place_may_mean_another(const char *where, struct arena *a);
 /* Get the name of this machine, in `a`. */
 const char *place_host_name(struct arena *a);
 /* Connect to the node that has started this process as a service, and get its resource's name.

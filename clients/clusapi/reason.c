@@ -32,3 +32,8 @@ uint32_t reason_report(uint32_t code, const char *about, const char *why)
         dprintf(STDERR_FILENO, "clusapi: %s: %s (%u %s)\n", about, why, code, error_name(code));
     return code;
 }
+
+void reason_keep_for(uint32_t code)
+{
+    last.code = code;
+}

@@ -8,5 +8,7 @@
 /* Report why `about` has failed with `code`, and return `code`. Nothing is printed if `code` is 0,
  * or if `why` is NULL. */
 uint32_t reason_report(uint32_t code, const char *about, const char *why);
+/* Let the reason that this thread has reported last explain `code` instead. */
+void reason_keep_for(uint32_t code);
 
 #endif

@@ -16,7 +16,12 @@
 enum { CONNECTIONS_MAX = 8, CALL_MS_MAX = 3600 * 1000, STARTING_POLL_MS = 50 };
 /* Longest waits for the first answer of a node, which it can give without asking other nodes.
  * ANSWER_FIRST_MS applies in the first round over several nodes, ANSWER_MS in the last round. */
-enum { ANSWER_FIRST_MS = 1000, ANSWER_MS = 5000 };
+enum { ANSWER_FIRST_MS = 1000 };
+#ifdef _WIN32
+enum { ANSWER_MS = CALL_MS_MAX }; /* Windows may search the Internet for an issuer first. */
+#else
+enum { ANSWER_MS = 5000 };
+#endif
 
 struct session {
     atomic_uint references;

@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "clients/clusapi/notify/deadline.h"
 #include "clients/clusapi/windows/handle.h"
+#include "clients/common/tree.h"
 #include "clients/dll/post.h"
 #include "net/client/login.h"
 #include "net/client/stream.h"
@@ -38,7 +39,6 @@ struct job {
     struct client_stream *stream;
     struct bytes request;
     uint64_t id;
-    bool follows; /* The request is events.follow. */
     struct post post;
     struct bytes in; /* Bytes of the answer that are not handled yet. */
 };
@@ -126,16 +126,36 @@ static void response_of_failure(const struct job *j, struct bytes *out)
     pthread_mutex_unlock(&s->mutex);
 }
 
+/* The token was read when the stream was opened, and the file may have a new one by now. So if it
+ * is refused after the first call, fail as if nothing was sent: the session then connects again. */
+static bool token_is_outdated(struct job *j, const struct bytes *frame)
+{
+    const struct value *response;
+    struct arena a = {0};
+    bool is_outdated = j->id > 1 && frame_begins(frame, EARLY_REFUSAL, sizeof EARLY_REFUSAL) &&
+                       msgpack_read(frame->data, frame->len, &a, &response) == ERROR_SUCCESS &&
+                       value_number(&response->items[2], "code") == ERROR_ACCESS_DENIED;
+
+    if (is_outdated) {
+        j->post.is_sent = false;
+        j->post.why = xstrdup(tree_text_at(&response->items[2], "message"));
+    }
+    arena_release(&a);
+    return is_outdated;
+}
+
 /* Post the request, and write a response to `out`. Returns false if the post has failed. */
 static bool response_get(struct job *j, struct bytes *out)
 {
     struct bytes frame = BYTES_INIT;
     struct msgpack_sink m;
     bool answered = post_begin(&j->post, &j->request) && !has_ended(j->stream) &&
-                    post_send(&j->post, &j->request) && frame_read(j, &frame);
+                    post_send(&j->post, &j->request) && frame_read(j, &frame) &&
+                    !token_is_outdated(j, &frame);
 
     if (!answered) {
         response_of_failure(j, out);
+        bytes_clear(&frame);
     } else if (frame_begins(&frame, EARLY_REFUSAL, sizeof EARLY_REFUSAL)) {
         response_begin(j, &m, out);
         bytes_consume(&frame, sizeof EARLY_REFUSAL);
@@ -179,7 +199,7 @@ static DWORD WINAPI job_run(void *data)
     struct job *j = data;
     struct bytes frame = BYTES_INIT;
 
-    if (j->follows)
+    if (j->post.is_stream)
         follow_run(j, &frame);
     else
         call_run(j, &frame);
@@ -203,7 +223,7 @@ int client_stream_send(struct client_stream *s, const struct bytes *data, uint64
     struct job *j = xmalloc(sizeof *j);
     *j = (struct job){.stream = handled_retain(s),
                       .id = request->items[1].uint,
-                      .follows = value_is_str(&request->items[2], "events.follow"),
+                      .post.is_stream = value_is_str(&request->items[2], "events.follow"),
                       .post.server = &s->server};
     bytes_append(&j->request, data->data, data->len);
     arena_release(&a);

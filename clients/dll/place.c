@@ -3,6 +3,9 @@
  * %ProgramData% is left out, because every user may create files there. */
 #include "clients/clusapi/place.h"
 
+#include <stdio.h>
+
+#include "base/text.h"
 #include "clients/clusapi/reason.h"
 #include "clients/clusapi/session.h"
 #include "clients/clusapi/wide.h"
@@ -88,27 +91,37 @@ static struct value files_find(const char *pattern, struct arena *a)
 
 /* ---------------------------------------------------------- choosing a file */
 
-/* A client file, and whether the program has named one of its nodes, which is then the first. */
 struct target {
+    uint32_t code; /* Not 0: there is no usable file, and `why` says more. */
+    const char *why;
     struct client_file file;
-    bool names_node;
+    bool names_node; /* The program has named one of the file's nodes, which is now the first. */
 };
 
-static uint32_t default_target(struct arena *a, struct target *ret)
+static void target_read(const char *path, struct arena *a, struct target *ret)
 {
-    struct value paths = files_find(FILE_DEFAULT, a);
-    const char *why = "there is no client file. Put " FILE_DEFAULT " beside ClusAPI.dll or into "
-                      "%APPDATA%\\Holdfast, or set " FILE_VARIABLE " to its path";
-    uint32_t code = ERROR_FILE_NOT_FOUND;
-
-    ret->names_node = false;
-    if (paths.len > 0)
-        code = client_file_read(paths.items[0].str, a, &ret->file, &why);
-    return reason_report(code, "OpenCluster", why);
+    *ret = (struct target){0};
+    ret->code = client_file_read(path, a, &ret->file, &ret->why);
 }
 
+static void target_default(struct arena *a, struct target *ret)
+{
+    struct value paths = files_find(FILE_DEFAULT, a);
+
+    if (paths.len > 0)
+        target_read(paths.items[0].str, a, ret);
+    else
+        *ret = (struct target){
+            .code = ERROR_FILE_NOT_FOUND,
+            .why = "there is no client file. Put " FILE_DEFAULT " beside "
+                   "ClusAPI.dll or into %APPDATA%\\Holdfast, or set " FILE_VARIABLE " to its path"};
+}
+
+/* The ways in which a name can fit a file, the best first. */
+enum fit { FIT_CLUSTER, FIT_NODE, FIT_WITHOUT_DOMAIN, FITS };
+
 /* If `name` is HOST or HOST:PORT of one of `nodes`, make that node the first. */
-static bool node_prefer(struct address_list *nodes, const char *name)
+static bool node_prefer(struct address_list *nodes, const char *name, enum fit fit)
 {
     struct address wanted;
     bool has_port = address_parse(name, 0, &wanted) == ERROR_SUCCESS;
@@ -118,7 +131,8 @@ static bool node_prefer(struct address_list *nodes, const char *name)
     for (unsigned i = 0; i < nodes->count; i++) {
         struct address node = nodes->items[i];
 
-        if (is_same_host(node.host, wanted.host) && (!has_port || node.port == wanted.port)) {
+        if ((fit == FIT_NODE ? name_equal : is_same_host)(node.host, wanted.host) &&
+            (!has_port || node.port == wanted.port)) {
             nodes->items[i] = nodes->items[0];
             nodes->items[0] = node;
             return true;
@@ -127,35 +141,57 @@ static bool node_prefer(struct address_list *nodes, const char *name)
     return false;
 }
 
-static uint32_t named_target(const char *name, struct arena *a, struct target *ret)
+static bool target_fits(struct target *t, const char *name, enum fit fit)
+{
+    if (fit == FIT_CLUSTER)
+        return name_equal(name, t->file.cluster);
+    t->names_node = node_prefer(&t->file.nodes, name, fit);
+    return t->names_node || (fit == FIT_WITHOUT_DOMAIN && is_same_host(name, t->file.cluster));
+}
+
+/* Find the file that fits `name` best, even if it is damaged. If there is none, return false with
+ * *ret set to an error. */
+static bool target_find(const char *name, struct arena *a, struct target *ret)
 {
     struct value paths = files_find("*.conf", a);
-    const char *damage = NULL;
+    struct target *all = arena_alloc(a, paths.len * sizeof *all);
+    const char *damage = "";
 
     for (uint32_t i = 0; i < paths.len; i++) {
-        const char *why = NULL;
-        uint32_t code = client_file_read(paths.items[i].str, a, &ret->file, &why);
-
-        ret->names_node = node_prefer(&ret->file.nodes, name);
-        if (ret->names_node || is_same_host(name, ret->file.cluster))
-            return reason_report(code, "OpenCluster", why);
-        if (damage == NULL)
-            damage = why;
+        target_read(paths.items[i].str, a, &all[i]);
+        if (all[i].code != ERROR_SUCCESS)
+            damage = arena_printf(a, ". Also, %s", all[i].why);
     }
-    return reason_report(RPC_S_SERVER_UNAVAILABLE, "OpenCluster",
-                         arena_printf(a,
-                                      "no client file names the cluster or node %s. Put its file, "
-                                      "as NAME.conf, beside ClusAPI.dll or into %%APPDATA%%\\"
-                                      "Holdfast%s%s",
-                                      name, damage != NULL ? ". Also, " : "",
-                                      damage != NULL ? damage : ""));
+    for (enum fit fit = FIT_CLUSTER; fit < FITS; fit++)
+        for (uint32_t i = 0; i < paths.len; i++)
+            if (target_fits(&all[i], name, fit)) {
+                *ret = all[i];
+                return true;
+            }
+    *ret = (struct target){
+        .code = RPC_S_SERVER_UNAVAILABLE,
+        .why = arena_printf(a,
+                            "no client file names the cluster or node %s. Put its file, as "
+                            "NAME.conf, beside ClusAPI.dll or into %%APPDATA%%\\Holdfast%s",
+                            name, damage)};
+    return false;
+}
+
+bool place_may_mean_another(const char *where, struct arena *a)
+{
+    return !target_find(where, a, &(struct target){0});
 }
 
 static uint32_t target_of(const char *where, struct arena *a, struct target *ret)
 {
     if (strncmp(where, LOGIN_PREFIX, strlen(LOGIN_PREFIX)) == 0)
         where += strlen(LOGIN_PREFIX);
-    return where[0] == '\0' ? default_target(a, ret) : named_target(where, a, ret);
+    if (where[0] == '\0')
+        target_default(a, ret);
+    else
+        target_find(where, a, ret);
+    reason_report(ret->code, "OpenCluster", ret->why);
+    return ret->code;
 }
 
 /* --------------------------------------------------------------- connecting */
@@ -167,12 +203,14 @@ static uint32_t file_open(const struct client_file *file, struct arena *a, struc
     if (strlen(file->path) > PATH_BYTES_MAX)
         return reason_report(ERROR_FILENAME_EXCED_RANGE, "OpenCluster",
                              "the path of the client file is too long");
-    strcpy(login.folder, file->path);
+    snprintf(login.folder, sizeof login.folder, "%s", file->path);
     https_take_refusal(a);
     uint32_t code = session_open_with(&login, &file->nodes, ret);
     const char *refusal = https_take_refusal(a);
     if (code == RPC_S_SERVER_UNAVAILABLE && refusal != NULL)
         return reason_report(ERROR_ACCESS_DENIED, "OpenCluster", refusal);
+    if (code == RPC_S_SERVER_UNAVAILABLE) /* The last node may have failed with another code. */
+        reason_keep_for(code);
     return code;
 }
 

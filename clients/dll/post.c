@@ -13,9 +13,14 @@
 #ifndef WINHTTP_FLAG_SECURE_PROTOCOL_TLS1_3
 #define WINHTTP_FLAG_SECURE_PROTOCOL_TLS1_3 0x2000
 #endif
+#ifndef WINHTTP_OPTION_SERVER_CERT_CHAIN_BUILD_CACHE_ONLY
+#define WINHTTP_OPTION_SERVER_CERT_CHAIN_BUILD_CACHE_ONLY 199
+#endif
 
 /* These limits only stop posts that nobody waits for any more: callers have earlier deadlines. */
-enum { CONNECT_MS = 10000, TRANSFER_MS = 40000 };
+enum { CONNECT_MS = 30000, TRANSFER_MS = 40000 };
+/* holdfast-web sends on a stream four times a second, so a stream that is silent has broken. */
+enum { STREAM_SILENCE_MS = 5000 };
 
 static bool option_set(HINTERNET handle, DWORD option, DWORD value)
 {
@@ -55,8 +60,12 @@ uint32_t server_open(struct server *s, const char *path, const struct address *a
     if (s->session != NULL && protocols_set(s->session) &&
         WinHttpSetTimeouts(s->session, CONNECT_MS, CONNECT_MS, TRANSFER_MS, TRANSFER_MS))
         s->connection = WinHttpConnect(s->session, url_host(address, &s->arena), address->port, 0);
-    if (s->connection != NULL)
+    if (s->connection != NULL) {
+        /* WinHTTP's own verdict is not used, so it need not download issuers. Only recent versions
+         * of Windows have this option. */
+        option_set(s->session, WINHTTP_OPTION_SERVER_CERT_CHAIN_BUILD_CACHE_ONLY, TRUE);
         return ERROR_SUCCESS;
+    }
     DWORD error = GetLastError();
     *ret_why = arena_printf(&s->arena, "cannot connect to %s: WinHTTP error %lu", s->name, error);
     return RPC_S_SERVER_UNAVAILABLE;
@@ -97,8 +106,10 @@ static bool post_fail(struct post *p)
     return false;
 }
 
-static bool request_configure(HINTERNET request)
+static bool request_configure(HINTERNET request, bool is_stream)
 {
+    if (is_stream && !option_set(request, WINHTTP_OPTION_RECEIVE_TIMEOUT, STREAM_SILENCE_MS))
+        return false;
     /* The server may ask for a client certificate, and there is none. */
     WinHttpSetOption(request, WINHTTP_OPTION_CLIENT_CERT_CONTEXT, WINHTTP_NO_CLIENT_CERT_CONTEXT,
                      0);
@@ -150,7 +161,7 @@ bool post_begin(struct post *p, const struct bytes *frame)
     bytes_release(&body);
     p->request = WinHttpOpenRequest(p->server->connection, L"POST", L"/api/v1/rpc", NULL, NULL,
                                     NULL, WINHTTP_FLAG_SECURE);
-    if (p->request == NULL || !request_configure(p->request) ||
+    if (p->request == NULL || !request_configure(p->request, p->is_stream) ||
         !WinHttpSendRequest(p->request, headers, ARRAYSIZE(headers) - 1, NULL, 0, len, 0))
         return post_fail(p);
     return server_check(p);

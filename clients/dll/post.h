@@ -28,10 +28,11 @@ uint32_t server_open(struct server *s, const char *path, const struct address *a
                      const char **ret_why);
 void server_close(struct server *s);
 
-/* A post. Set `server`, and zero the rest. After a function has returned false, only post_release()
- * may be called. */
+/* A post. Set the first two members, and zero the rest. After a function has returned false, only
+ * post_release() may be called. */
 struct post {
     const struct server *server;
+    bool is_stream; /* The request is events.follow, whose answer goes on with notifications. */
     void *request;
     bool is_sent;     /* The server may have got the frame. */
     bool is_stranger; /* The server's certificate is not one of the cluster's. */

@@ -11,6 +11,7 @@ import threading
 
 import msgpack
 import pytest
+from harness import wait_for
 from wine import PROGRAMS, windows_path
 
 TOKEN = "hft_" + "5a" * 20
@@ -37,7 +38,11 @@ def head(status, *headers):
 
 
 def answer(mock, connection, request):
-    body = msgpack.packb([1, request[1], None, RESULT])
+    reply(connection, [1, request[1], None, RESULT])
+
+
+def reply(connection, frame):
+    body = msgpack.packb(frame)
     connection.sendall(head(200, "Content-Type: application/msgpack",
                             f"Content-Length: {len(body)}") + body)
 
@@ -98,12 +103,15 @@ def other(tmp_path):
 
 @pytest.fixture
 def call(wine, open_cluster, ours):
-    """Opens the cluster of these mocks. `brief` is for calls that can only time out."""
-    def call(*mocks, trust=f"key = {ours.id}", host="127.0.0.1", brief=False):
-        nodes = "".join(f"node = {host}:{mock.port}\n" for mock in mocks)
-        file = wine.write("mock.conf", f"{nodes}{trust}\ntoken = {TOKEN}\n")
-        return open_cluster(file=file, env={"HOLDFAST_TIMEOUT_MS": "2000"} if brief else {})
+    """Opens the cluster of these mocks."""
+    def call(*mocks, trust=f"key = {ours.id}", host="127.0.0.1", ms=30000):
+        file = wine.write("mock.conf", file_for(*mocks, trust=trust, host=host))
+        return open_cluster(file=file, env={"HOLDFAST_TIMEOUT_MS": str(ms)})
     return call
+
+
+def file_for(*mocks, trust, host="127.0.0.1", token=TOKEN):
+    return "".join(f"node = {host}:{mock.port}\n" for mock in mocks) + f"{trust}\ntoken = {token}\n"
 
 
 def test_a_server_with_another_key_gets_no_token_and_the_next_node_serves(call, ours, other):
@@ -125,8 +133,8 @@ def test_a_redirection_is_not_followed(call, ours, other):
     with Mock(other) as stranger:
         moved = head(307, f"Location: https://127.0.0.1:{stranger.port}/", "Content-Length: 0")
         with Mock(ours, respond=lambda _, connection, __: connection.sendall(moved)) as mock:
-            code, _ = call(mock)
-    assert code == 1722 and stranger.heard[other] == b""
+            code, message = call(mock)
+    assert code == 1722 and "HTTP status 307" in message and stranger.heard[other] == b""
 
 
 def drip(mock, connection, _):
@@ -138,13 +146,18 @@ def drip(mock, connection, _):
 
 
 def garbage(_, connection, __):
-    connection.sendall(head(200, "Content-Type: application/msgpack", "Content-Length: 1") + b"\xc1")
+    headers = head(200, "Content-Type: application/msgpack", "Content-Length: 1")
+    connection.sendall(headers + b"\xc1")
 
 
 @pytest.mark.parametrize("respond", [drip, garbage])
 def test_a_server_that_never_completes_an_answer_holds_no_call(call, ours, respond):
-    with Mock(ours, respond=respond) as mock:
-        assert call(mock, brief=True)[0] == 1722
+    for ms in (1000, 5000, 25000):  # A busy machine may not reach the mock in the shorter times.
+        with Mock(ours, respond=respond) as mock:
+            assert call(mock, ms=ms)[0] == 1722
+        if TOKEN.encode() in mock.heard[ours]:
+            return
+    pytest.fail("the mock was never called")
 
 
 def test_a_server_that_never_shakes_hands_is_passed_over(call, ours):
@@ -180,3 +193,59 @@ def test_the_systems_authorities_count_only_on_request_and_for_the_right_name(wi
     assert code_for(issued) == 5
     assert [code_for(key, trust="authority = system")
             for key in (issued, misnamed, self_signed)] == [0, 5, 5]
+
+
+def test_a_refused_token_is_read_from_the_file_again(wine, call, ours):
+    new = "hft_" + "c3" * 20
+
+    def rotate(mock, connection, request):
+        if request[2] == "identity.get" and new.encode() not in mock.heard[ours]:
+            wine.write("mock.conf", file_for(mock, trust=f"key = {ours.id}", token=new))
+            reply(connection, [1, 0, {"code": 5, "message": "the token is revoked"}, None])
+        else:
+            answer(mock, connection, request)
+
+    with Mock(ours, respond=rotate) as mock:
+        assert call(mock) == (0, "mock")
+
+
+def test_a_name_never_opens_another_cluster_than_that_of_its_file(wine, open_cluster, ours, other):
+    """The default cluster calls itself `mock`, and its file has that name with a domain."""
+    directory = wine.appdata / "Holdfast"
+    directory.mkdir(exist_ok=True)
+    with Mock(ours) as default, Mock(other) as named:
+        text = file_for(default, trust=f"key = {ours.id}")
+        file = wine.write("default.conf", f"cluster = mock.example\n{text}")
+        assert open_cluster(file=file) == (0, "mock")
+        own = directory / "named.conf"
+        own.write_text("cluster = mock\n" + file_for(named, trust=f"key = {ours.id}"))
+        try:
+            code, message = open_cluster("mock", file=file)
+        finally:
+            own.unlink()
+    assert code == 5 and "named.conf" in message
+
+
+def test_a_stream_of_events_that_falls_silent_is_opened_again(wine, ours):
+    streams = []
+
+    def respond(mock, connection, request):
+        if request[2] == "events.follow":
+            streams.append(connection)
+            body = msgpack.packb([1, request[1], None, {"epoch": 1}])
+            alive = msgpack.packb([2, "alive", {}])
+            connection.sendall(
+                head(200, "Content-Type: application/msgpack", "Transfer-Encoding: chunked")
+                + b"".join(b"%x\r\n%s\r\n" % (len(chunk), chunk) for chunk in (body, alive)))
+            mock.stopped.wait()
+        elif request[2].endswith(".list"):
+            reply(connection, [1, request[1], None, []])
+        else:
+            answer(mock, connection, request)
+
+    program = wine.compile(PROGRAMS / "open_port.c")
+    with Mock(ours, respond=respond) as mock:
+        file = wine.write("mock.conf", file_for(mock, trust=f"key = {ours.id}"))
+        with wine.popen(program, file=file) as running:
+            assert running.stdout.readline() == "open\n"
+            wait_for(lambda: len(streams) > 1, 35)  # Any other post would wait for 40 s.
