@@ -4,7 +4,7 @@ The mocks of DRBD 9 and of SELinux follow their sources; neither has run with Ho
 import json
 
 import pytest
-from hosts import cluster, wait_for
+from hosts import DATA, cluster, wait_for
 from paths import TOP
 
 AGENT = """#!/bin/sh
@@ -62,14 +62,14 @@ def install(nodes):
                        (TOP / "packaging/drbd-handler").read_text(), 0o755)
 
 
-def start(nodes):
+def start(nodes, settings=""):
     wait_for(lambda: (nodes[0].ask("type", "show", "ocf:linbit:drbd") or {}).get("nodes")
              == [node.name for node in nodes], "all nodes have the agent", 120)
-    nodes[0].sh("""holdfast group create disks --copies all
+    nodes[0].sh(f"""holdfast group create disks --copies all
         holdfast resource create disks/disk --type ocf:linbit:drbd drbd_resource=r0 \\
-            IsAlivePollInterval=1s
+            IsAlivePollInterval=1s {settings}
         holdfast group create nfs --preferred n1
-        holdfast resource create nfs/primary --type promotion Of=disk
+        holdfast resource create nfs/primary --type promotion Of=disk {settings}
         holdfast group online disks --wait; holdfast group online nfs --wait""")
 
 
@@ -213,10 +213,10 @@ def test_frozen_writes_without_drbds_quorum_need_attention(three):
 def test_selinux_that_blocks_the_handlers_needs_attention(three):
     n1, n2, _ = three
 
-    def denied():
+    def denied(reason="selinux-denies"):
         done = n1.machine.try_run("holdfast", "--json", "cluster", "validate")
         return [(one["node"], one["subject"]) for one in json.loads(done.stdout)["findings"]
-                if one["reason"] == "selinux-denies"]
+                if one["reason"] == reason]
 
     n2.sh("""cd /tmp; mkdir -p selinux/class/unix_stream_socket/perms fs/cgroup fs/selinux
         cd selinux; echo 1 >enforce; echo 0 ffffffff 0 ffffffff 1 0 >access
@@ -230,6 +230,19 @@ def test_selinux_that_blocks_the_handlers_needs_attention(three):
     assert not denied(), "a policy allows the connection"
     n2.write("/tmp/selinux/access", "0 ffffffff 0 ffffffff 3 1\n")
     wait_for(lambda: "SELinux" not in status(n1), "a permissive domain is denied nothing")
+
+    n2.sh("""cd /tmp/selinux; mkdir -p class/dir/perms; echo 0 ffffffff 0 ffffffff 4 0 >access
+        echo 7 >class/dir/index; echo 27 >class/dir/perms/remove_name
+        holdfast group create files --preferred n2
+        holdfast resource create files/mount --type filesystem Device=tmpfs Type=tmpfs \\
+            Directory=/srv/files
+        holdfast resource create files/job --type process 'CommandLine=/bin/sleep 1d'
+        holdfast group online files --node n2 --wait""")
+    n2.machine.run("/usr/bin/python3", "-c", "import os; os.setxattr('/srv/files', "
+                   "'security.selinux', b'system_u:object_r:unlabeled_t:s0')")
+    assert ("n2", DATA) in denied()
+    assert denied("selinux-unlabeled") == [("n2", "/srv/files")]
+    assert denied("selinux-unconfined") == [("n2", "n2")]
 
 
 # ----------------------------------------------------------- a cut-off primary
@@ -262,9 +275,7 @@ def test_a_cut_off_primary_acknowledges_no_discarded_write(version):
         n1.write("/usr/lib/ocf/resource.d/linbit/drbd", AGENT.replace(
             "case $1 in", "case $1 in demote | stop) ! grep -q :fencing /tmp/events2 || exit 1;"
             " esac\ncase $1 in"), 0o755)
-        start(nodes)
-        n1.holdfast("resource", "set", "disk", "TerminateBudget=2s")
-        n1.holdfast("resource", "set", "primary", "TerminateBudget=2s")
+        start(nodes, "TerminateBudget=2s")
         n1.write("/tmp/server.py", SERVER)
         n1.sh("systemd-run --unit server /usr/bin/python3 /tmp/server.py")
         wait_for(lambda: n1.sh("ss -Hltn sport = :2049"), "the server listens")
