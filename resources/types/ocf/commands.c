@@ -61,6 +61,8 @@ int commands_run(int argc, char **argv)
         return drbd_resume();
     if (argc == 2 && strcmp(argv[1], "drbd-fence-stale-peers") == 0)
         return drbd_fence_stale_peers();
+    if (argc == 2 && strcmp(argv[1], "drbd-fence-failed-disks") == 0)
+        return drbd_fence_failed_disks();
     fprintf(stderr, "usage: %s list | describe ocf:PROVIDER:AGENT\n", argv[0]);
     return 2;
 }

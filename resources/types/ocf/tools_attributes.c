@@ -123,7 +123,7 @@ static int access_attribute(const struct tool_call *c, const struct cluster_view
         return write_attribute(c, v, key, x->deletes ? NULL : x->value);
     value = either(attribute_read(v, key, c->a), built_in(v, key));
     if (value == NULL && key.node == NULL && controls_pacemaker(key))
-        return tool_refuse(c, arena_printf(c->a, "Holdfast has no option %s", key.name));
+        tool_note_refusal(c->tool, arena_printf(c->a, "Holdfast has no option %s", key.name), c->a);
     value = either(value, x->preset);
     if (value == NULL)
         return tool_fail(c, TOOL_NO_SUCH, key.name, "not set");

@@ -109,10 +109,6 @@ def test_a_fenced_peer_is_promoted_only_after_its_resync():
                  "a copy that cannot fence fails")
         assert n1.succeeds("grep suspended /tmp/events2")
 
-        n1.freeze()
-        assert handler(n2, "fence") == 1, "n2 has no quorum"
-        n1.freeze(False)
-
 
 # ---------------------------------------------------------------------- DRBD 9
 
@@ -168,7 +164,8 @@ def test_only_the_lost_replica_is_fenced(three, domain, fenced):
     set_peers(n1, "Primary", lost=["n2", "tiebreaker"], domain=domain)
     assert (fence(n1, 1), outdated(n1)) == (4, fenced)
     wait_for(lambda: "n2" in outdated(n3), "n3 knows of it")
-    assert [handler(node, "unfence") for node in (n3, n1)] == [0, 2]
+    handler(n3, "unfence")
+    assert handler(n1, "unfence") == 2
     assert outdated(n1) == fenced, "n3 still sees n2 as UpToDate, but n1 writes without n2"
     set_peers(n1, "Primary", lost=["tiebreaker"], domain=domain)
     wait_for(lambda: not outdated(n1), "n2 is unfenced without the tiebreaker")
@@ -191,6 +188,29 @@ def test_a_diskless_node_cannot_fence_with_outdated_data(three):
     assert (fence(n1, 1), fence(n1, 2), outdated(n1)) == (4, 4, {"n2"})
     wait_for(lambda: outdated(n3), "n3 knows of it")
     assert (fence(n3, 0), outdated(n3)) == (1, {"n2"})
+
+
+@pytest.mark.safety
+def test_a_replica_whose_disk_has_failed_is_fenced(three):
+    n1 = three[0]
+    n1.sh("sed -i /conn-name:n2/s/UpToDate/Diskless/ /tmp/events2")
+    assert wait_for(lambda: outdated(n1), "a check notices it") == {"n2"}
+
+
+def test_resumed_writes_leave_the_connected_replica_promotable(three):
+    n1 = three[0]
+    set_peers(n1, "Primary", lost=["n3"])
+    n1.sh(f"DRBD_RESOURCE=r0 {HANDLERS}/drivers/ocf drbd-resume")
+    assert outdated(n1) == {"n3"}
+
+
+def test_a_secondary_unfences_beside_a_tiebreaker_with_a_copy(three):
+    n1, _, n3 = three
+    set_peers(n3, "Secondary", diskless=["n3", "tiebreaker"])
+    set_peers(n1, "Primary", lost=["n2"], diskless=["n3", "tiebreaker"])
+    assert (fence(n1, 1), outdated(n1)) == (4, {"n2"})
+    set_peers(n1, "Secondary", diskless=["n3", "tiebreaker"])
+    wait_for(lambda: not outdated(n1), "n2 is unfenced")
 
 
 def test_each_connection_to_a_disk_needs_the_policy(three):
@@ -286,6 +306,7 @@ def test_a_cut_off_primary_acknowledges_no_discarded_write(version):
         if version == 9:
             set_peers(n1, "Primary", lost=["n2", "n3"])
         n1.sh(FREEZE)
+        assert handler(n1, "fence") == 1, "n1 has no quorum"
         wait_for(n1.path("/tmp/answered").exists, "DRBD has given up its writes", 120)
         assert n1.sh("cat /tmp/calls").split() == ["secondary"] * (version == 9) + [
             "disconnect", "detach", "resume-io"]

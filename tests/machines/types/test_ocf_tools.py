@@ -70,7 +70,7 @@ CALLS = [
     ("crm_attribute -N n3 -qn standby -d off; holdfast node pause n3 >&2; "
      "crm_attribute -N n3 -qn standby -d off; holdfast node resume n3 >&2", "off\non"),
     ("crm_attribute -N n3 -n standby -v on", "status 3"),
-    ("crm_attribute -qn stonith-enabled -d true", "status 3"),
+    ("crm_attribute -qn stonith-enabled -d true", "true"),
     ("attrd_updater -n sum -U value++; attrd_updater -n sum -U value+=4; attrd_updater -n sum -Q",
      'name="sum" host="n1" value="5"'),
     ("attrd_updater -n sum -N n3 -Q", 'name="sum" host="n3" value=""'),

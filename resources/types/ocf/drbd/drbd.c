@@ -23,6 +23,8 @@
 
 #define STATE "drbdsetup events2 --now \"$DRBD_RESOURCE\" | "
 #define IS_DRBD_9 STATE "grep ' conn-name:' | grep -qv ' conn-name:peer '"
+#define HAS_FAILED_PEER_DISK \
+    STATE "grep -E ' peer-disk:(Diskless|Failed)' | grep -qv ' peer-client:yes'"
 
 enum { TOPIC_CONFIGURATION, TOPIC_STATE };
 enum { PROGRAM_MS = 20000, KILL_MS = 2000 };
@@ -216,6 +218,8 @@ enum driver_outcome drbd_check(const struct instance *in, bool thorough)
         return DRIVER_DONE;
     if (check_writes(in) != DRIVER_DONE)
         return DRIVER_FAILED;
+    if (role_is_held(in) && run_script(in, HAS_FAILED_PEER_DISK) == 0)
+        run_command(in, "drbd-fence-failed-disks");
     if (thorough || !is_checked)
         driver_report_notice(TOPIC_CONFIGURATION, NOTICE_WARNING, "%s", configuration_fault(in));
     is_checked = true;

@@ -11,12 +11,15 @@
  * - The attribute is removed only by a node that is not outdated, that has read the value and then
  *   found the peer up to date, and only if the value is still the same. Each fencing writes a new
  *   value, so a late removal cannot undo it.
- * - That node is the primary, or the only one that is not outdated. So no other writes meanwhile.
+ * - That node is the primary, or no other node can be one. So no other writes meanwhile.
  * - DRBD calls no handler for a peer that it remembers as outdated, although a third node may have
  *   resynced and unfenced it since. So with three copies a promotion also fences each peer that is
  *   not current, before the dependents start.
  * - DRBD never repeats a handler that has failed. The driver then fences and resumes the writes
  *   itself. A lock keeps this node from removing the attribute between those two steps.
+ *
+ * The invariant has one gap. DRBD calls no handler for a connected peer whose disk fails, and such
+ * a disk may come back unmarked. The primary's next check fences that peer.
  *
  * The functions for the driver do nothing unless the resource is a copy of the agent drbd. */
 #ifndef HOLDFAST_RESOURCES_OCF_DRBD_H
@@ -42,6 +45,8 @@ int drbd_unfence_peer(void);
 int drbd_resume(void);
 /* With three copies or more, fence the peers that are not current. Returns likewise. */
 int drbd_fence_stale_peers(void);
+/* Fence the connected peers whose disks have failed. Returns likewise. */
+int drbd_fence_failed_disks(void);
 
 #define DRBDADM "drbdadm ${DRBDCONF:+-c \"$DRBDCONF\"} "
 #define DRBD_LOG_NAME "holdfast-drbd"

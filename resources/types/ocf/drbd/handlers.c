@@ -25,7 +25,7 @@ struct handler {
     struct arena arena;
     const char *resource, *attribute;
     struct cluster_view view;
-    struct drbd_state state; /* After read_state(). */
+    struct drbd_state state; /* Without connections before read_state(). */
 };
 
 static void say(int priority, const char *text)
@@ -155,7 +155,7 @@ static bool is_current(const struct handler *h, const char *node)
 /* Return whether `node` may have a replica. */
 static bool has_replica(const struct handler *h, const char *node)
 {
-    return h->state.count == 0 || next_connection(h, node, &(unsigned){0}) != NULL;
+    return own_connection(h, node) == NULL || own_connection(h, node)->has_disk;
 }
 
 static bool is_behind(const struct handler *h, const char *node)
@@ -163,7 +163,17 @@ static bool is_behind(const struct handler *h, const char *node)
     return has_replica(h, node) && !is_current(h, node);
 }
 
-/* DRBD 9 calls the handler for each lost connection. DRBD 8.4 has only one, and gives no id. */
+static bool has_newly_lost_disk(const struct handler *h, const char *node)
+{
+    const struct drbd_connection *c;
+
+    for (unsigned at = 0; (c = next_connection(h, node, &at)) != NULL;)
+        if (c->has_lost_disk)
+            return outdated(h, node) == NULL;
+    return false;
+}
+
+/* DRBD 9 calls the handler for each lost connection. If that is not known, any may be lost. */
 static bool is_lost(const struct handler *h, const char *node)
 {
     const char *id = tool_variable("DRBD_PEER_NODE_ID");
@@ -201,7 +211,6 @@ static const char *fence(struct handler *h,
     if (next_peer(h, &(uint32_t){0}) == NULL)
         return "no other node is a possible owner. Add the peer with `holdfast resource owners`, "
                "or disable DRBD's fencing";
-    read_state(h);
     if (!has_current_data(h))
         return "this node has no disk, and reaches no replica with current data";
     for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;) {
@@ -222,6 +231,10 @@ int drbd_fence_peer(void)
     struct handler h = {0};
     const char *why = begin(&h);
 
+    /* DRBD 8.4 names no peer, so its state would add nothing. Its promotion waits for this handler,
+     * and may hold the lock of drbdsetup's requests meanwhile. */
+    if (why == NULL && getenv("DRBD_PEER_NODE_ID") != NULL)
+        read_state(&h);
     if (why == NULL)
         why = fence(&h, is_lost);
     int status = why == NULL ? PEER_IS_OUTDATED : 1;
@@ -231,19 +244,47 @@ int drbd_fence_peer(void)
     return status;
 }
 
+/* Report `why` unless it is NULL, and return the exit status. */
+static int finish(struct handler *h, const char *why)
+{
+    int status = why != NULL;
+
+    if (why != NULL)
+        say(LOG_ERR, why);
+    arena_release(&h->arena);
+    return status;
+}
+
 int drbd_fence_stale_peers(void)
 {
     struct handler h = {0};
     const char *why = begin(&h);
     uint32_t at = 0;
 
-    if (why == NULL && next_peer(&h, &at) != NULL && next_peer(&h, &at) != NULL)
+    if (why == NULL && next_peer(&h, &at) != NULL && next_peer(&h, &at) != NULL) {
+        read_state(&h);
         why = fence(&h, is_behind);
-    int status = why != NULL;
-    if (why != NULL)
-        say(LOG_ERR, why);
-    arena_release(&h.arena);
-    return status;
+    }
+    return finish(&h, why);
+}
+
+int drbd_fence_failed_disks(void)
+{
+    struct handler h = {0};
+    const char *why = begin(&h);
+
+    if (why == NULL) {
+        read_state(&h);
+        why = fence(&h, has_newly_lost_disk);
+    }
+    return finish(&h, why);
+}
+
+/* -------------------------------------------------------------------- unfencing */
+
+static bool is_fenced(const struct handler *h, const char *node)
+{
+    return strncmp(either(outdated(h, node), ""), VALUE_PREFIX, strlen(VALUE_PREFIX)) == 0;
 }
 
 /* The lock lasts until this process and its children have exited. */
@@ -255,56 +296,47 @@ static bool lock(struct handler *h, int how)
     return fd >= 0 && flock(fd, how) == 0;
 }
 
-/* resume-io also ends the freeze for a peer that is lost in this instant. So every replica is
- * fenced, and the check then unfences those that are connected. */
-int drbd_resume(void)
+/* Return whether another node may write. A peer that this node sees as UpToDate may lack that. */
+static bool has_rival(const struct handler *h)
 {
-    struct handler h = {0};
-    const char *why = begin(&h);
+    const char *peer;
 
-    if (why == NULL)
-        why =
-            lock(&h, LOCK_EX) ? fence(&h, has_replica) : "cannot lock the file for DRBD's handlers";
-    /* NOLINTNEXTLINE(cert-env33-c): a constant. */
-    if (why == NULL && system(DRBDADM "resume-io \"$DRBD_RESOURCE\"") != 0)
-        why = "`drbdadm resume-io` has failed";
-    int status = why != NULL;
-    say(LOG_WARNING, either(why, "fenced the peer, and resumed the frozen writes"));
-    arena_release(&h.arena);
-    return status;
+    for (uint32_t at = 0; !h->state.is_primary && (peer = next_peer(h, &at)) != NULL;) {
+        const struct drbd_connection *c = own_connection(h, peer);
+        bool is_idle_tiebreaker = c != NULL && !c->has_disk && c->is_connected && !c->is_primary;
+
+        if (outdated(h, peer) == NULL && !is_idle_tiebreaker)
+            return true;
+    }
+    return false;
 }
 
-/* -------------------------------------------------------------------- unfencing */
-
-static bool is_fenced(const struct handler *h, const char *node)
+static bool has_work(const struct handler *h)
 {
-    return strncmp(either(outdated(h, node), ""), VALUE_PREFIX, strlen(VALUE_PREFIX)) == 0;
+    const char *peer;
+
+    for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;)
+        if (is_fenced(h, peer))
+            return outdated(h, tool_node()) == NULL;
+    return false;
 }
 
+/* The caller holds the lock. */
 static int unfence(struct handler *h)
 {
-    bool has_fenced = false, has_rival = false;
     const char *peer;
     int status = 0;
 
-    for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;) {
-        has_fenced |= is_fenced(h, peer);
-        has_rival |= outdated(h, peer) == NULL;
-    }
-    if (outdated(h, tool_node()) != NULL || !has_fenced)
-        return 0;
-    if (!lock(h, LOCK_SH | LOCK_NB))
-        return DRBD_STILL_OUTDATED;
     read_state(h);
-    /* A secondary may see a peer as UpToDate while the primary writes without it. */
-    if (has_rival && !h->state.is_primary)
-        return 0;
+    for (unsigned i = 0; i < h->state.count; i++)
+        if (h->state.connections[i].is_primary && has_rival(h))
+            return 0; /* The primary unfences, and warns. */
     for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;) {
         const struct attribute_change removal = {.if_value = outdated(h, peer)};
 
         if (!is_fenced(h, peer))
             continue;
-        if (is_current(h, peer) && commit(h, peer, removal) == NULL)
+        if (!has_rival(h) && is_current(h, peer) && commit(h, peer, removal) == NULL)
             say(LOG_NOTICE, arena_printf(&h->arena, "%s is up to date again", peer));
         else
             status = DRBD_STILL_OUTDATED;
@@ -315,12 +347,45 @@ static int unfence(struct handler *h)
 int drbd_unfence_peer(void)
 {
     struct handler h = {0};
+    int status = 0;
 
     alarm(UNFENCE_S);
     const char *why = begin(&h);
-    int status = why == NULL ? unfence(&h) : 1;
-    if (why != NULL)
+    if (why != NULL) {
         say(LOG_WARNING, arena_printf(&h.arena, "cannot unfence the peer: %s", why));
+        status = 1;
+    } else if (has_work(&h)) {
+        status = lock(&h, LOCK_SH | LOCK_NB) ? unfence(&h) : DRBD_STILL_OUTDATED;
+    }
     arena_release(&h.arena);
     return status;
+}
+
+/* --------------------------------------------------------------------- resuming */
+
+/* resume-io also ends the freeze for a peer that is lost in this instant. So every replica is
+ * fenced first, and those that are still current afterwards are unfenced. */
+static const char *resume(struct handler *h)
+{
+    if (!lock(h, LOCK_EX))
+        return "cannot lock the file for DRBD's handlers";
+    read_state(h);
+    const char *why = fence(h, has_replica);
+    if (why != NULL)
+        return why;
+    /* NOLINTNEXTLINE(cert-env33-c): a constant. */
+    if (system(DRBDADM "resume-io \"$DRBD_RESOURCE\"") != 0)
+        return "`drbdadm resume-io` has failed";
+    say(LOG_WARNING, "fenced the peer, and resumed the frozen writes");
+    if (refresh(h) == NULL && has_work(h))
+        unfence(h);
+    return NULL;
+}
+
+int drbd_resume(void)
+{
+    struct handler h = {0};
+    const char *why = begin(&h);
+
+    return finish(&h, why != NULL ? why : resume(&h));
 }

@@ -37,6 +37,8 @@ static void read_volume(struct drbd_state *s, const char *line, struct arena *a)
             continue;
         c->has_disk = true;
         c->has_stale_disk |= !field_is(line, "peer-disk", "UpToDate", a);
+        c->has_lost_disk |=
+            field_is(line, "peer-disk", "Diskless", a) || field_is(line, "peer-disk", "Failed", a);
     }
 }
 
@@ -53,6 +55,7 @@ static void read_line(struct drbd_state *s, const char *line, struct arena *a)
         s->connections[s->count++] =
             (struct drbd_connection){.id = field(line, "peer-node-id", a),
                                      .name = field(line, "conn-name", a),
+                                     .is_primary = field_is(line, "role", "Primary", a),
                                      .is_connected = field_is(line, "connection", "Connected", a)};
 }
 

@@ -8,9 +8,10 @@ enum { DRBD_CONNECTIONS_MAX = 32 };
 
 struct drbd_connection {
     const char *id, *name; /* DRBD 8.4 has one, with the id 0 and the name "peer". */
-    bool is_connected;
+    bool is_connected, is_primary;
     bool has_disk;       /* Some volume of the peer is not diskless on purpose. */
     bool has_stale_disk; /* Such a volume is not known to be UpToDate. */
+    bool has_lost_disk;  /* Such a volume has failed, or is detached. */
     unsigned volume_count;
     /* The node of a copy that has this name; NULL: none has. The caller fills it in. */
     const char *node;
