@@ -30,7 +30,7 @@ static const struct row {
     {OF_CLUSTER, "stop-orphan-resources stop-removed-resources", TRUE_WORDS,
      SAME("Only a stopped resource can be deleted")},
     {OF_CLUSTER, "stonith-enabled fencing-enabled", TRUE_WORDS,
-     SAME("Each node that has a fence device gets FencingRequired")},
+     SAME("Each node that has a fence device gets FencingRequired, unless SBD is in use")},
     {OF_CLUSTER, "stonith-watchdog-timeout fencing-watchdog-timeout", "0 0s",
      SAME("No resource relies on a watchdog")},
     {OF_CLUSTER, "start-failure-is-fatal", TRUE_WORDS,

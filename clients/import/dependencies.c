@@ -73,24 +73,17 @@ static void report_restarts(struct import *im, const struct link *l)
            l->dependent->name, l->provider->name);
 }
 
-/* Return whether the group may run without one of its services, even if none fails repeatedly. */
-static bool may_run_in_part(struct import *im, const struct new_group *g)
+/* A group keeps its services on one node, so a colocation needs a dependency only to stop the
+ * dependent. That also restarts it with its provider, which Pacemaker does not. It is the lesser
+ * harm if a service may stay down, or is storage, beneath which the dependent would write. */
+static bool colocations_need_dependencies(struct import *im, const struct new_group *g)
 {
-    import_spend(im, g->services.count);
+    import_spend(im, 10ULL * g->services.count);
     EACH(service, s, g->services)
-        if (s->is_stopped || s->copy != NULL ||
+        if (s->is_stopped || s->copy != NULL || word_is(s->primitive->type, STORAGE_AGENTS) ||
             tree_find(&s->table, "RestartAction").type != VALUE_NIL)
             return true;
     return false;
-}
-
-/* A group keeps its services on one node, so a colocation needs a dependency only to stop the
- * dependent. That also restarts it with its provider, which Pacemaker does not. It is the lesser
- * harm if the provider may stay down, or is storage, beneath which the dependent would write. */
-static bool colocation_needs_dependency(struct import *im, const struct link *l)
-{
-    return word_is(l->provider->primitive->type, STORAGE_AGENTS) ||
-           may_run_in_part(im, l->provider->group);
 }
 
 static void depend_within(struct import *im, struct link *l)
@@ -100,7 +93,7 @@ static void depend_within(struct import *im, struct link *l)
     if (service_needs(im, d, p))
         return;
     if (!service_needs(im, p, d)) {
-        if (l->kind == LINK_COLOCATION && !colocation_needs_dependency(im, l))
+        if (l->kind == LINK_COLOCATION && !colocations_need_dependencies(im, d->group))
             return;
         if (d->needs.count == PROVIDERS_MAX) {
             report(im, l->xml, FATE_DROPPED, "%s and %s are in one group, and act in any order",

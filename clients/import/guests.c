@@ -114,11 +114,16 @@ static void set_stop(struct guest *g)
     table_set(g->im, &g->table, "ShutdownAction", "fail"); /* The monitor would find it stopped. */
     if (directory != NULL)
         table_set(g->im, &g->table, "StatePath", directory);
-    else
-        report_task(g->im, TEXT(g->im,
-                                "set StatePath of %s to a directory that all nodes share. Until "
-                                "then, a move shuts the guest down instead of migrating it",
-                                g->service->name));
+    report_task(g->im,
+                directory != NULL
+                    ? TEXT(g->im,
+                           "check that all nodes can write to %s, the StatePath of %s, and that it "
+                           "has space for the guest's memory",
+                           directory, g->service->name)
+                    : TEXT(g->im,
+                           "set StatePath of %s to a directory that all nodes share. Until then, a "
+                           "move shuts the guest down instead of migrating it",
+                           g->service->name));
     if (snapshot[0] != '\0')
         report(g->im, setting_find(g->im, &g->parameters, "snapshot")->xml, FATE_CHANGED,
                "it is the StatePath, which all nodes must share. A state that the agent has saved "

@@ -61,6 +61,8 @@ void sbd_write(struct import *im)
         table_set(im, &s->table, "TerminateBudget",
                   duration_text(im, MAX(budget_ms, im->sbd_wait_ms)));
     }
+    report_task(im, "as under SBD, a failover does not need a fence device to succeed, so "
+                    "FencingRequired is off: set SelfFencing on each resource that you add");
     report_task(im, "before the hand-over, give each node `self = watchdog`, or no resource starts "
                     "(docs/how-to/fencing.md). Disable sbd along with Corosync, because it holds "
                     "the watchdog");

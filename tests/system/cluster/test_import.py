@@ -546,7 +546,8 @@ def test_the_failure_policy(text, options, restarts, period, changed):
 
 @pytest.mark.parametrize("resources, constraints, words", [
     (agents("ab"), "", "b keeps running if a fails on every node"),
-    (agent("a", type="Filesystem") + agent("b"), "", "b starts after a, and restarts with it"),
+    (xml("group", "a", agent("f", type="Filesystem"), agent("c")) + agent("b"), "",
+     "b starts after c, and restarts with it"),
     (agents("ab"), on("b", "n1", "-INFINITY"), "b starts after a, and restarts with it"),
     (xml("clone", "a", agent("c")) + agent("b"), "", "b starts after c, and restarts with it")],
     ids=["one group", "storage", "two groups", "clone"])
@@ -605,6 +606,7 @@ def test_a_guest_that_migrates_gets_the_type_vm():
         "TransferTimeout": "300s", "StopTimeout": "90s", "OfflineAction": "shut-down-force",
         "ShutdownAction": "fail", **UNLIMITED_RESTARTS, "RestartPeriod": "130s"}
     assert not result.lost and "migrateport=9" in result.ids("changed")
+    assert "write to /srv/vm, the StatePath of vm" in result.said("to do")
     alone = Imported(guest("remoteuri=qemu+tls://%n.lan/system force_stop=1"))
     assert alone.resources["vm"].items() >= {"MigrationUri": "qemu+tls://{node}.lan/system",
                                              "OfflineAction": "turn-off"}.items()
@@ -629,6 +631,7 @@ def test_sbd_becomes_self_fencing(devices, options, budget):
     result = Imported(agent("a") + devices, options=options)
     a = result.resources["a"]
     assert (a.get("SelfFencing"), a.get("TerminateBudget")) == (budget and "on", budget)
+    assert ("FencingRequired is off" in result.said("to do")) == bool(budget)
     assert ("self = watchdog" in result.said("to do")) == bool(budget)
     assert not result.lost and "FencingRequired" not in str(result.tree)
 
