@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "net/client/client.h"
 #include "net/client/client_private.h"
 
 #define READ_SIZE ((size_t)16 << 10)

@@ -5,12 +5,14 @@
 #ifndef HOLDFAST_NET_CLIENT_STREAM_H
 #define HOLDFAST_NET_CLIENT_STREAM_H
 
-#include "net/client/client.h"
+#include "base/bytes.h"
+#include "net/address.h"
 
 /* Limit for replies, which may be larger than requests: one can hold the whole state of a
  * cluster. */
 #define CLIENT_FRAME_MAX ((size_t)64 << 20)
 
+struct client;
 struct client_stream;
 
 /* Send `data`, which is one whole frame. Returns 0 or an errno. */
