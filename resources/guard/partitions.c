@@ -84,23 +84,47 @@ static void add_or_resize(struct table *t)
     }
 }
 
+static void wait_for_names(struct driver *d, const char *disk)
+{
+    driver_progress(TOOL_MS, "udev to name the partitions of %s", block_node(disk, &d->call));
+    TOOL_RUN(&d->call, "udevadm", "settle", "--timeout=30");
+}
+
+/* Count the partitions of a map, and get the name of one. */
+static unsigned count_partitions(const char *map, const char **ret_name, struct arena *a)
+{
+    unsigned count = 0;
+
+    for (const char **one = block_list(map, "holders", a); *one != NULL; one++) {
+        if (!block_is_partition(*one, a))
+            continue;
+        *ret_name = block_attribute(*one, "dm/name", a);
+        count++;
+    }
+    return count;
+}
+
 /* A map without partitions is left alone: multipath.conf may say so. kpartx would rename the
- * partitions unless it is given the delimiter that they have. */
+ * partitions unless it is given the delimiter that they have. It does not wait for udev, which may
+ * be far behind, and it may collide with the kpartx that udev runs after a resize. */
 static enum driver_outcome refresh_map(struct driver *d, const char *map)
 {
     struct arena *a = &d->call;
-    const char **one = block_list(map, "holders", a), *name = block_attribute(map, "dm/name", a);
+    const char *name = block_attribute(map, "dm/name", a), *part = "";
+    unsigned count = count_partitions(map, &part, a);
 
-    while (*one != NULL && !block_is_partition(*one, a))
-        one++;
-    if (*one == NULL || d->question != NULL)
+    if (count == 0 || d->question != NULL)
         return DRIVER_DONE;
-    const char *part = block_attribute(*one, "dm/name", a);
     const char *rest = strncmp(part, name, strlen(name)) == 0 ? part + strlen(name) : "-part";
     const char *delimiter = arena_strndup(a, rest, strcspn(rest, "0123456789"));
+    const char *const argv[] = {"kpartx", "-un", "-p", delimiter, block_node(map, a), NULL};
 
-    driver_progress(TOOL_MS, "kpartx to read the partitions of %s", name);
-    struct tool_result r = TOOL_RUN(a, "kpartx", "-us", "-p", delimiter, block_node(map, a));
+    driver_progress(2 * TOOL_MS, "kpartx to read the partitions of %s", name);
+    struct tool_result r = tool_run(argv, TOOL_MS, a);
+    if (r.status > 0)
+        r = tool_run(argv, TOOL_MS, a);
+    if (count_partitions(map, &part, a) > count)
+        wait_for_names(d, map);
     if (r.status == 0 || r.status == TOOL_NOT_FOUND)
         return DRIVER_DONE;
     return driver_fail(ERROR_IO_DEVICE,
@@ -131,9 +155,7 @@ enum driver_outcome partitions_refresh(struct driver *d, const char *disk)
         (outcome = remove_outdated(&t)) == DRIVER_DONE)
         add_or_resize(&t);
     blkid_free_probe(probe);
-    if (t.has_changed) {
-        driver_progress(TOOL_MS, "udev to name the partitions of %s", block_node(disk, &d->call));
-        TOOL_RUN(&d->call, "udevadm", "settle", "--timeout=30");
-    }
+    if (t.has_changed)
+        wait_for_names(d, disk);
     return outcome;
 }

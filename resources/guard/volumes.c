@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "resources/disk/block.h"
+#include "resources/driver/standby_question.h"
 #include "resources/guard/lvm.h"
 #include "resources/guard/warnings.h"
 
@@ -218,8 +219,8 @@ enum driver_outcome volumes_foresee(struct driver *d, dev_t device, enum refresh
 {
     struct volumes all = find_volumes(d, device, scope);
 
-    if (all.count > 0)
-        refresh_all(&all);
+    if (all.count > 0 && refresh_all(&all) == TOOL_NO_ANSWER && standby_is_thorough(d->question))
+        return driver_fail(ERROR_TIMEOUT, STANDBY_UNCHECKED "LVM has not answered in time");
     for (const struct volume *v = all.items; v < all.items + all.count; v++) {
         bool is_held = v->is_needed || *block_list(v->directory, "holders", &d->call) != NULL;
 

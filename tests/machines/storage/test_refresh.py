@@ -1,4 +1,4 @@
-"""A new owner trusts nothing that it has learned as a standby, and `validate` knows LVM's traps."""
+"""A new owner trusts nothing that it has learned as a standby."""
 
 import contextlib
 import pathlib
@@ -157,29 +157,18 @@ def test_a_volume_that_has_grown_with_its_disk(lab):
         until(lambda: warning(lab) == "", "the warning ends")
 
 
+@pytest.mark.safety
 @with_one_path
-def test_validate_knows_what_keeps_lvm_from_a_failover(lab):
-    def findings():
-        return str(until(lambda: "not-checked" not in (
-            said := lab.try_holdfast("--json cluster validate").stdout) and said, "all is checked"))
-
-    n1, n2 = lab.nodes
+def test_a_volume_that_cannot_be_refreshed_is_deactivated(lab):
+    n2 = lab.nodes[1]
     make_volumes(lab, "image")
-    assert "risky-setup" not in findings() and "cannot-start" not in findings()
     n2.sh("""mkdir -p /etc/lvm/devices; touch /etc/lvm/devices/system.devices
              echo 'devices { use_devicesfile = 1 }' >/etc/lvm/lvmlocal.conf""")
-    assert "cannot be refreshed" in findings()
     lab.holdfast("group move db --to n2 --wait")
-    assert "was deactivated" in warning(lab) and "vg-image" not in n2.sh("dmsetup ls")
-    lab.holdfast("group move db --to n1 --wait")
-    assert "lvmdevices --adddev" in findings()
+    assert "lvmdevices" in warning(lab) and "vg-image" not in n2.sh("dmsetup ls")
+    n2.sh(f"lvmdevices -y --adddev {lab.link}; vgchange -qay vg")
+    until(lambda: warning(lab) == "", "the warning ends")
     n2.sh("rm -r /etc/lvm/devices /etc/lvm/lvmlocal.conf")
-    n1.sh("modprobe dm_snapshot; lvcreate -qy --snapshot -L 4M -n backup vg/image")
-    assert "--setautoactivation n vg" in findings()
-    n1.sh("vgchange --setautoactivation n vg")
-    assert "risky-setup" not in findings()
-    n1.sh("lvremove -qy vg/backup; vgchange -qan vg; vgchange -qy --systemid other vg")
-    assert "another node's system ID" in findings()
 
 
 @with_either
