@@ -314,7 +314,7 @@ static void write_notes(const struct cluster *c, const struct disk_case *cases, 
         const char *note = i < count ? w.caveat : w.remedy;
 
         for (unsigned k = 0; note != NULL && k < len; k++)
-            note = strcmp(notes[k], note) == 0 ? NULL : note;
+            note = strstr(notes[k], note) != NULL ? NULL : note;
         if (note != NULL)
             notes[len++] = note;
     }

@@ -140,7 +140,7 @@ static enum disk_result send_registered(struct disk *d, struct disk_command comm
     enum disk_result result = send_any(d, command);
     struct disk copy = *d; /* Keeps the message. */
 
-    if (result == DISK_UNAVAILABLE &&
+    if (result == DISK_UNAVAILABLE && (d->multipath || command.action == DISK_CLEAR) &&
         disk_replace_key(&copy, command.key, command.key) == DISK_CONFLICT)
         return disk_fail(d, DISK_CONFLICT, "%s no longer has this node's key", d->path);
     return result;
@@ -150,6 +150,12 @@ enum disk_result disk_reserve(struct disk *d, uint64_t key)
 {
     return send_registered(
         d, (struct disk_command){.action = DISK_RESERVE, .key = key, .type = disk_type(d)});
+}
+
+enum disk_result disk_reserve_again(struct disk *d, struct disk_holder holder)
+{
+    return send_registered(
+        d, (struct disk_command){.action = DISK_RESERVE, .key = holder.key, .type = holder.type});
 }
 
 enum disk_result disk_preempt(struct disk *d, uint64_t key, uint64_t victim)

@@ -36,12 +36,15 @@ bool disk_keys_have(const struct disk_keys *keys, uint64_t key);
 /* Register `key` for this node. It replaces the node's former key, also as the holder. */
 enum disk_result disk_register(struct disk *d, uint64_t key);
 /* Change the key of each working path that has the key `from`; 0 stands for no registration.
- * DISK_CONFLICT: a path has another key. */
+ * DISK_CONFLICT: a path has another key. This is no way to test a key on a single path: if one of a
+ * hypervisor's paths conflicts, libmpathpersist unregisters the others, which releases the disk. */
 enum disk_result disk_replace_key(struct disk *d, uint64_t from, uint64_t to);
 /* Remove this node's registration if it has `key`. That releases the disk if the node holds it. */
 enum disk_result disk_unregister(struct disk *d, uint64_t key);
 /* Reserve a free disk. Succeeds also if this node holds the disk already. */
 enum disk_result disk_reserve(struct disk *d, uint64_t key);
+/* Repeat the holder's reservation. That changes nothing, and succeeds only on the holder's path. */
+enum disk_result disk_reserve_again(struct disk *d, struct disk_holder holder);
 /* Remove the registrations of `victim`, and abort its commands unless `cannot_abort` gets set. This
  * node becomes the holder only if `victim` was: read the holder afterwards. */
 enum disk_result disk_preempt(struct disk *d, uint64_t key, uint64_t victim);

@@ -8,6 +8,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 enum disk_result {
     DISK_OK,
@@ -42,6 +43,12 @@ struct disk {
     const struct disk_transport *transport; /* transport.h */
     void *data;                             /* The transport's. */
 };
+
+/* Return whether the target is Linux's own, which has some quirks. */
+static inline bool disk_is_of_lio(const struct disk *d)
+{
+    return strncmp(d->id, "naa.6001405", strlen("naa.6001405")) == 0;
+}
 
 /* Open a whole disk or a multipath map, or its only partition, and find out whether it takes
  * reservations. Changes nothing on the disk. Files, volumes and other partitions are

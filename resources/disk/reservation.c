@@ -9,8 +9,6 @@
 /* A round is repeated only if another node or a path has interfered. */
 enum { ROUNDS_MAX = 8 };
 
-#define LIO_WWID "naa.6001405"
-
 static bool is_foreign(uint64_t other, uint64_t key)
 {
     return other == 0 || disk_key_tag(other) != disk_key_tag(key);
@@ -98,14 +96,11 @@ static enum disk_result remove_former_owners(struct disk *d, uint64_t key, uint6
 }
 
 /* Reading `key` as the holder does not prove that this node can write: the registration may belong
- * to a session that is gone. Neither command registers a path that is not registered. RESERVE
- * would prove only the holder's path, whereas a hypervisor passes REGISTER to all its paths. */
-static enum disk_result prove_access(struct disk *d, uint64_t key, struct disk_holder holder)
+ * to a session that is gone. Neither command registers a path that is not registered. */
+static enum disk_result prove_access(struct disk *d, struct disk_holder holder)
 {
-    if (d->multipath || holder.type == DISK_TYPE_REGISTRANTS)
-        return disk_replace_key(d, key, key);
-    d->is_exclusive = true;
-    return disk_reserve(d, key);
+    return d->multipath ? disk_replace_key(d, holder.key, holder.key)
+                        : disk_reserve_again(d, holder);
 }
 
 /* Complete a take. DISK_CONFLICT: this node does not hold the disk yet. */
@@ -117,7 +112,7 @@ static enum disk_result confirm(struct disk *d, uint64_t key, struct disk_holder
 
     if (holder.key != key || !is_safe)
         return DISK_CONFLICT;
-    enum disk_result result = prove_access(d, key, holder);
+    enum disk_result result = prove_access(d, holder);
     return result == DISK_OK ? remove_former_owners(d, key, 0) : result;
 }
 
@@ -154,8 +149,7 @@ static bool has_several_paths(struct disk *d)
  * it, so that a path is registered and yet cannot write. Only a new registration sets the flag. */
 static enum disk_result renew_lio_paths(struct disk *d, uint64_t key, struct disk_holder *holder)
 {
-    if (holder->type != DISK_TYPE_REGISTRANTS || strncmp(d->id, LIO_WWID, strlen(LIO_WWID)) != 0 ||
-        !has_several_paths(d))
+    if (holder->type != DISK_TYPE_REGISTRANTS || !disk_is_of_lio(d) || !has_several_paths(d))
         return DISK_OK;
     enum disk_result result = disk_renew(d, key);
     if (result == DISK_OK)
@@ -228,19 +222,26 @@ enum disk_result disk_check(struct disk *d, uint64_t key)
     return check(d, key, &holder);
 }
 
-enum disk_result disk_verify(struct disk *d, uint64_t key, bool thorough)
+/* A hypervisor may send RESERVE over another path than the holder's, which is refused although that
+ * path can write. LIO lets anybody send what disk_probe_write() does. */
+static bool may_write_by_other_path(struct disk *d, struct disk_holder holder)
+{
+    return !d->multipath && holder.type == DISK_TYPE_REGISTRANTS &&
+           (!disk_is_of_lio(d) || has_several_paths(d)) && disk_probe_write(d, true) == DISK_OK;
+}
+
+enum disk_result disk_verify(struct disk *d, uint64_t key)
 {
     struct disk_holder holder;
     enum disk_result result = check(d, key, &holder);
 
     if (result != DISK_OK)
         return result;
-    /* LIO and tgt answer a repeated RESERVE from memory, but may write a REGISTER to a file. */
-    if (!thorough && holder.type == DISK_TYPE_REGISTRANTS && disk_reserve(d, key) == DISK_OK)
-        return DISK_OK;
-    result = prove_access(d, key, holder);
+    result = prove_access(d, holder);
     if (result != DISK_CONFLICT)
         return result;
+    if (may_write_by_other_path(d, holder))
+        return DISK_OK;
     return disk_fail(
         d, result,
         "%s no longer accepts this node's reservation%s, as after a reconnect to a target "

@@ -45,9 +45,8 @@ enum disk_result disk_take(struct disk *d, uint64_t key, uint64_t *ret_former);
 /* Check that `key` holds the disk: the quick check. DISK_CONFLICT, DISK_SUPERSEDED and DISK_FOREIGN
  * mean that the disk is lost; other failures do not. Never registers. */
 enum disk_result disk_check(struct disk *d, uint64_t key);
-/* Like disk_check(), and prove that this node is registered: if `thorough`, on each working path.
- */
-enum disk_result disk_verify(struct disk *d, uint64_t key, bool thorough);
+/* Like disk_check(), and prove that this node's working paths are registered. */
+enum disk_result disk_verify(struct disk *d, uint64_t key);
 /* Remove the reservation and all keys, whoever owns them, provided that `holder` (0: no key) still
  * holds the disk. DISK_CONFLICT: a node has taken the disk since the caller read `holder`. */
 enum disk_result disk_release(struct disk *d, uint64_t holder);

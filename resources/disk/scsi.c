@@ -49,6 +49,10 @@ static enum disk_result explain_sense(struct disk *d, const struct request *r,
     enum disk_result result = DISK_UNAVAILABLE;
     const char *advice = "Check the storage and the kernel's log";
 
+    /* LIO has this answer for an unregistered path. On a map, commands.c makes sure. */
+    if (sense.code == CODE_COMMUNICATION && r->cdb[0] == RESERVE_OUT && r->cdb[1] == DISK_RESERVE &&
+        disk_is_of_lio(d) && !d->multipath)
+        return disk_fail(d, DISK_CONFLICT, "%s no longer has this node's key", d->path);
     if (sense.code == CODE_NO_SUCH_UNIT)
         advice = "The target no longer offers this LUN to this node. Check its LUN mapping";
     else if (sense.code == CODE_NO_RESOURCES)

@@ -107,7 +107,7 @@ static enum disk_result plan_own(struct driver *d, struct guard *g, struct disk_
         return g->takes_disk && !g->is_groups ? disk_may_take(&g->disk, key_of(d)) : result;
     }
     if (holder.key == key_of(d))
-        return disk_verify(&g->disk, holder.key, true);
+        return disk_verify(&g->disk, holder.key);
     g->why = arena_printf(&d->call,
                           "%s was mounted already, and can be reserved only by a start that finds "
                           "it unmounted",
@@ -126,8 +126,7 @@ static enum disk_result plan_reservation(struct driver *d, struct guard *g)
         if (result != DISK_OK)
             return result;
         if (is_held_below(d, *one, holder))
-            result =
-                predicts(d) ? disk_check_setup(&g->disk) : disk_verify(&g->disk, holder.key, true);
+            result = predicts(d) ? disk_check_setup(&g->disk) : disk_verify(&g->disk, holder.key);
         else if (block_fills_disk(directory, &d->call))
             result = plan_own(d, g, holder);
         else
@@ -207,7 +206,7 @@ static bool has_holders_key(struct disk *disk)
     struct disk_holder holder;
 
     return disk_read_holder(disk, &holder) == DISK_OK && holder.key != 0 &&
-           disk_replace_key(disk, holder.key, holder.key) == DISK_OK;
+           disk_reserve_again(disk, holder) == DISK_OK;
 }
 
 static enum driver_outcome apply_reservation(struct driver *d, struct guard *g)

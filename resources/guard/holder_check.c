@@ -68,8 +68,9 @@ static enum disk_result check_disk(struct driver *d, const char *directory, bool
         key = holder.key;
     if (!thorough && (disk->multipath || disk->nvme))
         return disk_check(disk, key);
-    /* After a new login, the key may belong to the old session. */
-    enum disk_result result = disk_verify(disk, key, thorough);
+    /* After a new login, the key may belong to the old session. On one SCSI path the proof is a
+     * repeated RESERVE, which changes nothing, and which LIO and tgt answer from memory. */
+    enum disk_result result = disk_verify(disk, key);
     return result == DISK_OK ? disk_probe_write(disk, thorough) : result;
 }
 

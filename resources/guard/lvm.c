@@ -1,6 +1,10 @@
 #include "resources/guard/lvm.h"
 
+#include <blkid/blkid.h>
+#include <fcntl.h>
+
 #include "base/clock.h"
+#include "resources/disk/block.h"
 
 enum { CHECK_MS = DRIVER_PATIENCE_MS * 3 / 5 };
 
@@ -22,11 +26,16 @@ struct tool_result lvm_run(struct driver *d, const char *const *argv)
 
 /* Warnings come between the rows, and have no separator. LVM's names cannot have one either. */
 struct lvm_report lvm_report(struct driver *d, const char *command, const char *fields,
-                             bool foreign)
+                             bool foreign, const char *only)
 {
-    struct tool_result r =
-        LVM_RUN(d, command, "--noheadings", "--separator=|", "--units=s", "--nosuffix", "--binary",
-                "-o", fields, foreign ? "--foreign" : NULL);
+    const char *options[2] = {0}, **next = options;
+
+    if (foreign)
+        *next++ = "--foreign";
+    if (only != NULL)
+        *next = arena_printf(&d->call, "--devices=%s", only);
+    struct tool_result r = LVM_RUN(d, command, "--noheadings", "--separator=|", "--units=s",
+                                   "--nosuffix", "--binary", "-o", fields, options[0], options[1]);
     struct lvm_report report = {.status = r.status};
     size_t lines = 1;
 
@@ -42,4 +51,21 @@ struct lvm_report lvm_report(struct driver *d, const char *command, const char *
         report.count += count == LVM_FIELDS;
     }
     return report;
+}
+
+bool lvm_is_physical_volume(const char *directory, struct arena *a)
+{
+    const char *type = "";
+
+    if (block_is_mapping(directory, "LVM-", a))
+        return false;
+    blkid_probe probe = blkid_new_probe_from_filename(block_node(directory, a));
+    if (probe == NULL)
+        return false;
+    posix_fadvise(blkid_probe_get_fd(probe), 0, 0, POSIX_FADV_DONTNEED);
+    if (blkid_do_safeprobe(probe) == 0)
+        blkid_probe_lookup_value(probe, "TYPE", &type, NULL);
+    bool is_one = strcmp(type, "LVM2_member") == 0;
+    blkid_free_probe(probe);
+    return is_one;
 }

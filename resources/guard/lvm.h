@@ -20,8 +20,12 @@ struct lvm_report {
 struct tool_result lvm_run(struct driver *d, const char *const *argv);
 #define LVM_RUN(d, ...) lvm_run(d, (const char *const[]){"lvm", __VA_ARGS__, NULL})
 /* Run `command`, lvs or pvs, for LVM_FIELDS `fields`. Sizes are in sectors. With `foreign`, the
- * report includes volume groups that have another system ID. */
+ * report includes volume groups that have another system ID. `only`, unless NULL, is the one device
+ * to read, whatever the devices file says. */
 struct lvm_report lvm_report(struct driver *d, const char *command, const char *fields,
-                             bool foreign);
+                             bool foreign, const char *only);
+/* Read whether a device, named as in resources/disk/block.h, is a physical volume. One within a
+ * logical volume is a guest's, and does not count. */
+bool lvm_is_physical_volume(const char *directory, struct arena *a);
 
 #endif

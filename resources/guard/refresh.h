@@ -11,7 +11,7 @@
 
 enum refresh_scope {
     REFRESH_BELOW, /* The device, and all that it lies on. */
-    REFRESH_ABOVE, /* Also all that lies on the device. */
+    REFRESH_ABOVE, /* Also all that lies on the device, and all volumes of its volume group. */
 };
 
 enum driver_outcome refresh_storage(struct driver *d, dev_t device, enum refresh_scope scope);

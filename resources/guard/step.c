@@ -123,7 +123,7 @@ static enum disk_result prove_locked_out(struct step *s)
     s->is_unsafe = true;
     return disk_fail(d, DISK_CONFLICT, "%s accepted a write while another node held it. %s",
                      d->path,
-                     disk_replace_key(d, s->holder.key, s->holder.key) == DISK_OK
+                     disk_reserve_again(d, s->holder) == DISK_OK
                          ? "The two nodes share one initiator: give each its own"
                          : "The storage does not enforce reservations");
 }

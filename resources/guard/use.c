@@ -18,6 +18,9 @@ static bool is_array(const char *directory, struct arena *a)
 
     if (name[0] == '\0') /* md, DRBD and bcache are no mappings. */
         return !block_is_partition(directory, a);
+    if (fnmatch("*[!-]-pvmove[0-9]*", name, 0) ==
+        0) /* The group's other disk may have loaded it. */
+        return false;
     /* LVM gives its inner layers a suffix, as in -tpool, -cow and -cdata. */
     return fnmatch("LVM-*-*", block_attribute(directory, "dm/uuid", a), 0) == 0 ||
            fnmatch("*_[rm]image_*", name, 0) == 0;

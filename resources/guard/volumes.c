@@ -5,15 +5,18 @@
 
 #include "base/error.h"
 #include "resources/disk/block.h"
+#include "resources/driver/machine.h"
 #include "resources/driver/standby_question.h"
 #include "resources/guard/lvm.h"
 #include "resources/guard/warnings.h"
 
+#define PV_FIELDS "vg_uuid,pv_name,pv_size,dev_size"
 #define ADVICE "check this node's `lvmdevices`, `lvm systemid` and `pvs`"
 
 /* The UUID of a mapping is "LVM-", that of its group, and its own. Inner layers have a suffix. */
 enum { PREFIX_BYTES = 4, ID_BYTES = 32, UUID_BYTES = PREFIX_BYTES + 2 * ID_BYTES };
 enum { VG_UUID, LV_UUID, LV_PATH, LV_ATTRIBUTES };
+enum { PV_GROUP, PV_NAME, PV_SIZE, DEVICE_SIZE };
 
 struct volume {
     const char *directory, *uuid;
@@ -27,42 +30,12 @@ struct volume {
 struct volumes {
     struct driver *driver;
     struct volume *items;
-    unsigned count;
+    unsigned count, room;
 };
 
 static const char *mapped_path(const char *directory, struct arena *a)
 {
     return arena_printf(a, "/dev/mapper/%s", block_attribute(directory, "dm/name", a));
-}
-
-static void add(struct volumes *all, const char *directory, bool is_needed)
-{
-    struct arena *a = &all->driver->call;
-    const char *uuid = block_attribute(directory, "dm/uuid", a);
-
-    if (block_is_mapping(directory, "LVM-", a) && strlen(uuid) <= UUID_BYTES)
-        all->items[all->count++] =
-            (struct volume){block_directory(block_number(directory, a), a), uuid,
-                            mapped_path(directory, a), .is_needed = is_needed};
-}
-
-static struct volumes find_volumes(struct driver *d, dev_t device, enum refresh_scope scope)
-{
-    const char **below = block_logical_volumes(device, &d->call);
-    const char **above = block_above(block_directory(device, &d->call), &d->call) + 1;
-    struct volumes all = {.driver = d};
-    size_t room = 1;
-
-    for (const char **one = below; *one != NULL; one++)
-        room++;
-    for (const char **one = above; *one != NULL; one++)
-        room++;
-    all.items = arena_alloc(&d->call, room * sizeof *all.items);
-    for (; *below != NULL; below++)
-        add(&all, *below, true);
-    for (; scope == REFRESH_ABOVE && *above != NULL; above++)
-        add(&all, *above, false);
-    return all;
 }
 
 /* Compare a UUID that LVM has printed with the start of `bare`, which has no dashes. */
@@ -74,6 +47,83 @@ static bool is_id(const char *printed, const char *bare)
         if (*printed != '-' && *printed != *at++)
             return false;
     return at - bare == ID_BYTES;
+}
+
+/* A hidden part of another volume, such as the mirror of a pvmove, is refreshed with that. */
+static bool is_inner(const char *directory, const char *uuid, struct arena *a)
+{
+    const char *group = arena_printf(a, "%.*s", PREFIX_BYTES + ID_BYTES, uuid);
+
+    for (const char **above = block_list(directory, "holders", a); *above != NULL; above++)
+        if (block_is_mapping(*above, group, a))
+            return true;
+    return strlen(uuid) > UUID_BYTES;
+}
+
+static bool is_unlisted_volume(const struct volumes *all, const char *directory)
+{
+    struct arena *a = &all->driver->call;
+    const char *uuid = block_attribute(directory, "dm/uuid", a);
+
+    for (unsigned i = 0; i < all->count; i++)
+        if (strcmp(all->items[i].uuid, uuid) == 0)
+            return false;
+    return block_is_mapping(directory, "LVM-", a) && !is_inner(directory, uuid, a);
+}
+
+static void add(struct volumes *all, const char *directory, bool is_needed)
+{
+    struct arena *a = &all->driver->call;
+
+    if (all->count < all->room && is_unlisted_volume(all, directory))
+        all->items[all->count++] =
+            (struct volume){block_directory(block_number(directory, a), a),
+                            block_attribute(directory, "dm/uuid", a), mapped_path(directory, a),
+                            .is_needed = is_needed};
+}
+
+/* After a pvmove to this physical volume, this node's mappings still lie on another disk, which the
+ * group may no longer have. Returns false if LVM does not answer. */
+static bool add_group_of(struct volumes *all, const char *physical)
+{
+    struct driver *d = all->driver;
+    const char **one = block_list("/sys", "block", &d->call);
+    const char *node = block_node(physical, &d->call);
+
+    while (*one != NULL && !is_unlisted_volume(all, *one))
+        one++;
+    if (*one == NULL || !lvm_is_physical_volume(physical, &d->call))
+        return true;
+    struct lvm_report found = lvm_report(d, "pvs", PV_FIELDS, true, node);
+    if (found.status > 0) /* LVM has the option --devices since 2.03.12. */
+        found = lvm_report(d, "pvs", PV_FIELDS, true, NULL);
+    const struct lvm_row *r = found.rows;
+    while (r < found.rows + found.count && !machine_is_same_file(r->fields[PV_NAME], node))
+        r++;
+    for (; r < found.rows + found.count && *one != NULL; one++)
+        if (is_unlisted_volume(all, *one) &&
+            is_id(r->fields[PV_GROUP], block_attribute(*one, "dm/uuid", &d->call) + PREFIX_BYTES))
+            add(all, *one, false);
+    return found.status != TOOL_NO_ANSWER;
+}
+
+/* Returns false if LVM does not answer. */
+static bool find_volumes(struct volumes *all, dev_t device, enum refresh_scope scope)
+{
+    struct arena *a = &all->driver->call;
+    const char **above = block_above(block_directory(device, a), a);
+
+    for (const char **one = block_list("/sys", "block", a); *one != NULL; one++)
+        all->room++;
+    all->items = arena_alloc(a, (all->room + 1) * sizeof *all->items);
+    for (const char **one = block_logical_volumes(device, a); *one != NULL; one++)
+        add(all, *one, true);
+    for (const char **one = above; scope == REFRESH_ABOVE && *one != NULL; one++)
+        add(all, *one, false);
+    for (const char **one = above; scope == REFRESH_ABOVE && *one != NULL; one++)
+        if (!add_group_of(all, *one))
+            return false;
+    return true;
 }
 
 /* Names mislead: LVM would refresh a new volume of the same name, and leave the old mapping. */
@@ -118,9 +168,8 @@ static struct tool_result change(struct driver *d, const struct volume *items, u
 /* A volume may have been extended to a disk that has grown, and that is not rescanned yet. */
 static void rescan_grown_disks(const struct volumes *all)
 {
-    enum { PV_GROUP, PV_NAME, PV_SIZE, DEVICE_SIZE };
     struct driver *d = all->driver;
-    struct lvm_report disks = lvm_report(d, "pvs", "vg_uuid,pv_name,pv_size,dev_size", false);
+    struct lvm_report disks = lvm_report(d, "pvs", PV_FIELDS, false, NULL);
     struct stat s;
 
     for (const struct lvm_row *r = disks.rows; r < disks.rows + disks.count; r++) {
@@ -136,11 +185,16 @@ static void rescan_grown_disks(const struct volumes *all)
 
 /* Refresh the volumes, and note the trouble of each. Returns TOOL_NOT_FOUND, TOOL_NO_ANSWER or 0.
  */
-static int refresh_all(struct volumes *all)
+static int refresh_all(struct volumes *all, dev_t device, enum refresh_scope scope)
 {
     struct driver *d = all->driver;
-    struct lvm_report known = lvm_report(d, "lvs", "vg_uuid,lv_uuid,lv_dm_path,lv_attr", false);
 
+    if (!find_volumes(all, device, scope))
+        return TOOL_NO_ANSWER;
+    if (all->count == 0)
+        return 0;
+    struct lvm_report known =
+        lvm_report(d, "lvs", "vg_uuid,lv_uuid,lv_dm_path,lv_attr", false, NULL);
     if (known.status == TOOL_NOT_FOUND || known.status == TOOL_NO_ANSWER)
         return known.status;
     for (unsigned i = 0; i < all->count; i++)
@@ -196,8 +250,8 @@ static bool deactivate(struct driver *d, const struct volume *v)
 
 enum driver_outcome volumes_refresh(struct driver *d, dev_t device, enum refresh_scope scope)
 {
-    struct volumes all = find_volumes(d, device, scope);
-    int status = all.count > 0 ? refresh_all(&all) : 0;
+    struct volumes all = {.driver = d};
+    int status = refresh_all(&all, device, scope);
 
     if (status == TOOL_NO_ANSWER)
         return driver_fail(ERROR_TIMEOUT,
@@ -217,9 +271,9 @@ enum driver_outcome volumes_refresh(struct driver *d, dev_t device, enum refresh
 
 enum driver_outcome volumes_foresee(struct driver *d, dev_t device, enum refresh_scope scope)
 {
-    struct volumes all = find_volumes(d, device, scope);
+    struct volumes all = {.driver = d};
 
-    if (all.count > 0 && refresh_all(&all) == TOOL_NO_ANSWER && standby_is_thorough(d->question))
+    if (refresh_all(&all, device, scope) == TOOL_NO_ANSWER && standby_is_thorough(d->question))
         return driver_fail(ERROR_TIMEOUT, STANDBY_UNCHECKED "LVM has not answered in time");
     for (const struct volume *v = all.items; v < all.items + all.count; v++) {
         bool is_held = v->is_needed || *block_list(v->directory, "holders", &d->call) != NULL;

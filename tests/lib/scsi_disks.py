@@ -98,7 +98,8 @@ class ScsiDisk(Disk):
         `supports` False: no reservations. `initiators` maps a machine to another whose initiator it
         shares. `delays` holds back each [name, action or "write"]; `delayed` names who waits.
         `type` is the reservation's. With `hidden_paths`, writes alternate between two paths of a
-        hypervisor. `refuses` lists machines that cannot write, whatever their keys."""
+        hypervisor. `refuses` lists machines that cannot write, whatever their keys. The hypervisors
+        of `returned` have a path that is not registered yet, and gets their commands first."""
         self.control.send(json.dumps(changes).encode())
         return json.loads(self.control.recv(1 << 16))
 

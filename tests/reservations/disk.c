@@ -14,6 +14,7 @@ static enum disk_result act(struct disk *d, const char *verb, uint64_t key)
         const char *verb;
         enum disk_result (*call)(struct disk *d, uint64_t key);
     } calls[] = {{"check", disk_check},
+                 {"verify", disk_verify},
                  {"release", disk_release},
                  {"register", disk_register},
                  {"unregister", disk_unregister}};
@@ -21,8 +22,6 @@ static enum disk_result act(struct disk *d, const char *verb, uint64_t key)
     for (size_t i = 0; i < sizeof calls / sizeof *calls; i++)
         if (strcmp(verb, calls[i].verb) == 0)
             return calls[i].call(d, key);
-    if (strcmp(verb, "verify") == 0)
-        return disk_verify(d, key, true);
     if (strcmp(verb, "probe") == 0)
         return disk_probe_write(d, true);
     if (strcmp(verb, "write") == 0)

@@ -1,6 +1,5 @@
 #include "resources/types/disk/lvm_setup.h"
 
-#include <blkid/blkid.h>
 #include <stdlib.h>
 
 #include "base/error.h"
@@ -12,22 +11,10 @@
 
 enum { PV_NAME, PV_GROUP, PV_SIZE, DEVICE_SIZE };
 
-static bool is_physical_volume(const char *node)
-{
-    blkid_probe probe = blkid_new_probe_from_filename(node);
-    const char *type = "";
-
-    if (probe != NULL && blkid_do_safeprobe(probe) == 0)
-        blkid_probe_lookup_value(probe, "TYPE", &type, NULL);
-    bool is_one = strcmp(type, "LVM2_member") == 0;
-    blkid_free_probe(probe);
-    return is_one;
-}
-
 /* Get the row of `node`; NULL if LVM does not list it. Sets `*status` as in struct lvm_report. */
 static const struct lvm_row *find_row(struct driver *d, const char *node, bool foreign, int *status)
 {
-    struct lvm_report all = lvm_report(d, "pvs", "pv_name,vg_name,pv_size,dev_size", foreign);
+    struct lvm_report all = lvm_report(d, "pvs", "pv_name,vg_name,pv_size,dev_size", foreign, NULL);
 
     *status = all.status;
     for (const struct lvm_row *r = all.rows; r < all.rows + all.count; r++)
@@ -41,7 +28,7 @@ static enum driver_outcome check_autoactivation(struct driver *d, const char *gr
 {
     enum { GROUP, ATTRIBUTES, BY_VOLUME, BY_GROUP };
     struct lvm_report all =
-        lvm_report(d, "lvs", "vg_name,lv_attr,lv_autoactivation,vg_autoactivation", true);
+        lvm_report(d, "lvs", "vg_name,lv_attr,lv_autoactivation,vg_autoactivation", true, NULL);
     bool activates = false;
 
     for (const struct lvm_row *r = all.rows; r < all.rows + all.count; r++)
@@ -98,8 +85,7 @@ enum driver_outcome lvm_setup_check(struct driver *d, const char *directory)
     for (const char **one = block_above(directory, a); *one != NULL; one++) {
         bool is_encrypted = block_is_mapping(*one, "CRYPT-", a);
 
-        if ((is_encrypted || standby_is_thorough(d->question)) &&
-            !block_is_mapping(*one, "LVM-", a) && is_physical_volume(block_node(*one, a)) &&
+        if ((is_encrypted || standby_is_thorough(d->question)) && lvm_is_physical_volume(*one, a) &&
             check_volume(d, block_node(*one, a), is_encrypted) != DRIVER_DONE)
             return DRIVER_NOT_HERE;
     }

@@ -25,7 +25,7 @@ class Target:
         self.state = {"keys": {}, "holder": None, "hangs": [], "fails": [], "persists": True,
                       "aborts": True, "enforces": True, "log": [], "refused": {}, "asked": {},
                       "supports": True, "initiators": {}, "delays": [], "delayed": [],
-                      "type": 1, "hidden_paths": False, "refuses": [],
+                      "type": 1, "hidden_paths": False, "refuses": [], "returned": [],
                       "wwid": "60" + os.urandom(15).hex()}
         self.writes = 0
 
@@ -66,6 +66,10 @@ class Target:
             state["log"] = state["log"][-200:] + [entry]
         if action in (0, 6) and "last_write" in state:
             os.pwrite(self.image, state.pop("last_write").encode(), 0)
+        if who in state["returned"] and (action == 1 or action == 0 and other != 0):
+            if action == 0:  # libmpathpersist rolls back by unregistering the other paths.
+                state.update(keys={}, holder=None)
+            return CONFLICT
         if action == 6 or action == 0 and keys.get(who, 0) == key:
             keys[who] = other
         elif action == 5 and not state["aborts"]:

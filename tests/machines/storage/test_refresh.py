@@ -18,13 +18,18 @@ MIB = 1 << 20
 
 @contextlib.contextmanager
 def counting_lab(logs, paths):
-    with storage_lab(logs, "tgt", paths) as lab:
+    with storage_lab(logs, "tgt", paths, luns=2 if paths == 1 else 1) as lab:
         lab.sh(f"cc -shared -fPIC -o count.so {COUNTER}; touch flushes")
         lab.tgt_environment = "LD_PRELOAD=$PWD/count.so"
         lab.start()
         for node in lab.nodes:
             node.sh("modprobe dm_mod")
         yield lab
+
+
+def link_of(lab, lun):
+    links = lab.nodes[0].sh(f"udevadm info --query=symlink {lab.nodes[0].device(lun)}").split()
+    return "/dev/" + next(link for link in links if link.startswith("disk/by-id/scsi-"))
 
 
 @pytest.fixture
@@ -38,10 +43,9 @@ def lab(shared, request):
         node.sh("""for name in $(ls /dev/mapper | grep -e ^secret -e ^vg-); do
                        dmsetup remove --retry $name
                    done""")
-    lab.sh("dd if=/dev/zero of=lun1 bs=1M count=2 conv=notrunc status=none")
+    lab.sh("for lun in lun?; do dd if=/dev/zero of=$lun bs=1M count=2 conv=notrunc; done")
     lab.holdfast("group create db")
-    links = lab.nodes[0].sh(f"udevadm info --query=symlink {lab.nodes[0].device()}").split()
-    lab.link = "/dev/" + next(link for link in links if link.startswith("disk/by-id/scsi-"))
+    lab.link = link_of(lab, 1)
     lab.holdfast(f"resource create db/lun --type disk Device={lab.link} IsAlivePollInterval=1h")
     with progress("done"):
         yield lab
@@ -132,6 +136,23 @@ def test_a_volume_that_was_moved_replaced_or_removed(lab):
     lab.holdfast("group move db --to n2 --wait")
     assert n2.sh("head -qn 1 /dev/vg/moved /dev/vg/replaced") == "moved\nreplaced\n"
     assert "removed" not in n2.sh("dmsetup ls") and warning(lab) == ""
+
+
+@pytest.mark.safety
+@with_one_path
+def test_a_volume_that_was_moved_to_another_disk(lab):
+    n1, n2 = lab.nodes
+    make_volumes(lab, "image")
+    new = link_of(lab, 2)
+    lab.holdfast(f"resource create db/new --type disk Device={new}")
+    lab.holdfast("resource online new --wait")
+    n1.sh(f"""modprobe dm_mirror; vgextend -qy vg {new}
+        pvmove -q -i 1 --config global/use_lvmpolld=0 {lab.link}; vgreduce -q vg {lab.link}
+        echo new | dd of=/dev/vg/image conv=fsync""")
+    lab.holdfast("resource offline lun --wait")
+    lab.holdfast("resource delete lun")
+    lab.holdfast("group move db --to n2 --wait")
+    assert n2.sh("head -n 1 /dev/vg/image") == "new\n"
 
 
 @with_either

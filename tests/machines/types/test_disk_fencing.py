@@ -435,6 +435,16 @@ def test_each_path_of_a_hypervisor_can_write(scsi):
     assert not can_write(scsi.n2, scsi.disk, "row")
 
 
+@pytest.mark.safety
+def test_a_check_survives_a_path_that_returns_to_the_hypervisor(scsi):
+    lun = scsi.lun("LooksAlivePollInterval=50ms", "IsAlivePollInterval=100ms")
+    scsi.do("online")
+    enough = scsi.disk.set(returned=["n1"])["asked"]["n1"] + 60
+    wait_for(lambda: scsi.disk.set()["asked"]["n1"] >= enough or not scsi.disk.holder(),
+             "the disk is checked", 60)
+    assert scsi.disk.holder() == "n1" and scsi.show(lun)["state"] == "Online"
+
+
 @pytest.mark.parametrize("heir", ["n1", "n2"])
 def test_an_exclusive_reservation_of_a_former_release_is_kept_and_then_changed(scsi, heir):
     lun = scsi.lun("LooksAlivePollInterval=50ms", "IsAlivePollInterval=100ms")

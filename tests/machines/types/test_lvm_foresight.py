@@ -36,7 +36,7 @@ def node():
 @pytest.fixture(scope="module")
 def disk(node):
     with shared_disk([node.machine], "sdx", 16) as made:
-        os.pwrite(made.image, label(), 512)
+        os.pwrite(made.image, bytes(512) + label() + bytes(3072), 0)
         yield made
 
 
