@@ -302,6 +302,8 @@ def test_a_cut_off_primary_acknowledges_no_discarded_write(version):
         n2.sh(f"systemd-run {client}")
         wait_for(n1.path("/tmp/accepted").exists, "the client is connected")
 
+        # The warning about an outdated peer must not hide that about the blocked client.
+        n1.holdfast("attribute", "set", "outdated-disk=fenced by n1", "--node", "n2")
         n1.cut()
         if version == 9:
             set_peers(n1, "Primary", lost=["n2", "n3"])

@@ -204,8 +204,9 @@ static void report_state(const struct instance *in, int unfencing)
     else if (unfencing == DRBD_STILL_OUTDATED)
         driver_report_notice(TOPIC_STATE, NOTICE_WARNING,
                              "the DRBD peer is outdated, and cannot take over before a resync: see "
-                             "`drbdadm status %s`",
-                             shell_word(name).text);
+                             "`drbdadm status %s`%s%s",
+                             shell_word(name).text, blocked != NULL ? "; " : "",
+                             either(blocked, ""));
     else if (unfencing == 0)
         driver_report_notice(TOPIC_STATE, NOTICE_WARNING, "%s", either(blocked, ""));
 }
