@@ -141,6 +141,14 @@ static bool remove_service(struct import *im, struct service *s)
     return true;
 }
 
+/* With both nic and cidr_netmask, an IPaddr2 may be the node's only address in its subnet. The type
+ * address takes such a one for the machine's own, and would refuse to adopt it. */
+static bool may_run_alone(const struct agent_use *address)
+{
+    return address->service->running != 0 && parameter(address, "nic", NULL) != NULL &&
+           parameter(address, "cidr_netmask", NULL) != NULL;
+}
+
 static bool fold_into(struct import *im, struct service *s, const struct agent_use *address)
 {
     struct value table = native_table(im, address->service, "address");
@@ -157,7 +165,7 @@ static bool fold_into(struct import *im, struct service *s, const struct agent_u
              !add_route(im, &use, &table))
         return false;
     if (s->is_stopped != address->service->is_stopped || s->utilization.count > 0 ||
-        !is_valid(im, &table) || !remove_service(im, s))
+        may_run_alone(address) || !is_valid(im, &table) || !remove_service(im, s))
         return false;
     address->service->table = table;
     report(im, s->primitive->xml, FATE_CHANGED,

@@ -338,6 +338,15 @@ def test_an_unsettled_cluster_is_not_handed_over(code):
     assert result.all["hand_over"] == [] and "no hand-over" in result.all["report"][-1]["text"]
 
 
+@pytest.mark.parametrize("nic, code, type", [
+    ("nic=wan", 0, "ocf:heartbeat:IPaddr2"), ("nic=wan", 7, "address"), ("", 0, "address")])
+def test_a_running_address_that_may_be_alone_in_its_subnet_keeps_its_agent(nic, code, type):
+    group = xml("group", "g", heartbeat("ip", "IPaddr2", f"ip=10.0.0.80 cidr_netmask=24 {nic}"),
+                heartbeat("route", "Route", "destination=default gateway=10.0.0.1"))
+    got = Imported(group, status=state("n1", ip=code, route=code))
+    assert got.resources["ip"]["type"] == type
+
+
 def test_the_report_names_the_state_that_holds_pacemaker_back():
     result = Imported(agents("abc"), status=state("n1", "fail-count-b:0#start_0=INFINITY", a=1)
                       + state("n2", "fail-count-c=0 fail-count-gone=1"))
