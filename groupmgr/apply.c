@@ -3,6 +3,7 @@
 #include "groupmgr/commands/access.h"
 #include "groupmgr/commands/condition.h"
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/commands/management.h"
 #include "groupmgr/commands/promotions.h"
 #include "groupmgr/commands/set_commands.h"
 #include "groupmgr/double_run.h"
@@ -242,6 +243,8 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     if (reply->code != 0)
         return;
     reply->code = condition_check(c, cmd, reply);
+    if (reply->code == 0)
+        reply->code = management_check(c, cmd, reply);
     if (reply->code == 0 && c->level >= DOUBLE_RUN_LEVEL && !cmd->risk_running_twice)
         reply->code = double_run_check(c, cmd, reply);
     if (reply->code == 0)

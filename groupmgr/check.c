@@ -492,6 +492,8 @@ const char *cluster_fault(const struct cluster *c)
         return fault;
     MUST(!c->maintenance.on || c->maintenance.probes_until_ms == 0);
     MUST(!cluster_in_maintenance(c) || c->level >= MAINTENANCE_LEVEL);
+    MUST(c->management == MANAGEMENT_MANAGED ||
+         (c->maintenance.on && c->level >= MANAGEMENT_LEVEL));
     MUST(c->epoch > 0);
     MUST(groups == c->group_count && groups <= GROUPS_MAX);
     MUST(resources == c->resource_count && resources <= RESOURCES_MAX);

@@ -145,6 +145,7 @@ static bool cluster_read_all(struct cluster *c, const struct value *v)
     timer_set(c, &c->probes, read_uint(&r, "probes_until_ms", UINT64_MAX));
     c->maintenance.since_ms = read_uint(&r, "maintenance_ms", c->now_ms);
     c->maintenance.by = authorship_read(c, &r, "maintenance_by");
+    c->management = (enum management)read_uint(&r, "management", MANAGEMENT_COUNT - 1);
     c->epoch = read_number(&r, "epoch", 1);
     c->settings.changed_index = changed_read(c, &r, "changed");
     c->settings.removed_index = changed_read(c, &r, "removed");

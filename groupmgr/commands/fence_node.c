@@ -44,6 +44,8 @@ uint32_t apply_fence_node(struct cluster *c, const struct command *cmd, struct r
                       n->node.name);
     if (by_client && !somebody_else_is_up(c, n))
         return refuse(reply, ERROR_HOST_NODE_NOT_AVAILABLE, "no other node is up to do it");
+    if (!by_client && cluster_is_released(c))
+        return refuse(reply, ERROR_INVALID_STATE, "the services are released");
     if (!by_client)
         code = unheard_check(n, cmd, reply);
     if (code != 0)

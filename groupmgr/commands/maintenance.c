@@ -1,6 +1,7 @@
 /* Maintenance of a resource or of the cluster: an operator works on the services. Their failures
  * are noted, but not acted upon. */
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/commands/management.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/rules/cluster_maintenance.h"
 #include "groupmgr/rules/failure.h"
@@ -73,6 +74,10 @@ uint32_t apply_cluster_maintenance(struct cluster *c, const struct command *cmd,
 
     if (c->level < MAINTENANCE_LEVEL)
         return refuse(reply, ERROR_CLUSTER_UPGRADE_INCOMPLETE, "functional level %u", c->level);
+    if (c->level >= MANAGEMENT_LEVEL && cmd->maintenance.on >= MAINTENANCE_FOR_MANAGEMENT &&
+        cmd->maintenance.on < MAINTENANCE_FOR_MANAGEMENT + MANAGEMENT_COUNT)
+        return management_enter(
+            c, (enum management)(cmd->maintenance.on - MAINTENANCE_FOR_MANAGEMENT), reply);
     if (!begin && cmd->maintenance.on != MAINTENANCE_END)
         return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x", cmd->maintenance.on);
     if (begin && !c->maintenance.on)

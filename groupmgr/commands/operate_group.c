@@ -157,6 +157,10 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
     waits |= code != 0 && cmd->operate.target == NULL && !group_runs(g) &&
              (requirements_exclude_a_node(c, g) || scores_exclude_a_node(c, g) ||
               displacement_node(c, g, &(struct question){0}) != NULL);
+    /* An adoption keeps wanting what the former manager could not place. */
+    waits |= code != 0 && cmd->operate.target == NULL && !group_runs(g) &&
+             c->management == MANAGEMENT_ADOPTING &&
+             (cmd->operate.flags & GROUP_ONLINE_BEST_POSSIBLE_NODE) != 0;
     bool lacks_subnet =
         code == ERROR_NODE_CANT_HOST_RESOURCE && awaits_subnet(c, g) &&
         (cmd->operate.target == NULL || node_can_host(find_node_by_name(c, cmd->operate.target)));

@@ -59,6 +59,8 @@ static void report_end(struct cluster *c, struct resource_record *r, enum resour
     bool keeps_code = c->level >= KEPT_OUTCOMES_LEVEL &&
                       (next != RESOURCE_ONLINE || report->code != REPORT_CODE_UNPROVED);
 
+    if (next == RESOURCE_OFFLINE && report->code == 0 && cluster_is_released(c))
+        disk_clear_reserved(c, r);
     outcomes_note_report(c, r, report, text);
     resource_enter_reported(c, r, next, keeps_code ? report->code : 0, text);
 }

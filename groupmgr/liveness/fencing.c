@@ -79,6 +79,8 @@ void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause
             fencing_enter(c, n, FENCING_NONE, CAUSE_FENCING_CANCELLED, NULL);
         else if (c->level >= STOP_ENDS_FENCING_LEVEL)
             fencing_forget(n);
+    } else if (cluster_is_released(c)) {
+        return; /* Fencing would stop the services that another manager runs there. */
     } else if (!under_way && n->node.fence_levels.len > 0) {
         fencing_begin(c, n, n->node.fencing_off == 0);
     } else if (!under_way && (node_requires_fencing(c, &n->node) || disks_need_fencing(n))) {

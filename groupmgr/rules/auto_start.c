@@ -83,6 +83,8 @@ static void start_now(struct cluster *c, struct group_record *g, enum operation_
 /* Get the reason why the cluster must not start the group, or CAUSE_NONE if it may start it. */
 static enum cause start_refusal(const struct group *g)
 {
+    if (cluster_is_released(group_record(g)->cluster))
+        return CAUSE_CLUSTER_IN_MAINTENANCE;
     return g->priority == PRIORITY_DISABLED ? CAUSE_PRIORITY_DISABLED : g->held;
 }
 

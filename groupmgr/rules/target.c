@@ -147,6 +147,8 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
     struct question q = {.ignore_affinity = ignore_affinity, .ignore_refusals = true};
     uint32_t code;
 
+    if (c->management == MANAGEMENT_ADOPTING && !choose)
+        return owner_code;
     /* Make way for dependents, unless a client has chosen the owner. */
     choose |= g->group.default_owner != g->group.owner && dependents_unable_on(g, g->owner) > 0;
     choose |= election_prefers_another(c, g);

@@ -160,6 +160,11 @@ bool cluster_in_maintenance(const struct cluster *c)
     return c->maintenance.on || c->maintenance.probes_until_ms != 0;
 }
 
+enum management cluster_management(const struct cluster *c)
+{
+    return c->management;
+}
+
 const struct maintenance *cluster_maintenance(const struct cluster *c)
 {
     return &c->maintenance;

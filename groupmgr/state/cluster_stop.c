@@ -91,6 +91,12 @@ bool group_awaits_cluster_start(const struct group *g)
     return false;
 }
 
+bool group_is_released(const struct group *g)
+{
+    return group_record(g)->cluster->management != MANAGEMENT_MANAGED &&
+           group_awaits_cluster_start(g);
+}
+
 /* A resource that a stop by resources has left desired lacks a provider, and cannot run. */
 static bool has_desired_root(const struct group *g)
 {

@@ -275,6 +275,7 @@ uint64_t cluster_digest(struct cluster *c)
     d += mix(c->leased_ms + mix(c->cold_start_index)); /* mix(0) is 0, as above. */
     d +=
         mix(c->maintenance.on + mix(c->maintenance.since_ms + mix(c->maintenance.probes_until_ms)));
+    d += mix(mix(c->management));
     d += mix(outcomes_digest(c));
     return mix(d + c->now_ms + mix(c->turned_ms));
 }

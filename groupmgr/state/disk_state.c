@@ -187,6 +187,15 @@ void disk_set_reserved(struct cluster *c, struct resource_record *r)
     resource_note_text(c, r, CAUSE_DISK_FENCING, "each start now needs a reservation");
 }
 
+void disk_clear_reserved(struct cluster *c, struct resource_record *r)
+{
+    if (r->resource.disk.reserved == NULL || r->resource.disk.lost_count > 0)
+        return;
+    free(r->resource.disk.reserved);
+    r->resource.disk.reserved = NULL;
+    resource_note_text(c, r, CAUSE_DISK_FENCING, "the reservation was released");
+}
+
 void disk_report(struct cluster *c, struct resource_record *r, uint32_t code, const char *reason)
 {
     struct disk_state *d = &r->resource.disk;

@@ -24,6 +24,8 @@ void disk_start(struct cluster *c, struct resource_record *r);
 void disk_report(struct cluster *c, struct resource_record *r, uint32_t code, const char *reason);
 /* Record that the disk that `r` was started with, or else is set to, may have a reservation. */
 void disk_set_reserved(struct cluster *c, struct resource_record *r);
+/* Undo that, because the owner has removed the reservation. */
+void disk_clear_reserved(struct cluster *c, struct resource_record *r);
 /* Return whether `device`, which may be NULL, is a spelling of the Device of `r`. */
 bool disk_is_named(const struct resource *r, const char *device);
 

@@ -13,6 +13,7 @@
 #include "base/guid.h"
 #include "base/memory.h"
 #include "groupmgr/groupmgr.h"
+#include "groupmgr/management.h"
 #include "groupmgr/state/timer.h"
 
 #define uthash_malloc(size) xmalloc(size)
@@ -270,6 +271,7 @@ struct cluster {
     uint64_t forming_until_ms; /* End of the wait after a cold start; 0: none. */
     struct timer forming;
     struct maintenance maintenance;
+    enum management management;
     struct timer probes;
     uint64_t leased_ms;        /* When a host last got a lease of a known length; 0: never. */
     uint64_t cold_start_index; /* Older incarnations are presumed down: cold_start.h. */

@@ -400,6 +400,7 @@ static void cluster_fields(const void *object, struct field_writer *w)
     field_uint(w, "probes_until_ms", c->maintenance.probes_until_ms);
     field_uint(w, "maintenance_ms", c->maintenance.since_ms);
     authorship_write(w, "maintenance_by", c->maintenance.by);
+    field_uint(w, "management", c->management);
     /* COMPAT(level 2): epoch 1 is left out: older builds know none. */
     field_number(w, "epoch", c->epoch, 1);
     settings_fields(&c->settings, w);

@@ -42,7 +42,8 @@ static const struct flag node_evict_flags[] = {{"force", 0x1}, {"replace", 0x2},
 static const struct flag depend_flags[] = {
     {"any-node", 1}, {"same-node", 2}, {"start-only", 3}, {NULL, 0}};
 static const struct flag fence_flags[] = {{"off", 0x1}, {"reboot", 0x2}, {NULL, 0}};
-static const struct flag maintenance_flags[] = {{"begin", 0x1}, {"end", 0}, {NULL, 0}};
+static const struct flag maintenance_flags[] = {{"begin", 0x1},  {"end", 0},      {"managed", 2},
+                                                {"released", 3}, {"adopting", 4}, {NULL, 0}};
 
 enum target { ON_GROUP, ON_RESOURCE, ON_NODE, ON_CLUSTER, TARGET_COUNT };
 static const char *const target_words[TARGET_COUNT] = {"group", "resource", "node", "cluster"};

@@ -1,0 +1,93 @@
+#include "groupmgr/commands/management.h"
+
+#include "groupmgr/rules/cluster_maintenance.h"
+#include "groupmgr/rules/target.h"
+#include "groupmgr/state/event.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/refuse.h"
+#include "groupmgr/state/role.h"
+
+/* A node that is down would keep its drop-ins, and a stop under way would become a release. */
+static uint32_t release_check(const struct cluster *c, struct reply *reply)
+{
+    uint32_t code = 0;
+
+    for (unsigned i = 0; i < c->node_count; i++) {
+        const struct node_record *n = c->nodes[i];
+
+        if (node_is_being_fenced(n) || (!n->node.witness && (!node_is_up(n) || n->node.leaving)))
+            return refuse(reply, ERROR_CLUSTER_NODE_DOWN, "%s must be up, or be evicted",
+                          n->node.name);
+    }
+    for (const struct group_record *g = c->groups; g != NULL && code == 0; g = g->next)
+        code = group_idle_check(g, reply);
+    return code;
+}
+
+/* The other manager may have promoted any copy. The memory of a former primary would get the
+ * present one demoted. */
+static void forget_primaries(struct cluster *c)
+{
+    for (struct group_record *g = c->groups; g != NULL; g = g->next)
+        for (unsigned i = 0; i < g->group.resource_count; i++) {
+            const struct resource *r = g->group.resources[i];
+
+            if (role_has(r, ROLE_HISTORY) && !resource_runs(resource_record(r)))
+                role_change(r, ROLE_HISTORY, 0);
+        }
+}
+
+static void note_mode(struct cluster *c, const char *text)
+{
+    struct event e = {.object = OBJECT_CLUSTER,
+                      .name = c->name,
+                      .cause = CAUSE_CONFIGURED,
+                      .text = (char *)(uintptr_t)text};
+
+    event_record(c, &e);
+}
+
+static uint32_t refuse_while_released(struct reply *reply)
+{
+    return refuse(reply, ERROR_INVALID_STATE,
+                  "the services are released, and may run on any node: `holdfast cluster adopt` "
+                  "takes them back");
+}
+
+uint32_t management_enter(struct cluster *c, enum management next, struct reply *reply)
+{
+    static const char *const texts[] = {[MANAGEMENT_MANAGED] = "the services are managed",
+                                        [MANAGEMENT_RELEASED] = "the services are released",
+                                        [MANAGEMENT_ADOPTING] = "the services are being adopted"};
+
+    if (next == c->management)
+        return 0;
+    if (next == MANAGEMENT_MANAGED && cluster_is_released(c))
+        return refuse_while_released(reply);
+    uint32_t code = next == MANAGEMENT_RELEASED ? release_check(c, reply) : 0;
+    if (code != 0)
+        return code;
+    if (cluster_is_released(c))
+        forget_primaries(c);
+    c->management = next;
+    note_mode(c, texts[next]);
+    if (next == MANAGEMENT_MANAGED)
+        cluster_maintenance_probe(c);
+    else if (!c->maintenance.on)
+        cluster_maintenance_begin(c);
+    return 0;
+}
+
+uint32_t management_check(const struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    bool ends_maintenance = cmd->kind == COMMAND_CLUSTER_MAINTENANCE && cmd->maintenance.on == 0;
+    bool starts = cmd->kind == COMMAND_GROUP_ONLINE || cmd->kind == COMMAND_RESOURCE_ONLINE ||
+                  cmd->kind == COMMAND_RESOURCE_RESTART || cmd->kind == COMMAND_GROUP_MOVE;
+
+    if (cluster_is_released(c) && (starts || ends_maintenance))
+        return refuse_while_released(reply);
+    if (c->management == MANAGEMENT_ADOPTING && ends_maintenance)
+        return refuse(reply, ERROR_INVALID_STATE,
+                      "an adoption is unfinished: repeat `holdfast cluster adopt`");
+    return 0;
+}

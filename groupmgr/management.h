@@ -1,0 +1,34 @@
+/* Whether the cluster manages its services, or has left them running for another manager.
+ *
+ *     MANAGED -> RELEASED <-> ADOPTING <-> MANAGED
+ *
+ * In both other modes the cluster is in maintenance, so no failure begins a restart or a move.
+ *
+ * Invariants:
+ * - While RELEASED nothing starts, and no lost node is fenced. The owner carries out an offline by
+ *   letting go of the running service, so an Offline resource may run on any node.
+ * - While ADOPTING a start stays on the group's owner, unless the call names a node or asks for the
+ *   best one. The client has moved each group to where its service runs, and a start on any other
+ *   node would be a second instance. */
+#ifndef HOLDFAST_GROUPMGR_MANAGEMENT_H
+#define HOLDFAST_GROUPMGR_MANAGEMENT_H
+
+#include "groupmgr/groupmgr.h"
+
+enum { MANAGEMENT_LEVEL = 5 }; /* COMPAT(level 4): the cluster always manages its services. */
+
+enum management { MANAGEMENT_MANAGED, MANAGEMENT_RELEASED, MANAGEMENT_ADOPTING, MANAGEMENT_COUNT };
+
+/* The flags of CLUSTER_MAINTENANCE that ask for a mode are this plus the mode. */
+enum { MAINTENANCE_FOR_MANAGEMENT = 2 };
+
+enum management cluster_management(const struct cluster *c);
+/* Return whether `g` should be online, and was released instead. */
+bool group_is_released(const struct group *g);
+
+static inline bool cluster_is_released(const struct cluster *c)
+{
+    return cluster_management(c) == MANAGEMENT_RELEASED;
+}
+
+#endif
