@@ -461,6 +461,27 @@ static bool read_order(struct driver *d, uint64_t offset)
 
 /* ------------------------------------------------------------------- serving */
 
+enum driver_outcome driver_release_as_is(struct driver *d)
+{
+    (void)d;
+    return DRIVER_DONE;
+}
+
+static enum driver_outcome refuse_release(void)
+{
+    return driver_fail(ERROR_NOT_SUPPORTED, "its type cannot be released while it runs");
+}
+
+static enum driver_outcome release(struct driver *d, const struct driver_ops *ops)
+{
+    if ((ops->release != NULL ? ops->release(d) : refuse_release()) != DRIVER_DONE)
+        return DRIVER_STAYS_ONLINE;
+    for (enum hold_kind kind = HOLD_NONE + 1; kind < HOLD_KIND_COUNT; kind++)
+        holds_drop(d->holds, kind);
+    driver_log_answer();
+    return driver_say(DRIVER_DONE, 0, "released: the service was left running");
+}
+
 /* A resource that stays online goes on as its first order says: later calls must not see the
  * instruction and the destination of a stop that is over. */
 static enum driver_outcome stop(struct driver *d, const struct driver_ops *ops, uint64_t order)
@@ -470,7 +491,8 @@ static enum driver_outcome stop(struct driver *d, const struct driver_ops *ops, 
     if (!read_order(d, order))
         return driver_fail(ERROR_INVALID_DATA,
                            "the resource's driver cannot read the stop request");
-    outcome = ops->offline(d);
+    bool releases = is_set_in(order_at(d, order, &d->call), "releases");
+    outcome = releases ? release(d, ops) : ops->offline(d);
     if (outcome == DRIVER_STAYS_ONLINE)
         read_order(d, HOLDS_FIRST_ORDER);
     return outcome;
@@ -598,6 +620,31 @@ static const struct driver_ops *variant_of(struct driver *d, const struct driver
     return variant != NULL ? variant : ops;
 }
 
+static int answer_probe(struct driver *d, const struct driver_ops *ops)
+{
+    static const char *const words[] = {[PRESENCE_UNKNOWN] = "unknown",
+                                        [PRESENCE_STOPPED] = "stopped",
+                                        [PRESENCE_RUNNING] = "running",
+                                        [PRESENCE_PROMOTED] = "promoted",
+                                        [PRESENCE_STATELESS] = "stateless"};
+    bool is_managed = value_is_true(d->question, "runs_here");
+    enum presence found = PRESENCE_UNKNOWN;
+    enum driver_outcome outcome;
+    /* What the probe's programs print must not get into the answer. */
+    int to_daemon = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
+
+    dup2(STDERR_FILENO, STDOUT_FILENO);
+    if (is_managed)
+        outcome = ops->release != NULL ? DRIVER_DONE : refuse_release();
+    else if (ops->probe != NULL)
+        outcome = ops->probe(d, &found);
+    else
+        outcome = driver_fail(ERROR_NOT_SUPPORTED, "its type has no probe");
+    dprintf(to_daemon, "%s %s\n", is_managed ? "managed" : words[found],
+            outcome != DRIVER_DONE ? answer.text : "");
+    return 0;
+}
+
 static int answer_standby(struct driver *d, const struct driver_ops *ops)
 {
     /* program_run() writes to this descriptor, so no disk that is opened later may get it. */
@@ -610,6 +657,8 @@ static int answer_standby(struct driver *d, const struct driver_ops *ops)
     if (d->question == NULL || !take_order(d, d->question, true))
         return 2;
     ops = variant_of(d, ops);
+    if (value_is_true(d->question, "probe"))
+        return answer_probe(d, ops);
     bool has_failed = ops->could_start != NULL && ops->could_start(d) != DRIVER_DONE;
     const char *lack = standby_lacks_secret(d->question, &d->call); /* No doubt may hide it. */
     if (lack == NULL && has_failed)

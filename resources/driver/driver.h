@@ -66,6 +66,15 @@ struct driver {
     struct arena call;  /* Emptied after each call. */
 };
 
+/* What probe() finds of a service. */
+enum presence {
+    PRESENCE_UNKNOWN,
+    PRESENCE_STOPPED,
+    PRESENCE_RUNNING,
+    PRESENCE_PROMOTED,
+    PRESENCE_STATELESS, /* The type leaves nothing on a node that could be found, or be doubled. */
+};
+
 /* Each function returns DRIVER_DONE, or what driver_fail() or driver_say() returns. After
  * DRIVER_FAILED, DRIVER_NOT_HERE, DRIVER_NOWHERE and DRIVER_ENDED the guardian kills everything. */
 struct driver_ops {
@@ -105,6 +114,14 @@ struct driver_ops {
      * nothing, and is killed after DRIVER_PATIENCE_MS. There are no holds. Only an agent's thorough
      * question (standby_question.h) has secret properties. May be NULL. */
     enum driver_outcome (*could_start)(struct driver *d);
+    /* Find out whether the service runs on this node outside the cluster, under the conditions of
+     * could_start(). Fails with the reason if that stays unknown, or if online() would refuse to
+     * take the running service over. NULL: it is unknown. */
+    enum driver_outcome (*probe)(struct driver *d, enum presence *ret);
+    /* In place of offline(): undo all that ties the running service to Holdfast. After DRIVER_DONE
+     * the holds are dropped, and the guardian spares the service's processes. Otherwise the
+     * resource stays online. NULL: the service cannot outlive its run. */
+    enum driver_outcome (*release)(struct driver *d);
     /* Serve a command line other than the monitor's; returns the exit status. May be NULL. */
     int (*command)(int argc, char **argv);
     /* Get other functions that serve this resource in place of these; NULL: none. May be NULL. */
@@ -112,6 +129,8 @@ struct driver_ops {
 };
 
 int driver_main(int argc, char **argv, const struct driver_ops *ops);
+/* A release() for types that have nothing to undo. */
+enum driver_outcome driver_release_as_is(struct driver *d);
 
 /* Set code and text of the answer, and return `outcome`. The text is for operators: cause first,
  * then the remedy. */

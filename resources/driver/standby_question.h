@@ -14,6 +14,8 @@
  *   suspend_ms    with `thorough`: its SuspendTimeout; 0 if it is never suspended
  *   has_guest, activates_volumes  with `thorough`: its group has a virtual machine; an agent for
  * LVM
+ *   probe         with `thorough`: answer with a Probe's `state`, a space, and its `obstacle`
+ *   released      with `thorough`: the services are released, so remove what guards them
  *
  * If the question has `disk`, the answer may begin with a line that predicts the guard.
  *

@@ -118,6 +118,9 @@ static void obey(struct child *w, const struct guardian_request *r, const int fd
     case GUARDIAN_LOOK_OUT:
         w->rests = r->order == GUARDIAN_REST;
         return;
+    case GUARDIAN_RELEASE:
+        w->releases = true;
+        return;
     case GUARDIAN_KILL_AT_ONCE:
         w->killing = w->at_once = true;
         return;
@@ -374,7 +377,10 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
     realtime_follow();
     if (w.main != 0)
         serve(&w);
-    child_kill_everything(&w);
+    if (w.releases)
+        child_release(&w);
+    else
+        child_kill_everything(&w);
     /* The group may run elsewhere by now, where STOP could harm it. */
     w.at_once |= child_is_suspended(&w) && child_is_too_late(&w);
     w.suspension = (struct child_suspension){.successor = w.suspension.successor};

@@ -68,6 +68,7 @@ struct child {
     bool stopping;   /* When the main process exits, the others may go on for a while. */
     bool terminated; /* The stop signal was sent to the main process's group, or is due. */
     bool killing;
+    bool releases;          /* guardian_release() */
     bool stop_ran;          /* STOP was started at least once. */
     bool at_once;           /* There is no time to run STOP after the kill. */
     uint32_t undo_limit_ms; /* The longest time that STOP may run after the kill. */
@@ -123,6 +124,8 @@ void child_kill_known(const struct child *w);
 /* Kill all descendants. The walk over /proc, which costs far more, finds what child_kill_known()
  * does not. */
 void child_kill_everything(struct child *w);
+/* Kill only the driver and its checks, and let all other descendants go. */
+void child_release(struct child *w);
 
 /* child_lease.c */
 

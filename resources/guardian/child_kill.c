@@ -11,6 +11,7 @@
 #include "base/os/tree.h"
 #include "resources/guardian/child.h"
 #include "resources/holds/holds.h"
+#include "resources/holds/released.h"
 #include "resources/os/cgroup.h"
 #include "resources/os/realtime.h"
 
@@ -212,4 +213,24 @@ void child_kill_everything(struct child *w)
         wait_ms = wait_ms * 2 > KILL_ROUND_MS_MAX ? KILL_ROUND_MS_MAX : wait_ms * 2;
     }
     tree_release(&tree);
+}
+
+void child_release(struct child *w)
+{
+    struct tree tree = {0};
+
+    if (w->main != 0)
+        kill(w->main, SIGKILL);
+    for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++)
+        child_kill_beside(w, (enum guardian_command)i);
+    while (child_reap(w) && w->main != 0)
+        child_wait_for_child(KILL_ROUND_MS);
+    tree_collect(&tree, getpid(), NULL, 0);
+    for (size_t i = 0; i < tree.count; i++)
+        if (tree.processes[i].parent == getpid())
+            released_mark(tree.processes[i].pid);
+    tree_release(&tree);
+    /* The next monitor would kill all that is left in the resource's cgroup. */
+    if (w->cgroup != NULL)
+        cgroup_dissolve(w->cgroup);
 }

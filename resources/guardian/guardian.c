@@ -276,6 +276,11 @@ void guardian_kill_at_once(struct guardian *g)
     order_kill(g, GUARDIAN_KILL_AT_ONCE);
 }
 
+void guardian_release(struct guardian *g)
+{
+    guardian_say(g, GUARDIAN_RELEASE, 0);
+}
+
 /* Undo a SIGSTOP. These processes block SIGCONT, so it does not disturb one that runs. */
 static void wake_all(const struct guardians *gs)
 {

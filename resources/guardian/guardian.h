@@ -238,6 +238,9 @@ void guardian_go_on(struct guardian *g);
 void guardian_kill(struct guardian *g);
 /* Kill everything, STOP included, and run no STOP after it. */
 void guardian_kill_at_once(struct guardian *g);
+/* Have the next kill spare the daemons that a driver has started. They then belong to no guardian.
+ */
+void guardian_release(struct guardian *g);
 /* Have a service that has started frozen at lease expiry, and killed `limit_ms` after it; 0: no
  * longer. Freezing kills a driver, checks and CONTROL; no report of their end follows. A
  * frozen service cannot be stopped gracefully. With GUARDIAN_CONTINUES the lease does not concern

@@ -14,6 +14,7 @@
 #include "base/file.h"
 #include "base/memory.h"
 #include "base/os/tree.h"
+#include "resources/holds/released.h"
 
 enum {
     ROUND_US = 2000,
@@ -69,7 +70,7 @@ static unsigned kill_marked(const char *mark, size_t len, const char *dir)
             continue;
         read_environment(entry->d_name, &environment);
         if (memmem(environment.data, environment.len, mark, len) == NULL ||
-            !shares_dir(atoi(entry->d_name), dir))
+            !shares_dir(atoi(entry->d_name), dir) || released_covers(atoi(entry->d_name)))
             continue;
         kill(atoi(entry->d_name), SIGKILL);
         count++;

@@ -26,6 +26,7 @@ enum guardian_order {
     GUARDIAN_ALLOW_SUSPENSION,
     GUARDIAN_SUSPEND, /* These two come with `number` and `incarnation`. */
     GUARDIAN_RESUME,
+    GUARDIAN_RELEASE,
 };
 
 struct guardian_request {

@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "resources/guardian/pid_namespace.h"
 #include "resources/guardian/private.h"
+#include "resources/holds/released.h"
 #include "resources/os/cgroup.h"
 
 enum { SWEEP_MS = 20 };
@@ -24,20 +25,28 @@ void guardian_end(struct guardian *g)
     g->events->gone(g->data);
 }
 
-/* List the living guardians and PID 1 of the namespace: their processes must not be killed. */
-static size_t living_guardians(const struct guardians *gs, pid_t **ret)
+/* List the living guardians, PID 1 of the namespace and the released daemons: their processes must
+ * not be killed. */
+static size_t list_spared(struct guardians *gs, pid_t **ret)
 {
     size_t count = 0;
 
     for (const struct guardian *g = gs->first; g != NULL; g = g->next)
         count++;
-    *ret = xcalloc(count + 2, sizeof **ret);
+    tree_collect(&gs->tree, getpid(), NULL, 0);
+    *ret = xcalloc(count + gs->tree.count + 2, sizeof **ret);
     count = 0;
     if (gs->space != NULL && pid_namespace_init(gs->space) != 0)
         (*ret)[count++] = pid_namespace_init(gs->space);
     for (const struct guardian *g = gs->first; g != NULL; g = g->next) {
         if (g->pid != 0 && !g->lost && !g->ended)
             (*ret)[count++] = g->pid;
+    }
+    for (size_t i = 0; i < gs->tree.count; i++) {
+        const struct tree_process *p = &gs->tree.processes[i];
+
+        if (p->parent == getpid() && released_covers(p->pid))
+            (*ret)[count++] = p->pid;
     }
     return count;
 }
@@ -76,7 +85,7 @@ static void sweep(struct guardians *gs)
         if (g->lost && !g->ended && g->cgroup != NULL)
             cgroup_kill(g->cgroup);
     }
-    count = living_guardians(gs, &living);
+    count = list_spared(gs, &living);
     left = tree_kill(&gs->tree, getpid(), living, count);
     free(living);
     left += kill_in_space(gs);

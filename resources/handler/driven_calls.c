@@ -151,6 +151,8 @@ static void hear_stopped(struct handler *h, const struct driver_message *m)
     h->end_code = h->order_code != 0 ? h->order_code : m->code;
     snprintf(text, sizeof text, "%s%s%s", h->order_code != 0 ? h->order_lack : "",
              h->order_code != 0 && m->text[0] != '\0' ? "; " : "", m->text);
+    if (h->context->releases)
+        guardian_release(h->guardian);
     driven_end(h, false, text);
 }
 

@@ -38,7 +38,7 @@ static void encode(const struct handler_context *c, const struct value *properti
     struct sink *s = &m.sink;
 
     msgpack_sink_init(&m, order);
-    sink_map(s, instruction->type != VALUE_NIL ? 23 : 22);
+    sink_map(s, instruction->type != VALUE_NIL ? 24 : 23);
     sink_kv_str(s, "type", c->type_name);
     sink_kv_str(s, "node", c->node);
     sink_kv_str(s, "group", c->group);
@@ -55,6 +55,7 @@ static void encode(const struct handler_context *c, const struct value *properti
     sink_kv_bool(s, "heeds_locks", c->heeds_locks);
     sink_kv_bool(s, "ignores_locks", c->ignores_locks);
     sink_kv_bool(s, "inherited", c->is_inherited);
+    sink_kv_bool(s, "releases", c->releases);
     sink_kv_str(s, "destination", c->destination);
     sink_kv_str(s, "destination_host", c->destination_host);
     disk_order_write(&c->disk, s);

@@ -119,7 +119,7 @@ struct handler_context {
     /* During offline(), unless `must_stop`: a handler that finds a lock only now reports it, and
      * answers with STAYS_ONLINE, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS and the reason. */
     bool heeds_locks;
-    bool ignores_locks, is_inherited; /* During offline(): as in struct monitor_stop. */
+    bool ignores_locks, is_inherited, releases; /* During offline(): as in struct monitor_stop. */
     const struct type *type;
     const char *type_name; /* As the resource has it: a member of a family has its own name. */
     /* During offline(): the node that the group moves to, and its host. NULL: it does not move.
@@ -145,6 +145,7 @@ struct handler_context {
  * names it knows and ignores the rest. */
 struct handler_ops {
     const char *type; /* Canonical name of the type; NULL: all types with a driver. */
+    bool cannot_release; /* offline() ignores the context's `releases`. */
     /* Never fails: errors are reported when the resource goes online. */
     struct handler *(*open)(const struct handler_context *context);
     /* Start. Ends with ONLINE or FAILED. The monitor then runs the readiness check. */

@@ -168,6 +168,9 @@ struct monitor_stop {
     bool heeds_locks;
     bool ignores_locks; /* The handler may abort the work that locks the resource. */
     bool is_inherited;  /* The instructions are those of a call for a provider of the group. */
+    /* Let go of an online resource, and leave its service running. A monitor without
+     * monitor_heeds_locks() stops the service. */
+    bool releases;
     /* The resource has stayed online against the order `next`, and now must stop after all: obey
      * that order again. Only if monitor_takes_insistence(). */
     bool insists;

@@ -148,6 +148,7 @@ void monitor_stop_write(const struct monitor_stop *stop, struct sink *s)
     more += stop->heeds_locks;
     more += stop->ignores_locks;
     more += stop->is_inherited;
+    more += stop->releases;
     more += stop->lists != NULL;
     sink_map(s, 4 + more);
     sink_kv_uint(s, "id", stop->id);
@@ -172,6 +173,8 @@ void monitor_stop_write(const struct monitor_stop *stop, struct sink *s)
         sink_kv_bool(s, "ignores_locks", true);
     if (stop->is_inherited)
         sink_kv_bool(s, "inherited", true);
+    if (stop->releases)
+        sink_kv_bool(s, "releases", true);
 }
 
 uint32_t monitor_stop_read(const struct value *v, struct bytes *ret_bytes, struct monitor_stop *ret)
@@ -196,6 +199,7 @@ uint32_t monitor_stop_read(const struct value *v, struct bytes *ret_bytes, struc
     value_get_bool(v, "heeds_locks", &o.heeds_locks);
     value_get_bool(v, "ignores_locks", &o.ignores_locks);
     value_get_bool(v, "inherited", &o.is_inherited);
+    value_get_bool(v, "releases", &o.releases);
     value_get_str(v, "lists", SIZE_MAX, &o.lists);
     *ret = o;
     return 0;

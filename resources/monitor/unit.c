@@ -236,6 +236,7 @@ static void unit_on_stays(struct unit *u, uint32_t code, const char *text)
     }
     unit_stop_timers(u);
     u->must_end = u->may_retry = false;
+    u->life->context.releases = false;
     life_set_destination(u->life, NULL, NULL);
     /* If the lease expires before the cluster has heard of this answer, the call still holds. So
      * keep its instructions, unless the daemon is too old to take them back. */
@@ -437,7 +438,7 @@ void unit_offline(struct unit *u, const struct monitor_stop *stop)
 {
     bool has_ended_itself = u->ended;
 
-    if (is_outdated(u, stop) || unit_refuse_if_locked(u, stop))
+    if (is_outdated(u, stop) || unit_refuses_stop(u, stop))
         return;
     life_free(u->waiting);
     u->waiting = NULL;
@@ -459,6 +460,7 @@ void unit_offline(struct unit *u, const struct monitor_stop *stop)
         u->life->context.heeds_locks = stop->heeds_locks;
         u->life->context.ignores_locks = stop->ignores_locks;
         u->life->context.is_inherited = stop->is_inherited;
+        u->life->context.releases = stop->releases && u->state == MONITOR_ONLINE;
         unit_limit_stop(u, stop->pending_timeout_ms);
         u->checkpoint = 0;
         unit_enter(u, MONITOR_OFFLINE_PENDING, 0, "");

@@ -36,15 +36,19 @@ static const char *lock_of(const struct unit *u)
     return holder != NULL ? holder->lock : NULL;
 }
 
-bool unit_refuse_if_locked(struct unit *u, const struct monitor_stop *stop)
+bool unit_refuses_stop(struct unit *u, const struct monitor_stop *stop)
 {
-    if (!stop->heeds_locks || !stop->may_stay || u->state != MONITOR_ONLINE || lock_of(u) == NULL)
+    if (!stop->may_stay || u->state != MONITOR_ONLINE)
+        return false;
+    bool is_locked = stop->heeds_locks && lock_of(u) != NULL;
+    if (!is_locked && !(stop->releases && u->life->ops->cannot_release))
         return false;
     u->operation = stop->next;
-    u->code = ERROR_CLUSTER_RESOURCE_LOCKED_STATUS;
+    u->code = is_locked ? ERROR_CLUSTER_RESOURCE_LOCKED_STATUS : ERROR_NOT_SUPPORTED;
     free(u->text);
-    u->text = xstrdup(lock_of(u));
-    log_info("resource", "%s: refused to stop, because it is locked: %s", u->name, u->text);
+    u->text = xstrdup(is_locked ? lock_of(u) : "its type cannot be released while it runs");
+    log_info("resource", "%s: refused to stop, because %s%s", u->name,
+             is_locked ? "it is locked: " : "", u->text);
     u->env->changed(u, u->env->data);
     return true;
 }

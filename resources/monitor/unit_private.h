@@ -130,8 +130,9 @@ void unit_await_health(struct unit *u, bool awaits);
 
 /* Called with the handler's lock. Logs and reports only a change. */
 void unit_on_locked(const char *reason, void *data);
-/* Refuse the stop if it heeds locks and the resource is locked. Returns whether it was refused. */
-bool unit_refuse_if_locked(struct unit *u, const struct monitor_stop *stop);
+/* Refuse a stop that heeds the resource's lock, or an impossible release. Returns whether it was
+ * refused. */
+bool unit_refuses_stop(struct unit *u, const struct monitor_stop *stop);
 
 /* Callbacks guard() and hold_watchdog() of struct handler_events. */
 void unit_on_guard(const struct disk_report *report, void *data);

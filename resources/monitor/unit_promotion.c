@@ -87,8 +87,9 @@ static void go_on_stopping(struct handler *h)
 
     if (copy == NULL || (!copy->copy.promoted && !is_changing_role(copy))) {
         bool deviates = h->code != 0 && h->unit->was_online;
+        const char *text = h->unit->life->context.releases ? "released" : "demoted";
 
-        status(h, HANDLER_OFFLINE, deviates ? h->code : 0, deviates ? h->text : "demoted");
+        status(h, HANDLER_OFFLINE, deviates ? h->code : 0, deviates ? h->text : text);
         return;
     }
     if ((h->gives_up || h->unit->expired) && !h->has_killed)
@@ -192,6 +193,8 @@ static void promotion_offline(struct handler *h, const uint8_t *instructions, si
     (void)instructions;
     (void)len;
     h->stops = true;
+    if (h->unit->life->context.releases) /* The copy stays promoted. */
+        detach(h);
     if (h->copy != NULL)
         h->copy->copy.wanted = COPY_IDLE;
     promotion_wake(h->unit);

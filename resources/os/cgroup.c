@@ -206,6 +206,19 @@ bool cgroup_remove(const char *path)
     return rmdir(path) == 0 || errno == ENOENT;
 }
 
+void cgroup_dissolve(const char *path)
+{
+    enum { ROUNDS_MAX = 100 }; /* A process may fork or exit during a round. */
+    char *own = cgroup_own();
+
+    for (unsigned i = 0; own != NULL && i < ROUNDS_MAX; i++) {
+        if (move_processes(path, own) && cgroup_remove(path))
+            break;
+        usleep(10000);
+    }
+    free(own);
+}
+
 /* Remove a cgroup, trying again for a second: killed processes need a moment to be gone. */
 static void remove_patiently(const char *path)
 {

@@ -48,6 +48,8 @@ bool cgroup_lacks(const char *path, pid_t pid);
 
 /* Remove the cgroup. Fails while something runs in it. A missing one counts as removed. */
 bool cgroup_remove(const char *path);
+/* Move the processes of the cgroup into that of the caller, and remove it. */
+void cgroup_dissolve(const char *path);
 /* Kill and remove all cgroups in directory `own` whose names begin with `prefix`: earlier monitors
  * have left them behind. Returns how many there were. Does the same where the cgroups of
  * limits are (cgroup_limits.h). */

@@ -584,6 +584,33 @@ static enum driver_outcome address_offline(struct driver *d)
     return DRIVER_DONE;
 }
 
+static enum driver_outcome address_probe(struct driver *d, enum presence *ret)
+{
+    enum driver_outcome outcome = place_choose(d, &hold);
+    struct assigned_list list;
+    int error = interfaces_list_addresses(hold.address.family, &d->call, &list);
+
+    if (error != 0)
+        return cannot("look for", error);
+    *ret = place_is_anywhere(&list, &hold) ? PRESENCE_RUNNING : PRESENCE_STOPPED;
+    return outcome == DRIVER_DONE ? address_could_start(d) : outcome;
+}
+
+/* Give the address, and its route, an unlimited lifetime. */
+static enum driver_outcome address_release(struct driver *d)
+{
+    struct assigned_list list;
+
+    if (!holds_find(d->holds, HOLD_ADDRESS, &hold))
+        return DRIVER_DONE;
+    int error = interfaces_list_addresses(hold.address.family, &d->call, &list);
+    if (error == 0 && place_find(&list, &hold) != NULL)
+        error = interface_put_address(&hold, UINT32_MAX, place_wants_route(&list, &hold));
+    return error == 0 ? DRIVER_DONE
+                      : driver_fail(error_from_errno(error), "cannot make %s permanent: %s",
+                                    driver_text(d, "Address"), strerror(error));
+}
+
 int main(int argc, char **argv)
 {
     static const struct driver_ops ops = {
@@ -594,6 +621,8 @@ int main(int argc, char **argv)
         .check = address_check,
         .wake = keep,
         .could_start = address_could_start,
+        .probe = address_probe,
+        .release = address_release,
     };
 
     return driver_main(argc, argv, &ops);

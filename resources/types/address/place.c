@@ -64,6 +64,14 @@ const struct assigned *place_find(const struct assigned_list *list, const struct
     return NULL;
 }
 
+bool place_is_anywhere(const struct assigned_list *list, const struct hold *hold)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (is_same(&list->all[i], hold))
+            return true;
+    return false;
+}
+
 static bool node_has_route(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)

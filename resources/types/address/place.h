@@ -11,6 +11,8 @@ enum driver_outcome place_choose(struct driver *d, struct hold *ret);
 
 /* Find the held address, on its interface and with its prefix length; NULL if it is not there. */
 const struct assigned *place_find(const struct assigned_list *list, const struct hold *hold);
+/* Return whether the machine has the held address, on any interface that could conflict with it. */
+bool place_is_anywhere(const struct assigned_list *list, const struct hold *hold);
 /* Return whether the held address is to bring a route to its subnet. It brings none beside a route
  * of the node: it would become the source of the node's connections, which break when it moves. The
  * route of an IPv4 secondary appears only when the node's address is removed. */

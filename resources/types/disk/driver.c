@@ -15,6 +15,7 @@
 #include "base/error.h"
 #include "resources/disk/block.h"
 #include "resources/disk/reservation.h"
+#include "resources/driver/daemon_call.h"
 #include "resources/driver/machine.h"
 #include "resources/guard/disk_claim.h"
 #include "resources/guard/duplicates.h"
@@ -22,6 +23,7 @@
 #include "resources/guard/holder_check.h"
 #include "resources/guard/refresh.h"
 #include "resources/guard/step.h"
+#include "resources/guard/unreserve.h"
 #include "resources/guard/use.h"
 #include "resources/guard/warnings.h"
 #include "resources/types/disk/lvm_setup.h"
@@ -35,6 +37,7 @@ enum {
 /* A process is the driver of one resource, so these are the state of the process. */
 static dev_t named;  /* What Device stands for. */
 static dev_t device; /* What is guarded: `named`, or the disk whose only partition that is. */
+static bool is_adopted; /* The device was found in use, and is taken over like a mount. */
 
 static const char *directory(struct driver *d)
 {
@@ -118,10 +121,25 @@ static enum driver_outcome check_identity(struct driver *d, const char *node)
     return duplicates_check(d, node, named);
 }
 
+/* `cluster adopt` has made sure that no other node uses the disk. */
+static bool cluster_is_adopting(struct driver *d)
+{
+    const struct value *modes = value_get_array(
+        daemon_read("cluster.get", NULL, NULL, DRIVER_PATIENCE_MS, &d->call), "modes");
+
+    for (uint32_t i = 0; modes != NULL && i < modes->len; i++)
+        if (value_is_str(value_get(&modes->items[i], "name"), "adoption-unfinished"))
+            return true;
+    return false;
+}
+
 /* Unless a reservation keeps this node out, no other node may try. */
 static enum driver_outcome refuse_use(struct driver *d, const char *use)
 {
     if (use == NULL || d->disk.fencing == DISK_FENCING_NONE)
+        return DRIVER_DONE;
+    is_adopted = d->question == NULL && cluster_is_adopting(d);
+    if (is_adopted)
         return DRIVER_DONE;
     return driver_say(d->disk.must_reserve ? DRIVER_NOT_HERE : DRIVER_NOWHERE, ERROR_BUSY,
                       "%s is in use on this node: %s. Stop that use, and leave it to a resource "
@@ -147,7 +165,7 @@ static void warn_of_name(struct driver *d, const char *node)
 
 static enum driver_outcome guard(struct driver *d, const char *node)
 {
-    struct guard g = {.name = node, .device = device};
+    struct guard g = {.name = node, .device = device, .is_mounted = is_adopted};
     enum driver_outcome outcome = guard_plan(d, &g);
 
     /* Unwritten data of an earlier run must meet the disk while that still refuses this node. */
@@ -201,6 +219,18 @@ static enum driver_outcome disk_could_start(struct driver *d)
     return lvm_setup_check(d, directory(d));
 }
 
+static enum driver_outcome disk_probe(struct driver *d, enum presence *ret)
+{
+    const char *node;
+
+    is_adopted =
+        locate(d, &node) == DRIVER_DONE && use_after(d, directory(d), BRIEF_USE_MS) != NULL;
+    *ret = is_adopted ? PRESENCE_RUNNING : PRESENCE_STOPPED;
+    if (!is_adopted)
+        return DRIVER_DONE;
+    return check_identity(d, node) == DRIVER_DONE ? guard(d, node) : DRIVER_FAILED;
+}
+
 /* ------------------------------------------------------------------ watching */
 
 static enum driver_outcome disk_is_well(struct driver *d, bool thorough)
@@ -252,6 +282,15 @@ static enum driver_outcome disk_offline(struct driver *d)
     return DRIVER_DONE;
 }
 
+static enum driver_outcome disk_let_go(struct driver *d)
+{
+    struct hold hold;
+
+    if (!holds_find(d->holds, HOLD_UNDO, &hold))
+        return DRIVER_DONE;
+    return unreserve(d, block_number(hold.path, &d->call));
+}
+
 static void disk_clean_up(struct driver *d)
 {
     struct hold hold;
@@ -281,6 +320,8 @@ int main(int argc, char **argv)
         .check = disk_is_well,
         .clean_up = disk_clean_up,
         .could_start = disk_could_start,
+        .probe = disk_probe,
+        .release = disk_let_go,
         .command = disk_step_main,
     };
 

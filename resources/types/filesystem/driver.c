@@ -28,6 +28,7 @@
 #include "resources/guard/duplicates.h"
 #include "resources/guard/holder_check.h"
 #include "resources/guard/refresh.h"
+#include "resources/guard/unreserve.h"
 #include "resources/holds/mount.h"
 #include "resources/schema/filesystem_kinds.h"
 #include "resources/types/filesystem/checks.h"
@@ -310,8 +311,9 @@ static enum driver_outcome mount_fresh(struct driver *d, struct source *s, const
     return s->device != 0 ? mount_device(d, s, point) : mounting_mount(d, s, point);
 }
 
-static enum driver_outcome take_over(struct driver *d, struct source *s,
-                                     const struct mount_entry *found)
+/* Refuse a mount that cannot be taken over, or else put its guard in force. */
+static enum driver_outcome check_found(struct driver *d, struct source *s,
+                                       const struct mount_entry *found)
 {
     if (found->read_only && !list_has(driver_text(d, "Options"), "ro"))
         return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
@@ -327,7 +329,15 @@ static enum driver_outcome take_over(struct driver *d, struct source *s,
     /* No other node may try if the mount stays. */
     if (fencing_apply(d, s, found) != DRIVER_DONE)
         return holds_find(d->holds, HOLD_MOUNT, NULL) ? DRIVER_FAILED : DRIVER_NOWHERE;
-    return take_hold(d, s, found->point);
+    return DRIVER_DONE;
+}
+
+static enum driver_outcome take_over(struct driver *d, struct source *s,
+                                     const struct mount_entry *found)
+{
+    enum driver_outcome outcome = check_found(d, s, found);
+
+    return outcome == DRIVER_DONE ? take_hold(d, s, found->point) : outcome;
 }
 
 /* Wait until the fsck or mount of a former driver has either died or succeeded. */
@@ -446,6 +456,32 @@ static enum driver_outcome filesystem_could_start(struct driver *d)
     return outcome == DRIVER_DONE ? refresh_foresee(d, s.device, REFRESH_BELOW) : outcome;
 }
 
+static enum driver_outcome filesystem_probe(struct driver *d, enum presence *ret)
+{
+    const char *point = machine_resolve(driver_text(d, "Directory"), &d->call);
+    struct mount_table mounts;
+    struct source s = {.loop = -1};
+
+    if (!mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts))
+        return driver_fail(error_from_errno(errno), "cannot list the mounts: %s", strerror(errno));
+    const struct mount_entry *found = point != NULL ? mount_table_at(&mounts, point) : NULL;
+    *ret = found != NULL || is_used_unheld(d) ? PRESENCE_RUNNING : PRESENCE_STOPPED;
+    if (*ret == PRESENCE_STOPPED)
+        return DRIVER_DONE;
+    if (found == NULL)
+        return driver_fail(ERROR_BUSY, "%s is in use, but not mounted at %s",
+                           driver_text(d, "Device"), driver_text(d, "Directory"));
+    enum driver_outcome outcome = source_locate(d, &s);
+    if (outcome == DRIVER_DONE && !s.is_image)
+        outcome = check_others(d, &mounts, &s, point);
+    return outcome == DRIVER_DONE ? check_found(d, &s, found) : outcome;
+}
+
+static enum driver_outcome filesystem_release(struct driver *d)
+{
+    return holds_find(d->holds, HOLD_MOUNT, &hold) ? unreserve(d, hold.mount.device) : DRIVER_DONE;
+}
+
 int main(int argc, char **argv)
 {
     static const struct driver_ops ops = {
@@ -457,6 +493,8 @@ int main(int argc, char **argv)
         .wake = filesystem_wake,
         .clean_up = protection_end,
         .could_start = filesystem_could_start,
+        .probe = filesystem_probe,
+        .release = filesystem_release,
     };
 
     return driver_main(argc, argv, &ops);

@@ -210,6 +210,12 @@ static enum driver_outcome name_could_start(struct driver *d)
                                            : driver_fail(ERROR_FILE_NOT_FOUND, NSUPDATE_MISSING);
 }
 
+static enum driver_outcome name_probe(struct driver *d, enum presence *ret)
+{
+    *ret = PRESENCE_STATELESS;
+    return name_could_start(d);
+}
+
 int main(int argc, char **argv)
 {
     static const struct driver_ops ops = {
@@ -219,6 +225,8 @@ int main(int argc, char **argv)
         .check = name_check,
         .wake = name_wake,
         .could_start = name_could_start,
+        .probe = name_probe,
+        .release = name_offline,
     };
 
     return driver_main(argc, argv, &ops);

@@ -72,6 +72,9 @@ static const char *write_own(struct attribute_key key, const char *value, struct
 {
     const char *dir = dir_of(key.lasting, a);
 
+    /* The probe of a hand-over changes nothing, but ping exits with the status of its write. */
+    if (getenv(ORPHANS_MARK) == NULL && strcmp(either(tool_meta("name", a), ""), "monitor") == 0)
+        return NULL;
     if (dir != NULL)
         mkdir(dir, 0700);
     return store(own_path(key, a), value);

@@ -774,6 +774,42 @@ static enum driver_outcome ocf_could_start(struct driver *d)
     return ocf_check_isolated(d, validate_on_standby);
 }
 
+static enum presence presence;
+
+/* As in Pacemaker, a node that lacks the service's software does not run it. */
+static enum driver_outcome probe_agent(struct driver *d)
+{
+    enum driver_outcome outcome = load(d, true);
+
+    if (outcome != DRIVER_DONE)
+        return outcome;
+    const char *unread = driver_secrets_read(d, &resource.type);
+    if (unread != NULL)
+        return driver_fail(ERROR_NOT_FOUND, "%s", unread);
+    struct ending e = probe();
+    if (e.status == OCF_NOT_RUNNING || e.status == OCF_ERR_INSTALLED || e.status == OCF_ERR_ARGS)
+        presence = PRESENCE_STOPPED;
+    if (!ending_runs(e))
+        return say(DRIVER_FAILED, e);
+    presence = ending_runs_promoted(e) ? PRESENCE_PROMOTED : PRESENCE_RUNNING;
+    if (check_properties(d) != DRIVER_DONE)
+        return DRIVER_FAILED;
+    if (ocf_validation_harm(&resource) != NULL || is_valid(setting("MonitorTimeout"), &e))
+        return DRIVER_DONE;
+    return say(DRIVER_FAILED, e);
+}
+
+static enum driver_outcome ocf_probe(struct driver *d, enum presence *ret)
+{
+    const char *wrong;
+
+    if (agent_find(d->type_name, &d->call, &resource.agent, &wrong) == AGENT_MISSING)
+        presence = PRESENCE_STOPPED;
+    enum driver_outcome outcome = ocf_check_isolated(d, probe_agent);
+    *ret = presence;
+    return outcome;
+}
+
 static int ocf_control(struct driver *d, uint32_t function, uint32_t time_ms)
 {
     const char *action = controls_action(d, function);
@@ -796,6 +832,8 @@ int main(int argc, char **argv)
         .clean_up = ocf_clean_up,
         .control = ocf_control,
         .could_start = ocf_could_start,
+        .probe = ocf_probe,
+        .release = driver_release_as_is,
         .command = commands_run,
     };
 

@@ -254,6 +254,7 @@ static struct guardian *process_guardian(const struct handler *h)
 }
 
 const struct handler_ops process_handler = {
+    .cannot_release = true,
     .type = "Generic Application",
     .open = process_open,
     .online = process_online,

@@ -218,6 +218,18 @@ static enum driver_outcome script_could_start(struct driver *d)
     return lack == NULL ? DRIVER_DONE : driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND, "%s", lack);
 }
 
+static enum driver_outcome script_probe(struct driver *d, enum presence *ret)
+{
+    struct program_result r;
+
+    if (run(d, "is-alive", "CheckTimeout", &r)) {
+        *ret = PRESENCE_RUNNING;
+        return DRIVER_DONE;
+    }
+    *ret = r.error == ENOENT || says_gone(d, &r) ? PRESENCE_STOPPED : PRESENCE_UNKNOWN;
+    return say(d, DRIVER_FAILED, "is-alive", &r);
+}
+
 int main(int argc, char **argv)
 {
     static const struct driver_ops ops = {
@@ -228,6 +240,8 @@ int main(int argc, char **argv)
         .clean_up = script_clean_up,
         .control = script_control,
         .could_start = script_could_start,
+        .probe = script_probe,
+        .release = driver_release_as_is,
     };
 
     return driver_main(argc, argv, &ops);

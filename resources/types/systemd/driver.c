@@ -13,6 +13,7 @@
 #include "base/os/pidfd.h"
 #include "resources/driver/secrets.h"
 #include "resources/driver/standby_question.h"
+#include "resources/types/systemd/adoption.h"
 #include "resources/types/systemd/companions.h"
 #include "resources/types/systemd/freezing.h"
 #include "resources/types/systemd/gate.h"
@@ -630,6 +631,8 @@ int main(int argc, char **argv)
         .online = systemd_online,
         .find = systemd_find,
         .could_start = systemd_could_start,
+        .probe = unit_probe,
+        .release = unit_release,
         .offline = systemd_offline,
         .check = systemd_check,
         .wake = systemd_wake,

@@ -114,14 +114,19 @@ static enum driver_outcome refuse_unloaded(const struct service *s, enum driver_
                       s->load_state, shell_word(s->id).text);
 }
 
-static enum driver_outcome check_starter(const struct service *s, struct starter starter,
-                                         enum driver_outcome here)
+static enum driver_outcome check_starter(const struct driver *d, const struct service *s,
+                                         struct starter starter, enum driver_outcome here)
 {
+    /* The advice must not stop a service that is about to be adopted. */
+    bool keeps_running = value_is_true(d->question, "probe") && starter.unit != NULL &&
+                         strcmp(starter.unit, s->id) == 0;
+
     if (starter.unit != NULL && starter.is_enabled)
         return driver_say(here, code,
                           "%s would also start at boot, outside the cluster's control, because %s "
-                          "is enabled: run `systemctl disable --now %s` on every node",
-                          s->id, starter.unit, shell_word(starter.unit).text);
+                          "is enabled: run `systemctl disable %s%s` on every node",
+                          s->id, starter.unit, keeps_running ? "" : "--now ",
+                          shell_word(starter.unit).text);
     if (starter.unit != NULL)
         return driver_say(here, code,
                           "%s would also start at boot, outside the cluster's control, because %s "
@@ -145,7 +150,7 @@ enum driver_outcome refusal_check(struct driver *d, struct manager *m, const str
     if (find_starter(d, m, s, &starter) < 0)
         return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot check what else starts %s: %s",
                            s->id, m->error);
-    return check_starter(s, starter, here);
+    return check_starter(d, s, starter, here);
 }
 
 /* Return whether the unit's file is a link to storage that the group brings along. */
@@ -165,9 +170,12 @@ enum driver_outcome refusal_foresee(struct driver *d, struct manager *m, const s
         return DRIVER_DONE;
     if (strcmp(s->load_state, "loaded") != 0)
         return refuse_unloaded(s, DRIVER_NOT_HERE);
+    const char *fault = fault_of_kind(d, s);
+    if (fault != NULL)
+        return driver_say(DRIVER_NOT_HERE, code, "%s %s", s->id, fault);
     if (find_starter(d, m, s, &starter) < 0)
         return DRIVER_DONE;
-    return check_starter(s, starter, DRIVER_NOT_HERE);
+    return check_starter(d, s, starter, DRIVER_NOT_HERE);
 }
 
 enum driver_outcome refusal_check_timer(struct driver *d, struct manager *m,
@@ -200,5 +208,5 @@ enum driver_outcome refusal_check_timer(struct driver *d, struct manager *m,
         (starter.unit == NULL && find_starter(d, m, s, &starter) < 0))
         return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot check what else starts %s: %s",
                            s->id, m->error);
-    return check_starter(s, starter, here);
+    return check_starter(d, s, starter, here);
 }

@@ -15,6 +15,7 @@
 #include "base/format/shell_quote.h"
 #include "base/timer_unit.h"
 #include "resources/driver/secrets.h"
+#include "resources/types/systemd/adoption.h"
 #include "resources/types/systemd/handover.h"
 #include "resources/types/systemd/journal.h"
 #include "resources/types/systemd/refusal.h"
@@ -648,6 +649,8 @@ const struct driver_ops *timer_variant(struct driver *d)
         .online = timer_online,
         .find = timer_find,
         .could_start = timer_could_start,
+        .probe = unit_probe,
+        .release = unit_release,
         .offline = timer_offline,
         .check = timer_check,
         .wake = timer_wake,

@@ -170,6 +170,11 @@ static enum driver_outcome vm_could_start(struct driver *d)
     return outcome;
 }
 
+static enum driver_outcome vm_probe(struct driver *d, enum presence *ret)
+{
+    return guest_probe(guest_of(d), ret);
+}
+
 /* A health check would destroy a guest that is only paused, as for a snapshot. */
 static enum driver_outcome vm_check(struct driver *d, bool thorough)
 {
@@ -223,6 +228,8 @@ int main(int argc, char **argv)
         .wake = vm_look,
         .clean_up = vm_clean_up,
         .could_start = vm_could_start,
+        .probe = vm_probe,
+        .release = driver_release_as_is,
     };
 
     return driver_main(argc, argv, &ops);

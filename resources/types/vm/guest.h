@@ -75,8 +75,9 @@ void guest_expect_restart(struct guest *g);
 bool guest_restart_is_expected(const struct guest *g);
 /* Take over a guest that was started manually, in maintenance. Returns whether there is one. */
 bool guest_find_restarted(struct guest *g);
-/* standby.c: could_start(). */
+/* standby.c: could_start() and probe(). */
 enum driver_outcome guest_could_start(struct guest *g);
+enum driver_outcome guest_probe(struct guest *g, enum presence *ret);
 /* stop.c: offline(). */
 enum driver_outcome guest_stop(struct guest *g);
 

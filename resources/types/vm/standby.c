@@ -127,3 +127,23 @@ enum driver_outcome guest_could_start(struct guest *g)
         return DRIVER_DONE;
     return check_definition(g);
 }
+
+enum driver_outcome guest_probe(struct guest *g, enum presence *ret)
+{
+    char error[CONNECTION_ERROR_BYTES];
+
+    if (g->uri == NULL)
+        return driver_fail(ERROR_INVALID_PARAMETER, "Uri is not the node's own libvirt");
+    if (guest_identify(g) != DRIVER_DONE)
+        return DRIVER_FAILED;
+    if (!guest_look_up(g, error))
+        return driver_fail(ERROR_NOT_READY, "%s", error);
+    int state = guest_state(g, NULL);
+    if (state == VIR_DOMAIN_NOSTATE)
+        return driver_fail(ERROR_NOT_READY, "libvirt does not report the state of %s", g->name);
+    *ret = state == VIR_DOMAIN_SHUTOFF ? PRESENCE_STOPPED : PRESENCE_RUNNING;
+    if (state == VIR_DOMAIN_PAUSED || state == VIR_DOMAIN_CRASHED)
+        return driver_fail(ERROR_INVALID_STATE,
+                           "the guest is paused or has crashed, and would be destroyed: resume it");
+    return guest_could_start(g);
+}

@@ -1,0 +1,11 @@
+/* Removes the reservation of a resource that is released while it runs. Blocks. */
+#ifndef HOLDFAST_RESOURCES_GUARD_UNRESERVE_H
+#define HOLDFAST_RESOURCES_GUARD_UNRESERVE_H
+
+#include "resources/driver/driver.h"
+
+/* Open the disks below `device` to all nodes, or another manager could not move the service. Does
+ * nothing unless the guard is a reservation. */
+enum driver_outcome unreserve(struct driver *d, dev_t device);
+
+#endif

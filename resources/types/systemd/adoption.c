@@ -1,0 +1,119 @@
+#include "resources/types/systemd/adoption.h"
+
+#include <errno.h>
+#include <glob.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "base/format/shell_quote.h"
+#include "resources/driver/program.h"
+#include "resources/types/systemd/gate.h"
+#include "resources/types/systemd/given.h"
+#include "resources/types/systemd/refusal.h"
+#include "resources/types/systemd/runtime_file.h"
+
+enum { ANSWER_MS = 45000 }; /* For systemd, whose daemon-reload may be slow; or for a script. */
+
+static struct manager manager; /* A process is the driver of one resource. */
+
+static enum driver_outcome fail_call(const char *what)
+{
+    return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot %s: %s", what, manager.error);
+}
+
+static enum driver_outcome read_unit(struct driver *d, const char *name, struct service *ret)
+{
+    if (manager_order(&manager, "LoadUnit", "s", name) < 0 ||
+        service_read(&manager, name, &d->call, ret) < 0)
+        return fail_call("read the unit");
+    return DRIVER_DONE;
+}
+
+static const char *own_name(struct driver *d)
+{
+    return given_unit_name(driver_text(d, "ServiceName"), &d->call);
+}
+
+/* Returns how many files were removed, or -1 with errno. */
+static int remove_files(const char *pattern)
+{
+    int count = 0;
+    glob_t found;
+
+    if (glob(pattern, 0, NULL, &found) != 0)
+        return 0;
+    for (size_t i = 0; i < found.gl_pathc && count >= 0; i++)
+        count = unlink(found.gl_pathv[i]) == 0 || errno == ENOENT ? count + 1 : -1;
+    globfree(&found);
+    return count;
+}
+
+/* The drop-ins of all units go at once, also those of former resources: that takes one reload. The
+ * permits go afterwards. They would let a unit past the drop-in of a later adoption. */
+enum driver_outcome unit_release(struct driver *d)
+{
+    int removed = remove_files(RUNTIME_UNITS "/*.d/zz-holdfast*.conf");
+    struct service s;
+
+    if (removed < 0)
+        return driver_fail(error_from_errno(errno), "cannot remove a drop-in: %s", strerror(errno));
+    driver_progress(ANSWER_MS, "systemd to forget the drop-ins");
+    manager_allow(&manager, ANSWER_MS);
+    if (read_unit(d, own_name(d), &s) != DRIVER_DONE)
+        return DRIVER_FAILED;
+    if ((removed > 0 || s.need_daemon_reload) && manager_order(&manager, "Reload", "") < 0)
+        return fail_call("reload systemd");
+    remove_files(PERMITS "/*.start");
+    remove_files(PERMITS "/*.exec");
+    remove_files(PERMITS "/*.fifo");
+    return DRIVER_DONE;
+}
+
+/* An init script that does not redirect to systemctl runs its daemon while its unit is inactive. */
+static enum driver_outcome probe_script(struct driver *d, const struct service *s,
+                                        enum presence *ret)
+{
+    const char *script =
+        arena_printf(&d->call, "/etc/init.d/%.*s", (int)(strrchr(s->id, '.') - s->id), s->id);
+    const struct program status = {.argv = (const char *const[]){script, "status", NULL},
+                                   .limit_ms = ANSWER_MS};
+    struct program_result r = {.status = 1};
+
+    if (strcmp(s->unit_file_state, "generated") == 0 && access(script, X_OK) == 0)
+        program_run(&status, &r);
+    if (r.status < 0)
+        return driver_fail(ERROR_RESOURCE_FAILED, "`%s status` %s", script,
+                           program_describe(&r, &d->call));
+    *ret = r.status == 0 ? PRESENCE_RUNNING : PRESENCE_STOPPED;
+    if (r.status != 0)
+        return DRIVER_DONE;
+    return driver_fail(ERROR_INVALID_STATE,
+                       "%s was started without systemd, so a start of its unit could double it: "
+                       "restart it with `%s stop` and `systemctl start %s`",
+                       s->id, shell_word(script).text, shell_word(s->id).text);
+}
+
+enum driver_outcome unit_probe(struct driver *d, enum presence *ret)
+{
+    struct service s, triggered;
+
+    if (refusal_of_machine() != DRIVER_DONE) {
+        *ret = geteuid() == 0 ? PRESENCE_STOPPED : PRESENCE_UNKNOWN;
+        return DRIVER_FAILED;
+    }
+    if (value_is_true(d->question, "released") && unit_release(d) != DRIVER_DONE)
+        return DRIVER_FAILED;
+    manager_allow(&manager, ANSWER_MS);
+    if (read_unit(d, own_name(d), &s) != DRIVER_DONE)
+        return DRIVER_FAILED;
+    if (service_is_down(&s))
+        return probe_script(d, &s, ret);
+    if (!service_is_up(&s))
+        return driver_fail(ERROR_INVALID_STATE, "%s is %s", s.id, s.active_state);
+    *ret = PRESENCE_RUNNING;
+    if (!service_is_named(s.id, ".timer"))
+        return refusal_check(d, &manager, &s);
+    if (read_unit(d, s.triggers, &triggered) != DRIVER_DONE)
+        return DRIVER_FAILED;
+    return refusal_check_timer(d, &manager, &s, &triggered);
+}
