@@ -148,6 +148,7 @@ enum option_id {
     OPTION_SETTLE,
     OPTION_IGNORE,
     OPTION_DRY_RUN,
+    OPTION_CIB,
     OPTION_CONTINUE,
     OPTION_ABORT,
     OPTION_WITH_SECRETS,
@@ -415,6 +416,9 @@ int run_type_list(struct cli *cli);
 int run_type_show(struct cli *cli);
 int run_export(struct cli *cli);
 int run_import_pacemaker(struct cli *cli);
+/* Get the `adoption` (clients/import/import.h) of the CIB that --cib names. Returns NULL, and
+ * reports why, if there is none. */
+const struct value *import_read_adoption(struct cli *cli);
 int run_plan(struct cli *cli);
 int run_apply(struct cli *cli);
 int run_events(struct cli *cli);

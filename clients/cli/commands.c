@@ -91,6 +91,11 @@ static const char stop_notes[] =
     "`start` works on any node, and returns groups and primaries to their former nodes. Both\n"
     "wait, can be repeated after an interruption, and need full access and functional level 3.\n";
 
+static const char release_notes[] =
+    "`adopt` probes all nodes, takes each service over where it runs, and starts the others that\n"
+    "should run. `release` hands them to another manager, such as Pacemaker. Both can be repeated\n"
+    "after an interruption, and need all nodes, full access and functional level 5.\n";
+
 static const char restart_notes[] =
     "Offline resources stay offline, and dependent groups stop and come back. In a group set, and\n"
     "on a paused node, a resource with several dependencies may restart more than once.\n";
@@ -254,6 +259,10 @@ const struct command commands[] = {
      run_cluster_stop},
     {"cluster", "start", "start the groups that `cluster stop` stopped", WORD_NONE, REST_NONE,
      OPTIONS(OPTION_YES), NULL, stop_notes, run_cluster_start},
+    {"cluster", "release", "stop managing all services, and leave them running", WORD_NONE,
+     REST_NONE, OPTIONS(OPTION_YES, OPTION_DRY_RUN), NULL, release_notes, run_cluster_release},
+    {"cluster", "adopt", "take running services over, without a restart", WORD_NONE, REST_NONE,
+     OPTIONS(OPTION_CIB, OPTION_DRY_RUN), NULL, release_notes, run_cluster_adopt},
     {"cluster", "create", "make this machine the first node of a new cluster", WORD_NONE,
      REST_NEW_NAME,
      OPTIONS(OPTION_NAME, OPTION_ADDRESS, OPTION_DATA, OPTION_CONFIG, OPTION_NO_START, OPTION_OPEN,

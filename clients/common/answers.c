@@ -201,6 +201,13 @@ const struct value *cluster_mode(const struct value *answer, const char *name)
     return tree_find_named(&modes, name);
 }
 
+const struct value *cluster_management_mode(const struct value *answer)
+{
+    const struct value *released = cluster_mode(answer, "cluster-released");
+
+    return released != NULL ? released : cluster_mode(answer, "adoption-unfinished");
+}
+
 unsigned count_at_cluster_start(const struct value *group, const char *word)
 {
     struct value resources = tree_array_at(group, "resources");

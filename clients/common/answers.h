@@ -38,6 +38,8 @@ bool old_is_at_rest(struct arena *a, const struct value *group);
 
 /* Find the mode `name`, such as "cluster-stopped", among the `modes` of `answer`; or NULL. */
 const struct value *cluster_mode(const struct value *answer, const char *name);
+/* Find the mode of a release, or of an unfinished adoption; or NULL. */
+const struct value *cluster_management_mode(const struct value *answer);
 /* Count the resources of `group` whose `at_cluster_start` is `word`. */
 unsigned count_at_cluster_start(const struct value *group, const char *word);
 

@@ -1,7 +1,4 @@
-/* Writes the commands that adopt services on the nodes where they run.
- *
- * Holdfast probes only the node of a start, so a start elsewhere would run a service twice. Each
- * group is therefore pinned to its nodes until it is Online. */
+/* Describes the running services for `cluster adopt`, or reports why they cannot be handed over. */
 #include "base/format/shell_quote.h"
 #include "clients/import/private.h"
 
@@ -16,10 +13,15 @@ static const char *quoted(struct import *im, const char *word)
     return TEXT(im, "%s%s'", text, word);
 }
 
-static void add_command(struct import *im, const char *command)
+/* The result is valid until the next call is added. */
+static struct value *add_call(struct import *im, const char *method, const char *name)
 {
+    struct value call = tree_map_of(im->arena, "method", tree_text(method));
+
     import_spend(im, 1);
-    tree_append(im->arena, &im->result.hand_over, tree_text(command));
+    table_set(im, &call, "name", name);
+    tree_append(im->arena, &im->calls, call);
+    return (struct value *)&im->calls.items[im->calls.len - 1];
 }
 
 void hand_over_attribute(struct import *im, const struct setting *s, const struct cib_node *node,
@@ -33,45 +35,26 @@ void hand_over_attribute(struct import *im, const struct setting *s, const struc
 
     if (scored != NULL && scored->resource != NULL)
         scored->resource->has_score = true;
-    const char *setting_word = quoted(im, TEXT(im, "%s=%s", name, s->value));
-    const char *options_word =
-        TEXT(im, "%s%s", node != NULL ? TEXT(im, " --node %s", quoted(im, node->name)) : "",
-             is_temporary ? " --temporary" : "");
-    const char *command =
-        name[0] == '-' ? TEXT(im, "holdfast attribute set%s -- %s", options_word, setting_word)
-                       : TEXT(im, "holdfast attribute set %s%s", setting_word, options_word);
+    struct value *call = add_call(im, "attribute.set", name);
 
-    add_command(im, command);
+    table_set(im, call, "value", s->value);
+    table_set(im, call, "lifetime", is_temporary ? "reboot" : "forever");
+    if (node != NULL)
+        table_set(im, call, "node", node->name);
     if (!is_temporary) /* The attribute may mark stale data. */
-        report_task(im, TEXT(im, "before any start, even without a hand-over: %s", command));
-    report(im, s->xml, FATE_CARRIED, "an agent's state, which a command of the hand-over sets");
+        report_task(
+            im, TEXT(im, "before any start, even without a hand-over: holdfast attribute set %s%s",
+                     quoted(im, TEXT(im, "%s=%s", name, s->value)),
+                     node != NULL ? TEXT(im, " --node %s", quoted(im, node->name)) : ""));
+    report(im, s->xml, FATE_CARRIED, "an agent's state, which the hand-over sets");
 }
 
-/* `nodes` 0 allows all. A set that runs wherever it may needs no pin. */
-static void set_owners(struct import *im, const struct new_group *g, uint64_t nodes)
+void hand_over_refuse(struct import *im, const char *name, const char *why)
 {
-    const struct service *first = g->services.items[0];
-    const char *text = TEXT(im, "holdfast resource owners %s set", shell_operand(first->name).text);
-
-    EACH(cib_node, node, im->nodes)
-        if ((nodes & node->bit) != 0)
-            text = TEXT(im, "%s %s", text, quoted(im, node->name));
-    if (g->copies != ON_ALL_NODES && g->copies < __builtin_popcountll(g->allowed))
-        add_command(im, text);
-}
-
-static void move_to_its_node(struct import *im, const struct new_group *g)
-{
-    EACH(link, l, g->dependencies)
-        if (l->is_same_node && l->provider->group->copies == 0)
-            return; /* The group follows that provider. */
-    EACH(cib_node, node, im->nodes)
-        if (g->copies == 0 && g->running == node->bit)
-            add_command(im,
-                        TEXT(im, "holdfast group move %s",
-                             shell_operand_with(
-                                 g->name, TEXT(im, "--to %s --wait", quoted(im, node->name)), NULL)
-                                 .text));
+    im->is_unsettled = true;
+    report_task(im,
+                TEXT(im, "no hand-over, because of %s: %s. Fix that in Pacemaker, and import again",
+                     name, why));
 }
 
 /* Get why the group cannot be adopted as it runs, or NULL. */
@@ -102,14 +85,14 @@ static const char *adoption_obstacle(const struct import *im, const struct new_g
     return NULL;
 }
 
-/* Append the adoptable groups to `order`, each after its providers. */
-static void sort_group(struct import *im, struct new_group *g, struct list *order)
+/* Check that the group can be adopted, after its providers. */
+static void check_group(struct import *im, struct new_group *g)
 {
     if (g->visit == im->visit)
         return;
     g->visit = im->visit;
     EACH(link, l, g->dependencies)
-        sort_group(im, l->provider->group, order);
+        check_group(im, l->provider->group);
     EACH(service, s, g->services)
         g->running |= s->running;
     const char *obstacle = adoption_obstacle(im, g);
@@ -117,44 +100,11 @@ static void sort_group(struct import *im, struct new_group *g, struct list *orde
     EACH(link, l, g->dependencies)
         if (g->running != 0 && link_is_mandatory(l) && !l->provider->group->runs_whole)
             obstacle = "a group that it needs is not handed over whole";
-    if (obstacle != NULL) {
-        im->is_unsettled = true;
-        report_task(
-            im, TEXT(im, "no hand-over, because of %s: %s. Fix that in Pacemaker, and import again",
-                     g->name, obstacle));
-    } else if (g->running != 0) {
-        list_add(im, order, g);
-    }
+    if (obstacle != NULL)
+        hand_over_refuse(im, g->name, obstacle);
     g->runs_whole = true;
     EACH(service, s, g->services)
         g->runs_whole &= s->running != 0;
-}
-
-/* A copy stays promoted only if its promotion is wanted on that node before the copy starts. */
-static void queue_promotions(struct import *im, const struct new_group *g)
-{
-    if (g->runs_whole && group_has_promotion(g))
-        add_command(im, TEXT(im, "holdfast group online %s", shell_operand(g->name).text));
-    EACH(service, s, g->services)
-        if (!g->runs_whole && s->running != 0 && s->copy != NULL)
-            add_command(im, TEXT(im, "holdfast resource online %s", shell_operand(s->name).text));
-}
-
-static void await(struct import *im, const char *noun, const char *name, bool is_queued)
-{
-    add_command(im,
-                TEXT(im, is_queued ? "holdfast wait %s %s" : "holdfast %s online %s", noun,
-                     shell_operand_with(name, is_queued ? "--timeout 300" : "--wait", NULL).text));
-}
-
-static void bring_online(struct import *im, const struct new_group *g)
-{
-    if (g->runs_whole)
-        await(im, "group", g->name, group_has_promotion(g));
-    for (int is_queued = 1; !g->runs_whole && is_queued >= 0; is_queued--)
-        EACH(service, s, g->services)
-            if (s->running != 0 && (s->copy != NULL) == is_queued)
-                await(im, "resource", s->name, is_queued);
 }
 
 /* Pacemaker also promotes by a location alone. Running copies without a score show such an agent.
@@ -175,41 +125,54 @@ static void extend_budget(struct import *im, const struct service *s)
 {
     const char *set =
         TEXT(im, "holdfast resource set %s TerminateBudget", shell_operand(s->name).text);
-    const char *budget = duration_text(im, s->stop_ms < BUDGET_MS_MAX ? s->stop_ms : BUDGET_MS_MAX);
+    uint32_t budget_ms = s->stop_ms < BUDGET_MS_MAX ? s->stop_ms : BUDGET_MS_MAX;
 
-    add_command(im, TEXT(im, "%s=%s", set, budget));
+    table_put(im, add_call(im, "resource.set", s->name), "properties",
+              tree_map_of(im->arena, "TerminateBudget", tree_uint(budget_ms)));
     report_task(im, TEXT(im,
                          "adopted copies of %s can be neither killed nor fenced, so a failover "
                          "waits up to %s. Restart each copy, and then run `%s=default`",
-                         s->copy->name, budget, set));
+                         s->copy->name, duration_text(im, budget_ms), set));
+}
+
+static void describe_services(struct import *im)
+{
+    struct value running = TREE_MAP, wanted = TREE_MAP;
+
+    EACH(new_group, g, im->groups)
+        EACH(service, s, g->services) {
+            struct value nodes = TREE_ARRAY;
+
+            EACH(cib_node, node, im->nodes)
+                if ((s->running & node->bit) != 0)
+                    texts_add(im, &nodes, node->name);
+            tree_put(im->arena, &running, s->name, nodes);
+            if (!s->is_stopped)
+                tree_put(im->arena, &wanted, s->name, tree_bool(true));
+        }
+    im->result.adoption = tree_map_of(im->arena, "running", running);
+    table_put(im, &im->result.adoption, "wanted", wanted);
+    table_put(im, &im->result.adoption, "calls", im->calls);
 }
 
 void hand_over_write(struct import *im)
 {
-    struct list order = {0};
-
     check_scores(im);
     im->visit++;
     EACH(new_group, g, im->groups)
-        sort_group(im, g, &order);
-    if (im->is_unsettled) { /* A part would do harm: copies without their promotion are demoted. */
-        im->result.hand_over = TREE_ARRAY;
+        check_group(im, g);
+    if (xml_child(im->status, "node_state") == NULL) {
+        report_task(im, "no hand-over, because the CIB has no status, which says where the "
+                        "services run. Save it with `cibadmin --query` while Pacemaker runs");
         return;
     }
+    if (im->is_unsettled) /* A part would do harm: copies without their promotion are demoted. */
+        return;
     EACH(cib_node, node, im->nodes)
         if (node->is_standby)
-            add_command(im, TEXT(im, "holdfast node pause %s", shell_operand(node->name).text));
+            add_call(im, "node.pause", node->name);
     EACH(service, s, im->services)
         if (s->copy != NULL && !s->is_left_out && (s->copy->running & ~im->fenced_nodes) != 0)
             extend_budget(im, s);
-    EACH(new_group, g, order) {
-        move_to_its_node(im, g);
-        set_owners(im, g, g->running);
-    }
-    EACH(new_group, g, order)
-        queue_promotions(im, g);
-    EACH(new_group, g, order)
-        bring_online(im, g);
-    EACH(new_group, g, order)
-        set_owners(im, g, g->allowed != im->all_nodes ? g->allowed : 0);
+    describe_services(im);
 }

@@ -19,7 +19,10 @@ struct imported {
     struct value report;
     unsigned counts[FATE_TO_DO + 1];
     struct value stopped;   /* Names of the resources that Pacemaker is told not to run. */
-    struct value hand_over; /* Shell commands that adopt what the CIB's status shows running. */
+    /* For `cluster adopt`; nil: the report says why there is no hand-over. `running` has the nodes
+     * of each resource, `wanted` true for those that should run, and `calls` the steps of
+     * whatif.run that carry Pacemaker's other state over. */
+    struct value adoption;
 };
 
 struct import_error {

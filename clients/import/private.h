@@ -153,6 +153,7 @@ struct import {
     struct default_use *default_uses;
     struct value cluster, fences; /* Tables. */
     struct value tasks;
+    struct value calls;                                   /* Of the hand-over. */
     struct value group_names, service_names, class_names; /* For name_claim(). */
     struct value quantities;                              /* The names in utilizations. */
     bool is_unsettled;   /* The status shows a group that cannot be handed over. */
@@ -377,6 +378,7 @@ void definition_write(struct import *im);
 void hand_over_attribute(struct import *im, const struct setting *s, const struct cib_node *node,
                          bool is_temporary);
 void status_read(struct import *im);
+void hand_over_refuse(struct import *im, const char *name, const char *why);
 void hand_over_write(struct import *im);
 
 #endif

@@ -70,6 +70,19 @@ static const char *choose_unit(struct import *im, struct service *s)
     return NULL;
 }
 
+/* systemd knows an init script without a PID file only as active, so only its stop can end it. */
+static void give_script_a_budget(struct import *im, struct service *s)
+{
+    enum { PACEMAKER_STOP_MS = 20000 };
+    uint32_t stop_ms = PACEMAKER_STOP_MS;
+
+    if (!word_is(s->primitive->class, "lsb service"))
+        return;
+    interval_parse(tree_text_at(&s->table, "StopTimeout"), &stop_ms);
+    table_set(im, &s->table, "TerminateBudget",
+              duration_text(im, stop_ms < BUDGET_MS_MAX ? stop_ms : BUDGET_MS_MAX));
+}
+
 static const char *check_copies(struct import *im, struct service *s, const struct list *parameters)
 {
     struct property *items = arena_alloc(im->arena, parameters->count * sizeof *items);
@@ -211,6 +224,7 @@ void service_translate(struct import *im, struct service *s, struct service *pro
         shorten_demote_budget(im, s, promotion);
     }
     operations_translate(im, s, promotion);
+    give_script_a_budget(im, s);
     translate_meta(im, s);
     if (promotion != NULL)
         translate_meta(im, promotion);

@@ -43,12 +43,26 @@ static struct xml *primitive_named(struct import *im, const char *name)
     return e != NULL && e->resource != NULL && e->resource->services.count > 0 ? e : NULL;
 }
 
+/* Return whether no resource of the definition stands for `history`, whose primitive is `e`. A
+ * fence device needs none: it runs nothing. */
+static bool is_left_behind(struct import *im, struct xml *history, const struct xml *e)
+{
+    if (e != NULL)
+        return ((const struct service *)e->resource->services.items[0])->is_left_out;
+    const struct xml *other = element_find(
+        im, "primitive", arena_strndup(im->arena, history->id, strcspn(history->id, ":")));
+
+    return !word_is(other != NULL && other->resource != NULL ? other->resource->class
+                                                             : xml_value(history, "class", ""),
+                    "stonith");
+}
+
 static void read_history(struct import *im, struct xml *history, const struct cib_node *node)
 {
     struct xml *e = primitive_named(im, history->id);
     struct xml *last = last_operation(history);
 
-    if (e == NULL || last == NULL)
+    if (last == NULL)
         return;
     const char *action = xml_value(last, "operation", ""), *code = xml_value(last, "rc-code", "");
     bool is_monitor = word_is(action, "monitor");
@@ -56,12 +70,18 @@ static void read_history(struct import *im, struct xml *history, const struct ci
     bool is_known = call_id(last) != LONG_MAX && !word_is(action, "migrate_to") &&
                     word_is(code, is_monitor ? "0 5 7 8 190 191" : "0");
 
-    if (!is_known && call_id(last) != LONG_MAX && !word_is(code, "0"))
+    if (e != NULL && !is_known && call_id(last) != LONG_MAX && !word_is(code, "0"))
         report_task(im, TEXT(im,
                              "the %s of %s failed on %s. Make sure that it is stopped there before "
                              "Holdfast starts it on another node",
                              action, e->id, node->name));
     if (is_known && (word_is(action, "stop") || word_is(code, "5 7")))
+        return;
+    if (is_left_behind(im, history, e))
+        hand_over_refuse(
+            im, history->id,
+            TEXT(im, "it is left out, but still runs on %s, and must be stopped", node->name));
+    if (e == NULL)
         return;
     EACH(service, s, e->resource->services)
         *(is_known ? &s->running : &s->failed) |= node->bit;

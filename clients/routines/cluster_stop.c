@@ -330,7 +330,7 @@ static void verify(struct schedule *s)
     }
 }
 
-struct routine_result cluster_stop_run(struct schedule *s)
+bool cluster_stop_take_offline(struct schedule *s, const char *done)
 {
     struct routine *r = &s->routine;
 
@@ -338,12 +338,19 @@ struct routine_result cluster_stop_run(struct schedule *s)
     if (r->halt.reason == NULL)
         write_record(s);
     if (r->halt.reason != NULL)
-        return (struct routine_result){.document = TREE_NIL, .standing = "Nothing was stopped"};
-    schedule_run(s, begin_stop, "stopped");
+        return false;
+    schedule_run(s, begin_stop, done);
     if (r->halt.reason == NULL)
         verify(s);
     if (stop_record_write(r, s->run, &TREE_MAP) == 0 && s->entries.len > 0)
         stop_record_write(r, 0, &s->entries);
+    return true;
+}
+
+struct routine_result cluster_stop_run(struct schedule *s)
+{
+    if (!cluster_stop_take_offline(s, "stopped"))
+        return (struct routine_result){.document = TREE_NIL, .standing = "Nothing was stopped"};
     return schedule_end(
         s, "stop",
         "all groups are offline, and stay so until `holdfast cluster start`; the nodes can be "

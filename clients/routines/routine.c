@@ -220,7 +220,7 @@ bool group_runs_as_before(const struct value *group, const struct value *before)
     return strcmp(state, "Online") == 0 || value_is_str(value_get(before, "state"), state);
 }
 
-static bool any_operation_runs(struct routine *r, struct arena *a)
+bool routine_sees_operation(struct routine *r, struct arena *a)
 {
     struct call call;
 
@@ -258,7 +258,7 @@ void routine_await_groups(struct routine *r, const struct value *before, bool sa
             bool starts = value_is_str(value_get(group, "state"), "Pending") &&
                           !value_is_true(group, "may_still_run");
 
-            idle_ms += starts || any_operation_runs(r, &a) ? 0 : ROUTINE_POLL_MS;
+            idle_ms += starts || routine_sees_operation(r, &a) ? 0 : ROUTINE_POLL_MS;
             passed = 0;
             routine_pause(r, ROUTINE_POLL_MS);
         } else {

@@ -111,6 +111,8 @@ bool action_await(struct routine *r, struct action *action);
 /* Show the notice with which `resource` explains a wait, if it is new. */
 void action_show_notice(struct routine *r, struct action *action, const struct value *resource);
 
+/* Return whether an operation runs anywhere in the cluster. The answer is read into `a`. */
+bool routine_sees_operation(struct routine *r, struct arena *a);
 /* Return whether `state` is Online or PartialOnline. */
 bool state_is_running(const char *state);
 /* Return whether `group` runs as fully as it did in `before`. Both are answers about one group. */

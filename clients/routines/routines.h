@@ -16,6 +16,9 @@ void cluster_stop_announce(struct schedule *s);
  */
 const char *cluster_stop_find_lock(struct arena *a, const struct value *status);
 struct routine_result cluster_stop_run(struct schedule *s);
+/* The part of that which a release shares. `done` is as for schedule_run(). Returns false if the
+ * routine was halted before its first offline. */
+bool cluster_stop_take_offline(struct schedule *s, const char *done);
 
 /* boot_wait.h has the wait that comes before the plan of a start. */
 bool cluster_start_plan(struct schedule *s);

@@ -58,6 +58,12 @@ bool schedule_read(struct schedule *s)
 
     if (!read_object(&s->routine, "cluster.status", NULL, &s->status))
         return false;
+    const struct value *mode = cluster_management_mode(s->status);
+    if (mode != NULL && !s->hands_over) {
+        s->routine.program->refuse(&s->routine, NULL, ERROR_INVALID_STATE,
+                                   tree_text_at(mode, "text"), tree_text_at(mode, "advice"));
+        return false;
+    }
     struct value list = tree_array_at(s->status, "groups");
     s->groups = arena_alloc(a, (list.len + 1) * sizeof *s->groups);
     s->group_count = list.len;

@@ -27,6 +27,7 @@ struct scheduled_call {
 
 struct schedule {
     struct routine routine;
+    bool hands_over;            /* For a release or an adoption, which their modes do not refuse. */
     uint64_t run;               /* Of stop_record_claim(). */
     const struct value *status; /* cluster.status */
     struct value record;        /* Of stop_record_read(). */

@@ -9,6 +9,7 @@
 #include "groupmgr/alternatives.h"
 #include "groupmgr/cluster_stop.h"
 #include "groupmgr/group_dependencies.h"
+#include "groupmgr/management.h"
 #include "node/commands/build.h"
 #include "node/explain/settings_warnings.h"
 #include "node/membership/absent_founder.h"
@@ -373,6 +374,26 @@ uint32_t build_cluster_maintenance(struct building *b)
     return 0;
 }
 
+uint32_t build_management(struct building *b)
+{
+    static const char *const modes[] = {[MANAGEMENT_MANAGED] = "managed",
+                                        [MANAGEMENT_RELEASED] = "released",
+                                        [MANAGEMENT_ADOPTING] = "adopting"};
+
+    if (cluster_level(replica_cluster(b->api->config.replica)) < MANAGEMENT_LEVEL) {
+        snprintf(b->fault, sizeof b->fault,
+                 "this needs functional level 5: run `holdfast cluster update-level`");
+        return ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
+    }
+    for (uint32_t i = 0; i < MANAGEMENT_COUNT; i++)
+        if (value_is_str(value_get(b->params, "mode"), modes[i]))
+            b->cmd.maintenance.on = MAINTENANCE_FOR_MANAGEMENT + i;
+    if (b->cmd.maintenance.on != 0)
+        return 0;
+    snprintf(b->fault, sizeof b->fault, "`mode` must be managed, released or adopting");
+    return ERROR_INVALID_PARAMETER;
+}
+
 uint32_t build_pause(struct building *b)
 {
     uint32_t code = take_flags(b, &b->cmd.pause.flags);
@@ -490,6 +511,7 @@ static void warn_of_cluster_stop(struct building *b)
 
     if ((b->cmd.kind == COMMAND_GROUP_ONLINE || b->cmd.kind == COMMAND_RESOURCE_ONLINE) &&
         (b->cmd.operate.flags & ONLINE_AFTER_CLUSTER_STOP) == 0 && !b->rehearses &&
+        cluster_management(replica_cluster(b->api->config.replica)) == MANAGEMENT_MANAGED &&
         cluster_is_stopped(replica_cluster(b->api->config.replica), &stop))
         build_warn(b, "this starts a service although the cluster is stopped; `holdfast cluster "
                       "start` ends the stop");

@@ -2,6 +2,7 @@
  * executor this is level-triggered: the monitor remembers the last notification of each copy. */
 #include <string.h>
 
+#include "groupmgr/management.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/sets.h"
 #include "node/executor/executor_private.h"
@@ -86,7 +87,8 @@ void executor_notify(struct executor *x, struct local *l, const struct resource 
     /* The cluster hears of a failure first, so that it takes the step again without this copy. */
     if (l->state == MONITOR_TERMINATING && l->obstacle == NULL)
         return;
-    if (!l->listens || l->notified == step.number) {
+    /* A release changes no role, so the agents must not prepare for a demote or a stop. */
+    if (!l->listens || l->notified == step.number || cluster_is_released(executor_state(x))) {
         executor_report_code(x, l, REPORT_NOTIFIED, step.number, copy->operation);
     } else if (l->notifying != step.number) {
         l->notifying = step.number;
@@ -141,7 +143,7 @@ bool executor_awaits_copy(const struct executor *x, uint64_t id)
 {
     const struct local *copy = copy_of(x, cluster_resource(executor_state(x), id));
 
-    if (copy == NULL)
+    if (copy == NULL || cluster_is_released(executor_state(x)))
         return false;
     /* The monitor has not run this promotion, so it could not wait for a role that was kept. */
     if (copy->promoted) {

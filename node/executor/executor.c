@@ -22,6 +22,7 @@
 #include "groupmgr/disk_fencing.h"
 #include "groupmgr/group_dependencies.h"
 #include "groupmgr/locks.h"
+#include "groupmgr/management.h"
 #include "groupmgr/next_stop.h"
 #include "groupmgr/promotion.h"
 #include "node/executor/executor_private.h"
@@ -620,6 +621,9 @@ static void while_online_pending(struct executor *x, struct local *l, const stru
         if (monitor_lack(x, r) != NULL)
             report(x, l, REPORT_CANNOT_ONLINE_HERE, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
                    monitor_lack(x, r), r->operation);
+        else if (cluster_is_released(executor_state(x))) /* As when an offline is undone. */
+            report(x, l, REPORT_CANNOT_ONLINE_ANYWHERE, ERROR_INVALID_STATE,
+                   "nothing starts while the services are released", r->operation);
         else if (l->ordered != r->operation || !l->ordered_online)
             order_or_hold(x, l, r);
         return;
@@ -1146,6 +1150,18 @@ uint64_t executor_last_end_ms(const struct executor *x)
 bool executor_has_monitor(const struct executor *x)
 {
     return x->monitor != NULL;
+}
+
+bool executor_can_release(const struct executor *x)
+{
+    return x->monitor != NULL && monitor_heeds_locks(x->monitor);
+}
+
+bool executor_runs_promoted(const struct executor *x, const struct resource *copy)
+{
+    const struct local *l = copy != NULL ? executor_local(x, copy->id) : NULL;
+
+    return l != NULL && l->promoted;
 }
 
 long executor_pid(const struct executor *x, uint64_t resource)

@@ -115,6 +115,10 @@ void executor_set_notice(struct executor *x, uint64_t resource, const char *text
 
 /* Return whether the monitor has reported what runs here. */
 bool executor_has_monitor(const struct executor *x);
+/* Return whether the monitor can release a service. COMPAT(level 4): an older one would stop it. */
+bool executor_can_release(const struct executor *x);
+/* Return whether the monitor has `copy`, which may be NULL, as promoted. */
+bool executor_runs_promoted(const struct executor *x, const struct resource *copy);
 /* Process id of a resource's main process here; 0 if there is none. */
 long executor_pid(const struct executor *x, uint64_t resource);
 

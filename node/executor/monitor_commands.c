@@ -5,6 +5,7 @@
 #include "base/proplist.h"
 #include "groupmgr/disk_fencing.h"
 #include "groupmgr/group_dependencies.h"
+#include "groupmgr/management.h"
 #include "groupmgr/next_stop.h"
 #include "groupmgr/state_paths.h"
 #include "net/address.h"
@@ -164,6 +165,7 @@ static void order_stop(struct executor *x, struct local *l, const struct resourc
     stop.id = r->id;
     stop.pending_timeout_ms = r->pending_timeout_ms;
     stop.properties = &properties;
+    stop.releases = cluster_is_released(executor_state(x));
     l->ordered = stop.next;
     monitor_offline(x->monitor, &stop);
     bytes_release(&properties);

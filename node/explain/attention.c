@@ -27,6 +27,8 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     KIND(GROUP_LATE, "group-late", CRITICAL, GROUP),
     KIND(COMMITS_WAIT, "commits-wait", CRITICAL, GROUP),
     KIND(CLUSTER_STOPPED, "cluster-stopped", WARNING, CLUSTER),
+    KIND(CLUSTER_RELEASED, "cluster-released", WARNING, CLUSTER),
+    KIND(ADOPTION_UNFINISHED, "adoption-unfinished", WARNING, CLUSTER),
     KIND(ROLL_STOPPED, "roll-stopped", WARNING, CLUSTER),
     KIND(GROUP_FAILING, "group-failing", WARNING, GROUP),
     KIND(GROUP_SLOW, "group-slow", WARNING, GROUP),

@@ -1,6 +1,7 @@
 /* Attention items for the cluster as a whole: its quorum, its votes, its settings. */
 #include "base/format/scan.h"
 #include "base/format/shell_quote.h"
+#include "groupmgr/management.h"
 #include "groupmgr/promotion.h"
 #include "node/explain/attention_private.h"
 #include "node/membership/disk_witness.h"
@@ -180,7 +181,8 @@ static void find_maintenance(const struct finder *f)
 {
     const struct maintenance *m = cluster_maintenance(f->facts->cluster);
 
-    if (!cluster_in_maintenance(f->facts->cluster))
+    if (!cluster_in_maintenance(f->facts->cluster) ||
+        cluster_management(f->facts->cluster) != MANAGEMENT_MANAGED)
         return;
     struct attention_item *item = attention_add(f, ATTENTION_CLUSTER_MAINTENANCE, NULL);
     item->since_ms = m->since_ms;
@@ -203,9 +205,12 @@ static void find_maintenance(const struct finder *f)
 
 static void find_modes(const struct finder *f)
 {
-    static const enum attention_kind kinds[] = {[MODE_CLUSTER_STOPPED] = ATTENTION_CLUSTER_STOPPED,
-                                                [MODE_ROLL_STOPPED] = ATTENTION_ROLL_STOPPED,
-                                                [MODE_ROLL_RUNNING] = ATTENTION_ROLL_RUNNING};
+    static const enum attention_kind kinds[] = {
+        [MODE_CLUSTER_STOPPED] = ATTENTION_CLUSTER_STOPPED,
+        [MODE_ROLL_STOPPED] = ATTENTION_ROLL_STOPPED,
+        [MODE_ROLL_RUNNING] = ATTENTION_ROLL_RUNNING,
+        [MODE_CLUSTER_RELEASED] = ATTENTION_CLUSTER_RELEASED,
+        [MODE_ADOPTION_UNFINISHED] = ATTENTION_ADOPTION_UNFINISHED};
     struct mode modes[MODES_MAX];
     /* Without a quorum no roll can report, so its silence proves nothing. */
     uint64_t now_ms = f->facts->quorum ? f->facts->now_ms : f->facts->as_of_ms;

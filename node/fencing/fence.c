@@ -12,6 +12,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
+#include "groupmgr/management.h"
 #include "net/loop_timer.h"
 #include "net/msgpack.h"
 #include "net/rpc/rpc.h"
@@ -336,6 +337,8 @@ static void look_at(struct fence *f, const struct node *n)
         attempt_or_give_up(j, n);
     else if (n->fencing.state == FENCING_CONFIRMED && n->fencing.power_on && n->id != f->self)
         work(j, n, FENCE_DEVICES_ON, 0);
+    else if (cluster_is_released(replica_cluster(f->replica)))
+        return;
     else if (n->id != f->self && is_silent(f, n) && n->life.direct && n->suspicion == 0)
         pulse_suspect(f->pulse, n);
     else if (n->id != f->self && is_silent(f, n))

@@ -353,7 +353,9 @@ static void on_tick(uv_timer_t *timer)
     housekeeping_schedule(timer, on_tick, TICK_MS);
     if (self == NULL || cluster_level(c) < EARLY_RETRY_LEVEL)
         return;
-    if (self->state != NODE_DOWN && !self->witness && !self->leaving)
+    /* An old snapshot may be from before a release, and would bring the drop-ins back. */
+    if (self->state != NODE_DOWN && !self->witness && !self->leaving &&
+        replica_is_live(s->config.replica))
         go_on(s, c);
     hash_files(s);
     standby_compare_clock(s);

@@ -11,6 +11,7 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "groupmgr/claim.h"
+#include "groupmgr/management.h"
 #include "groupmgr/sets.h"
 #include "net/msgpack.h"
 #include "node/config/config.h"
@@ -30,6 +31,7 @@
 #include "resources/schema/types.h"
 
 enum { PROVIDERS_SEEN_MAX = 200, SECRET_FILES_MAX = 64, OUTPUT_BYTES_MAX = 2048 };
+enum { PROBE_MS_MAX = 120000 }; /* A probe may run an agent's monitor and validate-all. */
 
 struct standby_check {
     struct subprocess *errand;
@@ -190,20 +192,25 @@ static void write_question(const struct cluster *c, const struct resource *r,
                            enum standby_depth depth, uint32_t self, struct sink *s)
 {
     const struct disk_order disk = disk_next_order(c, r);
+    bool is_thorough = depth == STANDBY_THOROUGH || depth == STANDBY_PROBE;
     struct arena a = {0};
 
-    sink_map(s, depth == STANDBY_THOROUGH ? 11 + THOROUGH_PAIRS : 11);
+    sink_map(s, is_thorough ? 14 + THOROUGH_PAIRS : 14);
+    sink_kv_bool(s, "probe", depth == STANDBY_PROBE);
+    sink_kv_bool(s, "released", cluster_is_released(c));
+    sink_kv_uint(s, "budget_ms", r->terminate_budget_ms);
     sink_kv_str(s, "type", r->type);
     sink_kv_str(s, "group", r->group->name);
     sink_kv_str(s, "resource", r->name);
     sink_kv_uint(s, "id", r->id);
     sink_kv_bool(s, "has_maker", depth != STANDBY_WITHOUT_MAKERS && standby_has_maker(r));
-    sink_kv_bool(s, "guards", depth == STANDBY_REGULAR && standby_guards(r, self));
+    sink_kv_bool(s, "guards",
+                 depth == STANDBY_REGULAR && standby_guards(r, self) && !cluster_is_released(c));
     disk_order_write(&disk, s);
     write_mounts(r, s);
     write_disks(r, s);
-    write_properties(c, r, depth == STANDBY_THOROUGH && strncmp(r->type, "ocf:", 4) == 0, &a, s);
-    if (depth == STANDBY_THOROUGH)
+    write_properties(c, r, is_thorough && strncmp(r->type, "ocf:", 4) == 0, &a, s);
+    if (is_thorough)
         write_thorough(r, self, &a, s);
     arena_release(&a);
 }
@@ -326,12 +333,13 @@ struct standby_check *standby_check_ask(const struct standby_config *config,
     struct msgpack_sink m;
     const char *driver = t != NULL && t->driver != NULL ? driver_program(t->driver, &a) : NULL;
     char *program = arena_printf(&a, "%s", driver != NULL ? driver : config->file->monitor);
-    const struct subprocess_plan plan = {.args = (char *[]){program, (char[]){"could-start"}, NULL},
-                                         .input = &k->question,
-                                         .timeout_ms = DRIVER_PATIENCE_MS,
-                                         .printed = on_printed,
-                                         .done = on_done,
-                                         .data = k};
+    const struct subprocess_plan plan = {
+        .args = (char *[]){program, (char[]){"could-start"}, NULL},
+        .input = &k->question,
+        .timeout_ms = value_is_true(question, "probe") ? PROBE_MS_MAX : DRIVER_PATIENCE_MS,
+        .printed = on_printed,
+        .done = on_done,
+        .data = k};
 
     k->done = done;
     k->data = data;

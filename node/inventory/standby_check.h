@@ -26,6 +26,7 @@ enum standby_depth {
      * full access. */
     STANDBY_THOROUGH,
     STANDBY_WITHOUT_MAKERS, /* A regular check that excuses nothing for standby_has_maker(). */
+    STANDBY_PROBE, /* A thorough question for the driver's probe(), not for could_start(). */
 };
 /* Start a check of `r`. `done` is called once, later. */
 struct standby_check *standby_check_start(const struct standby_config *config,

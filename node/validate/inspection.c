@@ -23,6 +23,7 @@ void inspection_drop(struct inspection *in)
     findings_release(&in->findings);
     lacks_release(&in->guards);
     lacks_release(&in->hashes);
+    lacks_release(&in->probes);
     free(in);
 }
 
@@ -33,7 +34,13 @@ static void on_closed(uv_handle_t *timer)
 
 static void write_answer(struct inspection *in, struct sink *s)
 {
-    sink_map(s, 10);
+    sink_map(s, 11);
+    sink_kv_array(s, "probes", in->probes.count);
+    for (unsigned i = 0; i < in->probes.count; i++) {
+        sink_map(s, 2);
+        sink_kv_uint(s, "resource", in->probes.items[i].resource);
+        sink_kv_str(s, "text", in->probes.items[i].text);
+    }
     same_files_write(&in->hashes, in->config->self, s);
     findings_write(&in->findings, s);
     sink_kv_str(s, "settings", in->agreement.settings);
@@ -131,6 +138,8 @@ void inspection_start(struct validator *v, const struct value *params, inspectio
                             .data = data};
     if (value_is_true(params, "fencing")) {
         in->checks[0] = &check_fencing;
+    } else if (value_is_true(params, "probe")) {
+        in->checks[0] = &check_services;
     } else {
         in->checks[0] = &check_machine;
         /* A disk witness uses the network of the node that runs it. */

@@ -37,7 +37,7 @@ struct inspection {
     /* The results. */
     struct findings findings;
     struct arena *a; /* That of `findings`. */
-    struct lacks guards, hashes;
+    struct lacks guards, hashes, probes;
     struct agreement agreement;
     int64_t sync_ms; /* -1: not measured. */
     unsigned paths, resources, fence_devices;
@@ -62,6 +62,7 @@ struct check {
 };
 extern const struct check check_machine, check_boot, check_paths, check_resources, check_fencing,
     check_selinux;
+extern const struct check check_services;
 
 void inspection_drop(struct inspection *in);
 

@@ -39,6 +39,7 @@ struct round {
     const struct method *method;
     struct rpc_request *rpc;
     uv_timer_t timer;
+    bool probes; /* The call is cluster.probe. */
     uint64_t index;
     uint64_t until_ms;  /* When the inspections end. */
     unsigned margin_ms; /* For their answers to arrive, and again for the client's. */
@@ -76,6 +77,7 @@ static void read_inspection(struct validation *all, struct node_result *n,
                             const struct value *answer)
 {
     const struct value *guards = value_get_array(answer, "guards");
+    const struct value *probes = value_get_array(answer, "probes");
     const char *text;
 
     findings_read(&all->findings, answer);
@@ -85,6 +87,9 @@ static void read_inspection(struct validation *all, struct node_result *n,
     n->paths += value_number(answer, "paths");
     n->resources += value_number(answer, "resources");
     n->fence_devices += value_number(answer, "fence_devices");
+    for (uint32_t i = 0; probes != NULL && i < probes->len; i++)
+        if (value_get_str(&probes->items[i], "text", SIZE_MAX, &text))
+            lacks_add(&all->probes, n->id, value_number(&probes->items[i], "resource"), text);
     for (uint32_t i = 0; guards != NULL && i < guards->len; i++) {
         const struct guard_prediction guard = standby_read_prediction(&guards->items[i], &text);
 
@@ -132,7 +137,9 @@ static void ask_for_inspection(struct question *q, struct rpc_conn *conn, unsign
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &encoded);
-    sink_map(&m.sink, 3);
+    sink_map(&m.sink, q->round->probes ? 4 : 3);
+    if (q->round->probes) /* COMPAT(level 4): an older node would refuse the parameter. */
+        sink_kv_bool(&m.sink, "probe", true);
     sink_kv_uint(&m.sink, "index", q->round->index);
     sink_kv_uint(&m.sink, "limit_ms", limit_ms);
     sink_kv_bool(&m.sink, "fencing", q->topic == TOPIC_FENCING);
@@ -197,6 +204,7 @@ static void on_closed(uv_handle_t *timer)
     findings_release(&r->all.findings);
     lacks_release(&r->all.guards);
     lacks_release(&r->all.hashes);
+    lacks_release(&r->all.probes);
     free(r);
 }
 
@@ -211,7 +219,10 @@ static void finish(struct round *r)
         const struct view v = api_view(r->api, replica_cluster(r->api->config.replica));
 
         msgpack_sink_init(&m, &result);
-        verdict_write(&r->all, &v, &m.sink);
+        if (r->probes)
+            verdict_write_probes(&r->all, &v, &m.sink);
+        else
+            verdict_write(&r->all, &v, &m.sink);
         rpc_reply(r->rpc, &result);
         bytes_release(&result);
     }
@@ -268,7 +279,7 @@ static void add_node(struct round *r, const struct cluster *c, const struct node
     for (enum topic topic = TOPIC_CLOCK; topic < TOPICS; topic++)
         questions[topic] =
             (struct question){.round = r, .node = result, .topic = topic, .stage = DUE};
-    if (!tests_fencing(r->api, c, n))
+    if (r->probes || !tests_fencing(r->api, c, n))
         questions[TOPIC_FENCING].stage = CLOSED;
     if (is_own)
         questions[TOPIC_CLOCK].stage = CLOSED;
@@ -291,7 +302,8 @@ static void on_caught_up(uint32_t code, void *data)
                      "The latest changes may not have been checked: %s.", error_text(code));
     r->index = cluster_index(c);
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
-        add_node(r, c, n);
+        if (!r->probes || !n->witness)
+            add_node(r, c, n);
     uv_timer_start(&r->timer, on_timer, 0, VALIDATE_STEP_MS);
 }
 
@@ -308,6 +320,7 @@ void validate_cluster(const struct request *r)
     r->api->validator->rounds++;
     made->api = r->api;
     made->method = r->method;
+    made->probes = strcmp(r->method->name, "cluster.probe") == 0;
     made->rpc = r->rpc;
     made->margin_ms = MIN(timeout_ms / 8, MARGIN_MS);
     made->all.begun_ms = clock_boot_ms();

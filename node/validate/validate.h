@@ -5,6 +5,7 @@
  *                  -> {findings, omitted, guards, files, sync_ms, paths, resources, fence_devices}
  *
  * With `fencing` a node asks only the fence devices, and without it checks all else.
+ * cluster.probe is the same round with `probe`: a node then only looks for running services.
  *
  * Invariant: each check begins after the call has arrived, and ends in a pass or a finding. Calls
  * share no results, and a check that is open when its time is over becomes a finding. Nothing runs
@@ -20,7 +21,7 @@ struct validator *validator_open(struct api *a);
 void validator_close(struct validator *v);
 void validator_free(struct validator *v); /* Once the loop has run. */
 
-void validate_cluster(const struct request *r);    /* cluster.validate */
+void validate_cluster(const struct request *r);    /* cluster.validate, cluster.probe */
 void validate_node(const struct request *r);       /* peer.validate */
 void validate_fence_turn(const struct request *r); /* peer.fence_turn */
 

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/format/duration.h"
 #include "consensus/consensus.h"
+#include "groupmgr/sets.h"
 #include "node/peers/peers.h"
 #include "node/peers/self_report.h"
 #include "node/views/parts.h"
@@ -268,4 +269,34 @@ void verdict_write(struct validation *all, const struct view *v, struct sink *s)
     sink_kv_array(s, "nodes", all->count);
     for (unsigned i = 0; i < all->count; i++)
         write_node(v, &all->nodes[i], reference != NULL ? reference->clock.ahead_ms : 0, s);
+}
+
+static void write_probe(const struct view *v, const struct lack *probe, struct sink *s)
+{
+    const struct resource *r = cluster_resource(v->cluster, probe->resource);
+    char *obstacle = probe->text;
+    const char *state = strsep(&obstacle, " ");
+
+    sink_map(s, 5);
+    sink_kv_str(s, "resource", r != NULL ? resource_definition(r)->name : "");
+    sink_kv_str(s, "node", view_node_name(v, probe->node));
+    sink_kv_str(s, "state", state);
+    sink_kv_str(s, "obstacle", obstacle != NULL && obstacle[0] != '\0' ? obstacle : NULL);
+    sink_kv_bool(s, "possible",
+                 r != NULL && resource_possible_on(resource_definition(r), probe->node));
+}
+
+void verdict_write_probes(struct validation *all, const struct view *v, struct sink *s)
+{
+    struct attention_facts facts;
+
+    view_attention_facts(v, clock_wall_ms(), &all->findings.arena, &facts);
+    for (const struct member_facts *m = facts.members; m < facts.members + facts.member_count; m++)
+        if (cluster_node(v->cluster, m->id) == NULL)
+            add_unasked(&all->findings, v, m->name);
+    sink_map(s, 3);
+    findings_write(&all->findings, s);
+    sink_kv_array(s, "probes", all->probes.count);
+    for (unsigned i = 0; i < all->probes.count; i++)
+        write_probe(v, &all->probes.items[i], s);
 }

@@ -22,6 +22,7 @@ struct validation {
     struct findings findings;
     struct lacks guards; /* As standby_predictions(), but unsorted. */
     struct lacks hashes; /* As standby_hashes(). */
+    struct lacks probes; /* Of cluster.probe: the answers of check_services.c. */
     struct node_result nodes[NODES_MAX];
     unsigned count;
     uint64_t begun_ms; /* By clock_boot_ms(). */
@@ -29,5 +30,7 @@ struct validation {
 
 /* Add the findings that concern several nodes, or come from the state. Then write the answer. */
 void verdict_write(struct validation *all, const struct view *v, struct sink *s);
+/* Write the answer to cluster.probe. */
+void verdict_write_probes(struct validation *all, const struct view *v, struct sink *s);
 
 #endif

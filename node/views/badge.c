@@ -2,6 +2,7 @@
 
 #include "groupmgr/cluster_stop.h"
 #include "groupmgr/group_dependencies.h"
+#include "groupmgr/management.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/set_state.h"
 #include "groupmgr/state/network.h"
@@ -31,6 +32,8 @@ bool badge_is_stopped_by_parts(const struct cluster *c, const struct group *g)
 
 static struct badge of_offline(const struct group *g)
 {
+    if (group_is_released(g))
+        return (struct badge){SIGN_OFF, "released"};
     return (struct badge){SIGN_OFF, group_awaits_cluster_start(g) ? "stopped with the cluster"
                                                                   : "Offline, as desired"};
 }

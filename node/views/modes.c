@@ -7,6 +7,7 @@
 #include "base/proplist_text.h"
 #include "base/text.h"
 #include "groupmgr/cluster_stop.h"
+#include "groupmgr/management.h"
 #include "node/views/parts.h"
 
 static struct mode mode_of_stop(const struct cluster_stop *stop, struct arena *a)
@@ -23,6 +24,36 @@ static struct mode mode_of_stop(const struct cluster_stop *stop, struct arena *a
                          arena_printf(a, "The cluster is %s", how),
                          arena_printf(a, "the cluster is %s, and %s", how, waiting),
                          "end the stop with `holdfast cluster start`"};
+}
+
+static bool manages_any(const struct cluster *c)
+{
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        for (unsigned i = 0; i < g->resource_count; i++)
+            if (g->resources[i]->state != RESOURCE_OFFLINE &&
+                g->resources[i]->state != RESOURCE_FAILED)
+                return true;
+    return false;
+}
+
+static struct mode mode_of_management(const struct cluster *c)
+{
+    uint64_t since_ms = cluster_maintenance(c)->since_ms;
+
+    if (!cluster_is_released(c))
+        return (struct mode){MODE_ADOPTION_UNFINISHED, since_ms, "An adoption is unfinished",
+                             "an adoption is unfinished, so nothing is checked, restarted or moved",
+                             "repeat `holdfast cluster adopt`, or go back with `holdfast cluster "
+                             "release`"};
+    if (manages_any(c))
+        return (struct mode){MODE_CLUSTER_RELEASED, since_ms, "The services are partly released",
+                             "the services are partly released, and the others still need Holdfast",
+                             "repeat `holdfast cluster release`, or go back with `holdfast cluster "
+                             "adopt`"};
+    return (struct mode){MODE_CLUSTER_RELEASED, since_ms, "The services are released",
+                         "the services are released: they may run, but Holdfast neither checks nor "
+                         "recovers them",
+                         "take them back with `holdfast cluster adopt`"};
 }
 
 /* Returns NULL if the record is not JSON. */
@@ -95,7 +126,9 @@ unsigned modes_find(const struct cluster *c, uint64_t now_ms, struct arena *a,
     struct cluster_stop stop;
     unsigned count = 0;
 
-    if (cluster_is_stopped(c, &stop))
+    if (cluster_management(c) != MANAGEMENT_MANAGED) /* A release keeps the record of a stop. */
+        ret[count++] = mode_of_management(c);
+    else if (cluster_is_stopped(c, &stop))
         ret[count++] = mode_of_stop(&stop, a);
     if (roll != NULL)
         ret[count++] = mode_of_roll(key, roll_decode(roll, a), now_ms, a);
@@ -106,7 +139,9 @@ void view_modes(const struct view *v, struct sink *s)
 {
     static const char *const names[] = {[MODE_CLUSTER_STOPPED] = "cluster-stopped",
                                         [MODE_ROLL_STOPPED] = "roll-stopped",
-                                        [MODE_ROLL_RUNNING] = "roll-running"};
+                                        [MODE_ROLL_RUNNING] = "roll-running",
+                                        [MODE_CLUSTER_RELEASED] = "cluster-released",
+                                        [MODE_ADOPTION_UNFINISHED] = "adoption-unfinished"};
     struct mode modes[MODES_MAX];
     struct arena a = {0};
     unsigned count = modes_find(v->cluster, view_now_ms(v), &a, modes);

@@ -1,10 +1,17 @@
-/* The modes of the cluster that commands keep in the registry: its stop, and a roll. Pure. */
+/* The modes of the cluster that a command ends: its stop, a release, an adoption and a roll. Pure.
+ */
 #ifndef HOLDFAST_NODE_VIEWS_MODES_H
 #define HOLDFAST_NODE_VIEWS_MODES_H
 
 #include "node/views/views.h"
 
-enum mode_kind { MODE_CLUSTER_STOPPED, MODE_ROLL_STOPPED, MODE_ROLL_RUNNING };
+enum mode_kind {
+    MODE_CLUSTER_STOPPED,
+    MODE_ROLL_STOPPED,
+    MODE_ROLL_RUNNING,
+    MODE_CLUSTER_RELEASED,
+    MODE_ADOPTION_UNFINISHED
+};
 enum { MODES_MAX = 2 };
 
 struct mode {

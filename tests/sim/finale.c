@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "groupmgr/alternatives.h"
 #include "groupmgr/locks.h"
+#include "groupmgr/management.h"
 #include "groupmgr/promotion.h"
 #include "net/msgpack.h"
 #include "node/daemon.h"
@@ -481,6 +482,11 @@ static void end_maintenance(void)
 {
     if (leader() == NULL || !cluster_in_maintenance(copy_of(leader())))
         return;
+    if (cluster_management(copy_of(leader())) != MANAGEMENT_MANAGED) {
+        client_ask(1, "cluster-maintenance flags=4");
+        rest("in the adoption");
+        client_ask(1, "cluster-maintenance flags=2");
+    }
     client_ask(1, "cluster-maintenance flags=0");
     rest("after the maintenance");
     if (sim.failed || leader() == NULL || !cluster_in_maintenance(copy_of(leader())))

@@ -180,6 +180,8 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                        WORD_NONE, false},
     [OPTION_DRY_RUN] = {"dry-run", NULL, "Check and show what would be done, but change nothing.",
                         WORD_NONE, false},
+    [OPTION_CIB] = {"cib", "FILE", "Take the services over from Pacemaker, by its current CIB.",
+                    WORD_FILE, false},
     [OPTION_CONTINUE] =
         {"continue", NULL,
          "Continue the unfinished roll, even with another command. Never begin one.", WORD_NONE,
@@ -306,7 +308,8 @@ static const struct {
     {OPTION_READ, "user invite", "Grant read-only access (the default for a new user)."},
     {OPTION_YES, "cluster recover",
      "Recover without asking for the cluster's name as confirmation."},
-    {OPTION_YES, "cluster drill,cluster stop,group delete", "Do not ask for confirmation."},
+    {OPTION_YES, "cluster drill,cluster stop,cluster release,group delete",
+     "Do not ask for confirmation."},
     {OPTION_YES, "cluster start", "Do not ask for confirmation if a node is down."},
     {OPTION_WAIT, "group restart", "Wait until the group is back, as the command always does."},
     {OPTION_YES, "apply", "Apply the changes without asking for confirmation."},

@@ -9,7 +9,7 @@
 static const char blocking_kinds[] =
     "group-late,group-incomplete,group-unstartable,copies-missing,standby-unfit,maintenance,"
     "cluster-maintenance,refused-by,node-deviant,node-trouble,nodes-apart,network-lost,node-disk,"
-    "node-quarantined";
+    "node-quarantined,cluster-released,adoption-unfinished";
 
 bool roll_lists(const char *list, const char *name)
 {

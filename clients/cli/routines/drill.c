@@ -87,6 +87,9 @@ static int check_node(const struct drill *d, const struct value *status)
         return refuse(d, ERROR_CLUSTER_NODE_DOWN, "the node is down or shutting down", why);
     if (value_number(d->node, "quarantined_until_ms") != 0)
         return refuse(d, ERROR_INVALID_STATE, "the node is in quarantine", why);
+    if (cluster_management_mode(status) != NULL)
+        return refuse(d, ERROR_INVALID_STATE, "the cluster does not manage its services",
+                      "holdfast cluster adopt");
     if (cluster_mode(status, "cluster-stopped") != NULL)
         return refuse(d, ERROR_INVALID_STATE, "the cluster is stopped", "holdfast cluster start");
     if (cluster_mode(status, "roll-running") != NULL)

@@ -1,5 +1,5 @@
-/* `cluster stop`, `cluster start` and the restarts: the questions and the output around
- * clients/routines/routines.h. */
+/* `cluster stop`, `start`, `release` and `adopt`, and the restarts: the questions and the output
+ * around clients/routines/. */
 #include "base/clock.h"
 #include "base/error.h"
 #include "clients/cli/call/confirm.h"
@@ -8,6 +8,7 @@
 #include "clients/cli/routines/commands.h"
 #include "clients/cli/routines/routine.h"
 #include "clients/routines/boot_wait.h"
+#include "clients/routines/hand_over.h"
 #include "clients/routines/routines.h"
 
 static int report(struct cli *cli, struct routine *r, struct routine_result result)
@@ -88,6 +89,62 @@ int run_cluster_start(struct cli *cli)
     }
     routine_begin(r, cli);
     return report(cli, r, cluster_start_run(&s));
+}
+
+/* The probes of all resources are one call, which may take longer than others. */
+static void allow_probes(struct cli *cli)
+{
+    enum { PROBES_MS = 5 * 60 * 1000 };
+
+    if (!cli_has(cli, OPTION_TIMEOUT))
+        cli->timeout_ms = PROBES_MS;
+}
+
+static int report_rehearsal(struct cli *cli, const char *text)
+{
+    if (cli_has(cli, OPTION_JSON))
+        json_print_value(cli, TREE_OF(TREE_PAIR("outcome", tree_text("planned"))));
+    routine_say(cli, "%s; nothing was changed", text);
+    return CLI_DONE;
+}
+
+int run_cluster_release(struct cli *cli)
+{
+    struct hand_over h = {0};
+    struct routine *r = &h.schedule.routine;
+
+    allow_probes(cli);
+    routine_init(r, cli);
+    if (!cluster_release_plan(&h))
+        return routine_status(r);
+    if (cli_has(cli, OPTION_DRY_RUN))
+        return report_rehearsal(cli, "all services can be released");
+    int status = cli_confirm(cli, "Leave all services running, without checks and failover?");
+    if (status != CLI_DONE)
+        return status;
+    if (!cli_has(cli, OPTION_YES) &&
+        !cluster_release_plan(&h)) /* The answer may have taken long. */
+        return routine_status(r);
+    routine_begin(r, cli);
+    return report(cli, r, cluster_release_run(&h));
+}
+
+int run_cluster_adopt(struct cli *cli)
+{
+    struct hand_over h = {.is_dry = cli_has(cli, OPTION_DRY_RUN)};
+    struct routine *r = &h.schedule.routine;
+
+    cli->operand = cli->options[OPTION_CIB];
+    if (cli->operand != NULL && (h.expected = import_read_adoption(cli)) == NULL)
+        return CLI_FAILED;
+    allow_probes(cli);
+    routine_init(r, cli);
+    if (!cluster_adopt_plan(&h))
+        return routine_status(r);
+    if (h.is_dry)
+        return report_rehearsal(cli, "the rehearsal has found no obstacle");
+    routine_begin(r, cli);
+    return report(cli, r, cluster_adopt_run(&h));
 }
 
 int run_group_restart(struct cli *cli)

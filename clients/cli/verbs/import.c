@@ -1,15 +1,53 @@
-/* `import pacemaker`. */
-#include "clients/import/import.h"
+/* `import pacemaker`, and the part of it that `cluster adopt` repeats. */
+#include <stdlib.h>
 
 #include "base/error.h"
+#include "base/format/json.h"
+#include "base/format/shell_quote.h"
 #include "clients/cli/call/input.h"
 #include "clients/cli/output/output.h"
 #include "clients/common/tree.h"
 #include "clients/definition/toml.h"
+#include "clients/import/import.h"
 
 static const char *clean(struct cli *cli, const char *text)
 {
     return text_clean(&cli->arena, text, strlen(text));
+}
+
+/* Unlike shell_word(), this takes any length. */
+static const char *quoted(struct arena *a, const char *word)
+{
+    const char *text = "'";
+
+    if (strcmp(shell_word(word).text, word) == 0)
+        return word;
+    for (const char *mark; (mark = strchr(word, '\'')) != NULL; word = mark + 1)
+        text = arena_printf(a, "%s%.*s'\\''", text, (int)(mark - word), word);
+    return arena_printf(a, "%s%s'", text, word);
+}
+
+/* Get the command of the hand-over; NULL: there is none. A CIB from a pipe cannot be read again, so
+ * the command then carries what it needs. */
+static const char *hand_over_command(struct cli *cli, const struct imported *result)
+{
+    char *path = input_is_standard(cli) ? NULL : realpath(cli->operand, NULL);
+    struct arena *a = &cli->arena;
+    struct bytes json = BYTES_INIT;
+    const char *command;
+
+    if (result->adoption.type == VALUE_NIL) {
+        command = NULL;
+    } else if (path != NULL) {
+        command = arena_printf(a, "holdfast cluster adopt --cib %s", quoted(a, path));
+    } else {
+        json_write(&json, &result->adoption);
+        command = arena_printf(a, "printf %%s %s | holdfast cluster adopt --cib -",
+                               quoted(a, arena_strndup(a, (const char *)json.data, json.len)));
+    }
+    bytes_release(&json);
+    free(path);
+    return command;
 }
 
 static void print_entries(struct cli *cli, const struct imported *result, enum fate fate)
@@ -39,24 +77,26 @@ static void print_report(struct cli *cli, const struct imported *result)
         fprintf(to, ", %u not needed%s", counts[FATE_NOT_NEEDED],
                 best == FATE_CHANGED ? " (--verbose lists all)" : "");
     fputs("\n", to);
-    if (result->hand_over.len > 0)
-        fputs("\nTo hand over, apply the definition, stop Pacemaker in maintenance mode, and run "
-              "these.\n"
-              "Stop if one fails.\n",
-              to);
-    for (uint32_t i = 0; i < result->hand_over.len; i++)
-        fprintf(to, "    %s\n", clean(cli, result->hand_over.items[i].str));
+    const char *command = hand_over_command(cli, result);
+    if (command != NULL)
+        fprintf(to,
+                "\nTo hand over, apply the definition, and rehearse this command with --dry-run.\n"
+                "Then stop Pacemaker in maintenance mode, and run it:\n    %s\n",
+                clean(cli, command));
 }
 
 static void print_definition(struct cli *cli, const struct imported *result)
 {
+    const struct value command = tree_text(hand_over_command(cli, result));
+    const struct value listed = {
+        .type = VALUE_ARRAY, .items = &command, .len = command.type != VALUE_NIL};
     struct bytes text = BYTES_INIT;
 
     if (cli_has(cli, OPTION_JSON))
         json_print_value(cli, TREE_OF(TREE_PAIR("definition", result->definition),
                                       TREE_PAIR("report", result->report),
                                       TREE_PAIR("stopped", result->stopped),
-                                      TREE_PAIR("hand_over", result->hand_over)));
+                                      TREE_PAIR("hand_over", listed)));
     else
         toml_write(&result->definition, &text);
     if (text.len > 0)
@@ -65,32 +105,63 @@ static void print_definition(struct cli *cli, const struct imported *result)
     fflush(cli->io->out); /* The report follows it. */
 }
 
-static int translate(struct cli *cli, const struct bytes *text)
+static bool translate(struct cli *cli, const struct bytes *text, struct imported *ret)
 {
     struct import_error error;
-    struct imported result;
 
-    if (!import_pacemaker(&cli->arena, (const char *)text->data, text->len,
-                          cli_has(cli, OPTION_WITH_SECRETS), &result, &error)) {
-        cli_report(cli,
-                   error.line > 0 ? arena_printf(&cli->arena, "%s:%u", input_name(cli), error.line)
-                                  : input_name(cli),
-                   ERROR_INVALID_DATA, clean(cli, error.cause), error.remedy);
-        return CLI_FAILED;
-    }
-    print_definition(cli, &result);
-    if (!cli_has(cli, OPTION_JSON))
-        print_report(cli, &result);
-    return result.counts[FATE_DROPPED] + result.counts[FATE_LEFT_OUT] > 0 ? CLI_DIFFERS : CLI_DONE;
+    if (import_pacemaker(&cli->arena, (const char *)text->data, text->len,
+                         cli_has(cli, OPTION_WITH_SECRETS), ret, &error))
+        return true;
+    cli_report(cli,
+               error.line > 0 ? arena_printf(&cli->arena, "%s:%u", input_name(cli), error.line)
+                              : input_name(cli),
+               ERROR_INVALID_DATA, clean(cli, error.cause), error.remedy);
+    return false;
 }
 
 int run_import_pacemaker(struct cli *cli)
 {
     struct bytes text = BYTES_INIT;
-    int status = input_read(cli, IMPORT_BYTES_MAX, "cibadmin --query", &text);
+    struct imported result;
+    bool is_read = input_read(cli, IMPORT_BYTES_MAX, "cibadmin --query", &text) == CLI_DONE &&
+                   translate(cli, &text, &result);
 
-    if (status == CLI_DONE)
-        status = translate(cli, &text);
+    if (is_read)
+        print_definition(cli, &result);
+    if (is_read && !cli_has(cli, OPTION_JSON))
+        print_report(cli, &result);
     bytes_release(&text);
-    return status;
+    if (!is_read)
+        return CLI_FAILED;
+    return result.counts[FATE_DROPPED] + result.counts[FATE_LEFT_OUT] > 0 ? CLI_DIFFERS : CLI_DONE;
+}
+
+static const struct value *adoption_of(struct cli *cli, const struct bytes *text)
+{
+    struct imported *result = arena_alloc(&cli->arena, sizeof *result);
+    const struct value *carried;
+    const char *why;
+
+    if (json_read((const char *)text->data, text->len, &cli->arena, &carried, &why) == 0 &&
+        value_get_map(carried, "running") != NULL)
+        return carried;
+    if (!translate(cli, text, result))
+        return NULL;
+    if (result->adoption.type != VALUE_NIL)
+        return &result->adoption;
+    print_entries(cli, result, FATE_TO_DO);
+    cli_report(cli, input_name(cli), ERROR_INVALID_STATE,
+               "nothing was adopted, because this CIB allows no hand-over",
+               "keep Pacemaker running, fix the cause, and save the CIB again");
+    return NULL;
+}
+
+const struct value *import_read_adoption(struct cli *cli)
+{
+    struct bytes text = BYTES_INIT;
+    bool is_read = input_read(cli, IMPORT_BYTES_MAX, "cibadmin --query", &text) == CLI_DONE;
+    const struct value *adoption = is_read ? adoption_of(cli, &text) : NULL;
+
+    bytes_release(&text);
+    return adoption;
 }

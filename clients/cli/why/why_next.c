@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
+#include "clients/common/answers.h"
 
 static void plan_add(struct story *s, const struct value *of, const char *key, const char *text)
 {
@@ -218,13 +219,17 @@ void why_print_next(struct story *s)
     plan_group(s);
     qsort(s->plans, s->plan_count, sizeof s->plans[0], compare_plans);
     fputs("\nWhat comes next:\n", s->out);
-    if (value_get_map(s->answer, "cluster_maintenance") != NULL) {
+    const struct value *mode = cluster_management_mode(s->answer);
+    if (mode != NULL) {
+        fprintf(s->out, "  nothing, until you %s\n", text_field(s->a, mode, "advice"));
+        printed++;
+    } else if (value_get_map(s->answer, "cluster_maintenance") != NULL) {
         fputs("  the cluster is in maintenance: checks, restarts and failovers wait for `holdfast "
               "cluster maintenance off`\n",
               s->out);
         printed++;
     }
-    if (count_at_cluster_start(s->group, "starts") > 0) {
+    if (mode == NULL && count_at_cluster_start(s->group, "starts") > 0) {
         fputs(
             "  the group has stopped with the cluster, and starts with `holdfast cluster start`\n",
             s->out);

@@ -11,11 +11,13 @@ KINDS = {
     "cluster.attention": Kind.READS,
     "cluster.risk": Kind.READS,
     "cluster.validate": Kind.READS,
+    "cluster.probe": Kind.READS,
     "cluster.overview": Kind.READS,
     "cluster.time": Kind.READS,
     "cluster.get": Kind.READS,
     "cluster.set": Kind.COMMAND,
     "cluster.maintenance": Kind.COMMAND,
+    "cluster.management": Kind.COMMAND,
     "cluster.update_level": Kind.COMMAND,
     "cluster.survey": Kind.READS,
     "cluster.recover": Kind.ACTS,
@@ -1012,6 +1014,9 @@ class ClusterCalls(Family[Read, Changed]):
     def validate(self, *, stale: bool | None = None) -> Read:
         return self._read("cluster.validate", {"stale": stale})
 
+    def probe(self, *, stale: bool | None = None) -> Read:
+        return self._read("cluster.probe", {"stale": stale})
+
     def overview(self, *, known: str | None = None, stale: bool | None = None) -> Read:
         return self._read("cluster.overview", {"known": known, "stale": stale})
 
@@ -1031,6 +1036,9 @@ class ClusterCalls(Family[Read, Changed]):
 
     def maintenance(self, on: bool) -> Changed:
         return self._change("cluster.maintenance", {"on": on})
+
+    def management(self, mode: str) -> Changed:
+        return self._change("cluster.management", {"mode": mode})
 
     def update_level(self, *, level: int | None = None) -> Changed:
         return self._change("cluster.update_level", {"level": level})

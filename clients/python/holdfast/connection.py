@@ -23,7 +23,7 @@ ANSWER_GRACE_S = 1.0  # For the answer that a node gives when the attempt's time
 BACKOFF_S_MIN, BACKOFF_S_MAX = 0.02, 1.0
 STARTING_POLL_S = 0.05
 # These reads wait for an agent, which another node would only run once more.
-SLOW = frozenset({"cluster.validate", "fence.test", "type.get"})
+SLOW = frozenset({"cluster.probe", "cluster.validate", "fence.test", "type.get"})
 # A service may make these calls even if it may not ask for the time.
 OF_SERVICES = frozenset({"resource.lock", "resource.unlock"})
 

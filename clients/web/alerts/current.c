@@ -248,15 +248,16 @@ bool look_is_common(const struct web *web, const struct value *item)
 {
     /* The kinds that follow from the state alone, of which all nodes have equal copies. */
     static const char *const kinds[] = {
-        "fencing-blocks",    "group-unfenced",  "group-obstacle",      "group-failed",
-        "group-offline",     "node-down",       "node-vacant",         "node-quarantined",
-        "drain-failed",      "fencing-failed",  "no-fence-device",     "node-draining",
-        "node-paused",       "node-unsteady",   "group-ending",        "group-queued",
-        "failovers-used-up", "maintenance",     "group-failing",       "group-incomplete",
-        "node-off",          "group-late",      "maintenance-overdue", "disk-unguarded",
-        "disk-differs",      "state-lost",      "resource-warning",    "group-unstartable",
-        "copies-missing",    "copies-unwanted", "lock-overdue",        "drain-waits",
-        "group-slow",        "cluster-stopped", "roll-stopped",        "group-unreachable"};
+        "fencing-blocks",    "group-unfenced",     "group-obstacle",      "group-failed",
+        "group-offline",     "node-down",          "node-vacant",         "node-quarantined",
+        "drain-failed",      "fencing-failed",     "no-fence-device",     "node-draining",
+        "node-paused",       "node-unsteady",      "group-ending",        "group-queued",
+        "failovers-used-up", "maintenance",        "group-failing",       "group-incomplete",
+        "node-off",          "group-late",         "maintenance-overdue", "disk-unguarded",
+        "disk-differs",      "state-lost",         "resource-warning",    "group-unstartable",
+        "copies-missing",    "copies-unwanted",    "lock-overdue",        "drain-waits",
+        "group-slow",        "cluster-stopped",    "roll-stopped",        "group-unreachable",
+        "cluster-released",  "adoption-unfinished"};
 
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
         if (value_is_str(value_get(item, "kind"), kinds[i]))

@@ -6,7 +6,7 @@ import { logButton } from './logs.js';
 import { button, counted, ended, mark, prose, sentence, severityMark } from './parts.js';
 import { knownPeers, otherPages } from './peers.js';
 import { actionButton, clusterMaintenanceButton } from './preview.js';
-import { startClusterButton } from './routines.js';
+import { adoptButton, startClusterButton } from './routines.js';
 import { redraw, state } from './state.js';
 import { SHOW } from './subject.js';
 
@@ -36,6 +36,7 @@ function buttons(item) {
         .map((call, i) => offer(call, item.severity === 'critical' && i === 0 ? 'main' : 'link')),
         item.kind === 'cluster-maintenance' && !item.does && clusterMaintenanceButton(false),
         item.kind === 'cluster-stopped' && startClusterButton(),
+        ['cluster-released', 'adoption-unfinished'].includes(item.kind) && adoptButton(),
         item.resource && logButton(item.resource, 'link'),
         show && names.map(name => button(names.length > 1 ? `Why ${name}?` : 'Why?',
             () => show(name), 'link', { key: name })),

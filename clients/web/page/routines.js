@@ -136,6 +136,17 @@ export const startClusterButton = () => offer('Start the cluster', 'main', {
     ],
 });
 
+/** @type {() => View} */
+export const adoptButton = () => offer('Take the services over', 'main', {
+    target: '/cluster/adopt',
+    role: 'full',
+    says: 'Take the services over',
+    means: 'Each service is adopted where it runs, and released ones that run nowhere start. ' +
+        'Stop their other manager first.',
+    command: ['cluster adopt', ''],
+    options: [],
+});
+
 /** @type {(name: string) => View} */
 export const restartGroupButton = name => offer('Restart', '', {
     target: path`/groups/${name}/restart`,

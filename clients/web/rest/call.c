@@ -16,9 +16,9 @@ enum {
 /* Reads that only access the state are answered or refused within LINK_READ_MS. */
 static unsigned patience_ms(const struct method *m)
 {
-    static const char *const slow[] = {"whatif.run",      "history.get", "fence.test",
-                                       "fence.describe",  "type.get",    "resource.logs",
-                                       "cluster.validate"};
+    static const char *const slow[] = {"whatif.run",       "history.get",  "fence.test",
+                                       "fence.describe",   "type.get",     "resource.logs",
+                                       "cluster.validate", "cluster.probe"};
 
     for (size_t i = 0; i < sizeof slow / sizeof slow[0]; i++)
         if (strcmp(m->name, slow[i]) == 0)

@@ -102,6 +102,8 @@ void rest_read_node_properties(struct rest *r);
 void rest_read_definition(struct rest *r);
 void rest_make_definition(struct rest *r);
 void rest_stop_cluster(struct rest *r);
+void rest_release_cluster(struct rest *r);
+void rest_adopt_cluster(struct rest *r);
 void rest_start_cluster(struct rest *r);
 void rest_restart_group(struct rest *r);
 

@@ -1,8 +1,9 @@
-/* Stops and starts the cluster, and restarts a group, by clients/routines/routines.h.
+/* Stops, starts, releases and adopts all groups, and restarts one, by clients/routines/.
  *
  * The request is answered when the routine has ended. Once it has changed something, the routine
  * goes on without its caller: the stop of a floating address takes the connection away. */
 #include "clients/routines/routines.h"
+#include "clients/routines/hand_over.h"
 
 #include <stdio.h>
 
@@ -200,6 +201,31 @@ void rest_start_cluster(struct rest *r)
     }
     run.has_begun = true;
     answer(&s.routine, run.is_dry ? planned(r->arena) : cluster_start_run(&s));
+}
+
+static void hand_over(struct rest *r, bool (*plan)(struct hand_over *),
+                      struct routine_result (*carry_out)(struct hand_over *))
+{
+    struct hand_over h = {0};
+    struct run run;
+
+    if (!run_init(&run, r, (const char *const[]){NULL}, &h.schedule.routine))
+        return;
+    h.is_dry = run.is_dry;
+    if (!plan(&h))
+        return;
+    run.has_begun = true;
+    answer(&h.schedule.routine, run.is_dry ? planned(r->arena) : carry_out(&h));
+}
+
+void rest_release_cluster(struct rest *r)
+{
+    hand_over(r, cluster_release_plan, cluster_release_run);
+}
+
+void rest_adopt_cluster(struct rest *r)
+{
+    hand_over(r, cluster_adopt_plan, cluster_adopt_run);
 }
 
 void rest_restart_group(struct rest *r)

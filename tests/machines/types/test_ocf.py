@@ -579,13 +579,10 @@ def test_the_guide_takes_running_services_over_and_all_its_commands_work(site):
     # A new worker has the master's title for a moment.
     server = wait_for(lambda: len(pids := n1.pids("^nginx: master")) == 1 and pids, "nginx runs")
     n3.write("/srv/cib.xml", (TOP / "tests/fuzz/corpus/cib/web").read_text())
-    translate, apply, report, hand_over = commands_of("how-to/migrate-from-pacemaker.md")
-    n3.sh(f"cd /srv; {translate}{apply}holdfast resource set web-ip ip=10.98.0.81 "  # A typo.
-          "RestartThreshold=0 RetryPeriodOnFailure=never")
-    assert n3.sh(f"cd /srv; exec 2>&1; {report}").replace("    ", "").endswith(hand_over.strip())
-    assert not n3.succeeds(hand_over)
-    assert "n1" in n3.sh("holdfast group list | grep web")
-    n3.sh("\n".join(["holdfast resource set web-ip ip=10.99.0.81", *hand_over.splitlines()[-2:]]))
+    translate, apply, rehearse, adopt = commands_of("how-to/migrate-from-pacemaker.md")[:4]
+    n3.sh(f"cd /srv; {translate}{apply}holdfast resource set web-ip ip=10.99.0.18")  # A typo.
+    assert not n3.succeeds(f"cd /srv; {rehearse}") and not n3.succeeds(f"cd /srv; {adopt}")
+    n3.sh(f"cd /srv; holdfast resource set web-ip ip=10.99.0.81\n{rehearse}{adopt}")
     assert n1.pids("^nginx: master") == server
     for block in commands_of("reference/pacemaker.md"):
         n3.sh(block)

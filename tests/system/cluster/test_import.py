@@ -347,6 +347,19 @@ def test_a_running_address_that_may_be_alone_in_its_subnet_keeps_its_agent(nic, 
     assert got.resources["ip"]["type"] == type
 
 
+def test_there_is_no_hand_over_without_a_status():
+    result = Imported(agent("a"))
+    assert result.all["hand_over"] == [] and "the CIB has no status" in result.said("to do")
+
+
+def test_there_is_no_hand_over_while_something_left_out_runs():
+    parts = agent("a") + agent("dlm", type="controld") + device("f", "external/sbd", "")
+    assert Imported(parts, status=state("n1", a=0, dlm=7, f=0)).all["hand_over"]
+    result = Imported(parts, status=state("n1", a=0, dlm=0, orphan=0))
+    assert result.all["hand_over"] == []
+    assert result.said("to do").count("it is left out, but still runs on n1") == 2
+
+
 def test_the_report_names_the_state_that_holds_pacemaker_back():
     result = Imported(agents("abc"), status=state("n1", "fail-count-b:0#start_0=INFINITY", a=1)
                       + state("n2", "fail-count-c=0 fail-count-gone=1"))
@@ -476,14 +489,14 @@ def test_an_adopted_primary_gets_time_to_stop_unless_it_is_fenced():
     resources = promotable("d") + device("f", "fence_xvm", "")
     status = state("n1", "master-d=5", d=8)
     result = Imported(resources, options="stonith-enabled=false", status=status)
-    assert result.all["hand_over"][1] == "holdfast resource set d-promoted TerminateBudget=40s"
+    assert '"d-promoted","properties":{"TerminateBudget":40000}' in result.all["hand_over"][0]
     assert "TerminateBudget=default" in result.said("to do")
     assert "TerminateBudget" not in str(Imported(resources, status=status).all)
 
 
 def test_a_standby_until_reboot_is_paused():
     result = Imported(agent("a"), status=state("n2", "standby=off") + state("n3", "standby=on"))
-    assert result.all["hand_over"] == ["holdfast node pause n3"]
+    assert '"calls":[{"method":"node.pause","name":"n3"}]' in result.all["hand_over"][0]
     assert "n3 is in standby" in result.said("to do")
 
 

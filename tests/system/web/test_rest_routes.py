@@ -146,6 +146,16 @@ def walk_routines(api, change):
     assert api("POST", "/cluster/start").json["outcome"] == "done"
     assert api.get("/groups/g")["state"] == "Online" and not api.get("/status")["modes"]
 
+    assert "child process" in api("POST", "/cluster/release", status=409).json["detail"]
+    api("POST", "/cluster/stop")
+    assert api("POST", "/cluster/release?dry_run=true").json["outcome"] == "planned"
+    assert api("POST", "/cluster/release").json["outcome"] == "done"
+    assert api.get("/overview")["verdict"]["text"] == "The services are released"
+    api("POST", "/cluster/start", status=409)
+    assert api("POST", "/cluster/adopt").json["outcome"] == "done"
+    wait_for(lambda: api.get("/groups/g")["state"] == "Online")
+    assert not api.get("/status")["modes"]
+
 
 def walk_groups(api, change):
     change("POST", "/groups", {"name": "g"})

@@ -138,6 +138,9 @@ Test(json, every_command_is_covered_here)
         found = found || commands[i].run == run_cluster_drill ||
                 commands[i].run == run_cluster_stop || commands[i].run == run_cluster_start ||
                 commands[i].run == run_group_restart;
+        /* So do these: test_adopt.py. */
+        found =
+            found || commands[i].run == run_cluster_release || commands[i].run == run_cluster_adopt;
         /* This one prints a document per line: test_roll.py. */
         found = found || commands[i].run == run_cluster_roll;
         /* These need a file: tests/system/cluster/test_definitions.py. */

@@ -1,0 +1,123 @@
+/* Carries out the plan of `cluster adopt`. The plan comes from the present state alone, so a repeat
+ * continues an interrupted adoption. Until then the cluster stays in the mode `adopting`. */
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/format/shell_quote.h"
+#include "base/text.h"
+#include "clients/routines/hand_over.h"
+
+/* Make the call of `step`, and repeat it while its group is busy. */
+static struct setback make_call(struct routine *r, const struct value *step)
+{
+    const char *method = tree_text_at(step, "method");
+    uint64_t end_ms = clock_boot_ms() + ROUTINE_PATIENCE_MS;
+    struct setback refusal;
+
+    do {
+        struct arena a = {0};
+        struct call call;
+
+        refusal = (struct setback){0};
+        call_init(&call, method, true);
+        for (uint32_t i = 0; step->type == VALUE_MAP && i < step->len; i++)
+            if (!value_is_str(&step->pairs[i].key, "method"))
+                sink_value(call_value(&call, step->pairs[i].key.str), &step->pairs[i].value);
+        routine_call(r, &call, &a, &refusal);
+        if (refusal.code == ERROR_INVALID_STATE && routine_sees_operation(r, &a))
+            end_ms = clock_boot_ms() + ROUTINE_PATIENCE_MS;
+        arena_release(&a);
+    } while (refusal.code == ERROR_INVALID_STATE && clock_boot_ms() < end_ms &&
+             routine_pause(r, ROUTINE_POLL_MS));
+    if (refusal.reason != NULL)
+        refusal.text = arena_printf(r->arena, "%s was refused for %s: %s", method,
+                                    tree_text_at(step, "name"), refusal.text);
+    return refusal;
+}
+
+static struct setback await_online(struct routine *r, const char *name)
+{
+    struct setback failure = {0};
+    bool is_online = false;
+
+    for (unsigned ms = 0, idle_ms = 0; !is_online && failure.reason == NULL && routine_pause(r, ms);
+         ms = ROUTINE_POLL_MS) {
+        struct arena a = {0};
+        const char *state = tree_text_at(routine_read_resource(r, name, &a), "state");
+
+        is_online = strcmp(state, "Online") == 0;
+        idle_ms += is_online || routine_sees_operation(r, &a) ? 0 : ms;
+        if (strcmp(state, "Failed") == 0 || idle_ms >= ROUTINE_PATIENCE_MS)
+            failure = (struct setback){"not-adopted",
+                                       arena_printf(r->arena,
+                                                    "%s is %s: `holdfast why %s` shows the cause",
+                                                    name, state, shell_operand(name).text),
+                                       ERROR_RESOURCE_FAILED};
+        arena_release(&a);
+    }
+    return failure;
+}
+
+/* The maintenance ends when each resource has been checked. */
+static struct setback await_recovery(struct routine *r)
+{
+    struct setback failure = {0};
+    bool probes = true;
+
+    for (unsigned ms = 0; probes && routine_pause(r, ms); ms = ROUTINE_POLL_MS) {
+        struct arena a = {0};
+        struct call call;
+
+        call_init(&call, "cluster.get", false);
+        const struct value *maintenance =
+            value_get_map(routine_call(r, &call, &a, NULL), "cluster_maintenance");
+        probes = value_is_true(maintenance, "probing");
+        if (maintenance != NULL && !probes)
+            failure = (struct setback){
+                "in-maintenance", "the cluster stays in maintenance: see `holdfast cluster status`",
+                ERROR_INVALID_STATE};
+        arena_release(&a);
+    }
+    return failure;
+}
+
+static struct setback finish(struct hand_over *h)
+{
+    struct routine *r = &h->schedule.routine;
+
+    for (uint32_t i = 0; i < h->starts.len && routine_pause(r, 0); i++) {
+        struct setback refusal = make_call(r, &h->starts.items[i]);
+
+        if (refusal.reason != NULL)
+            routine_note(r, "! %s; start it when that is fixed", refusal.text);
+    }
+    if (h->schedule.record.len > 0 && routine_pause(r, 0))
+        stop_record_delete(r, 0);
+    if (!routine_pause(r, 0) || !hand_over_enter(h, "managed"))
+        return (struct setback){0};
+    return await_recovery(r);
+}
+
+struct routine_result cluster_adopt_run(struct hand_over *h)
+{
+    struct routine *r = &h->schedule.routine;
+    struct setback failure = {0};
+
+    for (uint32_t i = 0; i < h->steps.len && failure.reason == NULL && routine_pause(r, 0); i++) {
+        const struct value *step = &h->steps.items[i];
+
+        failure = value_is_str(value_get(step, "method"), "wait")
+                      ? await_online(r, tree_text_at(step, "name"))
+                      : make_call(r, step);
+    }
+    if (failure.reason == NULL)
+        failure = finish(h);
+    return (struct routine_result){
+        .document = tree_map_of(r->arena, "outcome", tree_text(routine_outcome(r, &failure))),
+        .success = arena_printf(r->arena,
+                                "Holdfast manages the services, and has adopted %u "
+                                "resource%s",
+                                h->adopted, plural_s(h->adopted)),
+        .failure = failure,
+        .standing = "Until the adoption is finished, no service is recovered",
+        .advice = "fix the cause, and repeat the command; or holdfast cluster release, to go back"};
+}

@@ -1,0 +1,525 @@
+/* The plan of `cluster adopt`: finds where the services run, and rehearses taking them over there.
+ *
+ * Invariant: a step starts a resource only on the node where its service runs, or after all nodes
+ * that may own it have found it stopped. A CIB must agree with the probes, since a wrong parameter
+ * makes a running service look stopped. groupmgr/management.h keeps each start on its node. */
+#include "base/error.h"
+#include "clients/routines/hand_over.h"
+#include "groupmgr/command.h"
+#include "groupmgr/promotion.h"
+
+enum { REHEARSED_STEPS_MAX = 1024, REHEARSED_WAITS_MAX = 64 }; /* The limits of whatif.run. */
+
+/* What the plan knows of a group, a member or a set. */
+struct whereabouts {
+    const char *node;          /* Where services of it await their adoption; NULL: nowhere. */
+    bool is_managed;           /* Holdfast runs something of it already. */
+    bool is_moved, is_desired; /* By a step so far. */
+};
+
+struct plan {
+    struct hand_over *h;
+    struct schedule *s;
+    struct arena *a;
+    struct value nodes;
+    struct value running;   /* Of the CIB: the nodes of each resource, sorted by its name. */
+    struct value wanted;    /* Likewise: true for each resource that Pacemaker wants. */
+    struct value known;     /* The names of the cluster's resources, as a map. */
+    struct whereabouts *of; /* By position in the schedule. */
+};
+
+static struct whereabouts *placement_of(const struct plan *p, const struct scheduled_group *g)
+{
+    return &p->of[g - p->s->groups];
+}
+
+static bool is_set(const struct scheduled_group *g)
+{
+    return value_get(g->view, "members") != NULL;
+}
+
+static bool field_is(const struct value *map, const char *key, const char *text)
+{
+    return value_is_str(value_get(map, key), text);
+}
+
+/* ---------------------------------------------------------- where services run */
+
+static const char *definition_name(const struct value *r)
+{
+    const char *original = tree_text_at(r, "original");
+
+    return original[0] != '\0' ? original : tree_text_at(r, "name");
+}
+
+/* Get the name of the resource that `r` promotes; "" if `r` is no promotion. */
+static const char *promoted_name(const struct value *r)
+{
+    return field_is(r, "type", PROMOTION_TYPE)
+               ? tree_text_at(value_get(r, "properties"), PROMOTION_OF)
+               : "";
+}
+
+static bool probe_is(const struct plan *p, const char *name, const char *node, const char *state)
+{
+    struct value probe = hand_over_find_probe(p->h, name, node);
+
+    return field_is(&probe, "state", state);
+}
+
+static bool cib_runs(const struct plan *p, const struct value *r, const char *node)
+{
+    struct value nodes = tree_find_sorted(&p->running, definition_name(r));
+
+    return value_has_str(&nodes, node);
+}
+
+static bool is_managed(const struct value *r)
+{
+    return !field_is(r, "state", "Offline") && !field_is(r, "state", "Failed");
+}
+
+/* Return whether the service of `r` runs on `node` outside the cluster. */
+static bool is_found(const struct plan *p, const struct value *r, const char *node)
+{
+    const char *name = definition_name(r), *copy = promoted_name(r);
+
+    if (probe_is(p, name, node, "running") || probe_is(p, name, node, "promoted") ||
+        probe_is(p, copy, node, "promoted"))
+        return true;
+    return probe_is(p, copy[0] != '\0' ? copy : name, node, "stateless") && !is_managed(r) &&
+           cib_runs(p, r, node);
+}
+
+static bool is_wanted(const struct plan *p, const struct value *r)
+{
+    if (tree_find_sorted(&p->running, definition_name(r)).type != VALUE_NIL)
+        return tree_find_sorted(&p->wanted, definition_name(r)).type != VALUE_NIL;
+    return field_is(r, "at_cluster_start", "starts");
+}
+
+/* A resource that has failed in an earlier attempt has been stopped since the CIB was saved. */
+static void compare_with_cib(struct plan *p, const struct value *r)
+{
+    const char *name = tree_text_at(r, "name");
+    struct value nodes = tree_find_sorted(&p->running, name);
+
+    for (uint32_t i = 0; i < nodes.len && nodes.type == VALUE_ARRAY; i++) {
+        const char *node = text_value(p->a, &nodes.items[i]);
+        struct value probe = hand_over_find_probe(p->h, name, node);
+
+        if (!is_found(p, r, node) && field_is(r, "state", "Offline") &&
+            !field_is(&probe, "state", "unknown") && !field_is(&probe, "state", "managed"))
+            hand_over_object(p->h,
+                             "By the CIB %s runs on %s, but it is not found there%s%s. Check its "
+                             "properties, and that the CIB is current.",
+                             name, node, tree_text_at(&probe, "obstacle")[0] != '\0' ? ": " : "",
+                             tree_text_at(&probe, "obstacle"));
+    }
+}
+
+/* `r` is a resource of a plain group or of a set. */
+static void check_probe(struct plan *p, const struct scheduled_group *g, const struct value *r,
+                        const char *node)
+{
+    const char *name = tree_text_at(r, "name");
+    struct value probe = hand_over_find_probe(p->h, name, node);
+    const char *obstacle = tree_text_at(&probe, "obstacle");
+
+    if (field_is(&probe, "state", "unknown") && value_is_true(&probe, "possible") &&
+        is_wanted(p, r) && (is_set(g) || !is_managed(r)))
+        hand_over_object(p->h, "Node %s cannot find out whether %s runs there: %s.", node, name,
+                         obstacle);
+    if (!is_found(p, r, node))
+        return;
+    if (obstacle[0] != '\0')
+        hand_over_object(p->h, "Resource %s runs on %s, but cannot be adopted: %s.", name, node,
+                         obstacle);
+    else if (!value_is_true(&probe, "possible"))
+        hand_over_object(p->h, "Resource %s runs on %s, which is not a possible owner.", name,
+                         node);
+    else if (tree_find_sorted(&p->running, name).type != VALUE_NIL && !cib_runs(p, r, node))
+        hand_over_object(p->h, "Resource %s runs on %s, but not by the CIB: save the CIB again.",
+                         name, node);
+}
+
+static void locate_on(struct plan *p, const struct scheduled_group *g, const struct value *r,
+                      const char *node)
+{
+    struct whereabouts *at = placement_of(p, g);
+    const char *other = at->is_managed ? tree_text_at(g->view, "owner") : at->node;
+
+    if (!is_found(p, r, node) || (g->set != NULL && !field_is(g->view, "owner", node)))
+        return;
+    if (other != NULL && strcmp(other, node) != 0)
+        hand_over_object(p->h, "Resource %s runs on %s, but its group %s also runs on %s.",
+                         tree_text_at(r, "name"), node, g->name, other);
+    else
+        at->node = node;
+}
+
+static void locate(struct plan *p, const struct scheduled_group *g)
+{
+    for (uint32_t i = 0; i < g->resources.len; i++)
+        placement_of(p, g)->is_managed |= is_managed(&g->resources.items[i]);
+    for (uint32_t i = 0; i < g->resources.len; i++) {
+        const struct value *r = &g->resources.items[i];
+
+        tree_put(p->a, &p->known, tree_text_at(r, "name"), tree_bool(true));
+        if (g->set == NULL)
+            compare_with_cib(p, r);
+        for (uint32_t k = 0; k < p->nodes.len; k++) {
+            const char *node = tree_text_at(&p->nodes.items[k], "name");
+
+            if (g->set == NULL)
+                check_probe(p, g, r, node);
+            if (!is_set(g))
+                locate_on(p, g, r, node);
+        }
+    }
+}
+
+static void check_definition(struct plan *p)
+{
+    tree_sort(&p->known);
+    for (uint32_t i = 0; i < p->running.len; i++)
+        if (tree_find_sorted(&p->known, p->running.pairs[i].key.str).type == VALUE_NIL)
+            hand_over_object(p->h, "The cluster has no resource %s: apply the definition first.",
+                             p->running.pairs[i].key.str);
+}
+
+/* ------------------------------------------------------------------------ steps */
+
+/* The result is valid until the next step is added. */
+static struct value *add_step(struct plan *p, struct value *steps, const char *method,
+                              const char *name)
+{
+    struct value step = tree_map_of(p->a, "method", tree_text(method));
+
+    tree_put(p->a, &step, "name", tree_text(name));
+    tree_append(p->a, steps, step);
+    return (struct value *)&steps->items[steps->len - 1];
+}
+
+static bool awaits_adoption(const struct plan *p, const struct scheduled_group *g,
+                            const struct value *r)
+{
+    return placement_of(p, g)->node != NULL && is_found(p, r, placement_of(p, g)->node);
+}
+
+/* Return whether an online of the whole group starts nothing that should stay stopped. */
+static bool is_wanted_whole(const struct plan *p, const struct scheduled_group *g)
+{
+    for (uint32_t i = 0; i < g->resources.len; i++) {
+        const struct value *r = &g->resources.items[i];
+
+        if (!is_wanted(p, r) && !awaits_adoption(p, g, r) && !is_managed(r))
+            return false;
+    }
+    return true;
+}
+
+static const struct value *found_promotion(const struct plan *p, const struct scheduled_group *g)
+{
+    for (uint32_t i = 0; i < g->resources.len; i++)
+        if (promoted_name(&g->resources.items[i])[0] != '\0' &&
+            awaits_adoption(p, g, &g->resources.items[i]))
+            return &g->resources.items[i];
+    return NULL;
+}
+
+/* A group can only be moved to where its same-node providers are. */
+static void add_move(struct plan *p, const struct scheduled_group *g, const char *node)
+{
+    struct value providers = tree_array_at(g->view, "providers");
+    struct whereabouts *at = placement_of(p, g);
+
+    if (is_set(g) || g->set != NULL || at->is_moved || at->is_managed)
+        return;
+    at->is_moved = true;
+    for (uint32_t i = 0; i < providers.len; i++) {
+        const struct value *need = &providers.items[i];
+        const struct scheduled_group *provider = schedule_group(p->s, tree_text_at(need, "name"));
+
+        if (provider != NULL && field_is(need, "kind", "same-node"))
+            add_move(p, provider,
+                     placement_of(p, provider)->node != NULL ? placement_of(p, provider)->node
+                                                             : node);
+    }
+    tree_put(p->a, add_step(p, &p->h->steps, "group.move", g->name), "node", tree_text(node));
+}
+
+static void add_onlines(struct plan *p, const struct scheduled_group *g)
+{
+    struct whereabouts *at = placement_of(p, g);
+
+    add_move(p, g, at->node);
+    at->is_desired = is_wanted_whole(p, g);
+    if (at->is_desired) {
+        struct value *step = add_step(p, &p->h->steps, "group.online", g->name);
+
+        /* The start of a promotion has to wait for its copy, and so cannot name a node. */
+        if (g->set == NULL && found_promotion(p, g) == NULL)
+            tree_put(p->a, step, "node", tree_text(at->node));
+        return;
+    }
+    if (found_promotion(p, g) != NULL)
+        hand_over_object(p->h,
+                         "Group %s has a promotion, so its primary would be demoted unless all "
+                         "its resources may start. Move the stopped ones to another group.",
+                         g->name);
+    for (uint32_t i = 0; i < g->resources.len; i++)
+        if (awaits_adoption(p, g, &g->resources.items[i]))
+            add_step(p, &p->h->steps, "resource.online",
+                     tree_text_at(&g->resources.items[i], "name"));
+}
+
+/* Only a node with a score may get the promotion. Scores go with their node's daemon. */
+static bool add_score(struct plan *p, const struct value *promotion, const char *node)
+{
+    const char *name = arena_printf(p->a, SCORE_PREFIX "%s", promoted_name(promotion));
+    struct routine *r = &p->s->routine;
+    const struct value *answer;
+    struct call call;
+
+    call_init(&call, "attribute.list", false);
+    call_str(&call, "node", node);
+    call_str(&call, "name", name);
+    if (!r->program->read(r, &call, &answer))
+        return false;
+    struct value scores = tree_array_at(answer, "attributes");
+    for (uint32_t i = 0; i < scores.len; i++)
+        if (value_is_true(&scores.items[i], "in_effect") &&
+            tree_text_at(&scores.items[i], "value")[0] != '-')
+            return true;
+    struct value *step = add_step(p, &p->h->steps, "attribute.set", name);
+    tree_put(p->a, step, "value", tree_text("1"));
+    tree_put(p->a, step, "node", tree_text(node));
+    tree_put(p->a, step, "lifetime", tree_text("reboot"));
+    return true;
+}
+
+static bool has_primary(const struct plan *p, const struct scheduled_group *member)
+{
+    for (uint32_t i = 0; i < member->resources.len; i++)
+        if (probe_is(p, definition_name(&member->resources.items[i]),
+                     tree_text_at(member->view, "owner"), "promoted"))
+            return true;
+    return false;
+}
+
+/* An online of the set would choose its members anew, unless all of them run. */
+static void add_set(struct plan *p, const struct scheduled_group *set)
+{
+    const struct scheduled_group *end = p->s->groups + p->s->group_count;
+    uint32_t members = tree_array_at(set->view, "members").len, whole = 0;
+
+    for (const struct scheduled_group *m = p->s->groups; m < end; m++)
+        whole += m->set == set && placement_of(p, m)->node != NULL && is_wanted_whole(p, m) &&
+                 found_promotion(p, m) == NULL;
+    if (whole == members && members > 0 && members <= value_number(set->view, "copies")) {
+        placement_of(p, set)->is_desired = true;
+        add_step(p, &p->h->steps, "group.online", set->name);
+        return;
+    }
+    for (int primaries = 1; primaries >= 0; primaries--)
+        for (const struct scheduled_group *m = p->s->groups; m < end; m++)
+            if (m->set == set && placement_of(p, m)->node != NULL &&
+                found_promotion(p, m) == NULL && has_primary(p, m) == (primaries == 1))
+                add_onlines(p, m);
+}
+
+static void add_waits(struct plan *p, const struct scheduled_group *g)
+{
+    for (uint32_t i = 0; i < g->resources.len; i++) {
+        if (!awaits_adoption(p, g, &g->resources.items[i]))
+            continue;
+        add_step(p, &p->h->steps, "wait", tree_text_at(&g->resources.items[i], "name"));
+        routine_note(&p->s->routine, "  %s runs on %s", definition_name(&g->resources.items[i]),
+                     placement_of(p, g)->node);
+        p->h->adopted++;
+    }
+}
+
+static unsigned depth_of(const struct scheduled_group *g)
+{
+    return g->set != NULL ? g->set->depth : g->depth;
+}
+
+/* A copy stays promoted only if its promotion waits on that node before the copy starts. */
+static bool add_steps(struct plan *p)
+{
+    const struct scheduled_group *first = p->s->groups, *end = first + p->s->group_count;
+    struct value calls = tree_array_at(p->h->expected, "calls");
+    unsigned depth_max = 0;
+    bool has_begun = false;
+
+    tree_append(p->a, &p->h->steps, tree_map_of(p->a, "method", tree_text("cluster.management")));
+    tree_put(p->a, (struct value *)&p->h->steps.items[0], "mode", tree_text("adopting"));
+    for (const struct scheduled_group *g = first; g < end; g++) {
+        depth_max = g->depth > depth_max ? g->depth : depth_max;
+        for (uint32_t i = 0; i < g->resources.len; i++)
+            has_begun |=
+                is_managed(&g->resources.items[i]) &&
+                tree_find_sorted(&p->running, definition_name(&g->resources.items[i])).len > 0;
+        if (found_promotion(p, g) != NULL &&
+            !add_score(p, found_promotion(p, g), placement_of(p, g)->node))
+            return false;
+    }
+    /* Once agents run under Holdfast, their attributes are newer than those of the CIB. */
+    for (uint32_t i = 0; i < calls.len && !has_begun; i++)
+        tree_append(p->a, &p->h->steps, calls.items[i]);
+    for (const struct scheduled_group *g = first; g < end; g++)
+        if (found_promotion(p, g) != NULL)
+            add_onlines(p, g);
+    for (unsigned depth = 1; depth <= depth_max; depth++) {
+        for (const struct scheduled_group *g = first; g < end; g++) {
+            if (g->depth == depth && is_set(g))
+                add_set(p, g);
+            else if (g->depth == depth && g->set == NULL && placement_of(p, g)->node != NULL &&
+                     found_promotion(p, g) == NULL)
+                add_onlines(p, g);
+        }
+        for (const struct scheduled_group *g = first; g < end; g++)
+            if (depth_of(g) == depth)
+                add_waits(p, g);
+    }
+    return true;
+}
+
+/* ----------------------------------------------- services that do not run yet */
+
+static bool is_desired(const struct scheduled_group *g, const struct value *r)
+{
+    return field_is(field_is(r, "persistent", "inherited") ? g->view : r, "persistent", "Online");
+}
+
+static bool needs_start(const struct plan *p, const struct scheduled_group *g,
+                        const struct value *r)
+{
+    return is_wanted(p, r) && !awaits_adoption(p, g, r) &&
+           (!is_desired(g, r) || field_is(r, "state", "Failed"));
+}
+
+/* Return whether the start of `r` would also start a resource that should stay stopped. */
+static bool needs_stopped(const struct plan *p, const struct scheduled_group *g,
+                          const struct value *r)
+{
+    struct value providers = tree_array_at(r, "providers");
+
+    for (uint32_t i = 0; i < providers.len; i++) {
+        const struct value *below =
+            tree_find_named(&g->resources, text_value(p->a, &providers.items[i]));
+
+        if (!awaits_adoption(p, g, below) && !is_managed(below) &&
+            (!is_wanted(p, below) || needs_stopped(p, g, below)))
+            return true;
+    }
+    return false;
+}
+
+static void add_starts(struct plan *p, const struct scheduled_group *g)
+{
+    struct whereabouts *at = placement_of(p, g);
+    bool may_choose = !is_set(g) && g->set == NULL && at->node == NULL && !at->is_managed;
+    bool is_whole = is_wanted_whole(p, g);
+
+    /* A member needs a call of its own only if its set stays desired during a release. */
+    if (g->set != NULL &&
+        (!field_is(g->set->view, "persistent", "Online") || placement_of(p, g->set)->is_desired ||
+         count_at_cluster_start(g->view, "starts") == 0))
+        return;
+    for (uint32_t i = 0; i < g->resources.len && !at->is_desired; i++) {
+        const struct value *r = &g->resources.items[i];
+
+        if (!needs_start(p, g, r) || (!is_whole && needs_stopped(p, g, r)))
+            continue;
+        at->is_desired = is_whole;
+        struct value *step =
+            add_step(p, &p->h->starts, is_whole ? "group.online" : "resource.online",
+                     is_whole ? g->name : tree_text_at(r, "name"));
+        if (may_choose)
+            tree_put(p->a, step, "flags",
+                     tree_uint(is_whole ? (unsigned)GROUP_ONLINE_BEST_POSSIBLE_NODE
+                                        : (unsigned)RESOURCE_ONLINE_BEST_POSSIBLE_NODE));
+        if (!is_set(g))
+            routine_note(&p->s->routine, "  %s does not run, and starts when it can",
+                         tree_text_at(step, "name"));
+    }
+}
+
+/* -------------------------------------------------------------------- rehearsal */
+
+static bool is_refusal(uint64_t code)
+{
+    /* A group may still be busy with the step before. The real step is then repeated. */
+    return code != 0 && code != ERROR_IO_PENDING && code != ERROR_CLUSTER_GROUP_QUEUED &&
+           code != ERROR_INVALID_STATE;
+}
+
+static bool rehearse(struct plan *p)
+{
+    const struct value *all = &p->h->steps, *answer;
+    struct routine *r = &p->s->routine;
+    struct value steps = TREE_ARRAY;
+    unsigned waits = 0;
+    struct call call;
+
+    for (uint32_t i = 0; i < all->len && steps.len < REHEARSED_STEPS_MAX; i++) {
+        if (!field_is(&all->items[i], "method", "wait"))
+            tree_append(p->a, &steps, all->items[i]);
+        else if (!field_is(&all->items[i - 1], "method", "wait") && waits++ < REHEARSED_WAITS_MAX)
+            tree_append(p->a, &steps, tree_map_of(p->a, "method", tree_text("wait")));
+    }
+    call_init(&call, "whatif.run", false);
+    sink_value(call_value(&call, "steps"), &steps);
+    if (!r->program->read(r, &call, &answer))
+        return false;
+    struct value replies = tree_array_at(answer, "replies");
+    for (uint32_t i = 0; i < replies.len && i < steps.len; i++) {
+        const struct value *reply = &replies.items[i];
+
+        if (is_refusal(value_number(reply, "code")))
+            hand_over_object(p->h, "The call %s would be refused for %s: %s (%s).",
+                             tree_text_at(&steps.items[i], "method"),
+                             tree_text_at(&steps.items[i], "name"), tree_text_at(reply, "message"),
+                             tree_text_at(reply, "detail"));
+    }
+    return true;
+}
+
+static struct value sorted_map(struct arena *a, const struct value *map)
+{
+    struct value sorted = TREE_MAP;
+
+    for (uint32_t i = 0; map != NULL && i < map->len; i++)
+        tree_put(a, &sorted, text_value(a, &map->pairs[i].key), map->pairs[i].value);
+    tree_sort(&sorted);
+    return sorted;
+}
+
+bool cluster_adopt_plan(struct hand_over *h)
+{
+    struct schedule *s = &h->schedule;
+    struct plan p = {.h = h, .s = s, .a = s->routine.arena, .known = TREE_MAP};
+
+    s->hands_over = true;
+    h->steps = h->starts = TREE_ARRAY;
+    if (!schedule_read(s) || !hand_over_probe(h, !h->is_dry))
+        return false;
+    p.nodes = tree_array_at(s->status, "nodes");
+    p.running = sorted_map(p.a, value_get_map(h->expected, "running"));
+    p.wanted = sorted_map(p.a, value_get_map(h->expected, "wanted"));
+    p.of = arena_alloc(p.a, (s->group_count + 1) * sizeof *p.of);
+    if (h->expected == NULL && cluster_mode(s->status, "cluster-stopped") != NULL)
+        hand_over_object(h, "The cluster is stopped: run `holdfast cluster start`, or first "
+                            "`holdfast cluster release` if another manager runs the services.");
+    for (unsigned i = 0; i < s->group_count; i++)
+        locate(&p, &s->groups[i]);
+    check_definition(&p);
+    if (h->obstacles.len == 0 && (!add_steps(&p) || !rehearse(&p)))
+        return false;
+    for (unsigned i = 0; h->obstacles.len == 0 && i < s->group_count; i++)
+        add_starts(&p, &s->groups[i]);
+    return hand_over_is_clear(h, "adopted", "fix that, and repeat the command");
+}

@@ -1,0 +1,83 @@
+/* `cluster release`: the offlines and the record of `cluster stop`, in the mode in which an offline
+ * leaves its service running. */
+#include "base/error.h"
+#include "clients/routines/hand_over.h"
+#include "clients/routines/routines.h"
+
+static bool has_state(const struct value *probe, const char *state)
+{
+    return value_is_str(value_get(probe, "state"), state);
+}
+
+bool cluster_release_plan(struct hand_over *h)
+{
+    struct schedule *s = &h->schedule;
+
+    s->hands_over = true;
+    if (!cluster_stop_plan(s) || !hand_over_probe(h, false))
+        return false;
+    for (uint32_t i = 0; i < h->probes.len; i++) {
+        const struct value *p = &h->probes.pairs[i].value;
+
+        if (has_state(p, "managed") && tree_text_at(p, "obstacle")[0] != '\0')
+            hand_over_object(h, "Resource %s on %s cannot be let go while it runs: %s.",
+                             tree_text_at(p, "resource"), tree_text_at(p, "node"),
+                             tree_text_at(p, "obstacle"));
+    }
+    if (!hand_over_is_clear(h, "released",
+                            "start all nodes, and take such resources offline first"))
+        return false;
+    schedule_announce(s, "release");
+    return true;
+}
+
+/* Probe again, which also removes the drop-ins from the nodes that ran nothing. */
+static void verify(struct hand_over *h)
+{
+    struct routine *r = &h->schedule.routine;
+    const struct value before = h->probes;
+    struct call call;
+
+    call_init(&call, "cluster.probe", false);
+    hand_over_note_probes(h, routine_call(r, &call, r->arena, NULL), false);
+    for (uint32_t i = 0; i < h->probes.len; i++) {
+        const struct value *p = &h->probes.pairs[i].value;
+        const struct value was = tree_find_sorted(&before, h->probes.pairs[i].key.str);
+        const char *name = tree_text_at(p, "resource"), *node = tree_text_at(p, "node");
+
+        if (has_state(p, "managed"))
+            hand_over_object(h, "Holdfast still manages %s on %s.", name, node);
+        else if (has_state(p, "stopped") && has_state(&was, "managed"))
+            routine_note(r, "! %s is not running on %s", name, node);
+        else if (has_state(p, "unknown") && value_is_true(p, "possible"))
+            routine_note(r, "! %s could not be checked on %s: %s", name, node,
+                         tree_text_at(p, "obstacle"));
+    }
+}
+
+struct routine_result cluster_release_run(struct hand_over *h)
+{
+    struct schedule *s = &h->schedule;
+
+    s->routine.ignores_locks = true; /* A release interrupts no work. */
+    if (!hand_over_enter(h, "released"))
+        return (struct routine_result){.document = TREE_NIL,
+                                       .standing = "Nothing was released",
+                                       .advice = "holdfast cluster status"};
+    if (cluster_stop_take_offline(s, "released") && s->routine.halt.reason == NULL)
+        verify(h);
+    struct routine_result result = schedule_end(
+        s, "release",
+        "all services are released, and holdfastd can be stopped; `holdfast cluster adopt` takes "
+        "them back",
+        "Some services may still need Holdfast, and none is recovered",
+        "holdfast cluster release, to continue; or holdfast cluster adopt, to go back");
+
+    if (result.failure.reason == NULL && h->obstacles.len > 0) {
+        result.failure =
+            (struct setback){"unconfirmed", hand_over_obstacles(h), ERROR_INVALID_STATE};
+        result.document = *tree_merge(s->routine.arena, &result.document,
+                                      TREE_OF(TREE_PAIR("outcome", tree_text("failed"))));
+    }
+    return result;
+}

@@ -1,0 +1,112 @@
+#include "clients/routines/hand_over.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/error.h"
+#include "groupmgr/management.h"
+
+enum { OBSTACLES_SHOWN_MAX = 20 };
+
+static const char *probe_key(struct arena *a, const char *resource, const char *node)
+{
+    return arena_printf(a, "%s\n%s", resource, node);
+}
+
+void hand_over_note_probes(struct hand_over *h, const struct value *answer, bool minds_pacemaker)
+{
+    struct value findings = tree_array_at(answer, "findings");
+    struct value probes = tree_array_at(answer, "probes");
+    struct arena *a = h->schedule.routine.arena;
+
+    h->probes = TREE_MAP;
+    h->obstacles = TREE_ARRAY;
+    for (uint32_t i = 0; i < findings.len; i++) {
+        const struct value *f = &findings.items[i];
+
+        if (minds_pacemaker || !value_is_str(value_get(f, "reason"), "pacemaker-runs"))
+            hand_over_object(h, "%s %s", tree_text_at(f, "text"), tree_text_at(f, "fix"));
+    }
+    for (uint32_t i = 0; i < probes.len; i++) {
+        const struct value *p = &probes.items[i];
+
+        tree_put(a, &h->probes, probe_key(a, tree_text_at(p, "resource"), tree_text_at(p, "node")),
+                 *p);
+    }
+    tree_sort(&h->probes);
+}
+
+bool hand_over_probe(struct hand_over *h, bool minds_pacemaker)
+{
+    struct routine *r = &h->schedule.routine;
+    const struct value *answer;
+    struct call call;
+
+    if (value_number(h->schedule.status, "level") < MANAGEMENT_LEVEL) {
+        r->program->refuse(r, NULL, ERROR_CLUSTER_UPGRADE_INCOMPLETE,
+                           "an adoption or a release needs functional level 5",
+                           "upgrade all nodes, and run holdfast cluster update-level");
+        return false;
+    }
+    call_init(&call, "cluster.probe", false);
+    if (!r->program->read(r, &call, &answer))
+        return false;
+    hand_over_note_probes(h, answer, minds_pacemaker);
+    return true;
+}
+
+struct value hand_over_find_probe(const struct hand_over *h, const char *resource, const char *node)
+{
+    struct arena a = {0};
+    struct value probe = tree_find_sorted(&h->probes, probe_key(&a, resource, node));
+
+    arena_release(&a);
+    return probe;
+}
+
+void hand_over_object(struct hand_over *h, const char *format, ...)
+{
+    struct arena *a = h->schedule.routine.arena;
+    char line[ROUTINE_LINE_BYTES];
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(line, sizeof line, format, args);
+    va_end(args);
+    tree_append(a, &h->obstacles, tree_text(arena_printf(a, "%s", line)));
+}
+
+const char *hand_over_obstacles(struct hand_over *h)
+{
+    struct arena *a = h->schedule.routine.arena;
+    uint32_t count = h->obstacles.len;
+    const char *text = count > 0 ? h->obstacles.items[0].str : NULL;
+
+    for (uint32_t i = 1; i < count && i < OBSTACLES_SHOWN_MAX; i++)
+        text = arena_printf(a, "%s %s", text, h->obstacles.items[i].str);
+    if (count > OBSTACLES_SHOWN_MAX)
+        text =
+            arena_printf(a, "%s There are %u more obstacles.", text, count - OBSTACLES_SHOWN_MAX);
+    return text;
+}
+
+bool hand_over_is_clear(struct hand_over *h, const char *verb, const char *advice)
+{
+    struct routine *r = &h->schedule.routine;
+
+    if (h->obstacles.len > 0)
+        r->program->refuse(
+            r, NULL, ERROR_INVALID_STATE,
+            arena_printf(r->arena, "nothing was %s. %s", verb, hand_over_obstacles(h)), advice);
+    return h->obstacles.len == 0;
+}
+
+bool hand_over_enter(struct hand_over *h, const char *mode)
+{
+    struct routine *r = &h->schedule.routine;
+    struct call call;
+
+    call_init(&call, "cluster.management", true);
+    call_str(&call, "mode", mode);
+    return routine_call(r, &call, r->arena, NULL) != NULL;
+}

@@ -1,0 +1,48 @@
+/* `cluster adopt` and `cluster release`, which take running services from another manager and give
+ * them back: groupmgr/management.h. They are used like the routines of routines.h. */
+#ifndef HOLDFAST_CLIENTS_ROUTINES_HAND_OVER_H
+#define HOLDFAST_CLIENTS_ROUTINES_HAND_OVER_H
+
+#include "clients/routines/schedule.h"
+
+/* The caller zeroes the struct, and sets up the schedule's routine. */
+struct hand_over {
+    struct schedule schedule;
+    /* For an adoption: the `adoption` of clients/import/import.h; NULL: only the probes count. */
+    const struct value *expected;
+    bool is_dry; /* Pacemaker may still run. */
+    /* Private. */
+    struct value probes; /* By resource and node. */
+    struct value obstacles;
+    struct value steps;  /* Of an adoption: steps of whatif.run, which take the services over, */
+    struct value starts; /* and those that start the other ones. */
+    unsigned adopted;
+};
+
+bool cluster_release_plan(struct hand_over *h);
+struct routine_result cluster_release_run(struct hand_over *h);
+
+/* The plan is a rehearsal: it probes each service on each node, and simulates the steps. */
+bool cluster_adopt_plan(struct hand_over *h);
+struct routine_result cluster_adopt_run(struct hand_over *h);
+
+/* ------------------------------------------------- shared by the two routines */
+
+/* For a plan: probe all nodes. A node without an answer is an obstacle, and so is a running
+ * Pacemaker if `minds_pacemaker`. */
+bool hand_over_probe(struct hand_over *h, bool minds_pacemaker);
+/* Take the probes from an answer to cluster.probe instead. */
+void hand_over_note_probes(struct hand_over *h, const struct value *answer, bool minds_pacemaker);
+/* Get the Probe of a resource or original; nil if the node has none. */
+struct value hand_over_find_probe(const struct hand_over *h, const char *resource,
+                                  const char *node);
+void hand_over_object(struct hand_over *h, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Get the obstacles as one text; NULL: there are none. */
+const char *hand_over_obstacles(struct hand_over *h);
+/* For a plan: refuse it if there are obstacles. `verb` is "adopted" or "released". */
+bool hand_over_is_clear(struct hand_over *h, const char *verb, const char *advice);
+/* Call cluster.management. A failure halts the routine. */
+bool hand_over_enter(struct hand_over *h, const char *mode);
+
+#endif

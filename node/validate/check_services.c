@@ -1,0 +1,150 @@
+/* The part of cluster.probe on one node: finds out which services run here. Nodes that may not own
+ * a resource are probed too, since another manager has other rules. */
+#include <string.h>
+#include <sys/stat.h>
+
+#include "groupmgr/promotion.h"
+#include "groupmgr/sets.h"
+#include "node/executor/executor.h"
+#include "node/inventory/standby_check.h"
+#include "node/validate/inspection.h"
+#include "resources/schema/types.h"
+
+enum { RUNNING_MAX = 4 };
+
+struct services_check {
+    struct inspection *in;
+    struct standby_config config;
+    uint64_t *ids;
+    unsigned count, next;
+    struct slot {
+        struct services_check *of;
+        struct standby_check *check; /* NULL: this slot is free. */
+        uint64_t id;
+    } slots[RUNNING_MAX];
+};
+
+/* `answer` is a state, a space and the obstacle. */
+static void note(struct inspection *in, uint64_t id, const char *answer)
+{
+    lacks_add(&in->probes, in->config->self, id, answer);
+}
+
+static void on_probed(const char *answer, const struct disk_report *disk, void *data)
+{
+    struct slot *slot = data;
+    struct inspection *in = slot->of->in;
+    const struct resource *r = cluster_resource(inspection_state(in), slot->id);
+    const char *lack = r != NULL ? standby_check_settings(&slot->of->config, r, in->a) : NULL;
+
+    (void)disk;
+    slot->check = NULL;
+    if (lack != NULL && answer != NULL &&
+        (strcmp(answer, "running ") == 0 || strcmp(answer, "promoted ") == 0))
+        answer = arena_printf(in->a, "%s%s", answer, lack);
+    note(in, slot->id, answer != NULL ? answer : "unknown its driver failed or timed out");
+    inspection_drop(in);
+}
+
+static void probe(struct services_check *k, const struct resource *r, struct slot *slot)
+{
+    const struct type *t = type_find(r->type);
+    bool is_managed = standby_runs_on(r, k->config.self);
+
+    if (is_managed && !executor_can_release(k->in->config->executor)) {
+        note(k->in, r->id, "managed the node's monitor is too old, or does not answer");
+    } else if (t != NULL && t->driver != NULL) {
+        k->in->holds++;
+        *slot = (struct slot){.of = k, .id = r->id};
+        slot->check = standby_check_start(&k->config, r, STANDBY_PROBE, on_probed, slot);
+    } else if (promotion_original(r) != NULL && !is_managed &&
+               executor_runs_promoted(k->in->config->executor,
+                                      resource_copy_on(promotion_original(r), k->config.self))) {
+        note(k->in, r->id, "running "); /* An interrupted release has left the role. */
+    } else if (t == type_find("process")) {
+        note(k->in, r->id, is_managed ? "managed it is a child process of Holdfast" : "stopped ");
+    } else {
+        note(k->in, r->id, is_managed ? "managed " : "stateless ");
+    }
+}
+
+/* One member of a set stands for it on each node: the node's own, or else the first. */
+static bool is_probed_on(const struct group *g, uint32_t node)
+{
+    for (unsigned i = 0; g->set != NULL && i < g->set->member_count; i++)
+        if (g->set->members[i]->owner == node)
+            return g->set->members[i] == g;
+    return g->set == NULL || g->set->members[0] == g;
+}
+
+static void check_pacemaker(struct inspection *in)
+{
+    const struct validation_finding f = {
+        "pacemaker-runs", SEVERITY_NOTICE, in->node,
+        "node",           in->node,        .fix = "Stop it on every node, in maintenance mode."};
+    struct stat link;
+
+    if (lstat("/run/systemd/units/invocation:pacemaker.service", &link) == 0)
+        findings_add(&in->findings, f, "Pacemaker runs on %s.", in->node);
+}
+
+static void *begin(struct inspection *in)
+{
+    const struct api_config *config = in->config;
+    const struct cluster *c = inspection_state(in);
+    struct services_check *k = arena_alloc(in->a, sizeof *k);
+    size_t room = 1;
+
+    k->in = in;
+    k->config = (struct standby_config){.loop = config->loop,
+                                        .file = config->file,
+                                        .replica = config->replica,
+                                        .self = config->self};
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        room += g->resource_count;
+    k->ids = arena_alloc(in->a, room * sizeof *k->ids);
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        for (unsigned i = 0; i < g->resource_count && is_probed_on(g, config->self); i++)
+            k->ids[k->count++] = g->resources[i]->id;
+    check_pacemaker(in);
+    return k;
+}
+
+/* A step starts at most one process, so that the loop stays punctual. */
+static bool step(void *state, uint64_t elapsed_ms)
+{
+    struct services_check *k = state;
+    struct slot *idle = NULL;
+    bool is_done = k->next == k->count;
+
+    (void)elapsed_ms;
+    for (struct slot *slot = k->slots; slot < k->slots + RUNNING_MAX; slot++) {
+        is_done &= slot->check == NULL;
+        idle = slot->check == NULL ? slot : idle;
+    }
+    if (idle == NULL || k->next == k->count)
+        return is_done;
+    const struct resource *r = cluster_resource(inspection_state(k->in), k->ids[k->next++]);
+    if (r != NULL)
+        probe(k, r, idle);
+    return false;
+}
+
+static void end(void *state)
+{
+    struct services_check *k = state;
+    struct inspection *in = k->in;
+    unsigned missing = k->count - k->next;
+
+    for (struct slot *slot = k->slots; slot < k->slots + RUNNING_MAX; slot++) {
+        missing += slot->check != NULL;
+        if (slot->check != NULL)
+            standby_check_kill(slot->check);
+    }
+    if (missing > 0)
+        findings_add(&in->findings, finding_not_checked(in->node, "node", in->node),
+                     "Node %s had no time to probe %u of %u resources.", in->node, missing,
+                     k->count);
+}
+
+const struct check check_services = {begin, step, end};

@@ -1,0 +1,84 @@
+"""What `cluster adopt` and `cluster release` do to a machine."""
+import pytest
+
+from hosts import ROOMY_LEASE_MS, cluster, wait_for
+
+pytestmark = pytest.mark.safety
+
+ADDRESS = "10.99.0.85"
+SCRIPT = """#!/bin/sh
+case $1 in
+online) setsid sleep 7002 & echo $! >/run/own.pid ;;
+offline | terminate) kill $(cat /run/own.pid); rm -f /run/own.pid ;;
+*) kill -0 $(cat /run/own.pid) || exit 1 ;;
+esac
+"""
+INIT_SCRIPT = """#!/bin/sh
+### BEGIN INIT INFO
+# Provides: old
+# Default-Start: 2 3 4 5
+# Default-Stop: 0 1 6
+### END INIT INFO
+case $1 in
+start) sleep 7003 >/dev/null 2>&1 & echo $! >/run/old.pid ;;
+stop) kill $(cat /run/old.pid); rm /run/old.pid ;;
+status) kill -0 $(cat /run/old.pid) || exit 3 ;;
+esac
+"""
+DROP_INS = "ls /run/systemd/system/*.d/zz-holdfast.conf"
+
+
+def refusal(host, command):
+    done = host.machine.try_run("sh", "-c", command)
+    assert done.returncode == 1, done.stdout
+    return " ".join(done.stderr.split())
+
+
+def test_released_services_outlive_holdfast_and_are_taken_back():
+    with cluster(2, lease_ms=ROOMY_LEASE_MS) as nodes:
+        n1, n2 = nodes
+        for node in nodes:
+            node.write("/etc/systemd/system/app.service", "[Service]\nExecStart=/bin/sleep 7001\n")
+            node.write("/usr/local/bin/own", SCRIPT, 0o755)
+            node.write("/etc/init.d/old", INIT_SCRIPT, 0o755)
+            node.sh("mkdir /srv/files; systemctl daemon-reload")
+        n2.sh(f"""ip address add {ADDRESS}/24 dev eth0; mount -t tmpfs files /srv/files
+                  systemctl start app; /etc/init.d/old start""")
+        n1.sh(f"""holdfast group create web
+            holdfast resource create web/ip --type address Address={ADDRESS} Lifetime=5
+            holdfast resource create web/files --type filesystem Device=files Type=tmpfs \\
+                Directory=/srv/files
+            holdfast resource create web/app --type systemd:app
+            holdfast resource create web/old --type systemd:old
+            holdfast resource create web/own --type script ScriptFilepath=/usr/local/bin/own""")
+        assert "started without systemd" in refusal(n1, "holdfast cluster adopt --dry-run")
+        n2.sh("/etc/init.d/old stop; systemctl start old")
+        assert "TerminateBudget" in refusal(n1, "holdfast cluster adopt --dry-run")
+        n1.sh("""holdfast resource set old TerminateBudget=5s
+                 holdfast cluster adopt
+                 holdfast group online web --wait""")
+        pids = [n2.pid(f"sleep 700{i}$") for i in (1, 2, 3)]
+        wait_for(lambda: n1.succeeds(DROP_INS), "the standby has a drop-in")
+
+        def all_runs_on():
+            assert [n2.pids(f"sleep 700{i}$") for i in (1, 2, 3)] == [[pid] for pid in pids]
+            assert ADDRESS in n2.sh("mountpoint /srv/files; ip address show")
+            assert not n1.pids("sleep 700[123]$")
+
+        n1.holdfast("cluster", "release", "--yes")
+        assert not any(node.succeeds(DROP_INS) for node in nodes)
+        assert "valid_lft forever" in n2.sh(f"ip -o address show to {ADDRESS}")
+        n1.sh("systemctl start app; systemctl stop app")
+        for node in (n2, n1):
+            node.sh("systemctl stop holdfastd")
+        all_runs_on()
+
+        for node in nodes:
+            node.start()
+        n1.holdfast("wait", "nodes", "--timeout", "120")
+        all_runs_on()
+        n1.holdfast("cluster", "adopt")
+        assert n1.wait("group", "web", "Online")["owner"] == "n2"
+        all_runs_on()
+        n1.holdfast("group", "offline", "web", "--wait")
+        assert not n2.pids("sleep 700[123]$")

@@ -1,0 +1,134 @@
+"""`holdfast cluster adopt` and `release`, with an agent that keeps its state in files."""
+import json
+
+import pytest
+
+from definitions import Site
+from harness import ROOMY_LEASE_MS, Cluster, wait_for
+from test_import import agent, agents, beside, cib, on, promotable, run, state
+
+AGENT = """#!/bin/sh
+cd "$OCF_ROOT"
+me=$OCF_RESOURCE_INSTANCE-on-$OCF_RESKEY_CRM_meta_on_node
+case $1 in
+meta-data) echo '<resource-agent name="Thing"><parameters/><actions>
+    <action name="promote" timeout="20"/><action name="demote" timeout="20"/>
+    <action name="notify" timeout="20"/>
+</actions></resource-agent>' ;;
+monitor) exit "$(cat "$me" || echo 7)" ;;
+notify) case $OCF_RESKEY_CRM_meta_notify_operation in
+        demote | stop) echo "notify $me" >>actions ;;
+        esac ;;
+stop) echo "$1 $me" >>actions; rm -f "$me" ;;
+*) echo "$1 $me" >>actions; echo 0 >"$me" ;;
+esac
+"""
+RUNNING = {"n1": {"d": 0}, "n2": {"d": 8, "a": 0, "b": 0}, "n3": {}}
+
+
+class Migration:
+    """Pacemaker runs a primary with `a` beside it, and `b`. `late` waits for n3, in standby."""
+
+    def __init__(self, cluster, root):
+        self.cluster, self.root, self.site = cluster, root, Site(cluster)
+        self.cib = root / "cib.xml"
+        self.cib.write_text(cib(
+            promotable("d") + agents("ab") + agent("late"),
+            beside("a", "ds", role="Promoted") + on("late", "n1", "-INFINITY")
+            + on("late", "n2", "-INFINITY"),
+            status="".join(state(n, "standby=on" if n == "n3" else "master-d=5", **codes)
+                           for n, codes in RUNNING.items())))
+        self.place(RUNNING)
+        self.site.apply(run(self.cib.read_text()).stdout)
+
+    def place(self, running):
+        for path in self.root.glob("*-on-*"):
+            path.unlink()
+        for node, codes in running.items():
+            for name, code in codes.items():
+                (self.root / f"{name}-on-{node}").write_text(str(code))
+
+    def actions(self):
+        return (self.root / "actions").read_text().splitlines()
+
+    def refusal(self, *words):
+        done = self.cluster.cli("n1", *map(str, words), check=False)
+        assert done.returncode == 1, done.stdout
+        return " ".join(done.stderr.split())
+
+    def online(self):
+        return {r["name"]: r["owner"] for r in json.loads(self.site.run("resource", "list", "--json"))
+                if r["state"] == "Online" and r["name"] != "d"}
+
+    def modes(self):
+        return [mode["name"] for mode in self.cluster.json("n1", "cluster", "status")["modes"]]
+
+
+@pytest.fixture
+def migration(tmp_path, monkeypatch):
+    path = tmp_path / "resource.d/test/Thing"
+    path.parent.mkdir(parents=True)
+    path.write_text(AGENT)
+    path.chmod(0o755)
+    (tmp_path / "actions").touch()
+    monkeypatch.setenv("OCF_ROOT", str(tmp_path))
+    with Cluster(3, lease_ms=ROOMY_LEASE_MS) as cluster:
+        made = Migration(cluster, tmp_path)
+        yield made
+        made.site.client.close()
+
+
+@pytest.mark.safety
+def test_the_rehearsal_refuses_what_could_run_twice_or_would_fail(migration):
+    m = migration
+    adopt = "cluster", "adopt", "--cib", m.cib
+    for changes, words in [({"n1": {"d": 0, "b": 0}}, "but its group b also runs on n1"),
+                           ({"n2": {"d": 8, "a": 0}}, "By the CIB b runs on n2, but it is not found"),
+                           ({"n3": {"b": 1}}, "n3 cannot find out whether b runs there"),
+                           ({"n1": {"d": 0, "late": 0}}, "n1, which is not a possible owner")]:
+        m.place(RUNNING | changes)
+        assert words in m.refusal(*adopt)
+    m.place(RUNNING)
+    m.site.run("group", "set", "b", "Requires=rack=7")
+    assert "n2 does not meet rack=7" in m.refusal(*adopt, "--dry-run")
+    assert m.online() == {} and m.actions() == [] and m.modes() == []
+
+
+@pytest.mark.safety
+def test_services_are_adopted_released_and_taken_back_where_they_run(migration):
+    m = migration
+    adopt = "cluster", "adopt", "--cib", str(m.cib)
+    m.site.run(*adopt, "--dry-run")
+    assert m.online() == {} and m.modes() == []
+
+    # What an interrupted adoption leaves.
+    m.cluster.rpc("n1").call("cluster.management", mode="adopting")
+    m.site.run("group", "online", "b", "--node", "n2", "--wait")
+    assert m.modes() == ["adoption-unfinished"]
+    m.site.run("node", "pause", "n3")
+    for node in ("n1", "n2"):
+        m.site.run("attribute", "set", "master-d=5", "--node", node, "--temporary")
+    m.site.run(*adopt)
+    adopted = {"d@n1": "n1", "d@n2": "n2", "d-promoted": "n2", "a": "n2", "b": "n2"}
+    assert m.online() == adopted and m.actions() == [] and m.modes() == []
+    m.site.run("node", "resume", "n3")
+    wait_for(lambda: m.online() == adopted | {"late": "n3", "d@n3": "n3"})
+    started = m.actions()
+
+    m.site.run("group", "create", "own")
+    m.site.run("resource", "create", "own/child", "--type", "process", "CommandLine=sleep 999")
+    m.site.run("group", "online", "own", "--wait")
+    assert "child process of Holdfast" in m.refusal("cluster", "release", "--yes")
+    m.site.run("group", "offline", "own", "--wait")
+    m.site.run("cluster", "release", "--yes")
+    assert m.online() == {} and m.actions() == started and m.modes() == ["cluster-released"]
+    for words in ("group online b", "cluster start", "cluster stop --yes", "cluster maintenance off"):
+        assert "holdfast cluster adopt" in m.refusal(*words.split())
+    assert "holdfast cluster adopt" in m.site.run("why", "b")
+
+    # The other manager switches the primary to a node without a score, and moves `b`.
+    m.place({"n1": {"d": 0, "b": 0}, "n2": {"d": 0}, "n3": {"d": 8, "a": 0, "late": 0}})
+    m.site.run("cluster", "adopt")
+    assert m.online() == {"d@n1": "n1", "d@n2": "n2", "d@n3": "n3", "d-promoted": "n3", "a": "n3",
+                          "b": "n1", "late": "n3"}
+    assert m.actions() == started and m.modes() == []
