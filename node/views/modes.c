@@ -43,8 +43,8 @@ static struct mode mode_of_management(const struct cluster *c)
     if (!cluster_is_released(c))
         return (struct mode){MODE_ADOPTION_UNFINISHED, since_ms, "An adoption is unfinished",
                              "an adoption is unfinished, so nothing is checked, restarted or moved",
-                             "repeat `holdfast cluster adopt`, or go back with `holdfast cluster "
-                             "release`"};
+                             "repeat `holdfast cluster adopt` with the same options, or go back "
+                             "with `holdfast cluster release`"};
     if (manages_any(c))
         return (struct mode){MODE_CLUSTER_RELEASED, since_ms, "The services are partly released",
                              "the services are partly released, and the others still need Holdfast",

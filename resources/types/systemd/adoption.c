@@ -1,7 +1,9 @@
 #include "resources/types/systemd/adoption.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include "base/error.h"
@@ -48,13 +50,38 @@ static int remove_files(const char *pattern)
     return count;
 }
 
-/* The drop-ins of all units go at once, also those of former resources: that takes one reload. The
- * permits go afterwards. They would let a unit past the drop-in of a later adoption. */
-enum driver_outcome unit_release(struct driver *d)
+/* Count the units that drivers have reserved with gate_reserve(). */
+static unsigned count_reserved(void)
 {
-    int removed = remove_files(RUNTIME_UNITS "/*.d/zz-holdfast*.conf");
+    unsigned count = 0;
+    glob_t found;
+
+    if (glob(PERMITS "/*.lock", 0, NULL, &found) != 0)
+        return 0;
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        int fd = open(found.gl_pathv[i], O_RDONLY | O_CLOEXEC);
+
+        if (fd < 0)
+            continue;
+        count += flock(fd, LOCK_SH | LOCK_NB) != 0;
+        close(fd);
+    }
+    globfree(&found);
+    return count;
+}
+
+/* The drop-ins of all units go at once, also those of former resources: that takes one reload. The
+ * permits go afterwards. They would let a unit past the drop-in of a later adoption.
+ *
+ * Invariant: nothing is removed while another driver manages a unit, since the release may be given
+ * up. The last driver removes the files, or else the probe that ends the release. */
+static enum driver_outcome remove_gates(struct driver *d, unsigned own_reservations)
+{
     struct service s;
 
+    if (count_reserved() > own_reservations)
+        return DRIVER_DONE;
+    int removed = remove_files(RUNTIME_UNITS "/*.d/zz-holdfast*.conf");
     if (removed < 0)
         return driver_fail(error_from_errno(errno), "cannot remove a drop-in: %s", strerror(errno));
     driver_progress(ANSWER_MS, "systemd to forget the drop-ins");
@@ -67,6 +94,11 @@ enum driver_outcome unit_release(struct driver *d)
     remove_files(PERMITS "/*.exec");
     remove_files(PERMITS "/*.fifo");
     return DRIVER_DONE;
+}
+
+enum driver_outcome unit_release(struct driver *d)
+{
+    return remove_gates(d, 1);
 }
 
 /* An init script that does not redirect to systemctl runs its daemon while its unit is inactive. */
@@ -101,7 +133,7 @@ enum driver_outcome unit_probe(struct driver *d, enum presence *ret)
         *ret = geteuid() == 0 ? PRESENCE_STOPPED : PRESENCE_UNKNOWN;
         return DRIVER_FAILED;
     }
-    if (value_is_true(d->question, "released") && unit_release(d) != DRIVER_DONE)
+    if (value_is_true(d->question, "released") && remove_gates(d, 0) != DRIVER_DONE)
         return DRIVER_FAILED;
     manager_allow(&manager, ANSWER_MS);
     if (read_unit(d, own_name(d), &s) != DRIVER_DONE)

@@ -1,7 +1,8 @@
 """What `cluster adopt` and `cluster release` do to a machine."""
 import pytest
 
-from hosts import ROOMY_LEASE_MS, cluster, wait_for
+from faults.rpc import Rpc
+from hosts import ROOMY_LEASE_MS, SOCKET, cluster, wait_for
 
 pytestmark = pytest.mark.safety
 
@@ -64,6 +65,14 @@ def test_released_services_outlive_holdfast_and_are_taken_back():
             assert [n2.pids(f"sleep 700{i}$") for i in (1, 2, 3)] == [[pid] for pid in pids]
             assert ADDRESS in n2.sh("mountpoint /srv/files; ip address show")
             assert not n1.pids("sleep 700[123]$")
+
+        # A release that is given up leaves the other units their drop-ins.
+        Rpc(str(n1.path(SOCKET))).call("cluster.management", mode="released")
+        n1.holdfast("resource", "offline", "app", "--wait")
+        assert n2.path("/run/systemd/system/old.service.d/zz-holdfast.conf").exists()
+        n1.sh("holdfast cluster adopt")
+        n1.wait("resource", "app", "Online")
+        all_runs_on()
 
         n1.holdfast("cluster", "release", "--yes")
         assert not any(node.succeeds(DROP_INS) for node in nodes)
