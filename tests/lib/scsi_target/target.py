@@ -76,7 +76,8 @@ class Target:
             return ILLEGAL
         elif keys.get(who) != key:
             return CONFLICT
-        elif action == 1 and (not state["holder"] or (state["holder"], state["type"]) == (who, kind)):
+        elif action == 1 and (not state["holder"] or
+                              (state["holder"], state["type"]) == (who, kind)):
             state.update(holder=who, type=kind)
         elif action == 3:
             keys.clear()

@@ -39,6 +39,9 @@ def lab(shared, request):
     if lab.ask("group show db"):
         lab.holdfast("group offline db --wait")
         lab.holdfast("group delete db --with-resources --yes")
+        # The release at a deletion has a time limit, which a slow guest can miss.
+        until(lambda: lab.nodes[0].can_write() or lab.try_holdfast(
+            f"disk release {lab.link} --node n1 --force").returncode == 0, "the disk is free")
     for node in lab.nodes:
         node.sh("""for name in $(ls /dev/mapper | grep -e ^secret -e ^vg-); do
                        dmsetup remove --retry $name
@@ -103,7 +106,8 @@ def test_flushes_reach_the_target_through_each_layer(lab):
     n2.sh("vgchange -qan vg")
     log_in_again(lab, n2)
     n2.sh("""vgchange -qay vg; modprobe -a dm_crypt ecb aes_generic
-             dmsetup create secret --table "0 16384 crypt aes-ecb $(printf %032d 1) 0 /dev/vg/image 0"
+             key=$(printf %032d 1)
+             dmsetup create secret --table "0 16384 crypt aes-ecb $key 0 /dev/vg/image 0"
           """)
     lab.holdfast("group move db --to n2 --wait")
     for path in (lab.link, "/dev/vg/image", "/dev/mapper/secret"):
