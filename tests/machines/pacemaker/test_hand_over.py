@@ -157,7 +157,8 @@ def test_no_request_fails_and_no_service_restarts():
         assert footprint(nodes) == before and pacemaker.running(nodes[0]) == placement
 
         client.sh("touch /tmp/enough")
-        sent, failed = wait_for(lambda: client.sh("cat /tmp/result || :").split(), "the client ends")
+        sent, failed = wait_for(lambda: client.sh("cat /tmp/result || :").split(),
+                                "the client ends")
         print(f"{failed} of {sent} requests failed")
         assert failed == "0"
 

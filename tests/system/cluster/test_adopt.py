@@ -57,7 +57,8 @@ class Migration:
         return " ".join(done.stderr.split())
 
     def online(self):
-        return {r["name"]: r["owner"] for r in json.loads(self.site.run("resource", "list", "--json"))
+        resources = json.loads(self.site.run("resource", "list", "--json"))
+        return {r["name"]: r["owner"] for r in resources
                 if r["state"] == "Online" and r["name"] != "d"}
 
     def modes(self):
@@ -83,7 +84,7 @@ def test_the_rehearsal_refuses_what_could_run_twice_or_would_fail(migration):
     m = migration
     adopt = "cluster", "adopt", "--cib", m.cib
     for changes, words in [({"n1": {"d": 0, "b": 0}}, "but its group b also runs on n1"),
-                           ({"n2": {"d": 8, "a": 0}}, "By the CIB b runs on n2, but it is not found"),
+                           ({"n2": {"d": 8, "a": 0}}, "b runs on n2, but it is not found"),
                            ({"n3": {"b": 1}}, "n3 cannot find out whether b runs there"),
                            ({"n1": {"d": 0, "late": 0}}, "n1, which is not a possible owner")]:
         m.place(RUNNING | changes)
@@ -122,7 +123,8 @@ def test_services_are_adopted_released_and_taken_back_where_they_run(migration):
     m.site.run("group", "offline", "own", "--wait")
     m.site.run("cluster", "release", "--yes")
     assert m.online() == {} and m.actions() == started and m.modes() == ["cluster-released"]
-    for words in ("group online b", "cluster start", "cluster stop --yes", "cluster maintenance off"):
+    for words in ("group online b", "cluster start", "cluster stop --yes",
+                  "cluster maintenance off"):
         assert "holdfast cluster adopt" in m.refusal(*words.split())
     assert "holdfast cluster adopt" in m.site.run("why", "b")
 
