@@ -155,7 +155,9 @@ static bool is_current(const struct handler *h, const char *node)
 /* Return whether `node` may have a replica. */
 static bool has_replica(const struct handler *h, const char *node)
 {
-    return own_connection(h, node) == NULL || own_connection(h, node)->has_disk;
+    const struct drbd_connection *c = own_connection(h, node);
+
+    return c == NULL || c->has_disk;
 }
 
 static bool is_behind(const struct handler *h, const char *node)
