@@ -168,3 +168,12 @@ bool reset_mark_is_set(const char *dir)
     (void)dir;
     return sim.current->machine->watchdog.marked;
 }
+
+/* Only drivers read the result of the test, and the simulation has none. */
+bool watchdog_note_test(const char *root, const char *dir, bool passed)
+{
+    (void)root;
+    (void)dir;
+    (void)passed;
+    return true;
+}
