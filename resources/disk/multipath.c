@@ -76,7 +76,7 @@ static const char *key_source(const char *at, const char *end)
  * multipathd heeds it, so a key that fence_mpath has left there would go to each returning path. */
 enum disk_result multipath_check_setup(struct disk *d, const char *directory, struct arena *a)
 {
-    struct tool_result r = TOOL_RUN(a, "multipathd", "show", "config", "local");
+    struct tool_output r = TOOL_RUN(a, "multipathd", "show", "config", "local");
     const char *wwid = strchr(block_attribute(directory, "dm/uuid", a), '-');
 
     if (r.status == TOOL_NOT_FOUND)
@@ -116,12 +116,12 @@ enum disk_result multipath_register(struct disk *d, uint64_t key)
                           d->path,
                           d->persists ? "--param-aptpl" : NULL,
                           NULL};
-    struct tool_result r = tool_run(argv, TOOL_MS, &a);
+    struct tool_output r = tool_capture(argv, TOOL_MS, &a);
     enum disk_result result = DISK_OK;
 
     /* A path that breaks meanwhile fails the whole call. The next call skips that path. */
     if (r.status > 0 && r.status != EXIT_ILLEGAL_REQUEST && r.status != TOOL_NOT_FOUND)
-        r = tool_run(argv, TOOL_MS, &a);
+        r = tool_capture(argv, TOOL_MS, &a);
     if (r.status == TOOL_NOT_FOUND)
         result = lacks_tools(d);
     else if (r.status != 0)

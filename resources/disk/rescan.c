@@ -105,7 +105,7 @@ static void resize_map(const char *map, uint64_t sectors, struct rescan *r, stru
         r->dropped = arena_printf(a, "/sys/block/%s", device);
         dropped = arena_printf(a, "%s %s", dropped, device);
     }
-    struct tool_result resized = TOOL_RUN(a, "multipathd", "resize", "map", name);
+    struct tool_output resized = TOOL_RUN(a, "multipathd", "resize", "map", name);
     if (r->dropped != NULL)
         r->warning = arena_printf(a,
                                   "the map %s has grown without its dead paths%s: once such a PATH "

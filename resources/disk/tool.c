@@ -49,9 +49,9 @@ static bool collect(int fd, unsigned limit_ms, struct bytes *output)
     return false;
 }
 
-static struct tool_result await(pid_t child, int fd, unsigned limit_ms, struct arena *a)
+static struct tool_output await(pid_t child, int fd, unsigned limit_ms, struct arena *a)
 {
-    struct tool_result r = {TOOL_NO_ANSWER, "timed out"};
+    struct tool_output r = {TOOL_NO_ANSWER, "timed out"};
     struct bytes output = BYTES_INIT;
     int status = -1;
 
@@ -69,17 +69,17 @@ static struct tool_result await(pid_t child, int fd, unsigned limit_ms, struct a
     return r;
 }
 
-struct tool_result tool_run(const char *const *argv, unsigned limit_ms, struct arena *a)
+struct tool_output tool_capture(const char *const *argv, unsigned limit_ms, struct arena *a)
 {
     pid_t parent = getpid();
     int ends[2];
 
     if (pipe2(ends, O_CLOEXEC) != 0)
-        return (struct tool_result){TOOL_NO_ANSWER, strerror(errno)};
+        return (struct tool_output){TOOL_NO_ANSWER, strerror(errno)};
     pid_t child = fork();
     if (child == 0)
         become(argv, ends[1], parent, a);
-    struct tool_result r = {TOOL_NO_ANSWER, strerror(errno)};
+    struct tool_output r = {TOOL_NO_ANSWER, strerror(errno)};
     close(ends[1]);
     if (child > 0)
         r = await(child, ends[0], limit_ms, a);
@@ -87,7 +87,7 @@ struct tool_result tool_run(const char *const *argv, unsigned limit_ms, struct a
     return r;
 }
 
-const char *tool_line(struct tool_result r, struct arena *a)
+const char *tool_line(struct tool_output r, struct arena *a)
 {
     char *line = arena_alloc(a, strlen(r.output) + 1);
     size_t len = 0;

@@ -6,16 +6,16 @@
 
 enum { TOOL_MS = 90000, TOOL_NO_ANSWER = -1, TOOL_NOT_FOUND = 127 };
 
-struct tool_result {
+struct tool_output {
     int status;         /* The exit status, or TOOL_NO_ANSWER. */
     const char *output; /* Of both streams. */
 };
 
 /* Return after `limit_ms` at the latest, even if the tool hangs in the kernel. The tool dies with
  * the caller. */
-struct tool_result tool_run(const char *const *argv, unsigned limit_ms, struct arena *a);
-#define TOOL_RUN(a, ...) tool_run((const char *const[]){__VA_ARGS__, NULL}, TOOL_MS, a)
+struct tool_output tool_capture(const char *const *argv, unsigned limit_ms, struct arena *a);
+#define TOOL_RUN(a, ...) tool_capture((const char *const[]){__VA_ARGS__, NULL}, TOOL_MS, a)
 /* Get the end of the output as one short, printable line. */
-const char *tool_line(struct tool_result r, struct arena *a);
+const char *tool_line(struct tool_output r, struct arena *a);
 
 #endif

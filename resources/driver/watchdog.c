@@ -37,7 +37,7 @@ static const char *without_softdog(struct driver *d, const char *why)
 static bool systemd_awaits_watchdog(struct driver *d)
 {
     const char *const argv[] = {"systemctl", "show", "--value", "-p", "RuntimeWatchdogUSec", NULL};
-    struct tool_result r = tool_run(argv, DRY_RUN_MS / 2, &d->call);
+    struct tool_output r = tool_capture(argv, DRY_RUN_MS / 2, &d->call);
 
     return r.status == 0 && r.output[0] >= '1' && r.output[0] <= '9';
 }

@@ -8,20 +8,20 @@
 
 enum { CHECK_MS = DRIVER_PATIENCE_MS * 3 / 5 };
 
-struct tool_result lvm_run(struct driver *d, const char *const *argv)
+struct tool_output lvm_run(struct driver *d, const char *const *argv)
 {
     static uint64_t check_end_ms; /* A check has a process of its own. */
     uint64_t now_ms = clock_boot_ms();
 
     if (d->question == NULL) {
         driver_progress(TOOL_MS, "LVM's %s", argv[1]);
-        return tool_run(argv, TOOL_MS, &d->call);
+        return tool_capture(argv, TOOL_MS, &d->call);
     }
     if (check_end_ms == 0)
         check_end_ms = now_ms + CHECK_MS;
     if (now_ms >= check_end_ms)
-        return (struct tool_result){TOOL_NO_ANSWER, "timed out"};
-    return tool_run(argv, (unsigned)(check_end_ms - now_ms), &d->call);
+        return (struct tool_output){TOOL_NO_ANSWER, "timed out"};
+    return tool_capture(argv, (unsigned)(check_end_ms - now_ms), &d->call);
 }
 
 /* Warnings come between the rows, and have no separator. LVM's names cannot have one either. */
@@ -34,7 +34,7 @@ struct lvm_report lvm_report(struct driver *d, const char *command, const char *
         *next++ = "--foreign";
     if (only != NULL)
         *next = arena_printf(&d->call, "--devices=%s", only);
-    struct tool_result r = LVM_RUN(d, command, "--noheadings", "--separator=|", "--units=s",
+    struct tool_output r = LVM_RUN(d, command, "--noheadings", "--separator=|", "--units=s",
                                    "--nosuffix", "--binary", "-o", fields, options[0], options[1]);
     struct lvm_report report = {.status = r.status};
     size_t lines = 1;

@@ -9,7 +9,7 @@
 enum { LVM_FIELDS = 4 };
 
 struct lvm_report {
-    int status; /* As in struct tool_result. Only with 0 are the rows complete. */
+    int status; /* As in struct tool_output. Only with 0 are the rows complete. */
     unsigned count;
     struct lvm_row {
         const char *fields[LVM_FIELDS];
@@ -17,7 +17,7 @@ struct lvm_report {
 };
 
 /* `argv` begins with "lvm". */
-struct tool_result lvm_run(struct driver *d, const char *const *argv);
+struct tool_output lvm_run(struct driver *d, const char *const *argv);
 #define LVM_RUN(d, ...) lvm_run(d, (const char *const[]){"lvm", __VA_ARGS__, NULL})
 /* Run `command`, lvs or pvs, for LVM_FIELDS `fields`. Sizes are in sectors. With `foreign`, the
  * report includes volume groups that have another system ID. `only`, unless NULL, is the one device

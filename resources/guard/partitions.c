@@ -120,9 +120,9 @@ static enum driver_outcome refresh_map(struct driver *d, const char *map)
     const char *const argv[] = {"kpartx", "-un", "-p", delimiter, block_node(map, a), NULL};
 
     driver_progress(2 * TOOL_MS, "kpartx to read the partitions of %s", name);
-    struct tool_result r = tool_run(argv, TOOL_MS, a);
+    struct tool_output r = tool_capture(argv, TOOL_MS, a);
     if (r.status > 0)
-        r = tool_run(argv, TOOL_MS, a);
+        r = tool_capture(argv, TOOL_MS, a);
     if (count_partitions(map, &part, a) > count)
         wait_for_names(d, map);
     if (r.status == 0 || r.status == TOOL_NOT_FOUND)

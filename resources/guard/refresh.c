@@ -38,7 +38,7 @@ static void reload(struct driver *d, const char *directory)
     const char *node = block_node(directory, a);
 
     driver_progress(TOOL_MS, "the reload of %s", node);
-    struct tool_result r =
+    struct tool_output r =
         TOOL_RUN(a, "sh", "-c", script, block_attribute(directory, "dm/name", a));
     if (block_flushes(directory, a))
         return;

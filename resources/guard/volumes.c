@@ -149,7 +149,7 @@ static void identify(struct volume *v, const struct lvm_report *known)
 }
 
 /* Refresh those of `count` volumes that LVM knows. In could_start(), only try that. */
-static struct tool_result change(struct driver *d, const struct volume *items, unsigned count)
+static struct tool_output change(struct driver *d, const struct volume *items, unsigned count)
 {
     const char **argv = arena_alloc(&d->call, (count + 5) * sizeof *argv), **next = argv;
 
@@ -162,7 +162,7 @@ static struct tool_result change(struct driver *d, const struct volume *items, u
     for (unsigned i = 0; i < count; i++)
         if (items[i].path != NULL)
             *next++ = items[i].path;
-    return next != first ? lvm_run(d, argv) : (struct tool_result){0, ""};
+    return next != first ? lvm_run(d, argv) : (struct tool_output){0, ""};
 }
 
 /* A volume may have been extended to a disk that has grown, and that is not rescanned yet. */
@@ -199,7 +199,7 @@ static int refresh_all(struct volumes *all, dev_t device, enum refresh_scope sco
         return known.status;
     for (unsigned i = 0; i < all->count; i++)
         identify(&all->items[i], &known);
-    struct tool_result r = change(d, all->items, all->count);
+    struct tool_output r = change(d, all->items, all->count);
     if (r.status <= 0)
         return r.status;
     if (d->question == NULL)
