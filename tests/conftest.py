@@ -14,6 +14,8 @@ from safety import Violation
 # These words in a test's name or in its failed statement count as the mark `safety`.
 SAFETY_WORDS = re.compile(r"overlap|twice|acknowledged|strays|split.brain", re.I)
 
+pytest_plugins = ["through_dll"] if "HOLDFAST_TEST_DLL" in os.environ else []
+
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--failures", metavar="FILE",

@@ -151,7 +151,7 @@ test-pacemaker:
 # limits, for a quiet machine. MATCH is for pytest's -k. Each variable long_SUITE is a suite's command.
 # The suite `web` also uses Firefox, if firefox-esr and geckodriver are in PATH.
 # Suites that measure run one test at a time. The suite `docker` needs an engine, and must be named.
-LONG_SUITES := units types machines ansible times notifications elections security web clusters
+LONG_SUITES := units types machines ansible times notifications elections security web dll clusters
 LONG         = HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release
 LONG_PYTEST  = $(PYTEST) $(if $(MATCH),-k '$(MATCH)')
 IN_PAIRS    := -n 2 --dist loadgroup
@@ -178,6 +178,8 @@ long_elections = HOLDFAST_TEST_MODE=release HOLDFAST_TEST_ELECTIONS=$(ELECTIONS)
     $(LONG_PYTEST) -s $(call cluster_tests,elections)
 long_notifications = HOLDFAST_TEST_MODE=release HOLDFAST_TEST_KILLS=$(KILLS) \
     $(LONG_PYTEST) -s $(call cluster_tests,notifications)
+long_dll      = HOLDFAST_TEST_MODE=release HOLDFAST_TEST_DLL=1 $(LONG_PYTEST) \
+    $(call cluster_tests,clusapi_programs clusapi_sets notifications notifications_behind)
 long_docker   = $(LONG) HOLDFAST_NO_INSTALL=1 scripts/docker-engine \
     $(LONG_PYTEST) tests/machines/types/test_container.py $(call cluster_tests,adopted)
 # These two take all other files, so that a new file needs no entry here.

@@ -11,6 +11,8 @@
 #include <windows.h>
 
 #include <ClusAPI.h>
+#include <stdio.h>
+#include <time.h>
 
 static void line_print(const char *word, const WCHAR *name, DWORD number)
 {
