@@ -31,6 +31,7 @@ IGNORE(guardian_kill)
 IGNORE(guardian_kill_at_once)
 IGNORE(guardian_kill_driver)
 IGNORE(guardian_kill_control)
+IGNORE(guardian_release)
 IGNORE(guardian_suspend)
 IGNORE(guardian_resume)
 
