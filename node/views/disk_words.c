@@ -114,10 +114,10 @@ static void find_remedy(const struct cluster *c, const struct disk_verdict *d, s
         advise(w, a, "check later with",
                arena_printf(a, "holdfast resource show %s", shell_operand(r->name).text), "");
     else if (d->untested && d->guard == DISK_GUARD_WATCHDOG)
-        advise(
-            w, a, "drain the node, and let its watchdog reset it with",
-            arena_printf(a, "holdfast fence test %s --watchdog", shell_operand(d->node->name).text),
-            "");
+        advise(w, a, "drain the node, and let its watchdog reset it with",
+               arena_printf(a, "holdfast fence test %s",
+                            shell_operand_with(d->node->name, "--watchdog", NULL).text),
+               "");
     else if (d->untested)
         advise(w, a,
                arena_printf(a, "to prove that the disk distinguishes these virtual machines, %srun",
