@@ -1,17 +1,7 @@
 /* Describes the running services for `cluster adopt`, or reports why they cannot be handed over. */
 #include "base/format/shell_quote.h"
+#include "clients/common/shell_text.h"
 #include "clients/import/private.h"
-
-static const char *quoted(struct import *im, const char *word)
-{
-    const char *text = "'";
-
-    if (strcmp(shell_word(word).text, word) == 0)
-        return word;
-    for (const char *mark; (mark = strchr(word, '\'')) != NULL; word = mark + 1)
-        text = TEXT(im, "%s%.*s'\\''", text, (int)(mark - word), word);
-    return TEXT(im, "%s%s'", text, word);
-}
 
 /* The result is valid until the next call is added. */
 static struct value *add_call(struct import *im, const char *method, const char *name)
@@ -43,9 +33,10 @@ void hand_over_attribute(struct import *im, const struct setting *s, const struc
         table_set(im, call, "node", node->name);
     if (!is_temporary) /* The attribute may mark stale data. */
         report_task(
-            im, TEXT(im, "before any start, even without a hand-over: holdfast attribute set %s%s",
-                     quoted(im, TEXT(im, "%s=%s", name, s->value)),
-                     node != NULL ? TEXT(im, " --node %s", quoted(im, node->name)) : ""));
+            im,
+            TEXT(im, "before any start, even without a hand-over: holdfast attribute set %s%s",
+                 shell_text(im->arena, TEXT(im, "%s=%s", name, s->value)),
+                 node != NULL ? TEXT(im, " --node %s", shell_text(im->arena, node->name)) : ""));
     report(im, s->xml, FATE_CARRIED, "an agent's state, which the hand-over sets");
 }
 

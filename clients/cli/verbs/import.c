@@ -3,9 +3,9 @@
 
 #include "base/error.h"
 #include "base/format/json.h"
-#include "base/format/shell_quote.h"
 #include "clients/cli/call/input.h"
 #include "clients/cli/output/output.h"
+#include "clients/common/shell_text.h"
 #include "clients/common/tree.h"
 #include "clients/definition/toml.h"
 #include "clients/import/import.h"
@@ -13,18 +13,6 @@
 static const char *clean(struct cli *cli, const char *text)
 {
     return text_clean(&cli->arena, text, strlen(text));
-}
-
-/* Unlike shell_word(), this takes any length. */
-static const char *quoted(struct arena *a, const char *word)
-{
-    const char *text = "'";
-
-    if (strcmp(shell_word(word).text, word) == 0)
-        return word;
-    for (const char *mark; (mark = strchr(word, '\'')) != NULL; word = mark + 1)
-        text = arena_printf(a, "%s%.*s'\\''", text, (int)(mark - word), word);
-    return arena_printf(a, "%s%s'", text, word);
 }
 
 /* Get the command of the hand-over; NULL: there is none. A CIB from a pipe cannot be read again, so
@@ -39,11 +27,11 @@ static const char *hand_over_command(struct cli *cli, const struct imported *res
     if (result->adoption.type == VALUE_NIL) {
         command = NULL;
     } else if (path != NULL) {
-        command = arena_printf(a, "holdfast cluster adopt --cib %s", quoted(a, path));
+        command = arena_printf(a, "holdfast cluster adopt --cib %s", shell_text(a, path));
     } else {
         json_write(&json, &result->adoption);
         command = arena_printf(a, "printf %%s %s | holdfast cluster adopt --cib -",
-                               quoted(a, arena_strndup(a, (const char *)json.data, json.len)));
+                               shell_text(a, arena_strndup(a, (const char *)json.data, json.len)));
     }
     bytes_release(&json);
     free(path);

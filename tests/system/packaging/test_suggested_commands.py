@@ -37,7 +37,8 @@ def arguments(source, at):
 
 
 def is_quoted(argument, before, after, is_replicated):
-    if OWN_WORDS.fullmatch(argument) or before.endswith("--") or "shell_path(" in argument:
+    if (OWN_WORDS.fullmatch(argument) or before.endswith("--")
+            or re.search(r"shell_(path|text)\(", argument)):
         return True
     if "shell_operand" in argument:
         return " --" not in after
