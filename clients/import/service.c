@@ -79,8 +79,12 @@ static void give_script_a_budget(struct import *im, struct service *s)
     if (!word_is(s->primitive->class, "lsb service"))
         return;
     interval_parse(tree_text_at(&s->table, "StopTimeout"), &stop_ms);
-    table_set(im, &s->table, "TerminateBudget",
-              duration_text(im, stop_ms < BUDGET_MS_MAX ? stop_ms : BUDGET_MS_MAX));
+    const char *budget = duration_text(im, stop_ms < BUDGET_MS_MAX ? stop_ms : BUDGET_MS_MAX);
+    table_set(im, &s->table, "TerminateBudget", budget);
+    report(im, s->primitive->xml, FATE_CHANGED,
+           "an init script cannot be killed, so it gets TerminateBudget=%s, and a failover without "
+           "fencing waits that long. Remove that if the service has a native unit",
+           budget);
 }
 
 static const char *check_copies(struct import *im, struct service *s, const struct list *parameters)

@@ -478,6 +478,13 @@ def test_a_failover_does_not_wait_for_a_demote_that_cannot_finish(name, budget):
     assert promotion.get("TerminateBudget") == budget
 
 
+@pytest.mark.parametrize("kind, budget", [("service", "20s"), ("lsb", "20s"), ("systemd", None)])
+def test_the_budget_of_an_init_script_is_reported(kind, budget):
+    result = Imported(xml("primitive", "a", class_=kind, type="app"))
+    assert result.resources["a"].get("TerminateBudget") == budget
+    assert ("TerminateBudget=20s" in result.said("changed")) == bool(budget)
+
+
 def test_a_primary_is_not_handed_over_without_its_promotion():
     parts = promotable("d"), xml("rsc_ticket", "t", rsc="ds", rsc_role="Promoted", ticket="east")
     result = Imported(*parts, status=state("n1", "master-d=5", d=8))
