@@ -593,6 +593,8 @@ static enum driver_outcome address_probe(struct driver *d, enum presence *ret)
     if (error != 0)
         return cannot("look for", error);
     *ret = place_is_anywhere(&list, &hold) ? PRESENCE_RUNNING : PRESENCE_STOPPED;
+    if (*ret == PRESENCE_STOPPED && value_is_true(d->question, "released"))
+        place_mark_released(d, &hold); /* The other manager may move it here. */
     return outcome == DRIVER_DONE ? address_could_start(d) : outcome;
 }
 
@@ -604,6 +606,8 @@ static enum driver_outcome address_release(struct driver *d)
     if (!holds_find(d->holds, HOLD_ADDRESS, &hold))
         return DRIVER_DONE;
     int error = interfaces_list_addresses(hold.address.family, &d->call, &list);
+    if (error == 0)
+        error = place_mark_released(d, &hold);
     if (error == 0 && place_find(&list, &hold) != NULL)
         error = interface_put_address(&hold, UINT32_MAX, place_wants_route(&list, &hold));
     return error == 0 ? DRIVER_DONE

@@ -2,8 +2,10 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <net/if.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/error.h"
 #include "resources/holds/address.h"
@@ -146,6 +148,21 @@ static const struct assigned *find_subnet(const struct assigned_list *list, cons
     return best;
 }
 
+static const char *mark_path(struct driver *d, const struct hold *hold)
+{
+    char text[INET6_ADDRSTRLEN] = "";
+
+    inet_ntop(hold->address.family, hold->address.bytes, text, sizeof text);
+    return arena_printf(&d->call, "%s/released-%s", d->dir, text);
+}
+
+int place_mark_released(struct driver *d, const struct hold *hold)
+{
+    int fd = open(mark_path(d, hold), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+
+    return fd >= 0 && close(fd) == 0 ? 0 : errno;
+}
+
 /* Refuse an address that the machine has already and that cannot be taken over. */
 static enum driver_outcome check_found(struct driver *d, const struct assigned_list *list,
                                        const struct hold *hold)
@@ -157,7 +174,7 @@ static enum driver_outcome check_found(struct driver *d, const struct assigned_l
         if (!is_same(one, hold))
             continue;
         if_indextoname(one->interface, name);
-        if (is_machines_own(list, one, hold))
+        if (is_machines_own(list, one, hold) && access(mark_path(d, hold), F_OK) != 0)
             return driver_say(DRIVER_NOT_HERE, ERROR_ADDRESS_IN_USE,
                               "%s is this machine's own address on %s, and moving it would cut the "
                               "machine off: choose an unused address",
@@ -188,6 +205,9 @@ enum driver_outcome place_choose(struct driver *d, struct hold *ret)
     int error = interfaces_list_addresses(ret->address.family, &d->call, &list);
     if (error != 0)
         return driver_fail(error_from_errno(error), "cannot list addresses: %s", strerror(error));
+    if (d->question != NULL && !value_is_true(d->question, "released") &&
+        !place_is_anywhere(&list, ret))
+        unlink(mark_path(d, ret));
     const struct assigned *subnet = find_subnet(&list, ret);
     if (subnet != NULL)
         ret->address.interface = subnet->interface;

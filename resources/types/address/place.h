@@ -9,6 +9,11 @@
 /* Fill in the hold: address, prefix length and interface. Returns DRIVER_DONE, or says why not. */
 enum driver_outcome place_choose(struct driver *d, struct hold *ret);
 
+/* Record that the address is not this machine's own, although it may be or become permanent here.
+ * The mark outlasts a reboot. It goes with the first standby check after the release that does not
+ * find the address. Returns 0 or an errno. */
+int place_mark_released(struct driver *d, const struct hold *hold);
+
 /* Find the held address, on its interface and with its prefix length; NULL if it is not there. */
 const struct assigned *place_find(const struct assigned_list *list, const struct hold *hold);
 /* Return whether the machine has the held address, on any interface that could conflict with it. */
