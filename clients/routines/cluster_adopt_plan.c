@@ -10,6 +10,9 @@
 
 enum { REHEARSED_STEPS_MAX = 1024, REHEARSED_WAITS_MAX = 64 }; /* The limits of whatif.run. */
 
+/* This attribute of the cluster is set until an adoption from a CIB has been finished. */
+#define NEEDS_CIB "holdfast-adopting-from-cib"
+
 /* What the plan knows of a group, a member or a set. */
 struct whereabouts {
     const char *node;          /* Where services of it await their adoption; NULL: nowhere. */
@@ -91,11 +94,25 @@ static bool is_found(const struct plan *p, const struct value *r, const char *no
            cib_runs(p, r, node);
 }
 
-static bool is_wanted(const struct plan *p, const struct value *r)
+static bool is_desired(const struct scheduled_group *g, const struct value *r)
+{
+    return field_is(field_is(r, "persistent", "inherited") ? g->view : r, "persistent", "Online");
+}
+
+/* Return whether `r` should run, but nothing will start it: its node has restarted in a release. */
+static bool is_left_down(const struct plan *p, const struct scheduled_group *g,
+                         const struct value *r)
+{
+    return cluster_management_mode(p->s->status) != NULL && is_desired(g, r) &&
+           field_is(r, "state", "Offline") && tree_text_at(g->view, "spare")[0] == '\0' &&
+           !value_is_true(value_get(g->view, "operation"), "queued");
+}
+
+static bool is_wanted(const struct plan *p, const struct scheduled_group *g, const struct value *r)
 {
     if (tree_find_sorted(&p->running, definition_name(r)).type != VALUE_NIL)
         return tree_find_sorted(&p->wanted, definition_name(r)).type != VALUE_NIL;
-    return field_is(r, "at_cluster_start", "starts");
+    return field_is(r, "at_cluster_start", "starts") || is_left_down(p, g, r);
 }
 
 /* A resource that has failed in an earlier attempt has been stopped since the CIB was saved. */
@@ -127,7 +144,7 @@ static void check_probe(struct plan *p, const struct scheduled_group *g, const s
     const char *obstacle = tree_text_at(&probe, "obstacle");
 
     if (field_is(&probe, "state", "unknown") && value_is_true(&probe, "possible") &&
-        is_wanted(p, r) && (is_set(g) || !is_managed(r)))
+        is_wanted(p, g, r) && (is_set(g) || !is_managed(r)))
         hand_over_object(p->h, "Node %s cannot find out whether %s runs there: %s.", node, name,
                          obstacle);
     if (!is_found(p, r, node))
@@ -213,7 +230,7 @@ static bool is_wanted_whole(const struct plan *p, const struct scheduled_group *
     for (uint32_t i = 0; i < g->resources.len; i++) {
         const struct value *r = &g->resources.items[i];
 
-        if (!is_wanted(p, r) && !awaits_adoption(p, g, r) && !is_managed(r))
+        if (!is_wanted(p, g, r) && !awaits_adoption(p, g, r) && !is_managed(r))
             return false;
     }
     return true;
@@ -353,9 +370,13 @@ static bool add_steps(struct plan *p)
     struct value calls = tree_array_at(p->h->expected, "calls");
     unsigned depth_max = 0;
     bool has_begun = false;
+    struct value enter = tree_map_of(p->a, "method", tree_text("cluster.management"));
 
-    tree_append(p->a, &p->h->steps, tree_map_of(p->a, "method", tree_text("cluster.management")));
-    tree_put(p->a, (struct value *)&p->h->steps.items[0], "mode", tree_text("adopting"));
+    if (p->h->expected != NULL)
+        tree_put(p->a, add_step(p, &p->h->steps, "attribute.set", NEEDS_CIB), "value",
+                 tree_text("1"));
+    tree_put(p->a, &enter, "mode", tree_text("adopting"));
+    tree_append(p->a, &p->h->steps, enter);
     for (const struct scheduled_group *g = first; g < end; g++) {
         depth_max = g->depth > depth_max ? g->depth : depth_max;
         for (uint32_t i = 0; i < g->resources.len; i++)
@@ -389,16 +410,12 @@ static bool add_steps(struct plan *p)
 
 /* ----------------------------------------------- services that do not run yet */
 
-static bool is_desired(const struct scheduled_group *g, const struct value *r)
-{
-    return field_is(field_is(r, "persistent", "inherited") ? g->view : r, "persistent", "Online");
-}
-
 static bool needs_start(const struct plan *p, const struct scheduled_group *g,
                         const struct value *r)
 {
-    return is_wanted(p, r) && !awaits_adoption(p, g, r) &&
-           (!is_desired(g, r) || field_is(r, "state", "Failed"));
+    return is_wanted(p, g, r) && !awaits_adoption(p, g, r) &&
+           (!is_desired(g, r) || field_is(r, "state", "Failed") ||
+            (!is_set(g) && is_left_down(p, g, r)));
 }
 
 /* Return whether the start of `r` would also start a resource that should stay stopped. */
@@ -412,7 +429,7 @@ static bool needs_stopped(const struct plan *p, const struct scheduled_group *g,
             tree_find_named(&g->resources, text_value(p->a, &providers.items[i]));
 
         if (!awaits_adoption(p, g, below) && !is_managed(below) &&
-            (!is_wanted(p, below) || needs_stopped(p, g, below)))
+            (!is_wanted(p, g, below) || needs_stopped(p, g, below)))
             return true;
     }
     return false;
@@ -426,12 +443,14 @@ static void add_starts(struct plan *p, const struct scheduled_group *g)
 
     /* A member needs a call of its own only if its set stays desired during a release. */
     if (g->set != NULL &&
-        (!field_is(g->set->view, "persistent", "Online") || placement_of(p, g->set)->is_desired ||
-         count_at_cluster_start(g->view, "starts") == 0))
+        (!field_is(g->set->view, "persistent", "Online") || placement_of(p, g->set)->is_desired))
         return;
     for (uint32_t i = 0; i < g->resources.len && !at->is_desired; i++) {
         const struct value *r = &g->resources.items[i];
 
+        if (g->set != NULL && count_at_cluster_start(g->view, "starts") == 0 &&
+            !is_left_down(p, g, r))
+            continue;
         if (!needs_start(p, g, r) || (!is_whole && needs_stopped(p, g, r)))
             continue;
         at->is_desired = is_whole;
@@ -446,6 +465,57 @@ static void add_starts(struct plan *p, const struct scheduled_group *g)
             routine_note(&p->s->routine, "  %s does not run, and starts when it can",
                          tree_text_at(step, "name"));
     }
+}
+
+/* ------------------------------------------------------ adopting without a CIB */
+
+/* `names` are the lasting attributes. A primary on another node proves that they are outdated. */
+static void check_attributes(struct plan *p, const char *names)
+{
+    bool has_promotion = false;
+
+    for (const struct scheduled_group *g = p->s->groups; g < p->s->groups + p->s->group_count;
+         g++) {
+        const struct value *found = found_promotion(p, g);
+
+        for (uint32_t i = 0; i < g->resources.len; i++)
+            has_promotion |= promoted_name(&g->resources.items[i])[0] != '\0';
+        if (found != NULL && !field_is(g->view, "owner", placement_of(p, g)->node))
+            hand_over_object(p->h,
+                             "The primary of %s has moved since the release, so outdated "
+                             "attributes could get a stale copy promoted. Give a new CIB with "
+                             "--cib, or delete these: %s.",
+                             promoted_name(found), names);
+    }
+    if (has_promotion && p->h->obstacles.len == 0)
+        routine_note(&p->s->routine,
+                     "! without --cib, these attributes stay as they were at the release; update "
+                     "them if another manager has run the agents since: %s",
+                     names);
+}
+
+static bool check_without_cib(struct plan *p)
+{
+    struct routine *r = &p->s->routine;
+    struct value names = TREE_ARRAY;
+    const struct value *answer;
+    struct call call;
+
+    call_init(&call, "attribute.list", false);
+    if (!r->program->read(r, &call, &answer))
+        return false;
+    struct value all = tree_array_at(answer, "attributes");
+    if (tree_find_named(&all, NEEDS_CIB) != NULL)
+        hand_over_object(p->h, "An adoption from a CIB is unfinished, and only the CIB has the "
+                               "services that wait to start. Give it with --cib. If it is lost, "
+                               "run `holdfast attribute delete " NEEDS_CIB "`.");
+    for (uint32_t i = 0; i < all.len; i++)
+        if (hand_over_is_lasting(&all.items[i]) &&
+            !value_has_str(&names, tree_text_at(&all.items[i], "name")))
+            tree_append(p->a, &names, tree_text(tree_text_at(&all.items[i], "name")));
+    if (names.len > 0 && cluster_mode(p->s->status, "cluster-released") != NULL)
+        check_attributes(p, text_value(p->a, &names));
+    return true;
 }
 
 /* -------------------------------------------------------------------- rehearsal */
@@ -517,9 +587,13 @@ bool cluster_adopt_plan(struct hand_over *h)
     for (unsigned i = 0; i < s->group_count; i++)
         locate(&p, &s->groups[i]);
     check_definition(&p);
+    if (h->expected == NULL && !check_without_cib(&p))
+        return false;
     if (h->obstacles.len == 0 && (!add_steps(&p) || !rehearse(&p)))
         return false;
     for (unsigned i = 0; h->obstacles.len == 0 && i < s->group_count; i++)
         add_starts(&p, &s->groups[i]);
+    if (h->expected != NULL)
+        add_step(&p, &h->starts, "attribute.delete", NEEDS_CIB);
     return hand_over_is_clear(h, "adopted", "fix that, and repeat the command");
 }

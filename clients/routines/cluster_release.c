@@ -1,6 +1,7 @@
 /* `cluster release`: the offlines and the record of `cluster stop`, in the mode in which an offline
  * leaves its service running. */
 #include "base/error.h"
+#include "base/format/shell_quote.h"
 #include "clients/routines/hand_over.h"
 #include "clients/routines/routines.h"
 
@@ -25,7 +26,8 @@ bool cluster_release_plan(struct hand_over *h)
                              tree_text_at(p, "obstacle"));
     }
     if (!hand_over_is_clear(h, "released",
-                            "start all nodes, and take such resources offline first"))
+                            "fix that: start all nodes, and take resources that cannot be let go "
+                            "offline"))
         return false;
     schedule_announce(s, "release");
     return true;
@@ -55,17 +57,48 @@ static void verify(struct hand_over *h)
     }
 }
 
+/* A stop leaves its reservation, which would keep another manager from moving the service. */
+static void free_disks(struct hand_over *h)
+{
+    struct routine *r = &h->schedule.routine;
+    const char *last = ""; /* The probes are sorted by resource. */
+
+    for (uint32_t i = 0; i < h->probes.len && routine_pause(r, 0); i++) {
+        const struct value *p = &h->probes.pairs[i].value;
+        struct setback refusal = {0};
+        struct call call;
+
+        if (!value_is_true(p, "reserved") || strcmp(tree_text_at(p, "resource"), last) == 0)
+            continue;
+        last = tree_text_at(p, "resource");
+        call_init(&call, "disk.release", true);
+        call_str(&call, "name", last);
+        if (routine_call(r, &call, r->arena, &refusal) != NULL)
+            routine_note(r, "  the reservation of %s is removed", last);
+        else if (refusal.reason != NULL)
+            hand_over_object(h,
+                             "The disk of %s is still reserved: %s. Fix that, and run `holdfast "
+                             "disk release %s`.",
+                             last, refusal.text, shell_operand(last).text);
+    }
+}
+
 struct routine_result cluster_release_run(struct hand_over *h)
 {
     struct schedule *s = &h->schedule;
+    struct value commands = TREE_ARRAY;
 
     s->routine.ignores_locks = true; /* A release interrupts no work. */
     if (!hand_over_enter(h, "released"))
         return (struct routine_result){.document = TREE_NIL,
                                        .standing = "Nothing was released",
                                        .advice = "holdfast cluster status"};
-    if (cluster_stop_take_offline(s, "released") && s->routine.halt.reason == NULL)
+    if (cluster_stop_take_offline(s, "released") && s->routine.halt.reason == NULL) {
         verify(h);
+        if (h->obstacles.len == 0)
+            free_disks(h);
+        commands = pacemaker_commands_show(h);
+    }
     struct routine_result result = schedule_end(
         s, "release",
         "all services are released, and holdfastd can be stopped; `holdfast cluster adopt` takes "
@@ -73,6 +106,7 @@ struct routine_result cluster_release_run(struct hand_over *h)
         "Some services may still need Holdfast, and none is recovered",
         "holdfast cluster release, to continue; or holdfast cluster adopt, to go back");
 
+    tree_put(s->routine.arena, &result.document, "pacemaker_commands", commands);
     if (result.failure.reason == NULL && h->obstacles.len > 0) {
         result.failure =
             (struct setback){"unconfirmed", hand_over_obstacles(h), ERROR_INVALID_STATE};

@@ -30,6 +30,10 @@ void hand_over_note_probes(struct hand_over *h, const struct value *answer, bool
     for (uint32_t i = 0; i < probes.len; i++) {
         const struct value *p = &probes.items[i];
 
+        if (value_is_str(value_get(p, "state"), "unreleased"))
+            hand_over_object(h, "Holdfast's drop-ins may still keep %s from starting on %s: %s.",
+                             tree_text_at(p, "resource"), tree_text_at(p, "node"),
+                             tree_text_at(p, "obstacle"));
         tree_put(a, &h->probes, probe_key(a, tree_text_at(p, "resource"), tree_text_at(p, "node")),
                  *p);
     }
@@ -109,4 +113,10 @@ bool hand_over_enter(struct hand_over *h, const char *mode)
     call_init(&call, "cluster.management", true);
     call_str(&call, "mode", mode);
     return routine_call(r, &call, r->arena, NULL) != NULL;
+}
+
+bool hand_over_is_lasting(const struct value *attribute)
+{
+    return value_is_str(value_get(attribute, "lifetime"), "forever") &&
+           strncmp(tree_text_at(attribute, "name"), "holdfast-", strlen("holdfast-")) != 0;
 }

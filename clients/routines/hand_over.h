@@ -44,5 +44,10 @@ const char *hand_over_obstacles(struct hand_over *h);
 bool hand_over_is_clear(struct hand_over *h, const char *verb, const char *advice);
 /* Call cluster.management. A failure halts the routine. */
 bool hand_over_enter(struct hand_over *h, const char *mode);
+/* Return whether an item of attribute.list lasts, and is one that another manager keeps too. */
+bool hand_over_is_lasting(const struct value *attribute);
+
+/* pacemaker_commands.c: show the commands, after the last probe of a release, and return them. */
+struct value pacemaker_commands_show(struct hand_over *h);
 
 #endif

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "groupmgr/management.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/sets.h"
 #include "node/executor/executor.h"
@@ -42,6 +43,9 @@ static void on_probed(const char *answer, const struct disk_report *disk, void *
     if (lack != NULL && answer != NULL &&
         (strcmp(answer, "running ") == 0 || strcmp(answer, "promoted ") == 0))
         answer = arena_printf(in->a, "%s%s", answer, lack);
+    if (answer == NULL && r != NULL && type_find(r->type) == type_find("systemd") &&
+        cluster_is_released(inspection_state(in)))
+        answer = "unreleased its driver failed or timed out"; /* It removes the drop-ins. */
     note(in, slot->id, answer != NULL ? answer : "unknown its driver failed or timed out");
     inspection_drop(in);
 }

@@ -9,6 +9,7 @@
 #include "groupmgr/sets.h"
 #include "node/peers/peers.h"
 #include "node/peers/self_report.h"
+#include "node/types/disk_settings.h"
 #include "node/views/parts.h"
 
 /* --------------------------------------------------------------------- clocks */
@@ -277,13 +278,15 @@ static void write_probe(const struct view *v, const struct lack *probe, struct s
     char *obstacle = probe->text;
     const char *state = strsep(&obstacle, " ");
 
-    sink_map(s, 5);
+    sink_map(s, 6);
     sink_kv_str(s, "resource", r != NULL ? resource_definition(r)->name : "");
     sink_kv_str(s, "node", view_node_name(v, probe->node));
     sink_kv_str(s, "state", state);
     sink_kv_str(s, "obstacle", obstacle != NULL && obstacle[0] != '\0' ? obstacle : NULL);
     sink_kv_bool(s, "possible",
                  r != NULL && resource_possible_on(resource_definition(r), probe->node));
+    /* The reservation below a volume, which may be inactive, is that of its `disk`. */
+    sink_kv_bool(s, "reserved", r != NULL && r->disk.reserved != NULL && !disk_is_below(r));
 }
 
 void verdict_write_probes(struct validation *all, const struct view *v, struct sink *s)

@@ -640,7 +640,9 @@ static int answer_probe(struct driver *d, const struct driver_ops *ops)
         outcome = ops->probe(d, &found);
     else
         outcome = driver_fail(ERROR_NOT_SUPPORTED, "its type has no probe");
-    dprintf(to_daemon, "%s %s\n", is_managed ? "managed" : words[found],
+    /* As from release(), this outcome says that something still ties the service to Holdfast. */
+    const char *word = outcome == DRIVER_STAYS_ONLINE ? "unreleased" : words[found];
+    dprintf(to_daemon, "%s %s\n", is_managed ? "managed" : word,
             outcome != DRIVER_DONE ? answer.text : "");
     return 0;
 }

@@ -82,6 +82,7 @@ declare namespace answers {
         lines: string[];
         warnings: string[];
         groups?: Record<string, unknown>[];
+        pacemaker_commands?: string[];
         name?: string;
         state?: string;
         owner?: string;

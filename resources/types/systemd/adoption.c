@@ -36,7 +36,7 @@ static const char *own_name(struct driver *d)
     return given_unit_name(driver_text(d, "ServiceName"), &d->call);
 }
 
-/* Returns how many files were removed, or -1 with errno. */
+/* Returns how many files were removed, or says why not and returns -1. */
 static int remove_files(const char *pattern)
 {
     int count = 0;
@@ -44,8 +44,12 @@ static int remove_files(const char *pattern)
 
     if (glob(pattern, 0, NULL, &found) != 0)
         return 0;
-    for (size_t i = 0; i < found.gl_pathc && count >= 0; i++)
+    for (size_t i = 0; i < found.gl_pathc && count >= 0; i++) {
         count = unlink(found.gl_pathv[i]) == 0 || errno == ENOENT ? count + 1 : -1;
+        if (count < 0)
+            driver_fail(error_from_errno(errno), "cannot remove %s: %s", found.gl_pathv[i],
+                        strerror(errno));
+    }
     globfree(&found);
     return count;
 }
@@ -83,16 +87,16 @@ static enum driver_outcome remove_gates(struct driver *d, unsigned own_reservati
         return DRIVER_DONE;
     int removed = remove_files(RUNTIME_UNITS "/*.d/zz-holdfast*.conf");
     if (removed < 0)
-        return driver_fail(error_from_errno(errno), "cannot remove a drop-in: %s", strerror(errno));
+        return DRIVER_FAILED;
     driver_progress(ANSWER_MS, "systemd to forget the drop-ins");
     manager_allow(&manager, ANSWER_MS);
     if (read_unit(d, own_name(d), &s) != DRIVER_DONE)
         return DRIVER_FAILED;
     if ((removed > 0 || s.need_daemon_reload) && manager_order(&manager, "Reload", "") < 0)
         return fail_call("reload systemd");
-    remove_files(PERMITS "/*.start");
-    remove_files(PERMITS "/*.exec");
-    remove_files(PERMITS "/*.fifo");
+    if (remove_files(PERMITS "/*.start") < 0 || remove_files(PERMITS "/*.exec") < 0 ||
+        remove_files(PERMITS "/*.fifo") < 0)
+        return DRIVER_FAILED;
     return DRIVER_DONE;
 }
 
@@ -134,7 +138,7 @@ enum driver_outcome unit_probe(struct driver *d, enum presence *ret)
         return DRIVER_FAILED;
     }
     if (value_is_true(d->question, "released") && remove_gates(d, 0) != DRIVER_DONE)
-        return DRIVER_FAILED;
+        return DRIVER_STAYS_ONLINE;
     manager_allow(&manager, ANSWER_MS);
     if (read_unit(d, own_name(d), &s) != DRIVER_DONE)
         return DRIVER_FAILED;

@@ -3,6 +3,7 @@ import pytest
 
 from faults.rpc import Rpc
 from hosts import ROOMY_LEASE_MS, SOCKET, cluster, wait_for
+from scsi_disks import scsi_disk, why_no_scsi_disks
 
 pytestmark = pytest.mark.safety
 
@@ -74,6 +75,10 @@ def test_released_services_outlive_holdfast_and_are_taken_back():
         n1.wait("resource", "app", "Online")
         all_runs_on()
 
+        stuck = "/run/systemd/system/app.service.d/zz-holdfast-stuck.conf"
+        n1.path(stuck).mkdir(parents=True)
+        assert f"on n1: cannot remove {stuck}" in refusal(n1, "holdfast cluster release --yes")
+        n1.path(stuck).rmdir()
         n1.holdfast("cluster", "release", "--yes")
         assert not any(node.succeeds(DROP_INS) for node in nodes)
         assert "valid_lft forever" in n2.sh(f"ip -o address show to {ADDRESS}")
@@ -91,3 +96,49 @@ def test_released_services_outlive_holdfast_and_are_taken_back():
         all_runs_on()
         n1.holdfast("group", "offline", "web", "--wait")
         assert not n2.pids("sleep 700[123]$")
+
+
+@pytest.fixture(scope="module")
+def pair():
+    with cluster(2, lease_ms=ROOMY_LEASE_MS) as nodes:
+        yield nodes
+
+
+def test_an_address_that_is_alone_in_its_subnet_is_taken_back(pair):
+    n1, n2 = pair
+    lone = "10.77.0.1/24 dev eth0"
+    n1.sh(f"""ip address add {lone}; holdfast group create gate
+        holdfast resource create gate/wan --type address Address=10.77.0.1/24 Interface=eth0""")
+    assert "machine's own address" in refusal(n1, "holdfast cluster adopt --dry-run")
+    n1.sh(f"""ip address del {lone}; holdfast group online gate --node n1 --wait
+              holdfast cluster release --yes; holdfast cluster adopt""")
+    assert n1.wait("group", "gate", "Online")["owner"] == "n1"
+
+    n1.sh(f"holdfast cluster release --yes; ip address del {lone}")
+    n2.sh(f"ip address add {lone}; holdfast cluster adopt")
+    assert n1.wait("group", "gate", "Online")["owner"] == "n2"
+    n1.sh("holdfast group offline gate --wait")
+
+
+@pytest.mark.skipif(bool(why_no_scsi_disks()), reason=why_no_scsi_disks())
+def test_running_and_offline_disks_lose_their_reservations(pair):
+    n1 = pair[0]
+    machines = [node.machine for node in pair]
+    with scsi_disk(machines, "sdx", 16, "mkfs.ext4 -q") as used, \
+            scsi_disk(machines, "sdy", 16, "mkfs.ext4 -q") as idle:
+        for name, disk in (("used", used), ("idle", idle)):
+            n1.sh(f"""holdfast group create {name}
+                holdfast resource create {name}/{name}-fs --type filesystem Device={disk.path} \\
+                    Type=ext4 Directory=/srv/{name}
+                holdfast group online {name} --node n1 --wait""")
+        n1.sh("holdfast group offline idle --wait")
+        assert used.holder() == idle.holder() == "n1"
+
+        idle.set(fails=["n1", "n2"])
+        assert "holdfast disk release idle-fs" in refusal(n1, "holdfast cluster release --yes")
+        idle.set(fails=[])
+        n1.holdfast("cluster", "release", "--yes")
+        assert used.set()["keys"] == idle.set()["keys"] == {}
+        n1.sh("mountpoint /srv/used; holdfast cluster adopt")
+        assert n1.wait("group", "used", "Online")["owner"] == "n1"
+        n1.sh("holdfast group offline used --wait")

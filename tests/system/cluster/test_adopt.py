@@ -1,10 +1,12 @@
 """`holdfast cluster adopt` and `release`, with an agent that keeps its state in files."""
 import json
+import shlex
+import subprocess
 
 import pytest
 
 from definitions import Site
-from harness import ROOMY_LEASE_MS, Cluster, wait_for
+from harness import BIN, ROOMY_LEASE_MS, Cluster, wait_for
 from test_import import agent, agents, beside, cib, on, promotable, run, state
 
 AGENT = """#!/bin/sh
@@ -20,6 +22,7 @@ notify) case $OCF_RESKEY_CRM_meta_notify_operation in
         demote | stop) echo "notify $me" >>actions ;;
         esac ;;
 stop) echo "$1 $me" >>actions; rm -f "$me" ;;
+promote) echo "$1 $me" >>actions; echo 8 >"$me" ;;
 *) echo "$1 $me" >>actions; echo 0 >"$me" ;;
 esac
 """
@@ -60,6 +63,11 @@ class Migration:
         resources = json.loads(self.site.run("resource", "list", "--json"))
         return {r["name"]: r["owner"] for r in resources
                 if r["state"] == "Online" and r["name"] != "d"}
+
+    def for_pacemaker(self):
+        """Releases, and gives the words of the commands that it prints."""
+        lines = self.site.run("cluster", "release", "--yes").splitlines()
+        return sorted(shlex.split(line)[1:] for line in lines if line.startswith("    crm_attr"))
 
     def modes(self):
         return [mode["name"] for mode in self.cluster.json("n1", "cluster", "status")["modes"]]
@@ -134,3 +142,60 @@ def test_services_are_adopted_released_and_taken_back_where_they_run(migration):
     assert m.online() == {"d@n1": "n1", "d@n2": "n2", "d@n3": "n3", "d-promoted": "n3", "a": "n3",
                           "b": "n1", "late": "n3"}
     assert m.actions() == started and m.modes() == []
+
+
+@pytest.mark.safety
+def test_attributes_go_back_to_pacemaker_and_outdated_ones_are_not_revived(migration):
+    m = migration
+    m.site.run("cluster", "adopt", "--cib", str(m.cib))
+    m.site.run("attribute", "set", "d_REPL_INFO=it's $(n2)")
+    for node, status in (("n1", "STREAMING|SYNC"), ("n2", "LATEST")):
+        m.site.run("attribute", "set", f"d-data-status={status}", "--node", node)
+    lasting = [["--node=n1", "--lifetime=forever", "--name=d-data-status",
+                "--update=STREAMING|SYNC"],
+               ["--node=n2", "--lifetime=forever", "--name=d-data-status", "--update=LATEST"],
+               ["--node=n3", "--lifetime=forever", "--name=d-data-status", "--delete"],
+               ["--type=crm_config", "--name=d_REPL_INFO", "--update=it's $(n2)"]]
+    assert m.for_pacemaker() == sorted(
+        [*lasting, ["--node=n2", "--lifetime=reboot", "--name=master-d", "--update=100000"]])
+
+    # A temporary score would hide a lasting one. A repeat prints the commands again.
+    m.site.run("attribute", "delete", "master-d", "--node", "n2", "--temporary")
+    m.site.run("attribute", "set", "master-d=3", "--node", "n2")
+    again = json.loads(m.site.run("cluster", "release", "--yes", "--json"))["pacemaker_commands"]
+    assert again[-1] == "crm_attribute --node=n2 --lifetime=forever --name=master-d --update=5"
+
+    assert "d_REPL_INFO, d-data-status" in m.site.run("cluster", "adopt", "--dry-run")
+    m.place({"n1": {"d": 8, "a": 0}, "n2": {"d": 0, "b": 0}})
+    assert "The primary of d has moved" in m.refusal("cluster", "adopt")
+    assert m.modes() == ["cluster-released"]
+
+
+def test_an_adoption_from_a_cib_is_only_continued_with_one(migration):
+    m = migration
+    adopt = "cluster", "adopt", "--cib", str(m.cib)
+    m.site.run("resource", "set", "b", "ReadyCommand=test -e " + shlex.quote(str(m.root / "ready")),
+               "PendingTimeout=10min")
+    with subprocess.Popen([BIN / "holdfast", "--socket", m.cluster.socket("n1"), *adopt]) as first:
+        wait_for(lambda: m.modes() == ["adoption-unfinished"])
+        first.terminate()
+    assert first.returncode != 0
+    assert "Give it with --cib" in m.refusal("cluster", "adopt")
+    (m.root / "ready").touch()
+    m.site.run(*adopt)
+    assert m.modes() == []
+    m.site.run("cluster", "adopt", "--dry-run")
+
+
+def test_what_a_restart_has_stopped_in_a_partial_release_is_started_again(migration):
+    m = migration
+    m.site.run("cluster", "adopt", "--cib", str(m.cib))
+    before = m.online()
+    m.cluster.rpc("n1").call("cluster.management", mode="released")
+    m.cluster.script("kill", "n2")
+    m.cluster.script("start", "n2")
+    wait_for(lambda: all(m.cluster.json("n1", "group", "show", name)["state"] == "Offline"
+                         for name in ("a", "b", "ds@n2")))
+    m.cluster.wait_daemon("n2")
+    assert "d@n3" not in m.site.run("cluster", "adopt")  # Its node is paused.
+    wait_for(lambda: m.online().keys() == before.keys())

@@ -1,0 +1,107 @@
+/* The commands that give Pacemaker, after a release, what the agents have recorded since the
+ * adoption. With its old attributes it could demote a primary, or promote a stale copy. */
+#include <inttypes.h>
+#include <sys/param.h>
+
+#include "base/format/sanitize.h"
+#include "clients/common/shell_text.h"
+#include "clients/routines/hand_over.h"
+#include "groupmgr/attributes.h"
+#include "groupmgr/promotion.h"
+
+/* An agent that finds its copies running may score the standbys above the primary, as Redis' does.
+ * This is above the agents' scores, and below the INFINITY with which an operator moves a role. */
+enum { PRIMARY_SCORE = 100000 };
+
+/* An empty `node` stands for the cluster, and a NULL `value` for a deletion. */
+static struct value command(struct arena *a, const char *node, const char *lifetime,
+                            const char *name, const char *value)
+{
+    const char *place =
+        node[0] != '\0' ? arena_printf(a, "--node=%s --lifetime=%s", shell_text(a, node), lifetime)
+                        : "--type=crm_config";
+
+    return tree_text(arena_printf(a, "crm_attribute %s --name=%s %s%s", place, shell_text(a, name),
+                                  value != NULL ? "--update=" : "--delete",
+                                  value != NULL ? shell_text(a, value) : ""));
+}
+
+static bool has(const struct value *all, const char *node, const char *name, bool is_temporary)
+{
+    for (uint32_t i = 0; i < all->len; i++)
+        if (value_is_str(value_get(&all->items[i], "name"), name) &&
+            value_is_str(value_get(&all->items[i], "node"), node) &&
+            value_is_str(value_get(&all->items[i], "lifetime"), "reboot") == is_temporary)
+            return true;
+    return false;
+}
+
+/* A node that lacks an attribute of the others may have lost it since the adoption. */
+static void add_lasting(struct hand_over *h, const struct value *all, struct value *to)
+{
+    struct value nodes = tree_array_at(h->schedule.status, "nodes"), names = TREE_ARRAY;
+    struct arena *a = h->schedule.routine.arena;
+
+    for (uint32_t i = 0; i < all->len; i++) {
+        const struct value *one = &all->items[i];
+        const char *node = tree_text_at(one, "node"), *name = tree_text_at(one, "name");
+
+        if (!hand_over_is_lasting(one))
+            continue;
+        tree_append(a, to, command(a, node, "forever", name, tree_text_at(one, "value")));
+        if (node[0] == '\0' || value_has_str(&names, name))
+            continue;
+        tree_append(a, &names, tree_text(name));
+        for (uint32_t k = 0; k < nodes.len; k++) {
+            const char *other = tree_text_at(&nodes.items[k], "name");
+
+            if (!value_is_true(&nodes.items[k], "witness") && !has(all, other, name, false))
+                tree_append(a, to, command(a, other, "forever", name, NULL));
+        }
+    }
+}
+
+/* A temporary score would hide the lasting one, and so the agent's later changes of that. */
+static struct value keep_primary(struct arena *a, const struct value *all,
+                                 const struct value *probe)
+{
+    const char *name = arena_printf(a, SCORE_PREFIX "%s", tree_text_at(probe, "resource"));
+    const char *node = tree_text_at(probe, "node");
+    bool lasts = has(all, node, name, false) && !has(all, node, name, true);
+    int64_t highest = lasts ? 0 : PRIMARY_SCORE, score;
+
+    for (uint32_t i = 0; i < all->len; i++)
+        if (value_is_str(value_get(&all->items[i], "name"), name) &&
+            attribute_number(tree_text_at(&all->items[i], "value"), &score))
+            highest = MAX(highest, score);
+    return command(a, node, lasts ? "forever" : "reboot", name,
+                   arena_printf(a, "%" PRId64, highest));
+}
+
+struct value pacemaker_commands_show(struct hand_over *h)
+{
+    struct routine *r = &h->schedule.routine;
+    struct value commands = TREE_ARRAY;
+    struct call call;
+
+    call_init(&call, "attribute.list", false);
+    const struct value all = tree_array_at(routine_call(r, &call, r->arena, NULL), "attributes");
+    if (r->halt.reason != NULL)
+        return commands;
+    add_lasting(h, &all, &commands);
+    for (uint32_t i = 0; i < h->probes.len; i++)
+        if (value_is_str(value_get(&h->probes.pairs[i].value, "state"), "promoted"))
+            tree_append(r->arena, &commands,
+                        keep_primary(r->arena, &all, &h->probes.pairs[i].value));
+    if (commands.len > 0)
+        routine_note(r, "! if Pacemaker takes over, run these commands before you end its "
+                        "maintenance mode, or it may demote a primary or promote a stale copy:");
+    for (uint32_t i = 0; i < commands.len; i++) {
+        const char *line = arena_printf(r->arena, "    %s", commands.items[i].str);
+        bool is_exact = strlen(line) < ROUTINE_LINE_BYTES &&
+                        strcmp(text_clean(r->arena, line, strlen(line)), line) == 0;
+
+        routine_note(r, "%s", is_exact ? line : "! only --json can show one of the commands");
+    }
+    return commands;
+}
