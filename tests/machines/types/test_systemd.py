@@ -635,14 +635,16 @@ def test_a_deletion_says_how_to_release_the_unit(node):
 
 
 def test_a_standby_check_finds_a_missing_or_masked_unit(node):
-    def lack(unit):
-        question = {"type": "systemd", "dir": "/tmp", "properties": {"ServiceName": unit}}
+    def lack(unit, budget_ms=5000):
+        question = {"type": "systemd", "dir": "/tmp", "budget_ms": budget_ms,
+                    "properties": {"ServiceName": unit}}
         node.path("/tmp/question").write_bytes(msgpack.packb(question))
         return node.sh("/usr/local/lib/holdfast/drivers/systemd could-start </tmp/question")
     assert "has no unit" in lack("later")
     node.write("/usr/lib/systemd/system/later.service", f"[Service]\n{ONESHOT}")
     node.sh("systemctl daemon-reload")
     assert lack("later") == ""
+    assert "TerminateBudget" in lack("later", budget_ms=0)
     node.sh("systemctl mask later")
     assert "is masked" in lack("later")
 

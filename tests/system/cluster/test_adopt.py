@@ -5,9 +5,9 @@ import subprocess
 
 import pytest
 
+from cibs import agent, agents, beside, cib, on, promotable, run, state
 from definitions import Site
 from harness import BIN, ROOMY_LEASE_MS, Cluster, wait_for
-from test_import import agent, agents, beside, cib, on, promotable, run, state
 
 AGENT = """#!/bin/sh
 cd "$OCF_ROOT"

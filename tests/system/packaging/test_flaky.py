@@ -179,6 +179,7 @@ case $* in --list) echo 2 ;; *--where*) echo /old ;; *) exit {releases_status} ;
     write(tree, "tests/everyday.txt", "tests/system/cluster/test_x.py::test_b\n")  # --ci omits it.
     write(tree, "tests/system/cluster/test_x.py", HEAD + test + OTHER)
     write(tree, "tests/system/web/test_page.py", "def test_page():\n    pass\n")
+    write(tree, "tests/system/windows/test_kit.py", "def test_kit():\n    pass\n")
     write(tree, "tests/system/upgrade/test_upgrade.py", HEAD + """\
 def test_node_by_node_and_back_under_calls():
     assert os.environ["HOLDFAST_RELEASED"] == "/old" and not first_run("u")

@@ -79,10 +79,11 @@ def test_the_check_passes_where_a_start_finds_the_port_taken(alone):
     assert second.returncode == 1 and f"cannot listen on 127.0.0.1:{alone.port}" in second.stderr
 
 
-@pytest.mark.parametrize("manual, option", [("web", "--check"), ("alerts", "--test-alerts")])
+@pytest.mark.parametrize("manual, option", [("reference/web", "--check"),
+                                            ("how-to/monitoring", "--test-alerts")])
 def test_the_manual_runs_it_without_the_right_to_read_its_file(alone, tmp_path, manual, option):
     line = re.search(rf"runuser -u holdfast-web -- (.* {option}.*)",
-                     (TOP / f"docs/reference/{manual}.md").read_text())[1]
+                     (TOP / f"docs/{manual}.md").read_text())[1]
     file, program = tmp_path / "holdfast.conf", tmp_path / "alert.d/quiet"
     file.write_text(f"[node]\nname = n1\nsocket = {alone.socket}\n"
                     f"[web]\nalert_folder = {program.parent}\n")
@@ -100,7 +101,7 @@ def test_the_manual_runs_it_without_the_right_to_read_its_file(alone, tmp_path, 
         assert line.endswith(" </etc/holdfast/holdfast.conf")
         done = without_rights(*line.split()[1:-1], stdin=opened)
     assert done.returncode == 0, done.stderr
-    assert ("root may read" in done.stderr) == (os.geteuid() == 0 and manual == "alerts")
+    assert ("root may read" in done.stderr) == (os.geteuid() == 0 and option == "--test-alerts")
     assert "--config - <FILE" in without_rights(option, "--config", file).stderr
 
 
