@@ -15,6 +15,7 @@
 #include "net/client/client.h"
 #include "net/msgpack.h"
 #include "node/host/loop_priority.h"
+#include "node/host/peers_file.h"
 #include "node/host/small_file.h"
 #include "node/membership/disk_witness.h"
 #include "node/witness/arbitration.h"
@@ -229,6 +230,19 @@ static bool wants_disk(const struct arbiter *a)
     return daemon_says(a, "missing") && !daemon_says(a, "stopping") && !rests;
 }
 
+/* A daemon that has just started applies its log only once it has quorum, which may need the disk.
+ * Until then, its data directory knows the level better. */
+static uint64_t known_level(const struct arbiter *a, uint32_t node)
+{
+    uint64_t level = value_number(a->daemon.answer, "level");
+    struct peers_file_self self;
+
+    if (level >= ARBITRATION_REGISTRANTS_LEVEL ||
+        !peers_file_read_self(a->config->data_dir, node, &self))
+        return level;
+    return self.level > level ? self.level : level;
+}
+
 static void compete(struct arbiter *a)
 {
     uint32_t node = (uint32_t)value_number(a->daemon.answer, "node");
@@ -245,7 +259,7 @@ static void compete(struct arbiter *a)
         arbitration_withdraw(&a->arbitration, &a->volume);
         return;
     }
-    a->arbitration.level = value_number(a->daemon.answer, "level");
+    a->arbitration.level = known_level(a, node);
     enum arbitration_result result =
         arbitration_compete(&a->arbitration, &a->volume, node, a->challenge_ms);
     if (result == ARBITRATION_WON)

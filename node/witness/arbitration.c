@@ -102,12 +102,26 @@ static enum disk_result remove_others(const struct arbitration *a, struct disk *
     return result;
 }
 
+/* A node that starts alone may not know the level yet. But levels only rise, so a disk that is
+ * reserved as "registrants only" proves that every node knows this type. */
+static bool choose_type(const struct arbitration *a, struct volume *v)
+{
+    struct disk_holder holder = {0};
+    bool is_known = a->level >= ARBITRATION_REGISTRANTS_LEVEL;
+
+    if (!is_known && !volume_check(v, disk_read_holder(&v->disk, &holder)))
+        return false;
+    v->disk.is_exclusive = !is_known && holder.type != DISK_TYPE_REGISTRANTS;
+    return true;
+}
+
 static enum arbitration_result take(struct arbitration *a, struct volume *v)
 {
     a->is_challenging = false;
     a->challenged_ms = a->outranked_ms = 0;
     a->taken_ms = clock_boot_ms();
-    v->disk.is_exclusive = a->level < ARBITRATION_REGISTRANTS_LEVEL;
+    if (!choose_type(a, v))
+        return ARBITRATION_FAILED;
     enum disk_result result = become_holder(a, &v->disk);
     if (result == DISK_OK && disk_type(&v->disk) == DISK_TYPE_REGISTRANTS)
         result = remove_others(a, &v->disk);

@@ -11,7 +11,7 @@ from scsi_disks import scsi_disk, why_no_scsi_disks
 
 pytestmark = pytest.mark.skipif(bool(why_no_scsi_disks()), reason=why_no_scsi_disks())
 PATIENCE = 120
-PREEMPT_ABORT = 5
+PREEMPT_ABORT = REGISTRANTS_ONLY = 5
 
 
 @pytest.fixture(scope="module")
@@ -216,6 +216,7 @@ def test_a_stop_moves_the_witness_and_either_node_starts_alone(pair, disk):
     wait_for(lambda: not other.pids("^holdfast-arbiter"), "the arbiter exits", PATIENCE)
     host.start()
     assert read(host) == "only the disk knows"
+    assert disk.set()["type"] == REGISTRANTS_ONLY  # Although it knew no level at its start.
     host.wait("node", other.name, "Down", PATIENCE)
     assert "is down" in refusal(host, "--remove")
     other.start()
