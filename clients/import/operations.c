@@ -247,7 +247,7 @@ void operations_translate(struct import *im, struct service *s, struct service *
     note_times(&o);
     if (o.quick.ms == 0 && o.thorough.ms == 0 && o.promoted.ms == 0)
         defaults_apply(im, OF_UNMONITORED, NULL, s, NULL);
-    if (o.thorough.ms == 0 && o.quick.ms > THOROUGH_INTERVAL_MS) /* It is the same monitor. */
+    if (o.thorough.ms == 0 && o.quick.ms > THOROUGH_INTERVAL_MS) /* Both checks run the monitor. */
         o.thorough = o.quick;
     put_time(&o, s, "StartTimeout", o.start);
     put_time(&o, s, "StopTimeout", o.stop);

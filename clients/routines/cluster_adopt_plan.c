@@ -26,7 +26,7 @@ struct plan {
     struct arena *a;
     struct value nodes;
     struct value running;   /* Of the CIB: the nodes of each resource, sorted by its name. */
-    struct value wanted;    /* Likewise: true for each resource that Pacemaker wants. */
+    struct value wanted;    /* Of the CIB: true for each resource that Pacemaker wants. */
     struct value known;     /* The names of the cluster's resources, as a map. */
     struct whereabouts *of; /* By position in the schedule. */
 };
@@ -325,7 +325,7 @@ static bool has_primary(const struct plan *p, const struct scheduled_group *memb
     return false;
 }
 
-/* An online of the set would choose its members anew, unless all of them run. */
+/* An online of the set would choose its members again, unless all of them run. */
 static void add_set(struct plan *p, const struct scheduled_group *set)
 {
     const struct scheduled_group *end = p->s->groups + p->s->group_count;

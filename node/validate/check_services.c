@@ -45,7 +45,7 @@ static void on_probed(const char *answer, const struct disk_report *disk, void *
         answer = arena_printf(in->a, "%s%s", answer, lack);
     if (answer == NULL && r != NULL && type_find(r->type) == type_find("systemd") &&
         cluster_is_released(inspection_state(in)))
-        answer = "unreleased its driver failed or timed out"; /* It removes the drop-ins. */
+        answer = "unreleased its driver failed or timed out"; /* The probe removes drop-ins. */
     note(in, slot->id, answer != NULL ? answer : "unknown its driver failed or timed out");
     inspection_drop(in);
 }
