@@ -36,7 +36,7 @@ function buttons(item) {
         .map((call, i) => offer(call, item.severity === 'critical' && i === 0 ? 'main' : 'link')),
         item.kind === 'cluster-maintenance' && !item.does && clusterMaintenanceButton(false),
         item.kind === 'cluster-stopped' && startClusterButton(),
-        ['cluster-released', 'adoption-unfinished'].includes(item.kind) && adoptButton(),
+        ['cluster-released', 'adoption-unfinished'].includes(item.kind ?? '') && adoptButton(),
         item.resource && logButton(item.resource, 'link'),
         show && names.map(name => button(names.length > 1 ? `Why ${name}?` : 'Why?',
             () => show(name), 'link', { key: name })),

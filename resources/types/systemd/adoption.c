@@ -23,12 +23,14 @@ static enum driver_outcome fail_call(const char *what)
     return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot %s: %s", what, manager.error);
 }
 
-static enum driver_outcome read_unit(struct driver *d, const char *name, struct service *ret)
+/* Returns false after noting why the driver has failed. */
+static bool read_unit(struct driver *d, const char *name, struct service *ret)
 {
-    if (manager_order(&manager, "LoadUnit", "s", name) < 0 ||
-        service_read(&manager, name, &d->call, ret) < 0)
-        return fail_call("read the unit");
-    return DRIVER_DONE;
+    if (manager_order(&manager, "LoadUnit", "s", name) >= 0 &&
+        service_read(&manager, name, &d->call, ret) >= 0)
+        return true;
+    fail_call("read the unit");
+    return false;
 }
 
 static const char *own_name(struct driver *d)
@@ -90,7 +92,7 @@ static enum driver_outcome remove_gates(struct driver *d, unsigned own_reservati
         return DRIVER_FAILED;
     driver_progress(ANSWER_MS, "systemd to forget the drop-ins");
     manager_allow(&manager, ANSWER_MS);
-    if (read_unit(d, own_name(d), &s) != DRIVER_DONE)
+    if (!read_unit(d, own_name(d), &s))
         return DRIVER_FAILED;
     if ((removed > 0 || s.need_daemon_reload) && manager_order(&manager, "Reload", "") < 0)
         return fail_call("reload systemd");
@@ -140,7 +142,7 @@ enum driver_outcome unit_probe(struct driver *d, enum presence *ret)
     if (value_is_true(d->question, "released") && remove_gates(d, 0) != DRIVER_DONE)
         return DRIVER_STAYS_ONLINE;
     manager_allow(&manager, ANSWER_MS);
-    if (read_unit(d, own_name(d), &s) != DRIVER_DONE)
+    if (!read_unit(d, own_name(d), &s))
         return DRIVER_FAILED;
     if (service_is_down(&s))
         return probe_script(d, &s, ret);
@@ -149,7 +151,7 @@ enum driver_outcome unit_probe(struct driver *d, enum presence *ret)
     *ret = PRESENCE_RUNNING;
     if (!service_is_named(s.id, ".timer"))
         return refusal_check(d, &manager, &s);
-    if (read_unit(d, s.triggers, &triggered) != DRIVER_DONE)
+    if (!read_unit(d, s.triggers, &triggered))
         return DRIVER_FAILED;
     return refusal_check_timer(d, &manager, &s, &triggered);
 }
