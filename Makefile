@@ -149,10 +149,12 @@ TYPE_SCHEMAS  := $(wildcard resources/types/*/type.c resources/types/*/given*.c)
 DRIVER_NAMES  := $(patsubst resources/types/%/driver.c,%,$(wildcard resources/types/*/driver.c))
 driver_sources = $(filter-out $(TYPE_SCHEMAS),$(call sources,$(1:%=resources/types/%)))
 
+GROUPMGR_SOURCES := $(call sources,groupmgr $(addprefix groupmgr/,state rules commands))
+
 # A program takes from an archive only what it calls.
 BASE       := $(call archive,base,$(call sources,base))
 NET        := $(call archive,net,$(call sources,net))
-GROUPMGR   := $(call archive,groupmgr,$(call sources,groupmgr))
+GROUPMGR   := $(call archive,groupmgr,$(GROUPMGR_SOURCES))
 RESOURCES  := $(call archive,resources,$(filter-out $(call driver_sources,$(DRIVER_NAMES)), \
                   $(call sources,resources resources/types)))
 API        := $(call archive,api,$(call sources,api))

@@ -1,5 +1,5 @@
 /* Disk fencing as the replicated state knows it: what guards a resource's disk, and what the loss
- * of its node means. Pure queries; rules/lost_disk.h has the invariants. */
+ * of its node means. Pure queries; rules/recovery/lost_disk.h has the invariants. */
 #ifndef HOLDFAST_GROUPMGR_DISK_FENCING_H
 #define HOLDFAST_GROUPMGR_DISK_FENCING_H
 

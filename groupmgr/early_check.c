@@ -1,6 +1,6 @@
 #include "groupmgr/early_check.h"
 
-#include "groupmgr/commands/possible_owners.h"
+#include "groupmgr/commands/groups/possible_owners.h"
 #include "groupmgr/double_run.h"
 
 uint32_t cluster_early_check(struct cluster *c, const struct command *cmd, struct reply *ret)

@@ -1,6 +1,6 @@
 #include "groupmgr/exclusions.h"
 
-#include "groupmgr/state/decision.h"
+#include "groupmgr/state/placement/decision.h"
 
 unsigned group_exclusions(const struct cluster *c, const struct group *g,
                           struct candidate ret[NODES_MAX])

@@ -231,19 +231,19 @@ enum cause {
     CAUSE_INVITATION_REVOKED,
     CAUSE_LINK_CHANGED,  /* A node reports that an adapter has got or lost its link. */
     CAUSE_RULES_CUT_OFF, /* The rules did not come to an end: a fault in Holdfast. */
-    CAUSE_EARLY_RETRY,   /* Tried again before RetryPeriodOnFailure is over: rules/retry.h. */
+    CAUSE_EARLY_RETRY,   /* Tried again before RetryPeriodOnFailure is over: rules/recovery/retry.h. */
     CAUSE_DISK_FENCING,  /* A disk was reserved, released or tested; the text says which. */
     CAUSE_SUSPENDED,     /* A resource was suspended while its node had no lease. */
     CAUSE_REACH_CHANGED, /* A node reports whether others answer over one of its interfaces. */
     CAUSE_MAINTENANCE_PROBES,
     CAUSE_CLUSTER_IN_MAINTENANCE, /* The group stays with an owner that cannot run it. */
-    /* Promotions: rules/election.h. */
+    /* Promotions: rules/sets/election.h. */
     CAUSE_WAITS_FOR_SCORE,   /* Queued: no copy may be promoted. */
     CAUSE_SCORE_LOST,        /* The owner's score is gone or negative. */
     CAUSE_ELECTION,          /* The agent has given another copy a higher score. */
     CAUSE_FOUND_PROMOTED,    /* A copy was promoted before its start. */
     CAUSE_STOPPED_BY_DEMOTE, /* The agent stops a copy to demote it. */
-    /* Why a member of a set is a spare: rules/seats.h. */
+    /* Why a member of a set is a spare: rules/sets/seats.h. */
     CAUSE_ENOUGH_COPIES,
     CAUSE_COPY_DRAINED,
     CAUSE_COPY_NODE_UNAVAILABLE,
@@ -258,9 +258,9 @@ enum cause {
     CAUSE_PROVIDER_BACK,
     CAUSE_FAILBACK_DROPPED, /* Of a primary; the text says why. */
     CAUSE_LOCK_EXPIRED,
-    CAUSE_DEPENDENT_UNCONFIRMED, /* rules/unconfirmed.h; the text is the dependent's name. */
-    CAUSE_DEAD_PORT,             /* rules/dead_port.h */
-    CAUSE_COPY_READY,            /* rules/ready_copy.h */
+    CAUSE_DEPENDENT_UNCONFIRMED, /* rules/calls/unconfirmed.h; the text is the dependent's name. */
+    CAUSE_DEAD_PORT,             /* rules/placement/dead_port.h */
+    CAUSE_COPY_READY,            /* rules/placement/ready_copy.h */
     CAUSE_UNUSED,                /* rules/unused.h */
     CAUSE_COUNT
 };
@@ -358,7 +358,7 @@ enum placement_rule {
      */
     PLACEMENT_DEPENDENTS,
     PLACEMENT_DEAD_PORT, /* Excluded: clients reach the running group now, and would not there. */
-    PLACEMENT_NOT_LAST_PRIMARY, /* Excluded: rules/last_primary.h. */
+    PLACEMENT_NOT_LAST_PRIMARY, /* Excluded: rules/sets/last_primary.h. */
     PLACEMENT_NO_ALTERNATIVE,   /* Excluded: alternatives.h (value: the dependent's position). */
     PLACEMENT_RULE_COUNT
 };

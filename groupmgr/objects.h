@@ -86,7 +86,7 @@ struct strings {
 
 /* The settings of the cluster. */
 struct settings {
-    uint64_t changed_index; /* Last change of the settings: state/changed.h; 0 below level 3. */
+    uint64_t changed_index; /* Last change of the settings: state/settings/changed.h; 0 below level 3. */
     uint64_t removed_index; /* Last deletion or renaming of a group. */
     /* Common properties. */
     char *description;
@@ -157,7 +157,7 @@ struct life_facts {
     uint64_t machine; /* The hardware; 0: nothing identifies it. */
     uint64_t boot;    /* The start of the kernel. */
     uint64_t folder;  /* The data folder itself: a copy has another digest. */
-    bool direct;      /* Voters may renew the lease without the log: commands/suspicion.c. */
+    bool direct;      /* Voters may renew the lease without the log: commands/nodes/suspicion.c. */
 };
 
 /* The resource types of a node. Nodes with equal types share one set. */
@@ -318,7 +318,7 @@ struct group {
     uint64_t fencing_resource;
     uint16_t disk_tag;      /* For resource_disk_tag(); 0: the group has never had a disk. */
     uint64_t changed_index; /* As in struct settings; its resources count, too. */
-    uint64_t wanted_index;  /* Last change of what is wanted online of it: state/changed.h. */
+    uint64_t wanted_index;  /* Last change of what is wanted online of it: state/settings/changed.h. */
     /* Group sets: sets.h. */
     uint32_t copies;        /* Copies: a number or COPIES_ALL; 0: the group is no set. */
     unsigned member_count;  /* Of a set. */
@@ -462,7 +462,7 @@ struct resource {
     uint64_t retry_at_ms;   /* Stamp of the retry (RetryPeriodOnFailure); 0: not planned. */
     unsigned failures;      /* Since it was started manually, or has had a stable run. */
     uint64_t failures_since_ms;
-    bool retry_early;       /* The next retry is early: rules/retry.h. */
+    bool retry_early;       /* The next retry is early: rules/recovery/retry.h. */
     uint64_t lingers_ms;    /* Stamp until which a lost node may keep it suspended; 0: none. */
     struct disk_state disk;
 };

@@ -6,9 +6,9 @@
 #include "base/memory.h"
 #include "groupmgr/attributes.h"
 #include "groupmgr/locks.h"
-#include "groupmgr/state/network.h"
+#include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/predicates.h"
-#include "groupmgr/state/role.h"
+#include "groupmgr/state/resources/role.h"
 
 /* A rehearsal under way. */
 struct play {

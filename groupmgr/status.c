@@ -1,8 +1,8 @@
 /* Computes the states and the status bits that clients of the Windows API are shown. */
 #include "groupmgr/locks.h"
-#include "groupmgr/rules/placement.h"
+#include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/set_state.h"
-#include "groupmgr/state/decision.h"
+#include "groupmgr/state/placement/decision.h"
 #include "groupmgr/state/predicates.h"
 
 enum resource_state resource_visible_state(const struct resource *r)

@@ -1,5 +1,5 @@
 /* The API's calls for dependencies between groups and group sets. */
-#include "groupmgr/state/expression.h"
+#include "groupmgr/state/resources/expression.h"
 
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/object.h"

@@ -58,7 +58,7 @@ struct entry {
     const char *needs, *needs_key; /* The expression, or ""; where it stands in the tree. */
     struct entry **providers;
     unsigned provider_count;
-    const uint32_t *tokens; /* As in groupmgr/state/expression.h. */
+    const uint32_t *tokens; /* As in groupmgr/state/resources/expression.h. */
     unsigned token_count;
     enum { UNSEEN, ON_THE_WAY, ORDERED } visit; /* For needs.c and group_needs.c. */
     bool is_blocked;                            /* A provider should be offline. */

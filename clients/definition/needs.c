@@ -1,7 +1,7 @@
 /* The dependencies between the resources of a group's entry. */
 #include "base/text.h"
 #include "clients/definition/entry.h"
-#include "groupmgr/state/expression.h"
+#include "groupmgr/state/resources/expression.h"
 
 static const char *text_of(struct arena *a, const struct expression *e, const char *const names[])
 {

@@ -1,7 +1,7 @@
 /* Plans a group with its resources: settings, dependencies, desired states, deletions. */
 #include "base/text.h"
 #include "clients/definition/planner.h"
-#include "groupmgr/state/expression.h"
+#include "groupmgr/state/resources/expression.h"
 
 enum { FLAG_BEST_NODE = 8 }; /* CLUSAPI_RESOURCE_ONLINE_BEST_POSSIBLE_NODE */
 

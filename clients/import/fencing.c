@@ -1,6 +1,6 @@
 /* Translates fence devices, their hosts and the fencing topology. */
 #include "clients/import/private.h"
-#include "groupmgr/state/fence_device.h"
+#include "groupmgr/state/nodes/fence_device.h"
 
 /* Agents whose address selects the machine, so that they ignore an outlet. */
 #define ONE_MACHINE_AGENTS                                                                \

@@ -6,9 +6,9 @@
 #include "base/format/shell_quote.h"
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/invitation.h"
-#include "groupmgr/state/access_list.h"
-#include "groupmgr/state/author.h"
-#include "groupmgr/state/departed.h"
+#include "groupmgr/state/access/access_list.h"
+#include "groupmgr/state/access/author.h"
+#include "groupmgr/state/nodes/departed.h"
 #include "groupmgr/state/refuse.h"
 
 /* Get the access that the author of `cmd` needs. The node that was called has read off the table of

@@ -3,14 +3,14 @@
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
-#include "groupmgr/commands/node_life.h"
+#include "groupmgr/commands/nodes/node_life.h"
 #include "groupmgr/promotion.h"
-#include "groupmgr/rules/election.h"
-#include "groupmgr/rules/last_primary.h"
-#include "groupmgr/rules/requirements.h"
-#include "groupmgr/state/attribute_store.h"
+#include "groupmgr/rules/placement/requirements.h"
+#include "groupmgr/rules/sets/election.h"
+#include "groupmgr/rules/sets/last_primary.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/settings/attribute_store.h"
 #include "groupmgr/state/transition.h"
 
 /* Run the rules that read the attribute `name` of `n`. NULL: any attribute may have changed. */

@@ -4,18 +4,18 @@
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/raise_level.h"
-#include "groupmgr/rules/failback.h"
-#include "groupmgr/rules/rescue.h"
-#include "groupmgr/state/access_list.h"
-#include "groupmgr/state/changed.h"
-#include "groupmgr/state/common_property.h"
+#include "groupmgr/rules/placement/failback.h"
+#include "groupmgr/rules/recovery/rescue.h"
+#include "groupmgr/state/access/access_list.h"
 #include "groupmgr/state/event.h"
-#include "groupmgr/state/ip_address.h"
-#include "groupmgr/state/network.h"
-#include "groupmgr/state/property.h"
+#include "groupmgr/state/nodes/ip_address.h"
+#include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
-#include "groupmgr/state/settings_text.h"
+#include "groupmgr/state/settings/changed.h"
+#include "groupmgr/state/settings/common_property.h"
+#include "groupmgr/state/settings/property.h"
+#include "groupmgr/state/settings/settings_text.h"
 
 /* Give the cluster the new name from the leader's configuration file. The files of all nodes have
  * that name, because a node speaks only to nodes whose files have the same cluster name. */

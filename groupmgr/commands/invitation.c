@@ -6,8 +6,8 @@
 #include "base/format/shell_quote.h"
 #include "groupmgr/commands/access.h"
 #include "groupmgr/commands/handlers.h"
-#include "groupmgr/commands/replace.h"
-#include "groupmgr/state/access_list.h"
+#include "groupmgr/commands/nodes/replace.h"
+#include "groupmgr/state/access/access_list.h"
 #include "groupmgr/state/refuse.h"
 
 enum { EXPIRED_KEPT_MS = 24 * 3600 * 1000 };

@@ -4,7 +4,7 @@
 #include "groupmgr/commands/management.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/rules/cluster_maintenance.h"
-#include "groupmgr/rules/failure.h"
+#include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"

@@ -1,11 +1,11 @@
 #include "groupmgr/commands/management.h"
 
 #include "groupmgr/rules/cluster_maintenance.h"
-#include "groupmgr/rules/target.h"
+#include "groupmgr/rules/placement/target.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
-#include "groupmgr/state/role.h"
+#include "groupmgr/state/resources/role.h"
 
 /* A node that is down would keep its drop-ins, and a stop under way would become a release. */
 static uint32_t release_check(const struct cluster *c, struct reply *reply)

@@ -9,7 +9,7 @@
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/state/refuse.h"
-#include "groupmgr/state/registry_store.h"
+#include "groupmgr/state/settings/registry_store.h"
 
 /* One thing that was put into `in`, or taken out of it: a subkey or a value. */
 struct deed {

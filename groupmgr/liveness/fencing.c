@@ -1,13 +1,13 @@
 #include "groupmgr/liveness/fencing.h"
 
 #include "groupmgr/liveness/hosting.h"
-#include "groupmgr/rules/lost_disk.h"
-#include "groupmgr/rules/rescue.h"
-#include "groupmgr/rules/terminate_budget.h"
-#include "groupmgr/state/continuation.h"
+#include "groupmgr/rules/recovery/lost_disk.h"
+#include "groupmgr/rules/recovery/rescue.h"
+#include "groupmgr/rules/recovery/terminate_budget.h"
+#include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/continuation.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/state/waiting.h"
 
 const char *fencing_fault(const struct cluster *c, const struct node_record *n)
 {

@@ -3,16 +3,16 @@
 #include <stdlib.h>
 
 #include "groupmgr/liveness/quarantine.h"
-#include "groupmgr/rules/cold_start.h"
-#include "groupmgr/rules/drain.h"
-#include "groupmgr/rules/failback.h"
-#include "groupmgr/rules/failure.h"
-#include "groupmgr/rules/rescue.h"
-#include "groupmgr/rules/retry.h"
-#include "groupmgr/state/decision.h"
+#include "groupmgr/rules/placement/drain.h"
+#include "groupmgr/rules/placement/failback.h"
+#include "groupmgr/rules/recovery/cold_start.h"
+#include "groupmgr/rules/recovery/failure.h"
+#include "groupmgr/rules/recovery/rescue.h"
+#include "groupmgr/rules/recovery/retry.h"
+#include "groupmgr/state/placement/decision.h"
+#include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/state/waiting.h"
 
 void node_for_groups(struct cluster *c, struct node_record *n,
                      void (*act)(struct cluster *, struct group_record *, enum cause),

@@ -1,9 +1,9 @@
 #include "groupmgr/rules/clock.h"
 
-#include "groupmgr/rules/failback.h"
+#include "groupmgr/rules/placement/failback.h"
 #include "groupmgr/state/digest.h"
-#include "groupmgr/state/lock_list.h"
-#include "groupmgr/state/members.h"
+#include "groupmgr/state/resources/lock_list.h"
+#include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/session.h"
 
 enum { TURN_MS = 1000 };

@@ -2,14 +2,14 @@
 
 #include <stdio.h>
 
-#include "groupmgr/rules/failback.h"
-#include "groupmgr/rules/failure.h"
+#include "groupmgr/rules/placement/failback.h"
+#include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
+#include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
-#include "groupmgr/state/role.h"
+#include "groupmgr/state/resources/role.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/state/waiting.h"
 
 enum { PROBES_MS_MAX = 120 * 1000 };
 

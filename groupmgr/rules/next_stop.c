@@ -1,7 +1,7 @@
 #include "groupmgr/next_stop.h"
 
-#include "groupmgr/rules/failure.h"
-#include "groupmgr/rules/inherited_stop.h"
+#include "groupmgr/rules/calls/inherited_stop.h"
+#include "groupmgr/rules/recovery/failure.h"
 
 bool resource_stops_for_operation(const struct resource *r)
 {

@@ -1,16 +1,16 @@
 #include "groupmgr/rules/providers.h"
 
 #include "groupmgr/locks.h"
-#include "groupmgr/rules/auto_start.h"
-#include "groupmgr/rules/cold_start.h"
-#include "groupmgr/rules/locking.h"
-#include "groupmgr/rules/placement.h"
-#include "groupmgr/rules/scores.h"
+#include "groupmgr/rules/calls/locking.h"
+#include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/rules/recovery/auto_start.h"
+#include "groupmgr/rules/recovery/cold_start.h"
+#include "groupmgr/rules/sets/scores.h"
 #include "groupmgr/rules/transfer.h"
-#include "groupmgr/state/dependency.h"
-#include "groupmgr/state/network.h"
+#include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/dependency.h"
 
 static bool is_same_node(const struct group_dependency *d)
 {

@@ -8,7 +8,7 @@
 #ifndef HOLDFAST_GROUPMGR_RULES_PROVIDERS_H
 #define HOLDFAST_GROUPMGR_RULES_PROVIDERS_H
 
-#include "groupmgr/state/group_graph.h"
+#include "groupmgr/state/resources/group_graph.h"
 
 /* Flags of struct announcement. */
 enum {

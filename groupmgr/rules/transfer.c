@@ -4,26 +4,26 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/rules/auto_start.h"
-#include "groupmgr/rules/call_watch.h"
+#include "groupmgr/rules/calls/call_watch.h"
+#include "groupmgr/rules/calls/queue.h"
 #include "groupmgr/rules/dependency_order.h"
-#include "groupmgr/rules/drain.h"
-#include "groupmgr/rules/election.h"
-#include "groupmgr/rules/placement.h"
+#include "groupmgr/rules/placement/drain.h"
+#include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/providers.h"
-#include "groupmgr/rules/queue.h"
-#include "groupmgr/rules/set_operation.h"
-#include "groupmgr/rules/terminate_budget.h"
+#include "groupmgr/rules/recovery/auto_start.h"
+#include "groupmgr/rules/recovery/terminate_budget.h"
+#include "groupmgr/rules/sets/election.h"
+#include "groupmgr/rules/sets/set_operation.h"
 #include "groupmgr/rules/unused.h"
 #include "groupmgr/rules/wanted_state.h"
 #include "groupmgr/set_state.h"
-#include "groupmgr/state/affinity.h"
-#include "groupmgr/state/authorship.h"
+#include "groupmgr/state/access/authorship.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/placement/affinity.h"
+#include "groupmgr/state/placement/refused_nodes.h"
+#include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
-#include "groupmgr/state/refused_nodes.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/state/waiting.h"
 
 /* ------------------------------------------------------------- operations */
 

@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_GROUPMGR_RULES_TRANSFER_H
 #define HOLDFAST_GROUPMGR_RULES_TRANSFER_H
 
-#include "groupmgr/state/decision.h"
+#include "groupmgr/state/placement/decision.h"
 #include "groupmgr/state/record.h"
 
 /* Begin an operation in place of the running one, if any. A queued operation waits

@@ -1,14 +1,14 @@
 #include "groupmgr/rules/unused.h"
 
 #include "groupmgr/alternatives.h"
-#include "groupmgr/rules/auto_start.h"
-#include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/recovery/auto_start.h"
+#include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/transfer.h"
-#include "groupmgr/state/dependency.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/predicates.h"
-#include "groupmgr/state/refused_nodes.h"
+#include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/transition.h"
 
 /* Return whether `g` runs or starts on its owner, and so has the capacity for a further start. */

@@ -1,9 +1,9 @@
 #include "groupmgr/rules/wanted_state.h"
 
-#include "groupmgr/state/changed.h"
 #include "groupmgr/state/cluster_stop.h"
-#include "groupmgr/state/dependency.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/resources/dependency.h"
+#include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/transition.h"
 
 /* ------------------------------------------------------ members of a set */

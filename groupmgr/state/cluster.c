@@ -1,16 +1,16 @@
 /* Makes and frees the state of a cluster, and finds the objects in it for all other parts. */
 #include <stdlib.h>
 
-#include "groupmgr/state/access_list.h"
-#include "groupmgr/state/authorship.h"
-#include "groupmgr/state/common_property.h"
+#include "groupmgr/state/access/access_list.h"
+#include "groupmgr/state/access/authorship.h"
 #include "groupmgr/state/event.h"
-#include "groupmgr/state/fence_device.h"
-#include "groupmgr/state/network.h"
+#include "groupmgr/state/nodes/fence_device.h"
+#include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/record.h"
-#include "groupmgr/state/registry_store.h"
-#include "groupmgr/state/type_descriptions.h"
+#include "groupmgr/state/settings/common_property.h"
+#include "groupmgr/state/settings/registry_store.h"
+#include "groupmgr/state/settings/type_descriptions.h"
 
 struct cluster *cluster_new(void)
 {

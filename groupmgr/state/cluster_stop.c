@@ -5,8 +5,8 @@
 
 #include "groupmgr/sets.h"
 #include "groupmgr/state/digest.h"
-#include "groupmgr/state/members.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/members.h"
 
 static const struct registry_value *find_value(const struct group *g, const char *word, uint64_t id)
 {

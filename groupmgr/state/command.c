@@ -2,11 +2,11 @@
  * have, then those of its kind. Fields without a value are left out. */
 #include <string.h>
 
-#include "groupmgr/state/author.h"
+#include "groupmgr/state/access/author.h"
 #include "groupmgr/state/fields.h"
-#include "groupmgr/state/network.h"
+#include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/record.h"
-#include "groupmgr/state/registry_store.h"
+#include "groupmgr/state/settings/registry_store.h"
 
 enum { COMMAND_VERSION = 1 };
 

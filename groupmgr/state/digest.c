@@ -3,15 +3,15 @@
 #include <stddef.h>
 
 #include "base/digest.h"
-#include "groupmgr/state/access_list.h"
-#include "groupmgr/state/attribute_store.h"
+#include "groupmgr/state/access/access_list.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/fields.h"
-#include "groupmgr/state/members.h"
-#include "groupmgr/state/network.h"
+#include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/outcome_store.h"
-#include "groupmgr/state/registry_store.h"
-#include "groupmgr/state/snapshot.h"
+#include "groupmgr/state/resources/members.h"
+#include "groupmgr/state/settings/attribute_store.h"
+#include "groupmgr/state/settings/registry_store.h"
+#include "groupmgr/state/snapshot/snapshot.h"
 
 static uint64_t mix(uint64_t x)
 {

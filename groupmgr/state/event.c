@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/state/decision.h"
+#include "groupmgr/state/placement/decision.h"
 
 static void event_release(struct event *e)
 {

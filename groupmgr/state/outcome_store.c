@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/digest.h"
-#include "groupmgr/state/authorship.h"
+#include "groupmgr/state/access/authorship.h"
 #include "groupmgr/state/digest.h"
 
 /* The open outcomes of one group. */

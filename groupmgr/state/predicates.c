@@ -4,7 +4,7 @@
 #include "groupmgr/double_run.h"
 #include "groupmgr/locks.h"
 #include "groupmgr/set_state.h"
-#include "groupmgr/state/attribute_store.h"
+#include "groupmgr/state/settings/attribute_store.h"
 
 bool node_can_host(const struct node_record *n)
 {

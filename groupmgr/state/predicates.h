@@ -93,7 +93,7 @@ bool group_may_still_run(const struct group_record *g);
 /* Return whether resource_may_still_run() is true of a resource of `g`. */
 bool group_has_unconfirmed(const struct group_record *g);
 /* Return whether `r` may still run on its lost node although its desired state is Offline. It is
- * then shown as pending: rules/unconfirmed.h. */
+ * then shown as pending: rules/calls/unconfirmed.h. */
 bool resource_is_unconfirmed_offline(const struct resource *r);
 
 /* Return whether FencingRequired is set for `n` or for the cluster. */

@@ -6,27 +6,27 @@
 #include <string.h>
 
 #include "base/timer_unit.h"
-#include "groupmgr/state/affinity.h"
-#include "groupmgr/state/attribute_store.h"
-#include "groupmgr/state/capacity.h"
-#include "groupmgr/state/common_property.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
-#include "groupmgr/state/group_graph.h"
-#include "groupmgr/state/members.h"
-#include "groupmgr/state/network.h"
-#include "groupmgr/state/node_types.h"
-#include "groupmgr/state/property.h"
-#include "groupmgr/state/refused_nodes.h"
-#include "groupmgr/state/registry_store.h"
-#include "groupmgr/state/role.h"
+#include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/nodes/node_types.h"
+#include "groupmgr/state/placement/affinity.h"
+#include "groupmgr/state/placement/capacity.h"
+#include "groupmgr/state/placement/refused_nodes.h"
+#include "groupmgr/state/resources/group_graph.h"
+#include "groupmgr/state/resources/members.h"
+#include "groupmgr/state/resources/role.h"
 #include "groupmgr/state/session.h"
+#include "groupmgr/state/settings/attribute_store.h"
+#include "groupmgr/state/settings/common_property.h"
+#include "groupmgr/state/settings/property.h"
+#include "groupmgr/state/settings/registry_store.h"
 #include "groupmgr/state/transition.h"
 
-#include "groupmgr/state/disk_state.h"
+#include "groupmgr/state/resources/disk_state.h"
 #include "groupmgr/state/full_table.h" /* Must be the last include. */
-#include "groupmgr/state/lock_list.h"
-#include "groupmgr/state/state_path_list.h"
+#include "groupmgr/state/resources/lock_list.h"
+#include "groupmgr/state/resources/state_path_list.h"
 
 /* Tables use the lower-case names as keys, so that look-ups ignore case. */
 char *name_fold(const char *name)

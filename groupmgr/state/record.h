@@ -20,11 +20,11 @@
 #include <uthash.h>
 #include <utlist.h>
 
-#include "groupmgr/state/account.h"
-#include "groupmgr/state/agenda.h"
 #include "groupmgr/state/effort.h"
-#include "groupmgr/state/victims.h"
-#include "groupmgr/state/waiting.h"
+#include "groupmgr/state/placement/account.h"
+#include "groupmgr/state/placement/agenda.h"
+#include "groupmgr/state/placement/victims.h"
+#include "groupmgr/state/placement/waiting.h"
 
 /* A part of the state with a digest of its own, see digest.c. */
 struct tracked {
@@ -76,7 +76,7 @@ struct announcement {
     uint32_t flags, owner, destination;
 };
 
-/* What a group's stop has got from the call that stops its provider: rules/inherited_stop.h. */
+/* What a group's stop has got from the call that stops its provider: rules/calls/inherited_stop.h. */
 struct inherited_stop {
     uint64_t call; /* The call that gave `instructions`; 0: there are none. */
     uint8_t *instructions;
@@ -96,7 +96,7 @@ struct group_record {
     unsigned owner_slot; /* Position in owner->groups. */
     struct timer rescue, start, failback, refusals;
     struct timer unmet, dead_port;
-    unsigned retry_moves;     /* Nodes that the last retry may still go on to: rules/retry.h. */
+    unsigned retry_moves;     /* Nodes that the last retry may still go on to: rules/recovery/retry.h. */
     struct placement planned; /* Decision by which the group goes to another node; `chosen` 0:
                                * none. */
     struct cluster *cluster;
@@ -113,11 +113,11 @@ struct group_record {
     struct group_list dependents; /* By id: group_graph.h. */
     struct announcement announced;
     struct inherited_stop inherited;
-    bool awaits_lost_dependent; /* rules/unconfirmed.h */
+    bool awaits_lost_dependent; /* rules/calls/unconfirmed.h */
     bool drained_online;        /* It was online when the drain of `drained_from` moved it. */
     uint64_t interrupted; /* Index of its last stop for a provider or by preemption; 0: none. */
     unsigned set_undo; /* Of a member: `persistent_online` before its set's call, as a former. */
-    bool set_woken, set_watches; /* Of a set: rules/seats.c. */
+    bool set_woken, set_watches; /* Of a set: rules/sets/seats.c. */
     enum cause touched_cause; /* Why the group was last touched. */
     bool touched;             /* To be settled before the command ends. */
     struct group_record *next_touched;
@@ -159,7 +159,7 @@ struct resource_record {
     struct role *role; /* role.h; NULL unless it takes part in steps. */
     struct timer restart, retry, unlock;
     uint64_t unlock_at_ms;    /* The first deadline of its locks; 0: none. */
-    bool start_failed;        /* The last failure calls for early retries: rules/retry.h. */
+    bool start_failed;        /* The last failure calls for early retries: rules/recovery/retry.h. */
     uint64_t retry_waited_ms; /* Time spent on retries so far, with the wait that is planned. */
     uint32_t last_try_ms;     /* How long it had been starting, or Online, when it last failed. */
     bool retried_at_once;     /* The last retry did not wait for the backoff. */
@@ -339,7 +339,7 @@ struct cluster {
     bool queue_woken; /* Never set between commands. */
     unsigned queue_runs; /* How often the present command has run the queue. */
     struct group_list linked; /* Providers and dependents, by id: group_graph.h. */
-    bool unconfirmed_due;     /* rules/unconfirmed.h. Never set between commands. */
+    bool unconfirmed_due;     /* rules/calls/unconfirmed.h. Never set between commands. */
     bool review_due;          /* rules/dependents.h. Never set between commands. */
     struct group_record *touched, *touched_last;
     uint64_t visit, fit_walk;

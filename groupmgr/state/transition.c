@@ -4,22 +4,22 @@
 
 #include "base/error.h"
 #include "groupmgr/networks.h"
-#include "groupmgr/state/attribute_store.h"
-#include "groupmgr/state/authorship.h"
-#include "groupmgr/state/continuation.h"
-#include "groupmgr/state/decision.h"
+#include "groupmgr/state/access/authorship.h"
 #include "groupmgr/state/digest.h"
-#include "groupmgr/state/disk_state.h"
 #include "groupmgr/state/event.h"
-#include "groupmgr/state/in_force.h"
-#include "groupmgr/state/lock_list.h"
-#include "groupmgr/state/network.h"
+#include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/placement/decision.h"
+#include "groupmgr/state/placement/refused_nodes.h"
+#include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
-#include "groupmgr/state/refused_nodes.h"
-#include "groupmgr/state/resource_claim.h"
-#include "groupmgr/state/role.h"
-#include "groupmgr/state/state_path_list.h"
-#include "groupmgr/state/waiting.h"
+#include "groupmgr/state/resources/continuation.h"
+#include "groupmgr/state/resources/disk_state.h"
+#include "groupmgr/state/resources/lock_list.h"
+#include "groupmgr/state/resources/resource_claim.h"
+#include "groupmgr/state/resources/role.h"
+#include "groupmgr/state/resources/state_path_list.h"
+#include "groupmgr/state/settings/attribute_store.h"
+#include "groupmgr/state/settings/in_force.h"
 
 struct why why_now(const struct cluster *c, enum cause cause)
 {
@@ -217,7 +217,7 @@ static void retry_delay_follow(const struct cluster *c, struct resource_record *
         resource_forget_failures(r);
 }
 
-/* Note how long a lost node may keep the resource frozen, with its locks: rules/retry.h. */
+/* Note how long a lost node may keep the resource frozen, with its locks: rules/recovery/retry.h. */
 static void lingering_follow(const struct cluster *c, struct resource *res, enum cause cause)
 {
     if (c->level >= SUSPENSION_LEVEL && resource_runs(resource_record(res)) &&

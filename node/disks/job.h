@@ -1,7 +1,7 @@
 /* What a test and a release share: locks in the replicated state, steps on nodes, and the answer.
  *
  * Invariant: no resource starts on the disk while a step may change it. Such a step runs under
- * fresh locks (groupmgr/commands/disk_lock.c), which are not given back if it stays unanswered.
+ * fresh locks (groupmgr/commands/groups/disk_lock.c), which are not given back if it stays unanswered.
  * They expire long after its node has killed the step, and not at all while that node is lost.
  *
  * One thing is under way at a time. A function that takes `next` calls it on success, and else

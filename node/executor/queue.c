@@ -13,7 +13,7 @@
 #include "base/memory.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/sets.h"
-#include "groupmgr/state/continuation.h"
+#include "groupmgr/state/resources/continuation.h"
 #include "node/executor/executor_private.h"
 
 #ifndef LOOKS_A_TURN /* The simulation sets fewer, since its groups have fewer resources. */

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/format/shell_quote.h"
-#include "groupmgr/state/ip_address.h"
-#include "groupmgr/state/network.h"
+#include "groupmgr/state/nodes/ip_address.h"
+#include "groupmgr/state/nodes/network.h"
 #include "node/explain/attention_private.h"
 #include "node/views/badge.h"
 

@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "groupmgr/state/network.h"
+#include "groupmgr/state/nodes/network.h"
 #include "node/inventory/adapters.h"
 #include "node/inventory/neighbour_watch.h"
 #include "node/paths/paths.h"

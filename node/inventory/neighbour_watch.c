@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/memory.h"
 #include "groupmgr/alternatives.h"
-#include "groupmgr/state/network.h"
+#include "groupmgr/state/nodes/network.h"
 #include "net/housekeeping.h"
 #include "node/inventory/neighbour_probe.h"
 #include "node/replica/replica.h"

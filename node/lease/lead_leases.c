@@ -178,7 +178,7 @@ static void ended_done(uint32_t code, const struct reply *reply, void *data)
 }
 
 /* Report for how long nodes have been down, for groups that wait until their resources on such a
- * node have certainly stopped (groupmgr/rules/terminate_budget.c). When this node applied the death
+ * node have certainly stopped (groupmgr/rules/recovery/terminate_budget.c). When this node applied the death
  * of another node, the lease of the dead node had already expired on the dead node's own clock.
  * Take the time since then on this node's clock, and subtract the drift between clocks: at least
  * that much time has passed on the other clock, too. The report may come up to a pulse late, which

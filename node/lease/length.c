@@ -2,7 +2,7 @@
  * it waits for as the leader.
  *
  * At functional level 3 or above, the replicated state holds the lease length of each incarnation
- * of a node (groupmgr/commands/former_life.c). For an incarnation that began below that level, the
+ * of a node (groupmgr/commands/nodes/former_life.c). For an incarnation that began below that level, the
  * node reports the length once, by NODE_LIFE. Invariant: no lease that this incarnation has at the
  * time of the report, or gets later, is longer than the reported length. So a node reports the
  * longest lease that it was given, and from then on takes none that is longer. A daemon that

@@ -676,7 +676,7 @@ static void on_node_up(struct pulse *p, const struct command *cmd, const struct 
 }
 
 /* Note when a node was declared down: from then on the budgets of what it ran are counted
- * (groupmgr/rules/terminate_budget.c). */
+ * (groupmgr/rules/recovery/terminate_budget.c). */
 static void died(struct pulse *p, uint32_t node)
 {
     const struct node *n = cluster_node(pulse_state(p), node);

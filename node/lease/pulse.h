@@ -12,7 +12,7 @@
  * sent renewal `seq` at its own time s may run resources until s + L, once it has seen the renewal
  * accepted. Every node notes the time a at which the pulse came to its log; a >= s. The leader
  * proposes NODE_DOWN no earlier than a + L (1 + drift). L is the length of that node's leases,
- * which the state has (groupmgr/commands/former_life.c). The log orders NODE_DOWN against later
+ * which the state has (groupmgr/commands/nodes/former_life.c). The log orders NODE_DOWN against later
  * renewals, and the state machine refuses NODE_DOWN if a renewal came first. So when NODE_DOWN is
  * applied, s + L has passed on the node's own clock. s is the time of the request, never of the
  * reply: a reply may be late by any amount.

@@ -3,7 +3,7 @@
  * A node over whose interface nobody answers takes the blame. The others do not count an interface
  * that has done so, or that has no link; they wait longer, so that its report comes first. A
  * finding counts once it has lasted for seconds. The end of an isolation counts at once, since the
- * node's groups are about to leave (groupmgr/rules/dead_port.h). Pure. */
+ * node's groups are about to leave (groupmgr/rules/placement/dead_port.h). Pure. */
 #ifndef HOLDFAST_NODE_PATHS_REACH_H
 #define HOLDFAST_NODE_PATHS_REACH_H
 

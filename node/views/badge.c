@@ -5,7 +5,7 @@
 #include "groupmgr/management.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/set_state.h"
-#include "groupmgr/state/network.h"
+#include "groupmgr/state/nodes/network.h"
 #include "node/views/group_dependencies.h"
 #include "node/views/parts.h"
 #include "node/views/view_role.h"

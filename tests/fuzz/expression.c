@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/memory.h"
-#include "groupmgr/state/expression.h"
+#include "groupmgr/state/resources/expression.h"
 #include "tests/fuzz/fuzz.h"
 
 static const uint32_t *tokens_of(const struct expression *e)

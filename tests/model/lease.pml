@@ -29,7 +29,7 @@
 #define LONGER 0
 #endif
 
-/* groupmgr/commands/former_life.c: the length belongs to a life. */
+/* groupmgr/commands/nodes/former_life.c: the length belongs to a life. */
 #define LENGTH(n, inc) (((n) == 0 && (inc) == 1) -> LEASE + LONGER : LEASE)
 
 /* The last tick in which the lease that node `n` has is valid, by the slowest clock allowed;
@@ -565,7 +565,7 @@ proctype node(byte n)
         printf("leader: proposes that n%d is down, not heard of for %d\n", n + 1, heard[n]);
         death[n] = DEATH }
 
-    /* --------------------------------- what is committed: groupmgr/commands/node_life.c, report.c */
+    /* --------------------------------- what is committed: groupmgr/commands/nodes/node_life.c, report.c */
     :: d_step { (asked[n] == RENEWAL) ->
         if
         :: up[n] && incarnation[n] == asked_for[n] ->

@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "groupmgr/state/common_property.h"
+#include "groupmgr/state/settings/common_property.h"
 #include "tests/sim/oracle.h"
 
 static void add_property(const struct property *p, struct sink *s)

@@ -5,7 +5,7 @@
 #include "base/bytes.h"
 #include "groupmgr/locks.h"
 #include "groupmgr/state/level.h"
-#include "groupmgr/state/lock_list.h"
+#include "groupmgr/state/resources/lock_list.h"
 #include "net/msgpack.h"
 #include "tests/sim/oracle.h"
 

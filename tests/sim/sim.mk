@@ -7,7 +7,7 @@
 # tests/sim replaces these directories completely.
 SIM_REPLACED := base/log net/rpc net/tls $(addprefix resources/,os logs holds guardian driver handler)
 SIM_PRODUCT  := $(call archive,sim/product,$(TYPE_SCHEMAS) $(filter-out $(SIM_REPLACED:=/%), \
-    $(call sources,base net consensus groupmgr resources api node)),$(BUILD)/sim)
+    $(call sources,base net consensus resources api node)) $(GROUPMGR_SOURCES),$(BUILD)/sim)
 SIM_WRAPPED := relay_serve_propose pulse_on_renewal rollback_on_reached cluster_apply consensus_open \
     guard_open guard_close guard_keep_files guard_start_term_writer \
     transport_open transport_send lease_set data_dir_condemn
@@ -24,7 +24,7 @@ $(BUILD)/sim/%.o: %.c tests/sim/redirect.h $(BUILD)/flags
 $(BUILD)/sim/consensus/guard/commit.o: FIRST += -DTURN_BYTES=400
 $(BUILD)/sim/consensus/state_machine.o: FIRST += -DAT_ONCE_BYTES=800 -DLATER_BYTES=400
 $(BUILD)/sim/groupmgr/state/record.o $(BUILD)/sim/groupmgr/state/session.o: FIRST += -DFULL_TABLE_LOG2=5U
-$(BUILD)/sim/groupmgr/rules/rescue.o: FIRST += -DGROUPS_A_TURN=2
+$(BUILD)/sim/groupmgr/rules/recovery/rescue.o: FIRST += -DGROUPS_A_TURN=2
 $(BUILD)/sim/node/executor/queue.o: FIRST += -DLOOKS_A_TURN=5
 $(BUILD)/sim/consensus/guard/guard_messages.o $(BUILD)/sim/consensus/guard/split_entries.o: FIRST += -DPART_BYTES=2000
 $(BUILD)/sim/consensus/transport/snapshot_send.o: FIRST += -DPIECE_BYTES=700

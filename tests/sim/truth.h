@@ -13,7 +13,7 @@ bool truth_runs_anything(uint32_t node);
 bool truth_runs_under_lease(uint32_t node); /* Copies that continue do not count. */
 bool truth_continues(uint64_t resource, uint32_t node);
 struct cluster;
-/* Fail if a copy continues whose mark is missing: groupmgr/state/continuation.h. */
+/* Fail if a copy continues whose mark is missing: groupmgr/state/resources/continuation.h. */
 void truth_judge_continuing(const struct cluster *c);
 /* Return whether the resource runs on any machine, and is not frozen there. */
 bool truth_is_active(uint64_t resource);

@@ -379,7 +379,7 @@ static void ocf_clean_up(struct driver *d)
 
 /* ----------------------------------------------------------------- checking */
 
-/* Tell the cluster of a promotion by hand (groupmgr/rules/last_primary.h). An attribute gets past
+/* Tell the cluster of a promotion by hand (groupmgr/rules/sets/last_primary.h). An attribute gets past
  * monitors of any release, and its commit is retried for as long as the lease lasts. */
 static void report_found_promoted(struct driver *d)
 {

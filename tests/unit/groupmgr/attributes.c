@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "groupmgr/rules/displace.h"
-#include "groupmgr/rules/placement.h"
-#include "groupmgr/state/affinity.h"
+#include "groupmgr/rules/placement/displace.h"
+#include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/state/placement/affinity.h"
 #include "groupmgr/state/predicates.h"
 #include "tests/lib/draft.h"
 #include "tests/unit/groupmgr/tree.h"

@@ -1,4 +1,4 @@
-/* How calls end: groupmgr/rules/call_outcome.c. */
+/* How calls end: groupmgr/rules/calls/call_outcome.c. */
 #include "tests/unit/groupmgr/tree.h"
 #include "tests/unit/groupmgr/world.h"
 

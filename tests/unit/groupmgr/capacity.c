@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "groupmgr/rules/auto_start.h"
+#include "groupmgr/rules/recovery/auto_start.h"
 #include "tests/unit/groupmgr/choice.h"
 #include "tests/unit/groupmgr/tree.h"
 #include "tests/unit/groupmgr/world.h"

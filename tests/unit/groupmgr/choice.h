@@ -2,8 +2,8 @@
 #ifndef HOLDFAST_TESTS_UNIT_GROUPMGR_CHOICE_H
 #define HOLDFAST_TESTS_UNIT_GROUPMGR_CHOICE_H
 
-#include "groupmgr/rules/placement.h"
-#include "groupmgr/state/decision.h"
+#include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/state/placement/decision.h"
 #include "tests/unit/groupmgr/world.h"
 
 /* "A chosen, B down, C more-loaded 3:1": each node, the rule, and if it counted

@@ -1,7 +1,7 @@
 /* Drains of paused nodes. */
 #include <stdio.h>
 
-#include "groupmgr/rules/drain.h"
+#include "groupmgr/rules/placement/drain.h"
 #include "tests/unit/groupmgr/world.h"
 
 /* ------------------------------------------------------------------- drain */

@@ -3,10 +3,10 @@
 #include <signal.h>
 #include <string.h>
 
+#include "groupmgr/rules/calls/queue.h"
 #include "groupmgr/rules/dependency_order.h"
-#include "groupmgr/rules/drain.h"
-#include "groupmgr/rules/failure.h"
-#include "groupmgr/rules/queue.h"
+#include "groupmgr/rules/placement/drain.h"
+#include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/transition.h"
 #include "tests/unit/groupmgr/choice.h"

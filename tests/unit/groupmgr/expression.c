@@ -1,6 +1,6 @@
 /* Dependency expressions: what is read, kept, told, and what they mean for a
  * group that lives. */
-#include "groupmgr/state/expression.h"
+#include "groupmgr/state/resources/expression.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* What a long queue costs, counted in steps; and preemption for many groups at once. */
-#include "groupmgr/rules/preempt.h"
+#include "groupmgr/rules/placement/preempt.h"
 #include "tests/unit/groupmgr/choice.h"
 #include "tests/unit/groupmgr/world.h"
 

@@ -1,7 +1,7 @@
 /* Groups of higher priority push out lower ones. */
 #include <string.h>
 
-#include "groupmgr/rules/preempt.h"
+#include "groupmgr/rules/placement/preempt.h"
 #include "tests/unit/groupmgr/choice.h"
 #include "tests/unit/groupmgr/tree.h"
 #include "tests/unit/groupmgr/world.h"

@@ -1,6 +1,6 @@
 /* Failures of what others can stand in for, of what is in maintenance, and of
  * what cannot come online at all. */
-#include "groupmgr/rules/failure.h"
+#include "groupmgr/rules/recovery/failure.h"
 #include "tests/unit/groupmgr/world.h"
 
 #define ONLINE(plot)                                 \

@@ -1,5 +1,5 @@
 /* Nodes on which a resource cannot come online. */
-#include "groupmgr/state/refused_nodes.h"
+#include "groupmgr/state/placement/refused_nodes.h"
 #include "tests/unit/groupmgr/tree.h"
 #include "tests/unit/groupmgr/world.h"
 

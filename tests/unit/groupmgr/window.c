@@ -1,5 +1,5 @@
 /* The hours of failback. */
-#include "groupmgr/rules/window.h"
+#include "groupmgr/rules/placement/window.h"
 #include "tests/unit/groupmgr/world.h"
 
 #define HOUR(h) ((uint64_t)(h)*3600000)

@@ -1,0 +1,414 @@
+#include "groupmgr/double_run.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "groupmgr/disk_fencing.h"
+#include "groupmgr/rules/recovery/lost_disk.h"
+#include "groupmgr/rules/recovery/terminate_budget.h"
+#include "groupmgr/sets.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/continuation.h"
+#include "groupmgr/state/resources/dependency.h"
+#include "groupmgr/state/resources/resource_claim.h"
+#include "groupmgr/state/settings/common_property.h"
+#include "groupmgr/state/settings/property.h"
+
+/* The question about one command, and its answer. */
+struct inquiry {
+    struct cluster *c;
+    const struct command *cmd;
+    const struct group_record *waiting; /* The group whose wait is in the way; NULL: none. */
+    const struct resource *resource;    /* The resource of it that is; NULL: the whole group. */
+    struct claim claim; /* What that resource shares with one of the command; len 0: nothing. */
+    const struct node *lost; /* Where the resource may still run; NULL: on its owner. */
+};
+
+/* ---------------------------------------- commands that end or evade a wait */
+
+static bool may_run_unseen(const struct resource *r)
+{
+    return resource_may_still_run(r) || copy_continues_unseen(r);
+}
+
+/* The owner of `g` is down. */
+static bool group_may_run_unseen(const struct group_record *g)
+{
+    return group_may_still_run(g) || (g->group.set != NULL && member_continuing(&g->group) != NULL);
+}
+
+static void blame(struct inquiry *q, const struct resource *r)
+{
+    q->waiting = group_record(r->group);
+    q->resource = r;
+}
+
+/* Blame `r` or one of its copies, if that may still run. */
+static void ask_with_copies(struct inquiry *q, const struct resource *r)
+{
+    assert(r->group != NULL);
+    if (may_run_unseen(r))
+        blame(q, r);
+    for (unsigned i = 0; q->waiting == NULL && i < r->group->member_count; i++) {
+        const struct resource *copy = resource_copy_in(r, r->group->members[i]);
+
+        if (may_run_unseen(copy))
+            blame(q, copy);
+    }
+}
+
+static void ask_resource(struct inquiry *q)
+{
+    const struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
+
+    if (r != NULL)
+        ask_with_copies(q, &r->resource);
+}
+
+/* Blame `r` if only its reservation keeps a lost node from writing: see lost_disk.h. */
+static void ask_reservation(struct inquiry *q, const struct resource *r)
+{
+    if (q->waiting != NULL || r == NULL || r->disk.lost_count == 0)
+        return;
+    blame(q, r);
+    q->lost = resource_lost_writer(r);
+}
+
+static void ask_resource_delete(struct inquiry *q)
+{
+    const struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
+
+    ask_resource(q);
+    if (r != NULL)
+        ask_reservation(q, &r->resource);
+}
+
+static void ask_group(struct inquiry *q)
+{
+    const struct group_record *g = find_group_by_name(q->c, q->cmd->name);
+
+    for (unsigned i = 0; g != NULL && q->waiting == NULL && i < g->group.resource_count; i++)
+        ask_with_copies(q, g->group.resources[i]);
+}
+
+/* A resource takes along all that dependencies connect it to, so its whole group counts. */
+static void ask_regroup(struct inquiry *q)
+{
+    const struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
+
+    if (r != NULL && group_may_still_run(group_record(r->resource.group)))
+        q->waiting = group_record(r->resource.group);
+}
+
+/* The order of a node's groups differs between replicas, so name the oldest. A node that is to be
+ * replaced keeps its groups: vacate_check() guards that, also for a join, without an override. */
+static void ask_evict(struct inquiry *q)
+{
+    const struct node_record *n = find_node_by_name(q->c, q->cmd->name);
+
+    if (n == NULL || node_is_being_fenced(n) || (q->cmd->evict.flags & NODE_EVICT_REPLACE) != 0)
+        return;
+    for (unsigned i = 0; !node_is_up(n) && i < n->group_count; i++)
+        if (group_may_run_unseen(n->groups[i]) &&
+            (q->waiting == NULL || n->groups[i]->group.id < q->waiting->group.id))
+            q->waiting = n->groups[i];
+    ask_reservation(q, disk_lost_with(q->c, n));
+    q->lost = &n->node;
+}
+
+/* Store the FencingRequired that the command sets, if it does, in `copy` of the cluster's settings
+ * or of a node. */
+static void requirement_try(const struct inquiry *q, enum object_kind object, void *copy)
+{
+    const struct common *common = common_find(object, "FencingRequired", q->c->level);
+    const struct property_list *list = &q->cmd->settings.properties;
+    struct reply unread;
+
+    if (commons_check(q->c, object, list, &unread) != 0)
+        return;
+    for (unsigned i = 0; i < list->count; i++)
+        if (common_find(object, list->items[i].name, q->c->level) == common)
+            common_set(common, copy, &list->items[i]);
+}
+
+/* Return whether the command lets the groups of `n` go on without its fencing. */
+static bool waives_fencing(const struct inquiry *q, const struct node_record *n)
+{
+    struct settings settings = q->c->settings;
+    struct node node = n->node;
+
+    if (!node_awaits_fencing(q->c, &node) ||
+        (settings.fencing_required | node.fencing_required) == 0)
+        return false;
+    if (q->cmd->kind == COMMAND_CLUSTER_SET)
+        requirement_try(q, OBJECT_CLUSTER, &settings);
+    else if (find_node_by_name(q->c, q->cmd->name) == n)
+        requirement_try(q, OBJECT_NODE, &node);
+    return (settings.fencing_required | node.fencing_required) == 0;
+}
+
+/* The members of a set are meant to run side by side. `own` may be NULL. */
+static bool is_same_definition(const struct group_record *g, const struct group_record *own)
+{
+    return own != NULL && group_definition(&g->group) == group_definition(&own->group);
+}
+
+/* Blame the oldest resource that may still run on `n`, unless an older one is blamed already. With
+ * `like`, only a resource of that type or kind of claim counts, and none of the group `own`. */
+static void ask_node(struct inquiry *q, const struct node_record *n, const char *like,
+                     const struct group_record *own)
+{
+    for (unsigned i = 0; !node_is_up(n) && i < n->group_count; i++) {
+        const struct group_record *g = n->groups[i];
+
+        for (unsigned k = 0; group_may_still_run(g) && k < g->group.resource_count; k++) {
+            const struct resource *r = g->group.resources[k];
+
+            if (!is_same_definition(g, own) && resource_may_still_run(r) &&
+                (q->resource == NULL || r->id < q->resource->id) &&
+                (like == NULL || claim_types_overlap(like, r->type)))
+                blame(q, r);
+        }
+    }
+}
+
+static void ask_fencing_required(struct inquiry *q)
+{
+    for (unsigned i = 0; i < q->c->node_count; i++)
+        if (waives_fencing(q, q->c->nodes[i]))
+            ask_node(q, q->c->nodes[i], NULL, NULL);
+}
+
+/* ------------------------------------ commands that give or start a claim */
+
+static int by_claim(const void *a, const void *b)
+{
+    return claim_compare(a, b);
+}
+
+/* Blame a resource of `g` that may still hold one of the sorted `claims`, unless an older one is
+ * blamed already. */
+static void ask_holders(struct inquiry *q, const struct group_record *g, const struct claim *claims,
+                        unsigned count)
+{
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        const struct resource *r = g->group.resources[i];
+
+        if (!may_run_unseen(r) || (q->resource != NULL && q->resource->id < r->id))
+            continue;
+        const struct claim held = claim_held(resource_record(r));
+        if (held.len > 0 && bsearch(&held, claims, count, sizeof *claims, by_claim) != NULL) {
+            blame(q, r);
+            q->claim = held;
+        }
+    }
+}
+
+/* Look for one of `claims` in the groups that wait. Those of `own` do not count: all resources of a
+ * group wait together. */
+static void ask_claims(struct inquiry *q, const struct group_record *own, struct claim *claims,
+                       unsigned count)
+{
+    if (count == 0)
+        return;
+    qsort(claims, count, sizeof *claims, by_claim);
+    for (unsigned i = 0; i < q->c->node_count; i++) {
+        const struct node_record *n = q->c->nodes[i];
+
+        for (unsigned k = 0; !node_is_up(n) && k < n->group_count; k++)
+            if (!is_same_definition(n->groups[k], own) && group_may_run_unseen(n->groups[k]))
+                ask_holders(q, n->groups[k], claims, count);
+    }
+}
+
+typedef bool starts_fn(const struct cluster *c, const struct resource_record *r);
+
+/* Ask for the resources of `g` that the command `starts`. One that runs with its claim already
+ * takes nothing that it does not have. */
+static void ask_starts(struct inquiry *q, const struct group_record *g, starts_fn *starts)
+{
+    if (g == NULL || hosts_up(q->c) == hosts_count(q->c))
+        return;
+    struct claim *claims = xcalloc(g->group.resource_count + 1, sizeof *claims);
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        const struct resource_record *r = resource_record(g->group.resources[i]);
+        const struct claim next = claim_next(r), held = claim_held(r);
+
+        if (next.len > 0 && starts(q->c, r) &&
+            (!resource_runs(r) || claim_compare(&next, &held) != 0))
+            claims[count++] = next;
+    }
+    ask_claims(q, g, claims, count);
+    free(claims);
+}
+
+static bool starts_all(const struct cluster *c, const struct resource_record *r)
+{
+    (void)c, (void)r;
+    return true;
+}
+
+static bool starts_wanted(const struct cluster *c, const struct resource_record *r)
+{
+    (void)c;
+    return resource_is_wanted_somewhere(r);
+}
+
+static bool starts_marked(const struct cluster *c, const struct resource_record *r)
+{
+    return r->visit == c->visit;
+}
+
+static bool starts_marked_or_wanted(const struct cluster *c, const struct resource_record *r)
+{
+    return starts_marked(c, r) || resource_is_wanted_somewhere(r);
+}
+
+static void ask_group_online(struct inquiry *q)
+{
+    ask_starts(q, find_group_by_name(q->c, q->cmd->name), starts_all);
+}
+
+static void ask_group_move(struct inquiry *q)
+{
+    ask_starts(q, find_group_by_name(q->c, q->cmd->name), starts_wanted);
+}
+
+static void ask_group_set(struct inquiry *q)
+{
+    if (q->cmd->settings.persistent == PERSISTENT_ONLINE)
+        ask_group_online(q);
+}
+
+/* If the call lets placement choose the node, all that is wanted may start there, too. */
+static void ask_resource_online(struct inquiry *q)
+{
+    struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
+    bool may_move = (q->cmd->operate.flags & RESOURCE_ONLINE_BEST_POSSIBLE_NODE) != 0;
+
+    if (r == NULL)
+        return;
+    q->c->visit++;
+    mark_needed_providers(q->c, r);
+    ask_starts(q, group_record(r->resource.group),
+               may_move ? starts_marked_or_wanted : starts_marked);
+}
+
+static void ask_restart(struct inquiry *q)
+{
+    struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
+
+    if (r == NULL)
+        return;
+    q->c->visit++;
+    mark_lost_dependents(q->c, r);
+    ask_starts(q, group_record(r->resource.group), starts_marked);
+}
+
+static void ask_resource_create(struct inquiry *q)
+{
+    const struct command *cmd = q->cmd;
+    struct claim given;
+
+    if (cmd->settings.type != NULL &&
+        claim_given(cmd->settings.type, &cmd->settings.properties, &given))
+        ask_claims(q, find_group_by_name(q->c, cmd->settings.group), &given, given.len > 0);
+}
+
+static void ask_resource_set(struct inquiry *q)
+{
+    const struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
+
+    if (r == NULL)
+        return;
+    const struct claim before = claim_next(r);
+    struct claim after = before;
+    claim_given(r->resource.type, &q->cmd->settings.properties, &after);
+    bool changes = claim_compare(&before, &after) != 0;
+    bool wants = q->cmd->settings.persistent == PERSISTENT_ONLINE && !resource_is_wanted(r);
+
+    if (changes && resource_may_still_run(&r->resource))
+        blame(q, &r->resource);
+    else if (changes || wants)
+        ask_claims(q, group_record(r->resource.group), &after, after.len > 0);
+    if (changes)
+        ask_reservation(q, &r->resource);
+}
+
+/* ---------------------------------------------------------------- the table */
+
+struct rule {
+    void (*ask)(struct inquiry *q); /* NULL: the command can double nothing. */
+    uint32_t code;
+};
+
+/* The column `double_run` of commands.def. */
+#define CHECK_AS(function, error) .ask = (function), .code = (error)
+#define CHECK(function) CHECK_AS(function, ERROR_CLUSTER_NODE_ISOLATED)
+#define ENDS_WAIT .ask = NULL
+#define NO_NEW_START .ask = NULL
+#define NO_RESOURCES .ask = NULL
+static const struct rule rules[COMMAND_KIND_END] = {
+#define COMMAND(kind, name, handler, double_run, ...) [COMMAND_##kind] = {double_run},
+#include "groupmgr/commands.def"
+};
+
+/* Get how much of `text` a reply shows: whole characters only. */
+static int shown_len(const char *text, size_t len)
+{
+    enum { SHOWN_BYTES_MAX = 36 }; /* Leaves space in a reply for the remedy. */
+
+    if (len > SHOWN_BYTES_MAX)
+        len = SHOWN_BYTES_MAX;
+    while (!utf8_is_valid(text, len))
+        len--;
+    return (int)len;
+}
+
+uint32_t double_run_check(struct cluster *c, const struct command *cmd, struct reply *ret)
+{
+    const struct rule rule = rules[cmd->kind < COMMAND_KIND_END ? cmd->kind : COMMAND_NONE];
+    struct inquiry q = {.c = c, .cmd = cmd};
+
+    if (rule.ask != NULL)
+        rule.ask(&q);
+    if (q.waiting == NULL)
+        return 0;
+    const char *name = q.resource != NULL ? q.resource->name : q.waiting->group.name;
+    const char *node = q.lost != NULL ? q.lost->name : q.waiting->owner->node.name;
+    if (q.claim.len > 0 && strcmp(q.claim.name, name) == 0) /* Avoid "nginx ... with nginx". */
+        q.claim.len = 0;
+    const char *claim = q.claim.len > 0 ? q.claim.name : "";
+    /* The calls for settings lack the option: `fence confirm` does all that it would do. */
+    const char *option = rule.ask != ask_fencing_required ? "; --risk-running-twice overrides" : "";
+    return refuse(
+        ret, rule.code,
+        "%.*s may still run on %.*s%s%.*s, and this could make it run twice: wait, or say "
+        "with `fence confirm` that the node is off%s",
+        shown_len(name, strlen(name)), name, shown_len(node, strlen(node)), node,
+        q.claim.len > 0 ? " with " : "", shown_len(claim, q.claim.len), claim, option);
+}
+
+const struct resource *double_run_suspect(const struct cluster *c, const struct command *cmd)
+{
+    struct inquiry q = {0};
+    const struct resource_record *r =
+        cmd->kind == COMMAND_RESOURCE_SET ? find_resource_by_name(c, cmd->name) : NULL;
+    const struct group_record *own = NULL;
+    const char *type = NULL;
+    struct claim given;
+
+    if (cmd->kind == COMMAND_RESOURCE_CREATE) {
+        type = cmd->settings.type;
+        own = find_group_by_name(c, cmd->settings.group);
+    } else if (r != NULL && claim_given(r->resource.type, &cmd->settings.properties, &given)) {
+        type = r->resource.type;
+        own = group_record(r->resource.group);
+    }
+    for (unsigned i = 0; type != NULL && i < c->node_count; i++)
+        ask_node(&q, c->nodes[i], type, own);
+    return q.resource;
+}

@@ -1,0 +1,171 @@
+/* Locks and unlocks a resource for an operator, or for the resource's own service. A call for an
+ * original acts on its copies, whose locks then have the same id. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "groupmgr/commands/handlers.h"
+#include "groupmgr/promotion.h"
+#include "groupmgr/rules/calls/locking.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/group_graph.h"
+
+/* Get the copies of the original `r`, or else `r` itself; NULL after the last. */
+static struct resource_record *instance_at(const struct resource_record *r, unsigned i)
+{
+    const struct group_record *g = group_instance(r->resource.group, i);
+
+    if (g == NULL)
+        return NULL;
+    return resource_record(
+        group_is_set(r->resource.group) ? resource_copy_in(&r->resource, &g->group) : &r->resource);
+}
+
+static enum lock_holder holder_of(const struct command *cmd)
+{
+    return cmd->lock.by_service ? LOCK_BY_SERVICE : LOCK_BY_OPERATOR;
+}
+
+static uint32_t call_check(const struct cluster *c, const struct command *cmd, struct reply *reply,
+                           struct resource_record **ret)
+{
+    uint32_t code = cluster_level_check(c, cmd, reply);
+
+    if (code != 0)
+        return code;
+    *ret = find_resource_by_name(c, cmd->name);
+    if (*ret == NULL)
+        return refuse(reply, ERROR_RESOURCE_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
+    if (cmd->lock.by_service && (*ret)->resource.group->owner != cmd->by.node)
+        return refuse(reply, ERROR_ACCESS_DENIED,
+                      "a service may lock only its own resource, and %s does not run on its node",
+                      (*ret)->resource.name);
+    return 0;
+}
+
+/* Return whether the call may renew or release `lock`. An operator may act on a service's lock. */
+static bool is_meant(const struct command *cmd, const struct resource_lock *lock)
+{
+    return lock->holder != LOCK_BY_DRIVER && (cmd->lock.id == 0 || cmd->lock.id == lock->id) &&
+           (!cmd->lock.by_service || lock->holder == LOCK_BY_SERVICE);
+}
+
+static uint32_t refuse_missing(const struct command *cmd, const struct resource_record *r,
+                               struct reply *reply)
+{
+    return refuse(reply, ERROR_NOT_FOUND,
+                  "%s has no lock %" PRIu64 " for this caller: it has expired, it was released, or "
+                  "the resource has stopped",
+                  r->resource.name, cmd->lock.id);
+}
+
+/* ------------------------------------------------------------------- lock */
+
+static bool is_to_stop(const struct resource *r)
+{
+    return r != NULL && ((resource_record(r)->plan & PLAN_STOP) != 0 || r->fail_requested);
+}
+
+/* Check that nothing has decided to interrupt `r`, since a lock would not prevent that. */
+static uint32_t lockable_check(const struct resource_record *r, enum lock_holder holder,
+                               struct reply *reply)
+{
+    const struct resource *res = &r->resource;
+    const struct node *owner = &group_record(res->group)->owner->node;
+
+    if (!resource_runs(r))
+        return refuse(reply, ERROR_RESOURCE_NOT_ONLINE, "%s is %s", res->name,
+                      resource_state_name(res->state));
+    if (is_to_stop(res))
+        return refuse(reply, ERROR_INVALID_STATE, "%s is being stopped", res->name);
+    if (res->original != NULL && is_to_stop(copy_promotion(res)))
+        return refuse(reply, ERROR_INVALID_STATE, "%s is being demoted", res->name);
+    if (owner->leaving || (owner->drain == DRAIN_IN_PROGRESS && !drain_heeds_locks(owner)))
+        return refuse(reply, ERROR_INVALID_STATE, "%s is about to leave %s, which %s", res->name,
+                      owner->name, owner->leaving ? "is shutting down" : "is being drained");
+    if (locks_count(res, holder) == LOCKS_PER_HOLDER_MAX)
+        return refuse(reply, ERROR_BUSY, "%s has %d such locks already: release one first",
+                      res->name, LOCKS_PER_HOLDER_MAX);
+    return 0;
+}
+
+/* All copies that run must be able to take the lock, so that it promises the same for each. */
+static uint32_t instances_check(const struct resource_record *r, enum lock_holder holder,
+                                struct reply *reply)
+{
+    const struct resource_record *one;
+    uint32_t code = 0;
+    bool any_runs = false;
+
+    if (!group_is_set(r->resource.group))
+        return lockable_check(r, holder, reply);
+    for (unsigned i = 0; code == 0 && (one = instance_at(r, i)) != NULL; i++) {
+        any_runs |= resource_runs(one);
+        code = resource_runs(one) ? lockable_check(one, holder, reply) : 0;
+    }
+    return any_runs ? code
+                    : refuse(reply, ERROR_RESOURCE_NOT_ONLINE, "no copy of %s is Online",
+                             r->resource.name);
+}
+
+static uint32_t lock_renew(struct cluster *c, const struct command *cmd,
+                           const struct resource_record *r, struct reply *reply)
+{
+    struct resource_record *one;
+    bool found = false;
+
+    for (unsigned i = 0; (one = instance_at(r, i)) != NULL; i++) {
+        struct resource_lock *lock = lock_find(&one->resource, cmd->lock.id);
+
+        if (lock == NULL || !is_meant(cmd, lock))
+            continue;
+        lock_extend(c, one, lock, cmd->lock.for_ms);
+        found = true;
+    }
+    return found ? 0 : refuse_missing(cmd, r, reply);
+}
+
+uint32_t apply_resource_lock(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    const char *reason = cmd->lock.reason;
+    struct resource_record *r = NULL, *one;
+    uint32_t code = call_check(c, cmd, reply, &r);
+
+    if (code != 0)
+        return code;
+    if (cmd->lock.for_ms == 0 || cmd->lock.for_ms > LOCK_MS_MAX)
+        return refuse(reply, ERROR_INVALID_PARAMETER,
+                      "a lock needs a duration of at most 7 days; it can be renewed");
+    if (cmd->lock.id != 0)
+        return lock_renew(c, cmd, r, reply);
+    if (!name_is_valid(reason) || strlen(reason) > LOCK_REASON_BYTES_MAX)
+        return refuse(reply, ERROR_INVALID_PARAMETER,
+                      "a lock needs a reason: one line of UTF-8, of at most %d bytes",
+                      LOCK_REASON_BYTES_MAX);
+    code = instances_check(r, holder_of(cmd), reply);
+    for (unsigned i = 0; code == 0 && (one = instance_at(r, i)) != NULL; i++)
+        if (resource_runs(one))
+            lock_extend(c, one, lock_take(c, one, holder_of(cmd), reason), cmd->lock.for_ms);
+    return code;
+}
+
+/* ----------------------------------------------------------------- unlock */
+
+uint32_t apply_resource_unlock(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    struct resource_record *r = NULL, *one;
+    uint32_t code = call_check(c, cmd, reply, &r);
+    bool found = false;
+
+    if (code != 0)
+        return code;
+    for (unsigned i = 0; (one = instance_at(r, i)) != NULL; i++) {
+        for (unsigned k = one->resource.lock_count; k-- > 0;) {
+            if (!is_meant(cmd, &one->resource.locks[k]))
+                continue;
+            lock_end(c, one, &one->resource.locks[k], CAUSE_UNLOCKED);
+            found = true;
+        }
+    }
+    return found || cmd->lock.id == 0 ? 0 : refuse_missing(cmd, r, reply);
+}

@@ -1,0 +1,103 @@
+#include "groupmgr/commands/groups/persistent.h"
+
+#include "groupmgr/rules/placement/target.h"
+#include "groupmgr/rules/wanted_state.h"
+#include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/refuse.h"
+#include "groupmgr/state/settings/changed.h"
+#include "groupmgr/state/transition.h"
+
+/* Refuse while anything is under way. An operation or a restart has made its plans by the former
+ * setting, and a cancel would bring that setting back. */
+uint32_t persistent_check(const struct cluster *c, const struct group_record *g,
+                          const struct command *cmd, struct reply *reply)
+{
+    const struct operation *op = &g->group.operation;
+
+    if (cmd->settings.persistent == PERSISTENT_KEEP)
+        return 0;
+    if (c->level < PERSISTENT_LEVEL)
+        return cluster_level_check(c, cmd, reply);
+    if (cmd->settings.persistent > PERSISTENT_ONLINE)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "persistent %u", cmd->settings.persistent);
+    if (op->kind != OPERATION_NONE)
+        return refuse(reply, ERROR_INVALID_STATE, "%s: %s %s", g->group.name,
+                      operation_kind_name(op->kind), op->queued ? "waits" : "under way");
+    if (g->group.set != NULL && operation_runs(&g->group.set->operation))
+        return group_idle_check(group_record(g->group.set), reply);
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        const struct resource_record *r = resource_record(g->group.resources[i]);
+
+        if (r->plan != PLAN_NONE || r->resource.restart_at_ms != 0)
+            return refuse(reply, ERROR_INVALID_STATE, "%s is being started or stopped",
+                          r->resource.name);
+    }
+    return 0;
+}
+
+bool persistent_is_all(const struct command *cmd)
+{
+    return cmd->settings.persistent != PERSISTENT_KEEP && cmd->settings.properties.count == 0 &&
+           !cmd->settings.has_owners;
+}
+
+/* Finish the change for a resource that was wanted, or not, before it. */
+static void follow(struct cluster *c, struct resource_record *r, bool was_wanted)
+{
+    r->set_undo = 0;
+    digest_touch(c, &r->tracked);
+    if (resource_is_wanted(r) == was_wanted)
+        return;
+    /* A wait for a provider, or a retry, belongs to a start by the former setting. */
+    r->waits = false;
+    timer_set(c, &r->retry, 0);
+}
+
+static void finish(struct cluster *c, struct group_record *g)
+{
+    /* A group that is neither desired online nor running needs no capacity, so a node may take it
+     * now. */
+    if (!group_is_wanted(g) && !group_runs(g))
+        room_need_less(c, g);
+    preempted_update(c, g);
+    account_follow_wanted(g);
+    digest_touch(c, &g->tracked);
+}
+
+void persistent_set_group(struct cluster *c, struct group_record *g, const struct command *cmd)
+{
+    bool was_online = g->group.persistent_online;
+
+    if (cmd->settings.persistent == PERSISTENT_KEEP)
+        return;
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        if (cmd->settings.persistent != PERSISTENT_ONLINE)
+            cluster_stop_note_offline(c, resource_record(g->group.resources[i]));
+    g->group.persistent_online = cmd->settings.persistent == PERSISTENT_ONLINE;
+    wanted_keep(c, g);
+    changed_wanted(c, g); /* The resources' own `changed_index` does not reflect this. */
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        struct resource *r = g->group.resources[i];
+        bool was_wanted = r->persistent < 0 ? was_online : r->persistent == 1;
+
+        r->persistent = -1;
+        follow(c, resource_record(r), was_wanted);
+    }
+    finish(c, g);
+}
+
+void persistent_set_resource(struct cluster *c, struct resource_record *r,
+                             const struct command *cmd)
+{
+    bool online = cmd->settings.persistent == PERSISTENT_ONLINE, was_wanted = resource_is_wanted(r);
+
+    if (cmd->settings.persistent == PERSISTENT_KEEP)
+        return;
+    if (!online)
+        cluster_stop_note_offline(c, r);
+    r->resource.persistent = online == r->resource.group->persistent_online ? -1 : online;
+    follow(c, r, was_wanted);
+    finish(c, group_record(r->resource.group));
+}

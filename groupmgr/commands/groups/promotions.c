@@ -1,0 +1,230 @@
+#include "groupmgr/commands/groups/promotions.h"
+
+#include "groupmgr/attributes.h"
+#include "groupmgr/commands/groups/set_commands.h"
+#include "groupmgr/rules/providers.h"
+#include "groupmgr/rules/sets/scores.h"
+#include "groupmgr/rules/sets/steps.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/continuation.h"
+#include "groupmgr/state/settings/property.h"
+
+/* ------------------------------------------------------------------ checks */
+
+static uint32_t original_check(const struct group_record *g, const char *of, struct reply *reply)
+{
+    const struct resource_record *found = find_resource_by_name(g->cluster, of);
+    const struct resource *copy;
+
+    if (found == NULL)
+        return refuse(reply, ERROR_RESOURCE_NOT_FOUND, "%s, which Of names", of);
+    const struct resource *original = &found->resource;
+    if (promotion_obstacle(original) != NULL)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "%s %s", original->name,
+                      promotion_obstacle(original));
+    if (resource_promotion(original) != NULL)
+        return refuse(reply, ERROR_OBJECT_ALREADY_EXISTS, "%s has the promotion %s already",
+                      original->name, resource_promotion(original)->name);
+    if (resource_guards_role(original) && group_is_set(&g->group))
+        return refuse(
+            reply, ERROR_INVALID_PARAMETER,
+            "%s can have only one primary: create the promotion in a group without Copies",
+            original->name);
+    uint32_t code = continuation_check_set(original->group, "a promotion", reply);
+    if (code != 0)
+        return code;
+    if (original->group == &g->group)
+        return refuse(reply, ERROR_CIRCULAR_DEPENDENCY,
+                      "a promotion needs another group than the copies of %s", original->name);
+    for (unsigned i = 0; resource_has_agent(original) && (copy = copy_at(original, i)) != NULL; i++)
+        if (resource_runs(resource_record(copy)))
+            return refuse(reply, ERROR_RESOURCE_ONLINE,
+                          "the agent must know at its start that it can be promoted: take %s "
+                          "offline first",
+                          original->name);
+    return group_depend_check(g->cluster, g, group_record(original->group),
+                              GROUP_DEPENDENCY_SAME_NODE, reply);
+}
+
+static bool is_in_use(const struct resource *p)
+{
+    return resource_runs(resource_record(p)) || resource_will_start(p) || p->restart_at_ms != 0;
+}
+
+/* Check that no copy is promoted, or may be, for the promotion `p`. */
+static uint32_t unused_check(const struct resource *p, struct reply *reply)
+{
+    const struct resource *original = promotion_original(p), *copy;
+
+    for (unsigned i = 0; original != NULL && (copy = copy_at(original, i)) != NULL; i++)
+        if (role_has(copy, ROLE_PROMOTED | ROLE_MAY_STAY) ||
+            (copy_promotion(copy) != NULL && is_in_use(copy_promotion(copy))))
+            return refuse(reply, ERROR_RESOURCE_ONLINE, "%s may be promoted: take %s offline first",
+                          copy->name, p->name);
+    return 0;
+}
+
+/* `r` is NULL for a new resource. Without `Of` it may exist: the Windows API sets that later. */
+static uint32_t of_check(const struct command *cmd, const struct group_record *g,
+                         const struct resource_record *r, struct reply *reply)
+{
+    uint32_t code = resource_properties_check(g->cluster, r, &cmd->settings.properties, reply);
+    const char *of = code == 0 ? promotion_of(&cmd->settings.properties) : NULL;
+    const struct resource *old = r != NULL ? promotion_original(&r->resource) : NULL;
+
+    if (of == NULL || g->group.set != NULL)
+        return code;
+    if (old == NULL)
+        return of[0] != '\0' ? original_check(g, of, reply) : 0;
+    if (find_resource_by_name(g->cluster, of) == resource_record(old))
+        return 0;
+    return refuse(reply, ERROR_INVALID_PARAMETER,
+                  "%s promotes %s, and Of cannot change: delete it, and create it again",
+                  r->resource.name, old->name);
+}
+
+/* A start without a score would stop what already runs in the group. */
+static uint32_t start_check(const struct resource *p, struct reply *reply)
+{
+    struct phrase why;
+
+    if (promotion_original(p) == NULL || resource_runs(resource_record(p)) ||
+        !group_runs(group_record(p->group)) || promotion_exclusion(p) == PLACEMENT_CHOSEN)
+        return 0;
+    return refuse(reply, ERROR_NODE_CANT_HOST_RESOURCE, "%s cannot start: %s %s", p->name,
+                  group_record(p->group)->owner->node.name,
+                  placement_rule_text(promotion_exclusion(p), NULL, &why));
+}
+
+static uint32_t resource_check(const struct command *cmd, const struct resource *r,
+                               struct reply *reply)
+{
+    if (cmd->kind == COMMAND_RESOURCE_ONLINE)
+        return start_check(r, reply);
+    if (r->original != NULL) /* Copies cannot be configured at all. */
+        return 0;
+    if (cmd->kind == COMMAND_RESOURCE_SET)
+        return resource_is_promotion(r)
+                   ? of_check(cmd, group_record(r->group), resource_record(r), reply)
+                   : 0;
+    if (resource_promotion(r) != NULL)
+        return refuse(reply, ERROR_DEPENDENT_RESOURCE_EXISTS,
+                      "%s promotes %s: delete the promotion first", resource_promotion(r)->name,
+                      r->name);
+    return cmd->kind == COMMAND_RESOURCE_DELETE ? unused_check(r, reply) : 0;
+}
+
+/* Seats know nothing of data: the only copy with every commit could end up as a spare. */
+static uint32_t spares_check(const struct group_record *g, uint32_t copies, struct reply *reply)
+{
+    if (g == NULL || !group_is_set(&g->group) || copies == COPIES_ALL)
+        return 0;
+    return refuse(
+        reply, ERROR_INVALID_PARAMETER,
+        "a replicated PostgreSQL needs Copies=all: choose the nodes of %s by its possible "
+        "owners",
+        g->group.name);
+}
+
+static uint32_t creation_check(const struct cluster *c, const struct command *cmd,
+                               struct reply *reply)
+{
+    const struct group_record *g = find_group_by_name(c, cmd->settings.group);
+
+    if (g == NULL || cmd->settings.type == NULL || find_resource_by_name(c, cmd->name) != NULL)
+        return 0;
+    if (c->level >= CONDITIONAL_SET_LEVEL && name_equal(cmd->settings.type, POSTGRESQL_TYPE))
+        return spares_check(g, g->group.copies, reply);
+    return name_equal(cmd->settings.type, PROMOTION_TYPE) ? of_check(cmd, g, NULL, reply) : 0;
+}
+
+uint32_t promotions_check(const struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    const struct resource_record *r;
+    const struct group_record *g;
+    uint32_t code = 0;
+
+    switch (c->level >= PROMOTION_LEVEL ? cmd->kind : COMMAND_NONE) {
+    case COMMAND_RESOURCE_CREATE:
+        return creation_check(c, cmd, reply);
+    case COMMAND_GROUP_SET:
+        g = find_group_by_name(c, cmd->name);
+        for (unsigned i = 0; g != NULL && code == 0 && i < g->group.resource_count; i++)
+            if (resource_guards_role(g->group.resources[i]))
+                code = spares_check(g, copies_given(c, &cmd->settings.properties, g->group.copies),
+                                    reply);
+        return code;
+    case COMMAND_GROUP_ONLINE:
+        g = cmd->operate.target == NULL ? find_group_by_name(c, cmd->name) : NULL;
+        for (unsigned i = 0; g != NULL && code == 0 && i < g->group.resource_count; i++)
+            code = start_check(g->group.resources[i], reply);
+        return code;
+    case COMMAND_RESOURCE_ONLINE:
+    case COMMAND_RESOURCE_SET:
+    case COMMAND_RESOURCE_DELETE:
+    case COMMAND_RESOURCE_RENAME:
+        r = find_resource_by_name(c, cmd->name);
+        return r != NULL ? resource_check(cmd, &r->resource, reply) : 0;
+    default:
+        return 0;
+    }
+}
+
+uint32_t promotion_move_check(const struct resource_record *r, const struct group_record *to,
+                              struct reply *reply)
+{
+    const struct resource *original = promotion_original(&r->resource);
+
+    return original == NULL ? 0
+                            : group_depend_check(to->cluster, to, group_record(original->group),
+                                                 GROUP_DEPENDENCY_SAME_NODE, reply);
+}
+
+/* ----------------------------------------------------------------- changes */
+
+/* Let `g` depend on the set of `original` exactly if it promotes a resource of that set. */
+static void dependency_follow(struct cluster *c, struct group *g, const struct resource *original)
+{
+    bool implied = false;
+
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        const struct resource *promoted = promotion_original(g->resources[i]);
+
+        implied |= promoted != NULL && promoted->group == original->group;
+    }
+    group_imply(c, group_record(g), group_record(original->group), implied);
+}
+
+void promotion_attach(struct cluster *c, struct resource_record *r)
+{
+    if (promotion_original(&r->resource) != NULL || !promotion_link(c, r))
+        return;
+    const struct resource *original = promotion_original(&r->resource);
+
+    if (original == NULL)
+        return;
+    dependency_follow(c, r->resource.group, original);
+    steps_reset(original);
+}
+
+void promotion_detach(struct cluster *c, struct resource_record *r)
+{
+    const struct resource *original = promotion_original(&r->resource);
+
+    if (original == NULL || r->resource.original != NULL)
+        return;
+    promotion_unlink(r);
+    dependency_follow(c, r->resource.group, original);
+    steps_reset(original);
+}
+
+void promotion_moved(struct cluster *c, const struct resource_record *r, struct group_record *from)
+{
+    const struct resource *original = promotion_original(&r->resource);
+
+    if (original == NULL)
+        return;
+    dependency_follow(c, r->resource.group, original);
+    dependency_follow(c, &from->group, original);
+}

@@ -1,0 +1,249 @@
+/* Reports of the owner's monitor about its resources.
+ *
+ * A report counts only if it comes from the present incarnation of the node that owns the group,
+ * and speaks of the present run of the resource. All others are out of date and ignored without an
+ * error: monitors repeat a report until it is applied. Only REPORT_STARTABLE may come from any
+ * node. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "groupmgr/commands/handlers.h"
+#include "groupmgr/rules/calls/call_watch.h"
+#include "groupmgr/rules/calls/locking.h"
+#include "groupmgr/rules/cluster_maintenance.h"
+#include "groupmgr/rules/outcome.h"
+#include "groupmgr/rules/recovery/failure.h"
+#include "groupmgr/rules/recovery/retry.h"
+#include "groupmgr/rules/sets/election.h"
+#include "groupmgr/rules/sets/steps.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/record.h"
+#include "groupmgr/state/resources/continuation.h"
+#include "groupmgr/state/resources/disk_state.h"
+#include "groupmgr/state/transition.h"
+
+enum { REPORT_TEXT_BYTES_MAX = 1024 }; /* Longer texts of handlers are cut. */
+
+/* Get the handler's text, cut to the limit without splitting a character; NULL if there is none. */
+static const char *report_text(const struct report *report, char buf[REPORT_TEXT_BYTES_MAX + 1])
+{
+    if (report->text == NULL)
+        return NULL;
+    snprintf(buf, REPORT_TEXT_BYTES_MAX + 1, "%s", report->text);
+    size_t len = strlen(buf);
+    while (!utf8_is_valid(buf, len) && len > REPORT_TEXT_BYTES_MAX - 4)
+        buf[--len] = '\0';
+    return buf;
+}
+
+static void report_failure(struct cluster *c, struct resource_record *r, enum cause cause,
+                           const struct report *report, uint32_t default_code)
+{
+    char text[REPORT_TEXT_BYTES_MAX + 1];
+
+    /* The causes CANNOT_ONLINE_... fit only a start. For a resource that was running already, this
+     * is an ordinary failure. */
+    if (r->resource.state != RESOURCE_ONLINE_PENDING)
+        cause = CAUSE_FAILED;
+    resource_fails(c, r, cause, report->code != 0 ? report->code : default_code,
+                   report_text(report, text));
+}
+
+static void report_end(struct cluster *c, struct resource_record *r, enum resource_state next,
+                       const struct report *report)
+{
+    char buf[REPORT_TEXT_BYTES_MAX + 1];
+    const char *text = report_text(report, buf);
+    bool keeps_code = c->level >= KEPT_OUTCOMES_LEVEL &&
+                      (next != RESOURCE_ONLINE || report->code != REPORT_CODE_UNPROVED);
+
+    if (next == RESOURCE_OFFLINE && report->code == 0 && cluster_is_released(c))
+        disk_clear_reserved(c, r);
+    outcomes_note_report(c, r, report, text);
+    resource_enter_reported(c, r, next, keeps_code ? report->code : 0, text);
+}
+
+static void report_lock(struct cluster *c, struct resource_record *r, const struct report *report)
+{
+    char buf[REPORT_TEXT_BYTES_MAX + 1];
+
+    if (resource_runs(r))
+        driver_lock_follow(c, r, report->event == REPORT_LOCKED, report_text(report, buf));
+}
+
+/* Handle a failure inside a resource that itself goes on running (of a guest, say). To recover, the
+ * resource must stop first, and only the owner can stop it. So ask the owner to stop the resource
+ * and report a failure; that report then counts as the failure. */
+static void report_embedded_failure(struct cluster *c, struct resource_record *r)
+{
+    enum { NONE, LOG_ONLY, RECOVER };
+    struct resource *res = &r->resource;
+
+    if (res->state != RESOURCE_ONLINE || res->embedded_failure ||
+        res->embedded_failure_action == NONE)
+        return;
+    res->embedded_failure = true;
+    if (res->embedded_failure_action == RECOVER && res->restart_action != 0 && !res->maintenance &&
+        resource_is_wanted(r))
+        res->fail_requested = true;
+    resource_note(c, r, CAUSE_EMBEDDED_FAILURE);
+}
+
+static void report_embedded_recovered(struct cluster *c, struct resource_record *r)
+{
+    if (!r->resource.embedded_failure)
+        return;
+    r->resource.embedded_failure = false;
+    resource_note(c, r, CAUSE_EMBEDDED_RECOVERED);
+}
+
+/* Record an event only for the first obstacle: a handler may change its words again and again. */
+static void report_obstacle(struct cluster *c, struct resource_record *r, const char *text)
+{
+    bool first = r->resource.obstacle == NULL;
+
+    free(r->resource.obstacle);
+    r->resource.obstacle = xstrdup(text);
+    digest_touch(c, &r->tracked);
+    if (first && text != NULL)
+        resource_note(c, r, CAUSE_END_HELD_UP);
+}
+
+static void report_notice(struct cluster *c, struct resource_record *r, const struct report *report)
+{
+    char buf[REPORT_TEXT_BYTES_MAX + 1];
+
+    if (c->level < NOTICE_LEVEL || !resource_runs(r))
+        return;
+    free(r->resource.notice);
+    r->resource.notice = xstrdup(report_text(report, buf));
+    r->resource.notice_warns = report->text != NULL && report->code != 0;
+    digest_touch(c, &r->tracked);
+}
+
+static void report_suspension(struct cluster *c, struct resource_record *r,
+                              const struct report *report)
+{
+    char buf[REPORT_TEXT_BYTES_MAX + 1];
+
+    if (c->level < SUSPENSION_LEVEL || !resource_runs(r))
+        return;
+    if (report->event == REPORT_RESUMED) {
+        resource_note_text(c, r, CAUSE_SUSPENDED, report_text(report, buf));
+        return;
+    }
+    free(r->resource.unsuspendable);
+    r->resource.unsuspendable = xstrdup(report_text(report, buf));
+    digest_touch(c, &r->tracked);
+}
+
+static void report_outcome(struct cluster *c, struct resource_record *r,
+                           const struct report *report)
+{
+    char buf[REPORT_TEXT_BYTES_MAX + 1];
+    const char *text = report_text(report, buf);
+
+    if (c->level < OUTCOMES_LEVEL || !resource_runs(r))
+        return;
+    if (report->event == REPORT_OBSTACLE)
+        report_obstacle(c, r, text);
+    else if (report->event == REPORT_ENDED)
+        resource_ends(c, r, text);
+    else if (r->resource.state == RESOURCE_OFFLINE_PENDING)
+        resource_stays(c, r, report->code != 0 ? report->code : ERROR_RESOURCE_FAILED, text);
+}
+
+static void report_count(struct cluster *c, struct resource_record *r, const struct report *report)
+{
+    static const enum cause causes[] = {
+        [REPORT_FAILED] = CAUSE_FAILED,
+        [REPORT_CANNOT_ONLINE_HERE] = CAUSE_CANNOT_ONLINE_HERE,
+        [REPORT_CANNOT_ONLINE_ANYWHERE] = CAUSE_CANNOT_ONLINE_ANYWHERE,
+    };
+    enum resource_state state = r->resource.state;
+    char buf[REPORT_TEXT_BYTES_MAX + 1];
+
+    switch (report->event) {
+    case REPORT_ONLINE:
+        if (state == RESOURCE_ONLINE_PENDING)
+            report_end(c, r, RESOURCE_ONLINE, report);
+        break;
+    case REPORT_OFFLINE:
+        if (state == RESOURCE_OFFLINE_PENDING)
+            report_end(c, r, RESOURCE_OFFLINE, report);
+        else if (resource_runs(r)) /* The resource ended without a request. */
+            report_failure(c, r, CAUSE_FAILED, report, ERROR_RESOURCE_NOT_ONLINE);
+        else
+            continuation_end(c, r);
+        break;
+    case REPORT_FAILED:
+    case REPORT_CANNOT_ONLINE_HERE:
+    case REPORT_CANNOT_ONLINE_ANYWHERE:
+        if (resource_runs(r))
+            report_failure(c, r, causes[report->event], report, ERROR_RESOURCE_FAILED);
+        break;
+    case REPORT_LOCKED:
+    case REPORT_UNLOCKED:
+        report_lock(c, r, report);
+        break;
+    case REPORT_EMBEDDED_FAILURE:
+        report_embedded_failure(c, r);
+        break;
+    case REPORT_EMBEDDED_RECOVERED:
+        report_embedded_recovered(c, r);
+        break;
+    case REPORT_STAYS_ONLINE:
+    case REPORT_ENDED:
+    case REPORT_OBSTACLE:
+        report_outcome(c, r, report);
+        break;
+    case REPORT_NOTICE:
+        report_notice(c, r, report);
+        break;
+    case REPORT_DISK_GUARD:
+        disk_report(c, r, report->code, report_text(report, buf));
+        break;
+    case REPORT_UNSUSPENDABLE:
+    case REPORT_RESUMED:
+        report_suspension(c, r, report);
+        break;
+    case REPORT_PROBED:
+        cluster_maintenance_note_probe(c, r);
+        break;
+    case REPORT_LISTENS:
+    case REPORT_NOTIFIED:
+        steps_report(&r->resource, report);
+        break;
+    case REPORT_FOUND_PROMOTED:
+    case REPORT_STOPPED_BY_DEMOTE:
+        if (report->event == REPORT_FOUND_PROMOTED && r->resource.owes_probe)
+            cluster_maintenance_note_primary(c, r);
+        else
+            election_report(c, r, report->event);
+        break;
+    case REPORT_STARTABLE:
+    case REPORT_EVENT_END:
+        break;
+    }
+}
+
+uint32_t apply_report(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    const struct node_record *n = find_node(c, cmd->report.node);
+
+    (void)reply;
+    if (n == NULL || n->node.state == NODE_DOWN || n->node.incarnation != cmd->report.incarnation)
+        return 0;
+    for (unsigned i = 0; i < cmd->report.reports.count; i++) {
+        struct resource_record *r = find_resource(c, cmd->report.reports.items[i].resource);
+
+        if (r != NULL && cmd->report.reports.items[i].event == REPORT_STARTABLE)
+            retry_on_startable(c, r, n);
+        else if (r != NULL && r->resource.group->owner == n->node.id &&
+                 r->resource.operation == cmd->report.reports.items[i].operation)
+            report_count(c, r, &cmd->report.reports.items[i]);
+    }
+    return 0;
+}

@@ -1,0 +1,226 @@
+/* Creates, deletes and configures resources, and makes them fail on request. */
+#include <stdlib.h>
+
+#include "groupmgr/alternatives.h"
+#include "groupmgr/commands/groups/persistent.h"
+#include "groupmgr/commands/groups/possible_owners.h"
+#include "groupmgr/commands/groups/promotions.h"
+#include "groupmgr/commands/handlers.h"
+#include "groupmgr/double_run.h"
+#include "groupmgr/promotion.h"
+#include "groupmgr/rules/recovery/failure.h"
+#include "groupmgr/sets.h"
+#include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/placement/refused_nodes.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/record.h"
+#include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/continuation.h"
+#include "groupmgr/state/resources/disk_state.h"
+#include "groupmgr/state/resources/resource_claim.h"
+#include "groupmgr/state/resources/state_path_list.h"
+#include "groupmgr/state/settings/changed.h"
+#include "groupmgr/state/settings/in_force.h"
+#include "groupmgr/state/settings/property.h"
+#include "groupmgr/state/settings/settings_text.h"
+#include "groupmgr/state/settings/type_descriptions.h"
+#include "groupmgr/state/transition.h"
+
+static uint32_t resource_create_check(struct cluster *c, const struct command *cmd,
+                                      struct reply *reply)
+{
+    if (find_group_by_name(c, cmd->settings.group) == NULL)
+        return refuse(reply, ERROR_GROUP_NOT_FOUND, "%s",
+                      cmd->settings.group != NULL ? cmd->settings.group : "");
+    if (find_resource_by_name(c, cmd->name) != NULL)
+        return refuse(reply, ERROR_OBJECT_ALREADY_EXISTS, "%s", cmd->name);
+    if (!name_may_be_given(c, cmd->name, GUID_RESOURCE))
+        return refuse(reply, ERROR_INVALID_NAME, "name of the resource");
+    if (!name_is_valid(cmd->settings.type))
+        return refuse(reply, ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, "a resource needs a type");
+    if (c->resource_count >= RESOURCES_MAX)
+        return refuse(reply, ERROR_CLUSTER_MAXNUM_OF_RESOURCES_EXCEEDED, "%u resources",
+                      (unsigned)RESOURCES_MAX);
+    return resource_properties_check(c, NULL, &cmd->settings.properties, reply);
+}
+
+uint32_t apply_resource_create(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    uint32_t code = resource_create_check(c, cmd, reply);
+    struct resource_record *r;
+
+    if (code != 0)
+        return code;
+    r = resource_insert(c, c->index, cmd->name, find_group_by_name(c, cmd->settings.group));
+    free(r->resource.type);
+    r->resource.type = xstrdup(cmd->settings.type);
+    description_use(c, r->resource.type);
+    description_keep(c, r->resource.type, cmd->settings.described.data,
+                     cmd->settings.described.len);
+    r->resource.since_ms = c->now_ms;
+    r->resource.why = why_now(c, CAUSE_CREATED);
+    resource_properties_set(c, r, &cmd->settings.properties);
+    disk_join_group(c, r);
+    promotion_attach(c, r);
+    cluster_stop_note_created(c, r);
+    changed_resource(c, r);
+    resource_note(c, r, CAUSE_CREATED);
+    group_touch(c, group_record(r->resource.group), CAUSE_CREATED);
+    return 0;
+}
+
+static uint32_t resource_find(struct cluster *c, const struct command *cmd, struct reply *reply,
+                              struct resource_record **ret)
+{
+    *ret = find_resource_by_name(c, cmd->name);
+    return *ret != NULL
+               ? 0
+               : refuse(reply, ERROR_RESOURCE_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
+}
+
+/* Get the oldest dependent, since the order of r->dependents differs between replicas. */
+static const struct resource *first_dependent(const struct resource_record *r)
+{
+    const struct resource *first = NULL;
+
+    for (unsigned i = 0; i < r->dependent_count; i++)
+        if (first == NULL || r->dependents[i]->resource.id < first->id)
+            first = &r->dependents[i]->resource;
+    return first;
+}
+
+static uint32_t resource_delete_check(const struct resource_record *r, struct reply *reply)
+{
+    const struct resource *dependent = first_dependent(r);
+    const struct group *g = r->resource.group;
+
+    if (dependent != NULL)
+        return refuse(reply, ERROR_DEPENDENT_RESOURCE_EXISTS, "%s depends on %s", dependent->name,
+                      r->resource.name);
+    if (resource_is_pending(r))
+        return refuse(reply, ERROR_INVALID_STATE, "%s is pending", r->resource.name);
+    if (resource_runs(r))
+        return refuse(reply, ERROR_RESOURCE_ONLINE, "%s", r->resource.name);
+    if (operation_runs(&g->operation))
+        return refuse(reply, ERROR_INVALID_STATE, "%s: %s under way", g->name,
+                      operation_kind_name(g->operation.kind));
+    return 0;
+}
+
+static void resource_delete(struct cluster *c, struct resource_record *r)
+{
+    struct group_record *g = group_record(r->resource.group);
+
+    changed_group(c, g);
+    resource_note(c, r, CAUSE_DELETED);
+    group_touch(c, g, CAUSE_DELETED);
+    if (r->resource.disk.reserved != NULL) /* The release that follows must not hit a new start. */
+        group_take_token(c, g);
+    description_unuse(c, r->resource.type);
+    promotion_detach(c, r);
+    resource_remove(c, r);
+    room_need_less(c, g);
+}
+
+uint32_t apply_resource_delete(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    struct group_record *g;
+    struct resource_record *r;
+    uint32_t code = resource_find(c, cmd, reply, &r);
+
+    if (code == 0)
+        code = resource_delete_check(r, reply);
+    if (code != 0)
+        return code;
+    g = group_record(r->resource.group);
+    for (unsigned i = 0; code == 0 && i < g->group.member_count; i++)
+        code = resource_delete_check(
+            resource_record(resource_copy_in(&r->resource, g->group.members[i])), reply);
+    if (code != 0)
+        return code;
+    for (unsigned i = 0; i < g->group.member_count; i++)
+        resource_delete(c, resource_record(resource_copy_in(&r->resource, g->group.members[i])));
+    resource_delete(c, r);
+    return 0;
+}
+
+/* Like resource_properties_set(), but keep the old values that still matter. */
+static bool properties_change(const struct cluster *c, struct resource_record *r,
+                              const struct property_list *list)
+{
+    bool for_handler;
+
+    if (!resource_runs(r))
+        return resource_properties_set(c, r, list);
+    in_force_keep(c, r, list);
+    state_paths_add(c, r);
+    for_handler = resource_properties_set(c, r, list);
+    state_paths_add(c, r);
+    in_force_settle(c, r);
+    return for_handler;
+}
+
+uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    struct resource_record *r;
+    uint32_t code = resource_find(c, cmd, reply, &r);
+    bool for_handler;
+
+    if (code == 0)
+        code = resource_properties_check(c, r, &cmd->settings.properties, reply);
+    if (code == 0)
+        code = disk_settings_check(r, &cmd->settings.properties, reply);
+    if (code == 0 && cmd->settings.has_owners)
+        code = owners_check(c, r, &cmd->settings.owners, reply);
+    if (code == 0 && c->level >= PLANNED_START_LEVEL)
+        code = planned_start_check(c, cmd, reply);
+    if (code == 0)
+        code = persistent_check(c, group_record(r->resource.group), cmd, reply);
+    if (code != 0)
+        return code;
+    persistent_set_resource(c, r, cmd);
+    if (cmd->settings.has_owners)
+        owners_set(c, r, &cmd->settings.owners);
+    description_keep(c, r->resource.type, cmd->settings.described.data,
+                     cmd->settings.described.len);
+    if (resource_may_still_run(&r->resource) || copy_continues_unseen(&r->resource))
+        claim_keep(c, r);
+    disk_settings_follow(r, &cmd->settings.properties);
+    const struct resource old = r->resource;
+    for_handler = properties_change(c, r, &cmd->settings.properties);
+    promotion_attach(c, r);
+    if (!persistent_is_all(cmd)) {
+        refusals_clear(c, r); /* With new settings, the handler may accept nodes that it refused. */
+        room_need_less(c, group_record(r->resource.group));
+        alternatives_review_group(c, r->resource.group, CAUSE_CONFIGURED);
+    }
+    changed_resource(c, r);
+    resource_note_settings(c, r, settings_text(c, cmd, &(struct phrase){0}));
+    recovery_replan(c, r, &old);
+    /* A running handler keeps the settings that it was started with. */
+    return for_handler && resource_runs(r) ? ERROR_RESOURCE_PROPERTIES_STORED : 0;
+}
+
+uint32_t apply_resource_fail(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    struct resource_record *r;
+    uint32_t code = resource_find(c, cmd, reply, &r);
+
+    if (code != 0)
+        return code;
+    if (!resource_runs(r))
+        return refuse(reply, ERROR_INVALID_STATE, "%s is %s", r->resource.name,
+                      resource_state_name(r->resource.state));
+    if (r->resource.fail_requested)
+        return 0;
+    if (r->resource.state == RESOURCE_ONLINE_PENDING && resource_is_held(&r->resource)) {
+        /* The owner has begun nothing, and must not promote a copy only to fail it. */
+        resource_fails(c, r, CAUSE_FAILED, ERROR_RESOURCE_FAILED, "failed on request");
+        return 0;
+    }
+    /* Only request the failure: the owner carries it out, and only its report says that nothing of
+     * the resource runs any more. */
+    r->resource.fail_requested = true;
+    resource_note(c, r, CAUSE_REQUESTED_FAIL);
+    return 0;
+}

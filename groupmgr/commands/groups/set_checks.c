@@ -1,0 +1,290 @@
+/* The refusals that group sets add to the commands for groups and resources. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/timer_unit.h"
+#include "groupmgr/claim.h"
+#include "groupmgr/commands/groups/persistent.h"
+#include "groupmgr/commands/groups/possible_owners.h"
+#include "groupmgr/commands/groups/set_commands.h"
+#include "groupmgr/locks.h"
+#include "groupmgr/rules/calls/locking.h"
+#include "groupmgr/rules/placement/target.h"
+#include "groupmgr/rules/sets/seats.h"
+#include "groupmgr/rules/sets/set_operation.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/continuation.h"
+#include "groupmgr/state/resources/members.h"
+#include "groupmgr/state/resources/resource_claim.h"
+#include "groupmgr/state/settings/property.h"
+
+/* ------------------------------------------------------------------ names
+ * A set reserves all names of groups that begin with "SET@", and an original those of resources.
+ * So a node that joins later always finds its names free. */
+
+struct stem {
+    char text[NAME_BYTES_MAX + 1];
+};
+
+/* Get the part of a valid name before its first '@'; "" if it has none. */
+static struct stem stem_of(const char *name)
+{
+    const char *at = strchr(name, '@');
+    struct stem stem;
+    size_t len = at != NULL ? (size_t)(at - name) : 0;
+
+    memcpy(stem.text, name, len);
+    stem.text[len] = '\0';
+    return stem;
+}
+
+static uint32_t plain_name_check(const struct set_call *call, const char *name, bool of_resource)
+{
+    struct stem stem = stem_of(name);
+    const struct resource_record *r = of_resource ? find_resource_called(call->c, stem.text) : NULL;
+    const struct group_record *g = of_resource ? NULL : find_group_called(call->c, stem.text);
+
+    if ((g != NULL && group_is_set(&g->group)) || (r != NULL && group_is_set(r->resource.group)))
+        return refuse(call->reply, ERROR_INVALID_NAME,
+                      "names that begin with %s@ are reserved for copies", stem.text);
+    return 0;
+}
+
+static uint32_t name_check(const struct set_call *call, const char *name, bool of_resource,
+                           bool has_copies)
+{
+    if (!name_is_valid(name)) /* The handler refuses it. */
+        return 0;
+    if (!has_copies)
+        return plain_name_check(call, name, of_resource);
+    if (strchr(name, '@') != NULL || strlen(name) > SET_NAME_BYTES_MAX)
+        return refuse(call->reply, ERROR_INVALID_NAME,
+                      "copies are named NAME@NODE: choose a name without @, of at most %u bytes",
+                      (unsigned)SET_NAME_BYTES_MAX);
+    for (const struct group_record *g = call->c->groups; g != call->c->first_member; g = g->next) {
+        for (unsigned i = 0; i < (of_resource ? g->group.resource_count : 1); i++) {
+            const char *other = of_resource ? g->group.resources[i]->name : g->group.name;
+
+            if (name_equal(stem_of(other).text, name))
+                return refuse(call->reply, ERROR_OBJECT_ALREADY_EXISTS,
+                              "%s has a name that the copies need: rename it first", other);
+        }
+    }
+    return 0;
+}
+
+/* ------------------------------------------------------------ definitions */
+
+static uint32_t create_check(const struct set_call *call)
+{
+    bool is_set = copies_given(call->c, &call->cmd->settings.properties, 0) != 0;
+
+    if (is_set && call->c->group_count + 1 + hosts_count(call->c) > GROUPS_MAX)
+        return refuse(call->reply, ERROR_CLUSTER_MAXNUM_OF_RESOURCES_EXCEEDED,
+                      "%u groups, and each copy counts", (unsigned)GROUPS_MAX);
+    return name_check(call, call->cmd->name, false, is_set);
+}
+
+/* Each copy of a timer has a last run of its own. */
+static uint32_t refuse_timer(const struct set_call *call)
+{
+    return refuse(call->reply, ERROR_INVALID_PARAMETER,
+                  "with a limit of copies, a spare would repeat a timer's last run: use "
+                  "Copies=all, or a group without copies");
+}
+
+static uint32_t copies_check(const struct set_call *call)
+{
+    const struct group *g = &call->g->group;
+    uint32_t copies = copies_given(call->c, &call->cmd->settings.properties, g->copies);
+
+    for (unsigned i = 0; group_is_set(g) && copies < g->copies && i < g->resource_count; i++)
+        if (resource_is_timer(g->resources[i]))
+            return refuse_timer(call);
+    if ((copies != 0) == group_is_set(g)) {
+        uint32_t code =
+            copies != g->copies ? continuation_check_set(g, "a limit of copies", call->reply) : 0;
+
+        return code != 0 ? code : refuse_if_locked(surplus_locked(call->g, copies), call->reply);
+    }
+    if (group_is_set(g))
+        return refuse(call->reply, ERROR_INVALID_PARAMETER,
+                      "Copies must be `all` or at least 1: take %s offline to stop all copies",
+                      g->name);
+    return refuse(call->reply, ERROR_INVALID_PARAMETER,
+                  "%s was created without copies: create a new group with --copies", g->name);
+}
+
+/* Refuse an original that must run only once, with the properties that the command gives it. */
+static uint32_t exclusive_check(const struct set_call *call)
+{
+    const struct property_list *given = &call->cmd->settings.properties;
+    const struct resource *r = call->r != NULL ? &call->r->resource : NULL;
+    const char *type = r != NULL ? r->type : call->cmd->settings.type;
+    unsigned kept = r != NULL ? r->property_count : 0, count = 0;
+    uint32_t code = resource_properties_check(call->c, call->r, given, call->reply);
+
+    if (code != 0 || type == NULL)
+        return code;
+    struct claim unit;
+    if (call->c->level >= TIMER_UNIT_LEVEL && call->g->group.copies != COPIES_ALL &&
+        claim_given(type, given, &unit) && unit.len > 0 && unit.kind == CLAIM_UNIT &&
+        unit_is_timer(unit.name))
+        return refuse_timer(call);
+    struct property *items = xcalloc(given->count + kept + 1, sizeof *items);
+    for (unsigned i = 0; i < given->count; i++) /* The first property of a name counts. */
+        items[count++] = given->items[i];
+    for (unsigned i = 0; i < kept; i++)
+        items[count++] = r->properties[i];
+    const char *obstacle = copy_obstacle(type, &(struct property_list){items, count});
+    free(items);
+    if (obstacle == NULL)
+        return 0;
+    return refuse(call->reply, ERROR_INVALID_PARAMETER,
+                  "%s has copies, but %s. Put the resource into a group without copies",
+                  call->g->group.name, obstacle);
+}
+
+/* Refuse LeaseLossAction=continue where it is not safe: state/resources/continuation.h. */
+static uint32_t continue_check(const struct set_call *call)
+{
+    const struct property_list *given = &call->cmd->settings.properties;
+    struct resource trial = call->r != NULL ? call->r->resource : (struct resource){0};
+    const char *type = call->r != NULL ? trial.type : call->cmd->settings.type;
+
+    number_preview(call->c, given, OBJECT_RESOURCE, "LeaseLossAction", &trial);
+    number_preview(call->c, given, OBJECT_RESOURCE, "SelfFencing", &trial);
+    if (trial.lease_loss_action != LEASE_LOSS_CONTINUE || type == NULL)
+        return 0;
+    const char *obstacle = trial.self_fencing != 0
+                               ? "with SelfFencing the watchdog resets a node that has no lease"
+                               : continuation_obstacle(&call->g->group, type);
+    if (obstacle == NULL)
+        return 0;
+    return refuse(call->reply, ERROR_INVALID_PARAMETER,
+                  "LeaseLossAction=continue is not possible: %s. Use auto", obstacle);
+}
+
+/* Check a change of the definition against the state of one member. */
+static uint32_t member_check(const struct set_call *call, const struct group_record *m)
+{
+    enum command_kind kind = call->cmd->kind;
+
+    if ((kind == COMMAND_RESOURCE_SET || kind == COMMAND_RESOURCE_REMOVE_OWNER) && group_runs(m) &&
+        owners_leave_out(call->c, call->cmd, m->owner))
+        return refuse(call->reply, ERROR_INVALID_STATE, "%s runs: take it offline first",
+                      m->group.name);
+    if (kind == COMMAND_GROUP_SET || kind == COMMAND_RESOURCE_SET)
+        return persistent_check(call->c, m, call->cmd, call->reply);
+    if (kind == COMMAND_RESOURCE_RENAME &&
+        resource_runs(resource_record(resource_copy_in(&call->r->resource, &m->group))))
+        return refuse(call->reply, ERROR_RESOURCE_ONLINE, "%s: take it offline first",
+                      call->r->resource.name);
+    return 0;
+}
+
+static uint32_t definition_check(const struct set_call *call)
+{
+    const struct group *set = &call->g->group;
+    enum command_kind kind = call->cmd->kind;
+    uint32_t code = 0;
+
+    if (kind == COMMAND_RESOURCE_CREATE &&
+        call->c->resource_count + 1 + set->member_count > RESOURCES_MAX)
+        return refuse(call->reply, ERROR_CLUSTER_MAXNUM_OF_RESOURCES_EXCEEDED,
+                      "%u resources, and each copy counts", (unsigned)RESOURCES_MAX);
+    if (kind == COMMAND_RESOURCE_CREATE || kind == COMMAND_RESOURCE_SET)
+        code = exclusive_check(call);
+    for (unsigned i = 0; code == 0 && i < set->member_count; i++)
+        code = member_check(call, group_record(set->members[i]));
+    return code;
+}
+
+static bool has_copies(const struct group_record *g)
+{
+    return g != NULL && group_is_set(group_definition(&g->group));
+}
+
+/* ------------------------------------------------------------- operations */
+
+bool command_operates(const struct command *cmd)
+{
+    return cmd->kind == COMMAND_GROUP_ONLINE || cmd->kind == COMMAND_GROUP_OFFLINE ||
+           cmd->kind == COMMAND_RESOURCE_ONLINE || cmd->kind == COMMAND_RESOURCE_OFFLINE ||
+           cmd->kind == COMMAND_RESOURCE_RESTART;
+}
+
+bool command_terminates(const struct command *cmd)
+{
+    return cmd->kind == COMMAND_RESOURCE_OFFLINE &&
+           (cmd->operate.flags & RESOURCE_OFFLINE_FORCE_WITH_TERMINATION) != 0;
+}
+
+/* Return whether a call for `set` or a member may be made during the set's operation. An operator
+ * must be able to stop copies that do not start, but an offline keeps its instructions. */
+static bool command_interrupts_set(const struct command *cmd, const struct group *set)
+{
+    return command_terminates(cmd) ||
+           (cmd->kind == COMMAND_GROUP_OFFLINE && set->operation.kind != OPERATION_OFFLINE);
+}
+
+static uint32_t operation_check(const struct set_call *call)
+{
+    const struct command *cmd = call->cmd;
+    const struct group *g = &call->g->group;
+    const char *set = group_definition(g)->name;
+
+    if (cmd->kind == COMMAND_GROUP_MOVE)
+        return refuse(call->reply, ERROR_INVALID_PARAMETER,
+                      "copies do not move: take %s@NODE offline, and a spare starts instead", set);
+    if (cmd->kind == COMMAND_GROUP_ONLINE && cmd->operate.target != NULL &&
+        find_node_by_name(call->c, cmd->operate.target) != call->g->owner)
+        return refuse(call->reply, ERROR_INVALID_PARAMETER,
+                      "each node has its own copy: bring %s@%s online", set, cmd->operate.target);
+    if (cmd->kind == COMMAND_GROUP_CANCEL && g->spare != CAUSE_NONE && group_runs(call->g) &&
+        !member_runs_part(call->g))
+        return refuse(call->reply, ERROR_INVALID_STATE,
+                      "%s must stop: its node is drained, or the set has enough copies", g->name);
+    if (cmd->kind == COMMAND_GROUP_CANCEL && group_is_set(g) &&
+        call->c->level < SET_OPERATION_LEVEL)
+        return refuse(call->reply, ERROR_INVALID_PARAMETER,
+                      "name one copy, as %s@NODE, or take the set offline", set);
+    if (cmd->kind == COMMAND_RESOURCE_FAIL && group_is_set(g))
+        return refuse(call->reply, ERROR_INVALID_PARAMETER, "name one copy, as %s@NODE",
+                      call->r->resource.name);
+    if (cmd->kind == COMMAND_DISK_LOCK)
+        return refuse(call->reply, ERROR_INVALID_PARAMETER, "%s has copies, and so no disk", set);
+    if (!command_operates(cmd) || command_interrupts_set(cmd, group_definition(g)))
+        return 0;
+    return group_idle_check(group_record(group_definition(g)), call->reply);
+}
+
+uint32_t set_call_check(const struct set_call *call)
+{
+    const struct command *cmd = call->cmd;
+    uint32_t code = 0;
+
+    if (cmd->kind == COMMAND_GROUP_CREATE)
+        return create_check(call);
+    if (call->g == NULL)
+        return 0;
+    if (cmd->kind == COMMAND_RESOURCE_MOVE &&
+        (has_copies(call->g) || has_copies(find_group_by_name(call->c, cmd->regroup.group))))
+        return refuse(call->reply, ERROR_INVALID_PARAMETER,
+                      "a resource cannot move into or out of a group with copies: delete it, and "
+                      "create it again");
+    if (cmd->kind == COMMAND_RESOURCE_CREATE || cmd->kind == COMMAND_RESOURCE_SET)
+        code = continue_check(call);
+    if (code != 0)
+        return code;
+    if (cmd->kind == COMMAND_GROUP_SET)
+        code = copies_check(call);
+    else if (cmd->kind == COMMAND_RESOURCE_CREATE)
+        code = name_check(call, cmd->name, true, has_copies(call->g));
+    else if (cmd->kind == COMMAND_GROUP_RENAME || cmd->kind == COMMAND_RESOURCE_RENAME)
+        code = name_check(call, cmd->rename.new_name, call->r != NULL, has_copies(call->g));
+    else if (has_copies(call->g))
+        code = operation_check(call);
+    return code == 0 && group_is_set(&call->g->group) ? definition_check(call) : code;
+}

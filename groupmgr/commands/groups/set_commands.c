@@ -1,0 +1,175 @@
+#include "groupmgr/commands/groups/set_commands.h"
+
+#include <stdlib.h>
+
+#include "groupmgr/commands/groups/persistent.h"
+#include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/resources/continuation.h"
+#include "groupmgr/state/resources/members.h"
+#include "groupmgr/state/settings/common_property.h"
+#include "groupmgr/state/settings/property.h"
+
+void number_preview(const struct cluster *c, const struct property_list *list,
+                    enum object_kind object, const char *name, void *trial)
+{
+    const struct common *common = common_find(object, name, c->level);
+    struct reply unread;
+
+    for (unsigned i = 0; common != NULL && i < list->count; i++) {
+        const struct property *p = &list->items[i];
+
+        if (p->name != NULL && name_equal(p->name, name) &&
+            common_check(common, c->level, p, &unread) == 0)
+            common_set(common, trial, p);
+    }
+}
+
+uint32_t copies_given(const struct cluster *c, const struct property_list *list, uint32_t otherwise)
+{
+    struct group trial = {.copies = otherwise};
+
+    number_preview(c, list, OBJECT_GROUP, "Copies", &trial);
+    return trial.copies;
+}
+
+static bool command_sets_continue(const struct cluster *c, const struct command *cmd)
+{
+    struct resource trial = {0};
+
+    if (cmd->kind == COMMAND_RESOURCE_CREATE || cmd->kind == COMMAND_RESOURCE_SET)
+        number_preview(c, &cmd->settings.properties, OBJECT_RESOURCE, "LeaseLossAction", &trial);
+    return trial.lease_loss_action == LEASE_LOSS_CONTINUE;
+}
+
+uint32_t set_call_forward(const struct set_call *call, const struct group *member)
+{
+    struct command cmd = *call->cmd;
+    struct reply unread = {0};
+
+    cmd.name = call->r != NULL ? resource_copy_in(&call->r->resource, member)->name : member->name;
+    return call->handler(call->c, &cmd, &unread);
+}
+
+/* Set the members or copies like their definition, except for Copies and owners. */
+static uint32_t settings_forward(const struct set_call *call)
+{
+    const struct property_list *given = &call->cmd->settings.properties;
+    struct property *items = xcalloc(given->count + 1, sizeof *items);
+    struct command cmd = *call->cmd;
+    struct set_call each = *call;
+    uint32_t code = 0;
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < given->count; i++)
+        if (call->r != NULL || !name_equal(given->items[i].name, "Copies"))
+            items[count++] = given->items[i];
+    cmd.settings.properties = (struct property_list){items, count};
+    cmd.settings.has_owners = false;
+    cmd.settings.described.len = 0;
+    each.cmd = &cmd;
+    bool matters = count > 0 || cmd.settings.persistent != PERSISTENT_KEEP;
+    for (unsigned i = 0; matters && i < call->g->group.member_count; i++)
+        if (set_call_forward(&each, call->g->group.members[i]) == ERROR_RESOURCE_PROPERTIES_STORED)
+            code = ERROR_RESOURCE_PROPERTIES_STORED;
+    for (unsigned i = 0; call->r != NULL && i < call->g->group.member_count; i++) {
+        struct resource *copy = resource_copy_in(&call->r->resource, call->g->group.members[i]);
+
+        continuation_follow(call->c, resource_record(copy), copy->state);
+    }
+    free(items);
+    return code;
+}
+
+/* The handlers for deletions and dependencies treat the members themselves. */
+static uint32_t set_configure(const struct set_call *call)
+{
+    enum command_kind kind = call->cmd->kind;
+    uint32_t code = call->handler(call->c, call->cmd, call->reply);
+
+    if (code != 0 || kind == COMMAND_GROUP_DELETE)
+        return code;
+    if (kind == COMMAND_GROUP_SET || kind == COMMAND_RESOURCE_SET)
+        return settings_forward(call);
+    const struct group *set = &call->g->group;
+    for (unsigned i = 0; i < set->member_count; i++) {
+        struct group_record *member = group_record(set->members[i]);
+
+        if (kind == COMMAND_RESOURCE_CREATE) {
+            const struct group *m = &member->group;
+
+            copy_insert(call->c, member, set->resources[set->resource_count - 1]);
+            cluster_stop_note_created(call->c,
+                                      resource_record(m->resources[m->resource_count - 1]));
+        } else if (kind == COMMAND_GROUP_RENAME || kind == COMMAND_RESOURCE_RENAME) {
+            member_follow_names(call->c, member);
+        }
+    }
+    return 0;
+}
+
+/* Find the objects of the command. Returns whether it starts or stops something. */
+static bool objects_find(struct set_call *call)
+{
+    const struct command *cmd = call->cmd;
+    enum object_kind object = command_info(cmd->kind)->object;
+    bool operates = true;
+
+    switch (cmd->kind) {
+    case COMMAND_GROUP_ONLINE:
+    case COMMAND_GROUP_OFFLINE:
+    case COMMAND_GROUP_MOVE:
+    case COMMAND_GROUP_CANCEL:
+        object = OBJECT_GROUP;
+        break;
+    case COMMAND_RESOURCE_ONLINE:
+    case COMMAND_RESOURCE_OFFLINE:
+    case COMMAND_RESOURCE_RESTART:
+    case COMMAND_RESOURCE_FAIL:
+    case COMMAND_RESOURCE_MAINTENANCE:
+    case COMMAND_DISK_LOCK:
+        object = OBJECT_RESOURCE;
+        break;
+    default:
+        operates = false;
+    }
+    if (object == OBJECT_GROUP)
+        call->g = find_group_by_name(
+            call->c, cmd->kind == COMMAND_RESOURCE_CREATE ? cmd->settings.group : cmd->name);
+    if (object == OBJECT_RESOURCE && (call->r = find_resource_by_name(call->c, cmd->name)) != NULL)
+        call->g = group_record(call->r->resource.group);
+    return operates;
+}
+
+/* Return whether the call only sets the desired state Online in a spare. An online cannot do that
+ * while the set has enough copies. */
+static bool enables_spare(const struct set_call *call)
+{
+    const struct command *cmd = call->cmd;
+
+    return (cmd->kind == COMMAND_GROUP_SET || cmd->kind == COMMAND_RESOURCE_SET) &&
+           call->g->group.spare != CAUSE_NONE && persistent_is_all(cmd) &&
+           cmd->settings.persistent == PERSISTENT_ONLINE;
+}
+
+uint32_t apply_with_sets(struct cluster *c, const struct command *cmd, command_handler *handler,
+                         struct reply *reply)
+{
+    struct set_call call = {.c = c, .cmd = cmd, .handler = handler, .reply = reply};
+
+    if (c->sets == NULL && cmd->kind != COMMAND_GROUP_CREATE && cmd->kind != COMMAND_GROUP_SET &&
+        !command_sets_continue(c, cmd))
+        return handler(c, cmd, reply);
+    bool operates = objects_find(&call);
+    uint32_t code =
+        call.g != NULL && !operates && !enables_spare(&call) ? member_refuse(call.g, reply) : 0;
+
+    if (code == 0)
+        code = set_call_check(&call);
+    if (code != 0)
+        return code;
+    if (call.g != NULL && group_is_set(&call.g->group) && cmd->kind != COMMAND_GROUP_CANCEL)
+        return operates ? set_operate(&call) : set_configure(&call);
+    if (call.g != NULL && call.g->group.spare != CAUSE_NONE && command_brings_online(c))
+        return spare_online(&call);
+    return handler(c, cmd, reply);
+}

@@ -1,0 +1,299 @@
+/* Starts and stops a group set, one of its originals, or a spare. */
+#include "groupmgr/commands/groups/set_commands.h"
+#include "groupmgr/rules/calls/locking.h"
+#include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/placement/target.h"
+#include "groupmgr/rules/providers.h"
+#include "groupmgr/rules/recovery/auto_start.h"
+#include "groupmgr/rules/sets/seats.h"
+#include "groupmgr/rules/transfer.h"
+#include "groupmgr/rules/wanted_state.h"
+#include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/dependency.h"
+#include "groupmgr/state/resources/members.h"
+#include "groupmgr/state/transition.h"
+
+static bool is_accepted(uint32_t code)
+{
+    return code == 0 || code == ERROR_IO_PENDING || code == ERROR_CLUSTER_GROUP_QUEUED;
+}
+
+/* Get the call's resource in the set or in a member. */
+static struct resource_record *resource_in(const struct set_call *call,
+                                           const struct group_record *g)
+{
+    return g == call->g ? call->r
+                        : resource_record(resource_copy_in(&call->r->resource, &g->group));
+}
+
+static void for_members(const struct set_call *call,
+                        void (*act)(const struct set_call *, struct group_record *))
+{
+    for (unsigned i = 0; i < call->g->group.member_count; i++)
+        act(call, group_record(call->g->group.members[i]));
+}
+
+/* ----------------------------------------------------------------- checks */
+
+/* Return whether the call, an online, must leave the set or the member `g` as it is. */
+static bool is_overruled(const struct set_call *call, struct group_record *g)
+{
+    return wanted_online_is_overruled(call->c, g, call->r != NULL ? resource_in(call, g) : NULL,
+                                      call->cmd);
+}
+
+/* The handlers check flags and instructions before they look for their object. */
+static uint32_t form_check(const struct set_call *call)
+{
+    struct command nameless = *call->cmd;
+
+    nameless.name = NULL;
+    uint32_t code = call->handler(call->c, &nameless, call->reply);
+    return code == ERROR_GROUP_NOT_FOUND || code == ERROR_RESOURCE_NOT_FOUND ? 0 : code;
+}
+
+/* One busy member must not keep a client from starting or stopping the whole set. */
+static bool tolerates_busy(const struct set_call *call, const struct group *m)
+{
+    const struct command *cmd = call->cmd;
+
+    if (cmd->kind == COMMAND_GROUP_OFFLINE && call->c->level < SET_OPERATION_LEVEL)
+        return true;
+    if (cmd->kind == COMMAND_GROUP_ONLINE || cmd->kind == COMMAND_GROUP_OFFLINE)
+        return m->operation.cause != CAUSE_REQUESTED_OFFLINE;
+    return command_terminates(cmd);
+}
+
+/* Get a locked resource that forbids the call in the member `m`; NULL: none. */
+static const struct resource *member_locked(const struct set_call *call,
+                                            const struct group_record *m)
+{
+    struct cluster *c = call->c;
+    bool stops = !command_brings_online(c);
+    bool marked = call->r != NULL && c->level >= LOCKS_LEVEL;
+
+    if (marked) {
+        c->visit++;
+        (stops ? mark_lost_dependents : mark_needed_providers)(c, resource_in(call, m));
+    }
+    const struct resource *locked = call_locked(&m->group, stops, marked);
+    if (locked == NULL && stops && m == group_instance(&call->g->group, 0))
+        locked = dependents_locked(call->g);
+    return locked;
+}
+
+static uint32_t member_check(const struct set_call *call, const struct group_record *m)
+{
+    const struct command *cmd = call->cmd;
+    const struct resource *locked = member_locked(call, m);
+    const struct resource *r = call->r != NULL ? &resource_in(call, m)->resource : NULL;
+    bool restarts = r != NULL && cmd->kind == COMMAND_RESOURCE_RESTART;
+
+    if (r != NULL && cmd->kind == COMMAND_RESOURCE_MAINTENANCE) {
+        if (cmd->maintenance.on == 0 && r->with_cluster && cluster_in_maintenance(call->c))
+            return refuse(call->reply, ERROR_INVALID_STATE, "the whole cluster is in maintenance");
+    } else if (locked != NULL && !command_ignores_locks(call->c, cmd)) {
+        return refuse_if_locked(locked, call->reply);
+    }
+    if (restarts && r->state == RESOURCE_ONLINE && !node_has_type_of(&m->owner->node, r))
+        return target_lacks_type(m->owner, r, call->reply);
+    return tolerates_busy(call, &m->group) ? 0 : group_operable_check(m, call->reply);
+}
+
+static uint32_t call_check(const struct set_call *call)
+{
+    const struct command *cmd = call->cmd;
+    const struct group *set = &call->g->group;
+    bool has_host = false, is_online = false;
+    uint32_t code = form_check(call);
+
+    for (unsigned i = 0; code == 0 && i < set->member_count; i++) {
+        const struct group_record *m = group_record(set->members[i]);
+
+        code = member_check(call, m);
+        has_host |= node_can_host(m->owner);
+        is_online |= call->r != NULL && resource_in(call, m)->resource.state == RESOURCE_ONLINE;
+    }
+    if (code != 0)
+        return code;
+    if (command_brings_online(call->c) && is_overruled(call, call->g))
+        return refuse_kept_offline(call->reply, cmd->name);
+    if (command_brings_online(call->c) && !has_host)
+        return refuse(call->reply, ERROR_HOST_NODE_NOT_AVAILABLE,
+                      "no possible owner of %s can run a copy now", set->name);
+    if (!is_online && (cmd->kind == COMMAND_RESOURCE_RESTART ||
+                       (cmd->kind == COMMAND_RESOURCE_MAINTENANCE && cmd->maintenance.on != 0)))
+        return refuse(call->reply, ERROR_RESOURCE_NOT_ONLINE, "no copy of %s is Online", cmd->name);
+    if (cmd->kind == COMMAND_RESOURCE_ONLINE &&
+        (cmd->operate.flags & RESOURCE_ONLINE_DO_NOT_UPDATE_PERSISTENT_STATE) != 0 &&
+        !group_is_desired(call->g))
+        return refuse(call->reply, ERROR_INVALID_PARAMETER,
+                      "the set is offline: for a temporary start name one copy, as %s@NODE",
+                      cmd->name);
+    return 0;
+}
+
+/* ------------------------------------------------------------------ steps */
+
+/* Record the desired state Online in the set or a member. */
+static void desire_online(const struct set_call *call, struct group_record *g)
+{
+    struct cluster *c = call->c;
+    bool persists =
+        (call->cmd->operate.flags & RESOURCE_ONLINE_DO_NOT_UPDATE_PERSISTENT_STATE) == 0;
+
+    if (is_overruled(call, g))
+        return;
+    if (call->r == NULL) {
+        wanted_set_online(c, g, call->cmd);
+    } else if (persists && (g->group.persistent_online || !call->g->group.persistent_online)) {
+        c->visit++; /* The condition leaves out a member that a client has taken offline. */
+        mark_needed_providers(c, resource_in(call, g));
+        for (unsigned i = 0; i < g->group.resource_count; i++)
+            if (resource_record(g->group.resources[i])->visit == c->visit)
+                wanted_set(c, resource_record(g->group.resources[i]),
+                           g->group.persistent_online ? -1 : 1);
+    }
+    if (g != call->g)
+        wanted_settle(c, g);
+    for (unsigned i = 0; g->group.spare != CAUSE_NONE && i < g->group.resource_count; i++) {
+        timer_set(c, &resource_record(g->group.resources[i])->retry, 0);
+        spare_retry_due(c, resource_record(g->group.resources[i]));
+    }
+}
+
+/* A member whose start would be refused now waits in the queue instead. */
+static void member_start(const struct set_call *call, struct group_record *m)
+{
+    if (!group_is_wanted(m) || is_accepted(set_call_forward(call, &m->group)))
+        return;
+    if (node_can_host(m->owner) && group_rests(m) && !m->group.operation.queued)
+        group_start(call->c, m, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE);
+}
+
+/* All members get their plans before any is settled, so that no dependent moves to a member that
+ * is about to stop. The stop replaces whatever the member is doing. */
+static void member_stop(const struct set_call *call, struct group_record *m)
+{
+    struct cluster *c = call->c;
+    bool was_online = m->group.persistent_online;
+
+    operation_drop(c, m, CAUSE_CANCELLED, ERROR_CANCELLED);
+    timer_set(c, &m->start, 0);
+    wanted_set_offline(c, m);
+    operation_begin(c, m, OPERATION_OFFLINE, CAUSE_REQUESTED_OFFLINE);
+    m->group.operation.was_persistent_online = was_online;
+    operation_instruct(c, m, call->cmd);
+    plan_stop_all(c, m, CAUSE_REQUESTED_OFFLINE);
+    for (unsigned i = 0; i < m->group.resource_count; i++)
+        if (m->group.resources[i]->state == RESOURCE_FAILED)
+            resource_enter(c, resource_record(m->group.resources[i]), RESOURCE_OFFLINE,
+                           CAUSE_REQUESTED_OFFLINE);
+}
+
+static void member_forward(const struct set_call *call, struct group_record *m)
+{
+    set_call_forward(call, &m->group);
+}
+
+static void original_unwant(const struct set_call *call, bool permanently)
+{
+    wanted_set(call->c, call->r, 0);
+    if (!permanently)
+        return;
+    call->r->resource.was_persistent = 0;
+    digest_touch(call->c, &call->r->tracked);
+}
+
+static uint32_t progress_code(const struct set_call *call)
+{
+    uint32_t code = 0;
+
+    for (unsigned i = 0; i < call->g->group.member_count; i++) {
+        struct group_record *m = group_record(call->g->group.members[i]);
+
+        /* A member of a lost node changes its state with its desired state alone. Its event needs a
+         * cause from this command: an older one is not in snapshots. */
+        if (!m->touched && call->c->level >= UNCONFIRMED_LEVEL)
+            group_touch(call->c, m, call->g->group.operation.cause);
+        group_settle(call->c, m);
+        if (!group_rests(m) || group_has_unconfirmed(m))
+            code = ERROR_IO_PENDING;
+        else if (code == 0 && m->group.operation.queued && command_brings_online(call->c))
+            code = ERROR_CLUSTER_GROUP_QUEUED;
+    }
+    return code;
+}
+
+/* Begin the set's own operation. Call this before any desired state is changed. */
+static void set_operation_begin(const struct set_call *call)
+{
+    struct cluster *c = call->c;
+    struct group_record *set = call->g;
+    bool restarts = call->cmd->kind == COMMAND_RESOURCE_RESTART;
+
+    if (call->r == NULL)
+        operation_drop(c, set, CAUSE_CANCELLED, ERROR_CANCELLED);
+    else
+        wanted_settle(c, set);
+    if (command_brings_online(c))
+        operation_begin(c, set, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE);
+    else
+        operation_begin(c, set, restarts ? OPERATION_RESTART : OPERATION_OFFLINE,
+                        restarts ? CAUSE_REQUESTED_RESTART : CAUSE_REQUESTED_OFFLINE);
+    operation_instruct(c, set, call->cmd);
+    set->group.operation.resource = call->r != NULL ? call->r->resource.id : 0;
+}
+
+uint32_t set_operate(const struct set_call *call)
+{
+    const struct command *cmd = call->cmd;
+    uint32_t code = call_check(call);
+
+    if (code != 0)
+        return code;
+    /* A termination goes on beside the running operation, and is not undone with it. */
+    bool is_beside = command_terminates(cmd) && operation_runs(&call->g->group.operation);
+
+    if (call->c->level >= SET_OPERATION_LEVEL && command_operates(cmd) && !is_beside)
+        set_operation_begin(call);
+    if (command_brings_online(call->c)) {
+        desire_online(call, call->g);
+        for_members(call, desire_online);
+        seats_give_for_call(call->c, call->g);
+        for_members(call, member_start);
+    } else if (cmd->kind == COMMAND_GROUP_OFFLINE) {
+        wanted_set_offline(call->c, call->g);
+        for_members(call, member_stop);
+    } else {
+        if (cmd->kind == COMMAND_RESOURCE_OFFLINE &&
+            (cmd->operate.flags & RESOURCE_OFFLINE_DO_NOT_UPDATE_PERSISTENT_STATE) == 0)
+            original_unwant(call, is_beside);
+        for_members(call, member_forward);
+    }
+    if (call->c->level < SET_OPERATION_LEVEL)
+        wanted_settle(call->c, call->g);
+    return cmd->kind == COMMAND_RESOURCE_MAINTENANCE ? 0 : progress_code(call);
+}
+
+uint32_t spare_online(const struct set_call *call)
+{
+    struct group_record *holder;
+    enum cause spare = call->g->group.spare;
+
+    if (!seat_find(call->g, &holder))
+        return refuse(
+            call->reply, ERROR_INVALID_PARAMETER,
+            "Copies=%u is reached: take another copy of %s offline first, or raise Copies",
+            call->g->group.set->copies, call->g->group.set->name);
+    spare_set(call->c, call->g, CAUSE_NONE);
+    uint32_t code = call->handler(call->c, call->cmd, call->reply);
+    if (!is_accepted(code))
+        spare_set(call->c, call->g, spare);
+    else if (holder != NULL)
+        seat_withdraw(call->c, holder);
+    return code;
+}

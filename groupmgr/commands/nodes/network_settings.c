@@ -1,0 +1,85 @@
+/* Sets the properties of networks, and renames them. */
+#include <stdio.h>
+#include <string.h>
+
+#include "groupmgr/commands/handlers.h"
+#include "groupmgr/state/event.h"
+#include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/refuse.h"
+#include "groupmgr/state/settings/changed.h"
+#include "groupmgr/state/settings/common_property.h"
+#include "groupmgr/state/settings/property.h"
+#include "groupmgr/state/settings/settings_text.h"
+
+static uint32_t network_find(const struct cluster *c, const struct command *cmd,
+                             struct reply *reply, struct network **ret)
+{
+    uint32_t code = cluster_level_check(c, cmd, reply);
+
+    *ret = (struct network *)cluster_network_by_name(c, cmd->name);
+    if (code == 0 && *ret == NULL)
+        return refuse(reply, ERROR_CLUSTER_NETWORK_NOT_FOUND, "%s",
+                      cmd->name != NULL ? cmd->name : "");
+    return code;
+}
+
+/* Check the Role that the checked properties `list` would give to `n`. */
+static uint32_t role_check(const struct cluster *c, const struct network *n,
+                           const struct property_list *list, struct reply *reply)
+{
+    struct network next = {.role = n->role};
+
+    for (unsigned i = 0; i < list->count; i++)
+        if (name_equal(list->items[i].name, "Role"))
+            common_set(common_find(OBJECT_NETWORK, "Role", c->level), &next, &list->items[i]);
+    if (next.role == 2)
+        return refuse(reply, ERROR_INVALID_PARAMETER,
+                      "Role is 0 (none), 1 (cluster only) or 3 (cluster and clients)");
+    if (next.role == NETWORK_ROLE_NONE && next.role != n->role && network_carries_cluster(c, n))
+        return refuse(reply, ERROR_CLUSTER_LAST_INTERNAL_NETWORK,
+                      "nodes reach each other over %s: its Role cannot be none", n->name);
+    return 0;
+}
+
+uint32_t apply_network_set(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    struct network *n;
+    uint32_t code = network_find(c, cmd, reply, &n);
+
+    if (code == 0)
+        code = commons_check(c, OBJECT_NETWORK, &cmd->settings.properties, reply);
+    if (code == 0)
+        code = role_check(c, n, &cmd->settings.properties, reply);
+    if (code != 0)
+        return code;
+    commons_set(c, OBJECT_NETWORK, n, &cmd->settings.properties);
+    changed_cluster(c);
+    network_note(c, n, CAUSE_CONFIGURED, settings_text(c, cmd, &(struct phrase){0}));
+    return 0;
+}
+
+uint32_t apply_network_rename(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    const char *name = cmd->rename.new_name;
+    const struct network *namesake = cluster_network_by_name(c, name);
+    char was[NAME_BYTES_MAX + 16];
+    struct network *n;
+    uint32_t code = network_find(c, cmd, reply, &n);
+
+    if (code != 0)
+        return code;
+    if (namesake != NULL && namesake != n)
+        return refuse(reply, ERROR_OBJECT_ALREADY_EXISTS, "%s", name);
+    if (!network_may_be_called(n, name))
+        return refuse(reply, ERROR_INVALID_NAME,
+                      "the new name of %.100s must be a name, not a GUID or another subnet",
+                      n->name);
+    if (strcmp(n->name, name) == 0)
+        return 0;
+    snprintf(was, sizeof was, "name was %s", n->name);
+    event_name_free(&c->events, n->name);
+    n->name = xstrdup(name);
+    changed_cluster(c);
+    network_note(c, n, CAUSE_RENAMED, was);
+    return 0;
+}

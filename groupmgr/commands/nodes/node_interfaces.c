@@ -1,0 +1,164 @@
+/* A node says which interfaces it has now. Networks come and go with them. A lost link moves no
+ * group: a resource that needs the link finds out on its own. A dead port is left to
+ * rules/placement/dead_port.h. A new link brings retries and failbacks forward. */
+#include <stdio.h>
+#include <string.h>
+
+#include "groupmgr/alternatives.h"
+#include "groupmgr/commands/handlers.h"
+#include "groupmgr/commands/nodes/node_life.h"
+#include "groupmgr/rules/placement/dead_port.h"
+#include "groupmgr/rules/placement/drain.h"
+#include "groupmgr/rules/recovery/retry.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/refuse.h"
+
+static uint32_t list_check(const struct cluster *c, const struct interface_list *list,
+                           struct reply *reply)
+{
+    if (list->count > NODE_INTERFACES_MAX)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "more than %d interfaces",
+                      NODE_INTERFACES_MAX);
+    for (unsigned i = 0; i < list->count; i++)
+        if (!interface_facts_are_valid(&list->items[i]) ||
+            (list->items[i].unreached != 0 && c->level < PATHS_LEVEL) ||
+            (list->items[i].hearing != HEARING_UNKNOWN && c->level < DEAD_PORT_LEVEL) ||
+            interface_list_find(&(struct interface_list){list->items, i}, &list->items[i]) != NULL)
+            return refuse(reply, ERROR_INVALID_PARAMETER, "interface %u", i);
+    return 0;
+}
+
+/* Get the position of the interface that `f` describes; interface_count if `n` has none such. */
+static unsigned position_of(const struct node *n, const struct interface_facts *f)
+{
+    unsigned k = 0;
+
+    while (k < n->interface_count &&
+           interface_list_find(&(struct interface_list){f, 1}, &n->interfaces[k]->facts) == NULL)
+        k++;
+    return k;
+}
+
+static bool ordinal_is_taken(const struct node *n, const char *adapter, uint32_t ordinal)
+{
+    for (unsigned k = 0; k < n->interface_count; k++)
+        if (n->interfaces[k]->ordinal == ordinal &&
+            name_equal(n->interfaces[k]->facts.adapter, adapter))
+            return true;
+    return false;
+}
+
+static void interface_add(struct cluster *c, struct node_record *n, const struct interface_facts *f)
+{
+    struct network *network = find_network_by_subnet(c, &f->address);
+    bool is_new = network == NULL;
+    uint32_t ordinal = 1;
+
+    if (is_new)
+        network = network_insert(c, ++c->networks.id_max, ip_format_subnet(&f->address).text,
+                                 &f->address);
+    while (ordinal_is_taken(&n->node, f->adapter, ordinal))
+        ordinal++;
+    struct net_interface *i = interface_insert(network, n, ++c->networks.id_max, ordinal, f);
+    if (is_new) {
+        network->state = network_state_of(network);
+        network_note(c, network, CAUSE_CREATED, NULL);
+    }
+    interface_note(c, i, CAUSE_CREATED, NULL);
+}
+
+static void interface_update(struct cluster *c, struct net_interface *i,
+                             const struct interface_facts *f)
+{
+    const struct interface_facts was = i->facts;
+    char text[64];
+
+    snprintf(text, sizeof text, "%s%s%s",
+             memcmp(&was.address, &f->address, sizeof f->address) != 0 ? ", Address" : "",
+             strcmp(was.hardware, f->hardware) != 0 ? ", HardwareAddress" : "",
+             was.carries_cluster != f->carries_cluster ? ", CarriesCluster" : "");
+    i->facts = *f;
+    if (text[0] != '\0')
+        interface_note(c, i, CAUSE_CONFIGURED, text + strlen(", "));
+    bool reach_changed = was.unreached != f->unreached || was.is_isolated != f->is_isolated ||
+                         was.hearing != f->hearing;
+    if (reach_changed) /* That may change no state, and then has no event. */
+        network_record(i->network)->digested = false;
+    if (reach_changed && was.has_link == f->has_link) {
+        interface_settle(c, i, CAUSE_REACH_CHANGED);
+        network_settle(c, i->network, CAUSE_REACH_CHANGED);
+    } else {
+        interface_settle(c, i, CAUSE_LINK_CHANGED);
+    }
+}
+
+static bool any_is_isolated(const struct cluster *c)
+{
+    for (unsigned i = 0; i < c->node_count; i++)
+        if (node_is_isolated(&c->nodes[i]->node))
+            return true;
+    return false;
+}
+
+/* Let the rules look again after a report of `n`. It also decides whether the isolated interfaces
+ * of other nodes are dead ports. */
+static void placements_review(struct cluster *c, struct node_record *n, bool any_was_isolated)
+{
+    if (c->level < DEAD_PORT_LEVEL)
+        return;
+    drain_wake(n);
+    if (!any_was_isolated && !any_is_isolated(c))
+        return;
+    dead_ports_follow_node(c, n);
+    for (unsigned i = 0; i < c->node_count; i++)
+        drain_wake(c->nodes[i]);
+    digest_touch(c, &n->tracked); /* Drains and failbacks cache what nodes can take. */
+    room_freed(c);
+}
+
+uint32_t apply_node_interfaces(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    const struct interface_list *list = &cmd->node_interfaces.list;
+    struct node_record *n = find_node(c, cmd->node_interfaces.node);
+    uint64_t left[NODE_INTERFACES_MAX]; /* Ids of the networks that have lost an interface. */
+    unsigned left_count = 0;
+    bool any_was_isolated = any_is_isolated(c);
+    uint64_t id_max = c->networks.id_max;
+    uint32_t code = cluster_level_check(c, cmd, reply);
+
+    if (code == 0)
+        code =
+            node_life_check(n, cmd->node_interfaces.node, cmd->node_interfaces.incarnation, reply);
+    if (code == 0)
+        code = list_check(c, list, reply);
+    if (code != 0)
+        return code;
+    for (unsigned k = n->node.interface_count; k-- > 0;) {
+        if (interface_list_find(list, &n->node.interfaces[k]->facts) != NULL)
+            continue;
+        left[left_count++] = n->node.interfaces[k]->network->id;
+        interface_remove(c, n->node.interfaces[k]);
+    }
+    for (unsigned k = 0; k < list->count; k++) {
+        unsigned at = position_of(&n->node, &list->items[k]);
+        bool was_up = at < n->node.interface_count && n->node.interfaces[at]->state == INTERFACE_UP;
+
+        if (at < n->node.interface_count)
+            interface_update(c, n->node.interfaces[at], &list->items[k]);
+        else
+            interface_add(c, n, &list->items[k]);
+        if (!was_up && n->node.interfaces[at]->state == INTERFACE_UP)
+            retries_on_link(c, n, n->node.interfaces[at]);
+    }
+    /* Settle the networks last: one whose address has only gone to another adapter stays. */
+    for (unsigned k = 0; k < n->node.interface_count; k++)
+        network_settle(c, n->node.interfaces[k]->network, CAUSE_LINK_CHANGED);
+    for (unsigned k = 0; k < left_count; k++)
+        if (find_network(c, left[k]) != NULL)
+            network_settle(c, find_network(c, left[k]), CAUSE_LINK_CHANGED);
+    if (left_count > 0 || c->networks.id_max != id_max)
+        alternatives_review(c, CAUSE_LINK_CHANGED);
+    placements_review(c, n, any_was_isolated);
+    return 0;
+}

@@ -1,0 +1,37 @@
+/* Sets the properties of a node. */
+#include "groupmgr/commands/attributes.h"
+#include "groupmgr/commands/handlers.h"
+#include "groupmgr/rules/placement/drain.h"
+#include "groupmgr/rules/placement/requirements.h"
+#include "groupmgr/rules/recovery/rescue.h"
+#include "groupmgr/state/placement/waiting.h"
+#include "groupmgr/state/refuse.h"
+#include "groupmgr/state/settings/changed.h"
+#include "groupmgr/state/settings/property.h"
+#include "groupmgr/state/settings/settings_text.h"
+#include "groupmgr/state/transition.h"
+
+uint32_t apply_node_set(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    struct node_record *n = find_node_by_name(c, cmd->name);
+    uint32_t code;
+
+    if (n == NULL)
+        return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "%s",
+                      cmd->name != NULL ? cmd->name : "");
+    code = commons_check(c, OBJECT_NODE, &cmd->settings.properties, reply);
+    if (code != 0)
+        return code;
+    bool *was_met = requirements_survey(c, n);
+    commons_set(c, OBJECT_NODE, &n->node, &cmd->settings.properties);
+    changed_node(c, n);
+    node_configured(c, n);
+    node_note(c, n, CAUSE_CONFIGURED, settings_text(c, cmd, &(struct phrase){0}));
+    attributes_follow_settings(c, n, &cmd->settings.properties);
+    requirements_compare(c, n, was_met);
+    if (c->forming_until_ms == 0 || c->level < WAIT_GOES_ON_LEVEL)
+        rescue_stranded(c);
+    drains_retry(c);
+    queue_wake(c);
+    return 0;
+}

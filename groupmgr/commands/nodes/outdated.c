@@ -1,0 +1,44 @@
+#include "groupmgr/commands/nodes/outdated.h"
+
+#include <string.h>
+
+#include "groupmgr/promotion.h"
+#include "groupmgr/state/refuse.h"
+#include "groupmgr/state/settings/attribute_store.h"
+
+static bool says_outdated(const struct attribute *a)
+{
+    return a->lifetime == ATTRIBUTE_FOREVER &&
+           strncmp(a->name, OUTDATED_PREFIX, strlen(OUTDATED_PREFIX)) == 0;
+}
+
+static void outdated_copy(struct cluster *c, const struct attribute_store *from,
+                          struct node_record *to)
+{
+    for (unsigned i = 0; i < from->count; i++)
+        if (says_outdated(&from->items[i]))
+            attribute_put(c, to, &from->items[i]);
+}
+
+uint32_t outdated_keep(struct cluster *c, struct node_record *n, struct reply *reply)
+{
+    unsigned count = c->attributes.count;
+
+    for (unsigned i = 0; i < n->attributes.count; i++) {
+        const struct attribute *a = &n->attributes.items[i];
+
+        count += says_outdated(a) && attribute_find(c, NULL, a->name, a->lifetime) == NULL;
+    }
+    if (count > ATTRIBUTES_MAX)
+        return refuse(reply, ERROR_NOT_ENOUGH_QUOTA,
+                      "the cluster has too many attributes to record that %s is outdated: remove "
+                      "some with `holdfast attribute delete`",
+                      n->node.name);
+    outdated_copy(c, &n->attributes, NULL);
+    return 0;
+}
+
+void outdated_inherit(struct cluster *c, struct node_record *n)
+{
+    outdated_copy(c, &c->attributes, n);
+}

@@ -1,0 +1,135 @@
+/* Pauses and resumes nodes for an operator. */
+#include "groupmgr/commands/handlers.h"
+#include "groupmgr/liveness/hosting.h"
+#include "groupmgr/liveness/quarantine.h"
+#include "groupmgr/rules/placement/drain.h"
+#include "groupmgr/rules/placement/failback.h"
+#include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/record.h"
+#include "groupmgr/state/refuse.h"
+#include "groupmgr/state/transition.h"
+
+enum {
+    PAUSE_FLAGS = NODE_PAUSE_REMAIN_ON_PAUSED_NODE_ON_MOVE_ERROR | NODE_PAUSE_AVOID_PLACEMENT |
+                  NODE_PAUSE_RETRY_DRAIN_ON_FAILURE,
+};
+
+static uint32_t avoid_placement(struct cluster *c, struct node_record *n)
+{
+    n->node.avoid_placement = 1;
+    node_note(c, n, CAUSE_CONFIGURED, NULL);
+    return 0;
+}
+
+/* Find the node that a client names; it must be up. */
+static uint32_t node_check(const struct cluster *c, const struct command *cmd, struct reply *reply,
+                           struct node_record **ret)
+{
+    struct node_record *n = find_node_by_name(c, cmd->name);
+
+    if (n == NULL)
+        return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "%s",
+                      cmd->name != NULL ? cmd->name : "");
+    if (!node_is_up(n))
+        return refuse(reply, ERROR_CLUSTER_NODE_DOWN, "%s", n->node.name);
+    *ret = n;
+    return 0;
+}
+
+static uint32_t drain_target_check(const struct cluster *c, const struct node_record *n,
+                                   const char *name, struct reply *reply, struct node_record **ret)
+{
+    struct node_record *target = find_node_by_name(c, name);
+
+    if (target == NULL)
+        return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "%s", name);
+    if (target == n)
+        return refuse(reply, ERROR_INVALID_TARGET_HANDLE, "%s", name);
+    if (node_host_code(target) != 0)
+        return refuse(reply, node_host_code(target), "%s%s", target->node.name,
+                      node_host_remark(c, target));
+    *ret = target;
+    return 0;
+}
+
+static uint32_t pause_form_check(const struct cluster *c, const struct command *cmd,
+                                 struct reply *reply)
+{
+    uint32_t known = PAUSE_FLAGS | (c->level >= LOCKS_LEVEL ? NODE_PAUSE_WAIT_FOR_LOCKS : 0U);
+    uint32_t unknown = cmd->pause.flags & ~known;
+
+    if (unknown != 0)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x", unknown);
+    if ((cmd->pause.flags & NODE_PAUSE_AVOID_PLACEMENT) != 0 && cmd->pause.drain)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x: that does not drain",
+                      (unsigned)NODE_PAUSE_AVOID_PLACEMENT);
+    return 0;
+}
+
+static uint32_t drain_check(const struct cluster *c, const struct node_record *n,
+                            struct reply *reply)
+{
+    if (n->node.drain == DRAIN_IN_PROGRESS)
+        return refuse(reply, ERROR_CLUSTER_NODE_DRAIN_IN_PROGRESS, "%s", n->node.name);
+    for (unsigned i = 0; i < c->node_count; i++)
+        if (c->nodes[i] != n && node_can_host(c->nodes[i]))
+            return 0;
+    return refuse(reply, ERROR_CLUSTER_NODE_DOWN, "no other node can take what %s has",
+                  n->node.name);
+}
+
+uint32_t apply_node_pause(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    struct node_record *n = NULL, *target = NULL;
+    uint32_t code = pause_form_check(c, cmd, reply);
+
+    if (code == 0)
+        code = node_check(c, cmd, reply, &n);
+    if (code == 0 && cmd->pause.target != NULL)
+        code = drain_target_check(c, n, cmd->pause.target, reply, &target);
+    if (code == 0 && cmd->pause.drain)
+        code = drain_check(c, n, reply);
+    if (code != 0)
+        return code;
+    if ((cmd->pause.flags & NODE_PAUSE_AVOID_PLACEMENT) != 0)
+        return avoid_placement(c, n);
+
+    if (!n->node.paused) {
+        failback_drop_primaries(c, n);
+        n->node.paused = true;
+        node_enter(c, n, NODE_PAUSED, CAUSE_PAUSED);
+        quarantine_review(c);
+    }
+    if (!cmd->pause.drain)
+        return 0;
+    drain_begin(c, n, cmd->pause.flags, target);
+    drain_run(c, n);
+    return n->node.drain == DRAIN_COMPLETED ? 0 : ERROR_IO_PENDING;
+}
+
+uint32_t apply_node_resume(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    struct node_record *n = NULL;
+    uint32_t code;
+
+    if (cmd->resume.failback > NODE_RESUME_FAILBACK_PER_POLICY)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "failback type %u", cmd->resume.failback);
+    code = node_check(c, cmd, reply, &n);
+    if (code != 0)
+        return code;
+    if (!n->node.paused && n->node.avoid_placement == 0 && n->node.quarantined_until_ms == 0)
+        return refuse(reply, ERROR_CLUSTER_NODE_NOT_PAUSED, "%s", n->node.name);
+
+    if (n->node.quarantined_until_ms != 0)
+        quarantine_end(c, n);
+    n->node.avoid_placement = 0;
+    n->node.paused = false;
+    /* A node that is about to stop must still be drained. */
+    if (!n->node.leaving)
+        drain_end(c, n);
+    node_enter(c, n, NODE_UP, CAUSE_RESUMED);
+    failback_resume(c, n, (enum node_resume_type)cmd->resume.failback);
+    node_hosts(c, n, CAUSE_RESUMED);
+    return 0;
+}

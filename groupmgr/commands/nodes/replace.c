@@ -1,0 +1,200 @@
+#include "groupmgr/commands/nodes/replace.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "groupmgr/liveness/quarantine.h"
+#include "groupmgr/rules/recovery/lost_disk.h"
+#include "groupmgr/state/access/access_list.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/nodes/departed.h"
+#include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/nodes/node_types.h"
+#include "groupmgr/state/placement/refused_nodes.h"
+#include "groupmgr/state/placement/tried_nodes.h"
+#include "groupmgr/state/placement/waiting.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/continuation.h"
+#include "groupmgr/state/resources/members.h"
+#include "groupmgr/state/settings/registry_store.h"
+#include "groupmgr/state/transition.h"
+
+bool cluster_is_vacant(const struct cluster *c, uint32_t id)
+{
+    const struct node_record *n = find_node(c, id);
+
+    return n != NULL && node_is_vacant(c, n);
+}
+
+/* ----------------------------------------------------------------- vacant */
+
+uint32_t vacate_check(const struct cluster *c, const struct node_record *n, struct reply *reply)
+{
+    if (node_is_up(n))
+        return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE, "%s is up: stop it first", n->node.name);
+    if (node_is_being_fenced(n))
+        return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE, "%s is being fenced", n->node.name);
+    if (n->group_count > 0 && node_awaits_fencing(c, &n->node))
+        return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE,
+                      "%s could not be fenced: switch it off, and say so with `fence confirm`",
+                      n->node.name);
+    for (unsigned i = 0; i < n->group_count; i++)
+        if (n->groups[i]->group.ending_ms != 0)
+            return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE,
+                          "%s may still be ending services: wait, or say with `fence confirm` that "
+                          "it is off",
+                          n->node.name);
+    for (unsigned i = 0; i < n->group_count; i++)
+        if (member_continuing(&n->groups[i]->group) != NULL)
+            return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE,
+                          "%s may still run copies with LeaseLossAction=continue: power it off, "
+                          "and run `holdfast fence confirm`",
+                          n->node.name);
+    if (disk_lost_with(c, n) != NULL)
+        return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE,
+                      "%s may still have a shared disk in use: switch it off, and say so with "
+                      "`fence confirm`",
+                      n->node.name);
+    return 0;
+}
+
+void node_empty(struct cluster *c, struct node_record *n, const char *text)
+{
+    assert(!node_is_up(n) && c->level >= REPLACE_LEVEL);
+    if (node_is_vacant(c, n))
+        return;
+    free(n->node.disk);
+    n->node.disk = xstrdup("");
+    n->node.life = (struct life_facts){0};
+    n->node.lapse = (struct lapse){0};
+    /* The node that comes back empty starts with no losses counted for quarantine. */
+    n->node.departures = 0;
+    n->node.departures_since_ms = 0;
+    node_note(c, n, CAUSE_EVICTED, text);
+    access_forget_node(c, n->node.id);
+    if (n->node.quarantined_until_ms != 0)
+        quarantine_end(c, n);
+}
+
+uint32_t node_vacate(struct cluster *c, struct node_record *n, struct reply *reply)
+{
+    uint32_t code = vacate_check(c, n, reply);
+
+    if (code == 0)
+        node_empty(c, n, "its data is lost: it is to come back empty");
+    return code;
+}
+
+/* ------------------------------------------------------------------ new id */
+
+static void id_replace(uint32_t *id, uint32_t old, uint32_t next)
+{
+    if (*id == old)
+        *id = next;
+}
+
+static void placement_replace(struct placement *p, uint32_t old, uint32_t next)
+{
+    struct candidate moved = {0};
+    unsigned kept = 0;
+
+    id_replace(&p->chosen, old, next);
+    id_replace(&p->from, old, next);
+    for (unsigned i = 0; i < p->candidate_count; i++)
+        if (p->candidates[i].node == old)
+            moved = p->candidates[i];
+        else
+            p->candidates[kept++] = p->candidates[i];
+    if (kept == p->candidate_count)
+        return;
+    moved.node = next; /* The highest id goes last. */
+    p->candidates[kept] = moved;
+}
+
+/* Replace `old` in the ascending row `ids`. `next` is higher than all of them, so it goes last. */
+static void row_replace(uint32_t *ids, unsigned count, uint32_t old, uint32_t next)
+{
+    for (unsigned i = 0; i < count; i++) {
+        if (ids[i] != old)
+            continue;
+        memmove(&ids[i], &ids[i + 1], (count - i - 1) * sizeof *ids);
+        ids[count - 1] = next;
+        return;
+    }
+}
+
+static void group_replace(struct cluster *c, struct group_record *g, uint32_t old, uint32_t next)
+{
+    struct group *group = &g->group;
+
+    for (unsigned i = 0; i < group->preferred_count; i++)
+        id_replace(&group->preferred[i], old, next);
+    id_replace(&group->owner, old, next);
+    id_replace(&group->default_owner, old, next);
+    id_replace(&group->drained_from, old, next);
+    id_replace(&group->operation.source, old, next);
+    id_replace(&group->operation.target, old, next);
+    id_replace(&group->next.source, old, next);
+    id_replace(&group->next.target, old, next);
+    placement_replace(&group->placement, old, next);
+    placement_replace(&group->nowhere, old, next);
+    placement_replace(&g->planned, old, next);
+    tried_remove(c, g, old); /* The group may be tried on the empty node again. */
+    digest_touch(c, &g->tracked);
+    for (unsigned i = 0; i < group->resource_count; i++) {
+        struct resource *r = group->resources[i];
+
+        row_replace(r->possible, r->possible_count, old, next);
+        digest_touch(c, &resource_record(r)->tracked);
+    }
+}
+
+/* Visits all groups, since any of them may name the old id. The cost does not matter: nodes are
+ * seldom replaced. */
+void node_replace(struct cluster *c, struct node_record *n, uint32_t next)
+{
+    uint32_t old = n->node.id;
+    struct group_record *g;
+    unsigned at = 0;
+
+    assert(next > c->node_id_max && !node_is_up(n) && !node_is_being_fenced(n));
+    refusals_forget(c, n); /* An empty node may host what the old one refused. */
+    node_types_set(c, n, NULL);
+    registry_renumber_node(c, old, next);
+    DL_FOREACH(c->groups, g) group_unindex(c, g);
+    timer_set(c, &n->quarantine, 0);
+    while (c->nodes[at] != n)
+        at++;
+    memmove(&c->nodes[at], &c->nodes[at + 1], (c->node_count - at - 1) * sizeof c->nodes[0]);
+    c->nodes[c->node_count - 1] = n;
+    n->node.id = next;
+    networks_follow_id(n);
+    timer_init(&n->quarantine, TIMER_QUARANTINE, next, n, &n->node.quarantined_until_ms);
+    for (unsigned i = 0; i < c->node_count; i++) {
+        id_replace(&c->nodes[i]->node.drain_target, old, next);
+        digest_touch(c, &c->nodes[i]->tracked);
+    }
+    for (g = NULL; (g = next_set_or_group(c, g)) != NULL;) {
+        group_replace(c, g, old, next);
+        group_index(c, g);
+    }
+    departed_add(c, old, false);
+    node_id_note(c, next);
+    queue_wake(c);
+}
+
+uint32_t replace_check(const struct cluster *c, const struct node_record *n,
+                       const struct command *cmd, struct reply *reply)
+{
+    if (c->node_id_max == UINT32_MAX || cmd->join.highest_id == UINT32_MAX)
+        return refuse(reply, ERROR_CLUSTER_TOO_MANY_NODES, "%u nodes", c->node_count);
+    /* A fence agent that is still at work would switch off the new incarnation of the node. */
+    if (node_is_being_fenced(n))
+        return refuse(reply, ERROR_INVALID_STATE, "%s is being fenced: it can come back after that",
+                      n->node.name);
+    if ((cmd->join.flags & NODE_UP_WITNESS) != 0 && n->group_count > n->member_count)
+        return refuse(reply, ERROR_INVALID_STATE, "%s cannot be a witness: it owns %u group%s",
+                      n->node.name, n->group_count, refusal_plural_s(c, n->group_count));
+    return 0;
+}

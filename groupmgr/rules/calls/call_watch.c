@@ -1,0 +1,201 @@
+#include "groupmgr/rules/calls/call_watch.h"
+
+#include <stdlib.h>
+
+#include "groupmgr/rules/providers.h"
+#include "groupmgr/state/predicates.h"
+
+static bool is_or_depends_on(struct cluster *c, const struct resource *r, uint64_t id)
+{
+    if (r->id == id || resource_definition(r)->id == id)
+        return true;
+    if (resource_record(r)->visit == c->visit)
+        return false;
+    resource_record(r)->visit = c->visit;
+    for (unsigned i = 0; i < r->provider_count; i++)
+        if (is_or_depends_on(c, r->providers[i], id))
+            return true;
+    return false;
+}
+
+bool outcome_takes_along(const struct outcome *o, const struct resource *r)
+{
+    struct cluster *c = group_record(r->group)->cluster;
+
+    c->visit++;
+    return o->resource == 0 || is_or_depends_on(c, r, o->resource);
+}
+
+bool outcome_is_about(const struct outcome *o, const struct resource *r)
+{
+    if (o->resource == 0 || o->resource == r->id || o->resource == resource_definition(r)->id)
+        return true;
+    return o->call == COMMAND_RESOURCE_RESTART && r->operation >= o->id &&
+           resource_is_wanted(resource_record(r)) && outcome_takes_along(o, r);
+}
+
+void outcome_note(struct cluster *c, struct outcome_record *o)
+{
+    struct outcome_store *store = c->outcomes;
+
+    if (o->noted)
+        return;
+    o->noted = true;
+    o->next_noted = NULL;
+    if (store->noted == NULL)
+        store->noted = o;
+    else
+        store->noted_last->next_noted = o;
+    store->noted_last = o;
+}
+
+/* ----------------------------------------------------------------- faults */
+
+void outcome_keep_fault(struct outcome_record *o, enum fault_kind kind, const struct resource *r,
+                        uint32_t node, uint32_t code, const char *text)
+{
+    struct outcome_fault *f = &o->outcome.fault;
+
+    o->in_doubt = true;
+    if (kind <= f->kind)
+        return;
+    free(f->resource);
+    free(f->text);
+    *f = (struct outcome_fault){.kind = kind,
+                                .code = code != 0 ? code : ERROR_RESOURCE_FAILED,
+                                .node = node,
+                                .resource = xstrdup(r->name),
+                                .text = xstrdup(text)};
+}
+
+bool drain_has_moved(const struct outcome *o, const struct group *g)
+{
+    return (g->spare == CAUSE_COPY_DRAINED ? g->owner : g->drained_from) == o->source;
+}
+
+bool resource_stops_for_call(const struct outcome_record *o, const struct resource *r,
+                             uint32_t node)
+{
+    if (is_drain(&o->outcome))
+        return node == o->outcome.source;
+    if (asks_online(&o->outcome))
+        return o->phase == CALL_RUNS && o->stopping && node == o->outcome.owner;
+    return (o->phase == CALL_RUNS || o->stopping) && !o->forced &&
+           outcome_takes_along(&o->outcome, r);
+}
+
+struct outcome_record *outcome_next_watching(const struct cluster *c, const struct group *g,
+                                             const struct outcome_record *after)
+{
+    bool drains = after != NULL && is_drain(&after->outcome);
+    struct outcome_record *o = after != NULL ? after->next_of_group : outcomes_of_group(c, g->id);
+
+    if (o == NULL && g->set != NULL && (after == NULL || after->outcome.group == g->id))
+        o = outcomes_of_group(c, g->set->id);
+    if (!drains && (o != NULL || (g->drained_from == 0 && g->spare != CAUSE_COPY_DRAINED)))
+        return o;
+    if (!drains)
+        o = outcomes_of_group(c, 0);
+    while (o != NULL && !drain_has_moved(&o->outcome, g))
+        o = o->next_of_group;
+    return o;
+}
+
+static void proof_begin(struct cluster *c, struct outcome_record *o)
+{
+    bool moves = outcome_operation_kind(&o->outcome) == OPERATION_MOVE;
+    uint64_t ms = moves ? OUTCOME_MOVE_PROOF_MS : OUTCOME_START_PROOF_MS;
+    uint64_t now_ms = cluster_call_ms(c);
+
+    o->proof_ms = now_ms < UINT64_MAX - ms ? now_ms + ms : UINT64_MAX;
+}
+
+/* COMPAT(level 3): return whether the owner of `r` runs 0.1.0, and would report
+ * REPORT_CODE_UNPROVED if it knew that code. The names are those of that release, so they never
+ * change. */
+static bool is_unproved_on_old_node(const struct resource *r)
+{
+    static const char *const signs[] = {"ReadyCommand", "ReadyTcp", "ReadyHttp",
+                                        "ReadyNotify",  "OneShot",  "WaitUntilHealthy"};
+
+    if (node_level_max(group_record(r->group)->owner) >= KEPT_OUTCOMES_LEVEL)
+        return false;
+    for (unsigned i = 0; i < r->property_count; i++) {
+        const struct property *p = &r->properties[i];
+        bool is_on = p->type == PROPERTY_DWORD ? p->dword != 0 : strcmp(p->text, "0") != 0;
+
+        for (size_t k = 0; is_on && k < sizeof signs / sizeof signs[0]; k++)
+            if (name_equal(p->name, signs[k]))
+                return false;
+    }
+    return name_equal(r->type, "Generic Application") || name_equal(r->type, "Docker Container") ||
+           name_equal(r->type, "Podman Container");
+}
+
+static void note_start(struct cluster *c, struct outcome_record *o, const struct resource *r,
+                       uint32_t code, const char *text)
+{
+    if (code == REPORT_CODE_UNPROVED || (code == 0 && is_unproved_on_old_node(r))) {
+        if (!asks_offline(&o->outcome) && outcome_is_about(&o->outcome, r))
+            proof_begin(c, o);
+    } else if (code != 0) {
+        outcome_keep_fault(o, FAULT_STATE_LOST, r, r->group->owner, code, text);
+    }
+}
+
+void outcomes_note_dependent(struct cluster *c, const struct resource_record *r,
+                             enum fault_kind kind, uint32_t code, const char *text)
+{
+    const struct group *g = r->resource.group;
+    struct group_search s = search_stopping_providers(group_record(g));
+
+    for (unsigned i = 1; i < s.found.count; i++) {
+        const struct group *p = &s.found.groups[i]->group;
+
+        for (struct outcome_record *o = outcome_next_watching(c, p, NULL); o != NULL;
+             o = outcome_next_watching(c, p, o)) {
+            if (o->phase != CALL_RUNS)
+                continue;
+            outcome_note(c, o);
+            outcome_keep_fault(o, kind, &r->resource, g->owner, code, text);
+        }
+    }
+    group_search_release(&s);
+}
+
+void outcomes_note_report(struct cluster *c, const struct resource_record *r,
+                          const struct report *report, const char *text)
+{
+    const struct resource *res = &r->resource;
+
+    if (report->event != REPORT_ONLINE && (report->code != 0 || res->terminate))
+        outcomes_note_dependent(c, r, FAULT_STOP, report->code,
+                                report->code != 0 ? text : "it was terminated");
+    for (struct outcome_record *o = outcome_next_watching(c, res->group, NULL); o != NULL;
+         o = outcome_next_watching(c, res->group, o)) {
+        /* The cluster may start a group automatically while the call for that waits. */
+        if (o->phase == CALL_WAITS && !asks_online(&o->outcome))
+            continue;
+        outcome_note(c, o);
+        if (report->event == REPORT_ONLINE)
+            note_start(c, o, res, report->code, text);
+        else if ((report->code != 0 || res->terminate) &&
+                 resource_stops_for_call(o, res, res->group->owner))
+            outcome_keep_fault(o, FAULT_STOP, res, res->group->owner, report->code,
+                               report->code != 0 ? text : "it was terminated");
+    }
+}
+
+void outcomes_note_dropped_part(struct cluster *c, const struct group_record *member,
+                                enum cause cause)
+{
+    for (struct outcome_record *o = outcomes_of_group(c, member->group.set->id); o != NULL;
+         o = o->next_of_group) {
+        if (o->outcome.id != member->group.operation.id || o->lost_part)
+            continue;
+        outcome_note(c, o);
+        o->lost_part = true;
+        o->outcome.cause = cause;
+        o->outcome.owner = member->group.owner;
+    }
+}

@@ -1,0 +1,107 @@
+#include "groupmgr/rules/calls/inherited_stop.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "groupmgr/locks.h"
+#include "groupmgr/next_stop.h"
+#include "groupmgr/rules/providers.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/predicates.h"
+
+bool resource_inherits_stop(const struct resource_record *r)
+{
+    uint64_t call = group_record(r->resource.group)->inherited.call;
+
+    /* The owner may not have read the order yet, so a later plan must not change its terms. */
+    if (r->resource.state == RESOURCE_OFFLINE_PENDING && call != 0 && r->resource.stop_call == call)
+        return true;
+    return (r->plan & PLAN_STOP) != 0 && r->plan_cause == CAUSE_PROVIDER_STOPS;
+}
+
+/* Get what the stop of `r` passes on to dependents: a drain spares only the timers among them. */
+static bool call_heeds_locks(const struct resource_record *r)
+{
+    const struct group_record *g = group_record(r->resource.group);
+    const struct operation *op = &g->group.operation;
+
+    if (r->plan_cause == CAUSE_PROVIDER_STOPS)
+        return g->inherited.heeds_locks;
+    if (op->cause == CAUSE_DRAIN)
+        return drain_heeds_locks(&g->owner->node);
+    return (op->flags & GROUP_OFFLINE_IGNORE_RESOURCE_STATUS) == 0;
+}
+
+bool stop_heeds_locks(const struct resource_record *r)
+{
+    return call_heeds_locks(r) ||
+           (r->plan_cause != CAUSE_REQUESTED_OFFLINE && drain_spares_job(&r->resource));
+}
+
+static bool is_in_use(const struct group_record *g)
+{
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        if (resource_inherits_stop(resource_record(g->group.resources[i])))
+            return true;
+    return false;
+}
+
+void inherited_stop_settle(struct cluster *c, struct group_record *g)
+{
+    if ((g->inherited.call == 0 && !g->inherited.heeds_locks) || is_in_use(g))
+        return;
+    free(g->inherited.instructions);
+    g->inherited = (struct inherited_stop){0};
+    digest_touch(c, &g->tracked);
+}
+
+/* The terms on which the providers of a group are to stop. */
+struct terms {
+    bool any, heed_locks;
+    bool has_kept_call; /* The call from which the group has its instructions is among them. */
+    struct stop_instructions first;
+};
+
+static void terms_add(struct terms *t, const struct group *provider, uint64_t kept_call)
+{
+    for (unsigned i = 0; i < provider->resource_count; i++) {
+        const struct resource *r = provider->resources[i];
+
+        if (!resource_stops_for_operation(r))
+            continue;
+        struct stop_instructions given = resource_stop_instructions(r);
+
+        t->any = true;
+        t->heed_locks |= call_heeds_locks(resource_record(r));
+        t->has_kept_call |= kept_call != 0 && given.call == kept_call;
+        if (t->first.call == 0)
+            t->first = given;
+    }
+}
+
+void inherited_stop_take(struct cluster *c, struct group_record *g)
+{
+    struct inherited_stop *heir = &g->inherited;
+    struct terms own = {0}, passed_on = {0};
+
+    if (c->level < PROVED_STOPS_LEVEL)
+        return;
+    inherited_stop_settle(c, g);
+    struct group_search s = search_stopping_providers(g);
+    for (unsigned i = 1; i < s.found.count; i++)
+        terms_add(group_stops_for_provider(s.found.groups[i]) ? &passed_on : &own,
+                  &s.found.groups[i]->group, heir->call);
+    group_search_release(&s);
+    /* What a provider in between has inherited may be left from a call that was cancelled. */
+    const struct terms *t = own.any ? &own : &passed_on;
+
+    if (t->any)
+        heir->heeds_locks = t->heed_locks;
+    if (t->first.call != 0 && !t->has_kept_call) {
+        free(heir->instructions);
+        heir->call = t->first.call;
+        heir->instructions = memcpy(xmalloc(t->first.len), t->first.data, t->first.len);
+        heir->instructions_len = t->first.len;
+    }
+    digest_touch(c, &g->tracked);
+}

@@ -1,0 +1,150 @@
+#include "groupmgr/rules/calls/locking.h"
+
+#include <stdlib.h>
+
+#include "groupmgr/promotion.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/refuse.h"
+#include "groupmgr/state/transition.h"
+
+static void lock_note(struct cluster *c, struct resource_record *r, enum cause cause,
+                      const char *reason)
+{
+    resource_note_text(c, r, cause, reason);
+    /* Operations may wait for the lock to change: settle the group again. */
+    group_touch(c, group_record(r->resource.group), cause);
+    if (cause != CAUSE_LOCKED && c->level >= LOCKS_LEVEL) /* A start may wait to preempt it. */
+        queue_wake(c);
+}
+
+struct resource_lock *lock_take(struct cluster *c, struct resource_record *r,
+                                enum lock_holder holder, const char *reason)
+{
+    struct resource_lock *lock = lock_insert(c, r, holder, reason);
+
+    lock_note(c, r, CAUSE_LOCKED, lock->reason);
+    return lock;
+}
+
+void lock_end(struct cluster *c, struct resource_record *r, struct resource_lock *lock,
+              enum cause cause)
+{
+    lock_note(c, r, cause, lock->reason);
+    lock_remove(c, r, lock);
+}
+
+void driver_lock_follow(struct cluster *c, struct resource_record *r, bool locked,
+                        const char *reason)
+{
+    struct resource_lock *lock = lock_find(&r->resource, 0);
+
+    if (lock == NULL && locked) {
+        lock_take(c, r, LOCK_BY_DRIVER, reason);
+    } else if (lock != NULL && !locked) {
+        lock_end(c, r, lock, CAUSE_UNLOCKED);
+    } else if (lock != NULL && c->level >= LOCKS_LEVEL) {
+        free(lock->reason);
+        lock->reason = xstrdup(reason);
+        digest_touch(c, &r->tracked);
+    }
+}
+
+void locks_expire(struct cluster *c, struct resource_record *r)
+{
+    for (unsigned i = r->resource.lock_count; i-- > 0;) {
+        struct resource_lock *lock = &r->resource.locks[i];
+
+        if (lock->until_ms != 0 && lock->until_ms <= c->now_ms)
+            lock_end(c, r, lock, CAUSE_LOCK_EXPIRED);
+    }
+}
+
+/* ------------------------------------------------------------ which count */
+
+static const struct resource *resource_locked(const struct resource *r, bool stops)
+{
+    if (resource_is_locked(r))
+        return r;
+    if (!stops || !resource_runs(resource_record(r)) ||
+        group_record(r->group)->cluster->level < LOCKS_LEVEL)
+        return NULL;
+    const struct resource *copy = promotion_copy(r);
+
+    return copy != NULL && resource_is_locked(copy) ? copy : NULL;
+}
+
+const struct resource *group_locked(const struct group_record *g, bool stops)
+{
+    const struct resource *locked = NULL;
+
+    for (unsigned i = 0; locked == NULL && i < g->group.resource_count; i++)
+        locked = resource_locked(g->group.resources[i], stops);
+    return locked;
+}
+
+const struct resource *call_locked(const struct group *g, bool stops, bool marked)
+{
+    const struct cluster *c = group_record(g)->cluster;
+    const struct resource *locked = NULL;
+    bool has_work = stops || c->level < LOCKS_LEVEL;
+
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        const struct resource *r = g->resources[i];
+
+        if (marked && resource_record(r)->visit != c->visit)
+            continue;
+        has_work |= r->state != RESOURCE_ONLINE;
+        locked = locked != NULL ? locked : resource_locked(r, stops);
+    }
+    return has_work ? locked : NULL;
+}
+
+uint32_t refuse_if_locked(const struct resource *locked, struct reply *reply)
+{
+    /* Released programs take the detail for the name of the resource. */
+    return locked != NULL ? refuse(reply, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, "%s", locked->name)
+                          : 0;
+}
+
+bool command_ignores_locks(const struct cluster *c, const struct command *cmd)
+{
+    _Static_assert(
+        (int)RESOURCE_ONLINE_IGNORE_RESOURCE_STATUS == GROUP_OFFLINE_IGNORE_RESOURCE_STATUS &&
+            (int)RESOURCE_OFFLINE_IGNORE_RESOURCE_STATUS == GROUP_OFFLINE_IGNORE_RESOURCE_STATUS,
+        "one flag");
+    /* COMPAT(level 4): a restart has no flags. */
+    return (cmd->kind != COMMAND_RESOURCE_RESTART || c->level >= LOCKS_LEVEL) &&
+           (cmd->operate.flags & GROUP_OFFLINE_IGNORE_RESOURCE_STATUS) != 0;
+}
+
+/* Return whether a member of `set` that should run has failed, or has lost its node. */
+static bool set_has_lost_a_copy(const struct group *set)
+{
+    for (unsigned i = 0; i < set->member_count; i++) {
+        const struct group_record *m = group_record(set->members[i]);
+
+        if (group_is_desired(m) &&
+            (m->group.state == GROUP_FAILED || !node_is_up(m->owner) || m->owner->node.leaving))
+            return true;
+    }
+    return false;
+}
+
+bool start_heeds_locks(const struct group_record *g)
+{
+    const struct operation *op = &g->group.operation;
+    const struct group *set = g->group.set;
+
+    if (g->cluster->level < LOCKS_LEVEL || (op->queued && op->cause == CAUSE_PREEMPTED))
+        return true;
+    if (set != NULL && set->operation.kind == OPERATION_ONLINE &&
+        (set->operation.flags & GROUP_ONLINE_IGNORE_RESOURCE_STATUS) != 0)
+        return false;
+    if (op->queued && op->cause == CAUSE_REQUESTED_ONLINE)
+        return (op->flags & GROUP_ONLINE_IGNORE_RESOURCE_STATUS) == 0;
+    /* A spare asks for capacity before it has an operation. */
+    if (set == NULL || (op->kind != OPERATION_NONE && op->cause != CAUSE_COPY_NEEDED))
+        return false;
+    return set->operation.id == g->cluster->index || !set_has_lost_a_copy(set);
+}

@@ -1,0 +1,324 @@
+#include "groupmgr/rules/calls/queue.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "groupmgr/rules/calls/locking.h"
+#include "groupmgr/rules/calls/queue_sleep.h"
+#include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/dependents.h"
+#include "groupmgr/rules/placement/displace.h"
+#include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/rules/placement/preempt.h"
+#include "groupmgr/rules/placement/target.h"
+#include "groupmgr/rules/recovery/cold_start.h"
+#include "groupmgr/rules/sets/election.h"
+#include "groupmgr/rules/sets/seats.h"
+#include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/placement/waiting.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/transition.h"
+
+/* A command that runs the queue more often than this is taken to go round in a circle. */
+enum { ENDLESS_RUNS = 1000 };
+
+/* ---------------------------------------------------- places in the queue */
+
+void queue_put(struct cluster *c, struct group_record *g, enum cause wait)
+{
+    struct operation *op = &g->group.operation;
+
+    assert(operation_runs(op) && wait != CAUSE_NONE);
+    op->queued = true;
+    op->wait = wait;
+    queue_link(c, g);
+    group_note_operation(c, g, op, wait, 0);
+    g->shown_operation = op->id;
+    group_touch(c, g, wait);
+}
+
+void queue_put_next(struct cluster *c, struct group_record *g)
+{
+    struct operation *next = &g->group.next;
+
+    assert(operation_runs(&g->group.operation) && next->kind != OPERATION_NONE);
+    next->queued = true;
+    next->wait = CAUSE_WAITS_FOR_PENDING;
+    group_note_operation(c, g, next, next->wait, 0);
+}
+
+void queue_promote(struct cluster *c, struct group_record *g)
+{
+    assert(g->group.operation.kind == OPERATION_NONE && g->group.next.queued);
+    g->group.operation = g->group.next;
+    memset(&g->group.next, 0, sizeof g->group.next);
+    queue_link(c, g);
+    g->shown_operation = g->group.operation.id;
+    digest_touch(c, &g->tracked);
+}
+
+void queue_set_aside(struct group_record *g)
+{
+    assert(g->group.operation.queued && g->group.next.kind == OPERATION_NONE);
+    queue_unlink(g);
+    g->group.next = g->group.operation;
+    g->group.next.wait = CAUSE_WAITS_FOR_PENDING;
+    memset(&g->group.operation, 0, sizeof g->group.operation);
+    g->shown_operation = 0;
+}
+
+/* --------------------------------------------------------- turn of a group */
+
+/* Drop the queued operation: the group is already at its target, or can never get there. */
+static bool queue_end(struct cluster *c, struct group_record *g, uint32_t code)
+{
+    operation_drop(c, g, CAUSE_OPERATION_ENDED, code);
+    group_touch(c, g, CAUSE_OPERATION_ENDED);
+    return true;
+}
+
+static bool queue_begin(struct cluster *c, struct group_record *g, const struct decision *d)
+{
+    struct operation waited = g->group.operation;
+    struct operation *op = &g->group.operation;
+    const struct authorship *asked = g->group.asked;
+    enum cause cause = waited.cause;
+
+    queue_unlink(g);
+    memset(op, 0, sizeof *op);
+    g->shown_operation = 0;
+    if (d->host != g->owner) {
+        transfer_begin(c, g, waited.kind, d, cause);
+    } else {
+        operation_begin(c, g, waited.kind, cause);
+        plan_start_wanted(c, g, cause);
+    }
+    /* The operation keeps the id by which the client knows it. */
+    op->id = g->shown_operation = waited.id;
+    op->flags = waited.flags;
+    op->was_persistent_online = waited.was_persistent_online;
+    op->instructions = waited.instructions;
+    op->instructions_len = waited.instructions_len;
+    op->by = waited.by;
+    g->group.asked = asked; /* The command that freed capacity did not request this. */
+    /* An operation that finds nothing to start finishes at once. A group that still counted as
+     * preempted then would be queued and begin again: for ever, if another group waits too.
+     * COMPAT(level 2): lower levels must give the results of older programs, but only where those
+     * terminate. */
+    if (c->level >= PREEMPTED_ONCE_LEVEL || c->queue_runs > ENDLESS_RUNS)
+        preempted_update(c, g);
+    if (cause == CAUSE_REQUESTED_ONLINE && d->host == g->owner)
+        g->group.default_owner = g->group.owner;
+    return true;
+}
+
+/* Return whether the queued operation can never begin, because of `code`. The operation waits for a
+ * node that is down, since the node may come back. It does not wait for a target that is no longer
+ * a member or a possible owner, since an administrator has decided that. A start without a target
+ * keeps waiting for any possible owner. */
+static bool queue_is_vain(const struct cluster *c, const struct operation *op, uint32_t code)
+{
+    if (code == ERROR_HOST_NODE_NOT_RESOURCE_OWNER && c->level >= ABLE_NODES_LEVEL)
+        return op->target != 0 || op->kind == OPERATION_MOVE;
+    return code == ERROR_CLUSTER_NODE_NOT_FOUND || code == ERROR_HOST_NODE_NOT_RESOURCE_OWNER;
+}
+
+/* Return whether a start that no client has asked for must wait until the owner has its attributes
+ * and copies again. A dependent still follows a provider that a client has moved. */
+static bool maintenance_holds(const struct cluster *c, const struct group_record *g)
+{
+    const struct operation *op = &g->group.operation;
+
+    if (!cluster_in_maintenance(c) || op->kind != OPERATION_ONLINE ||
+        op->cause == CAUSE_REQUESTED_ONLINE || op->cause == CAUSE_REQUESTED_MOVE ||
+        group_followed(g) != NULL || group_runs(g))
+        return false;
+    const struct question q = {.target = g->owner, .back = true, .ignore_refusals = true};
+    enum placement_rule rule = placement_exclusion(c, g, g->owner, &q);
+
+    return rule == PLACEMENT_REQUIRES || rule == PLACEMENT_PROVIDER_NOT_THERE ||
+           rule_is_about_scores(rule);
+}
+
+/* Find the node for a queued operation. Returns 0, or the code that says why it cannot begin. */
+static uint32_t queue_target(struct cluster *c, struct group_record *g, struct decision *ret)
+{
+    const struct operation *op = &g->group.operation;
+    bool ignore = operation_ignores_affinity(op);
+    struct node_record *target = find_node(c, op->target);
+    struct reply unread;
+
+    if (group_returns_in_place(c, g) && !election_prefers_another(c, g)) {
+        decision_for_host(c, g->owner, ret);
+        return 0;
+    }
+    if (maintenance_holds(c, g))
+        return ERROR_NODE_CANT_HOST_RESOURCE;
+    if (op->target != 0)
+        return target == NULL ? ERROR_CLUSTER_NODE_NOT_FOUND
+                              : target_check(c, g, target, op->kind, ignore, &unread, ret);
+    if (op->kind != OPERATION_MOVE)
+        return target_for_online(c, g, (op->flags & GROUP_ONLINE_BEST_POSSIBLE_NODE) != 0, ignore,
+                                 &unread, ret);
+    if (g->group.owner == op->source)
+        return target_elsewhere(c, g, ignore, &unread, ret);
+    decision_for_host(c, g->owner, ret); /* The group has already left its source node. */
+    return 0;
+}
+
+static enum cause queue_wait(const struct group_record *g, uint32_t code)
+{
+    if (code == ERROR_CLUSTER_RESOURCE_VETOED_MOVE_NOT_ENOUGH_RESOURCES_ON_DESTINATION)
+        return CAUSE_WAITS_FOR_CAPACITY;
+    return scores_exclude_a_node(g->cluster, g) ? CAUSE_WAITS_FOR_SCORE : CAUSE_WAITS_FOR_NODE;
+}
+
+static void queue_keep(struct cluster *c, struct group_record *g, enum cause wait)
+{
+    struct operation *op = &g->group.operation;
+
+    if (op->wait != wait) {
+        op->wait = wait;
+        group_note_operation(c, g, op, wait, 0);
+        if (group_is_linked(g)) /* Its dependents must learn whether it is still coming. */
+            group_touch(c, g, wait);
+    }
+}
+
+static bool is_held_by_lock(const struct group_record *g, const struct node_record *host)
+{
+    const struct operation *op = &g->group.operation;
+
+    /* A start that no client has asked for is a recovery, which no lock may delay. */
+    if (op->kind != OPERATION_MOVE && op->cause != CAUSE_REQUESTED_MOVE && !start_heeds_locks(g))
+        return false;
+    return (host != g->owner ? group_stop_locked_by(&g->group) : group_locked(g, false)) != NULL;
+}
+
+/* Get what the queued operation has to wait for. If that is nothing, it is to be dropped with
+ * `*ret_code` if `ret->host` is NULL, and else to begin there. */
+static enum cause queue_judge(struct cluster *c, struct group_record *g, struct decision *ret,
+                              uint32_t *ret_code)
+{
+    const struct operation *op = &g->group.operation;
+    uint32_t code;
+
+    c->queue.tries++;
+    if (group_has_pending(g))
+        return CAUSE_WAITS_FOR_PENDING;
+    if (op->kind != OPERATION_MOVE && group_awaited_provider(&g->group) != NULL)
+        return CAUSE_WAITS_FOR_PROVIDER;
+    if (member_is_outscored(g))
+        return CAUSE_WAITS_FOR_SCORE;
+    code = queue_target(c, g, ret);
+    if (code != 0 && !queue_is_vain(c, op, code))
+        return queue_wait(g, code);
+    if (code != 0 || (op->kind == OPERATION_MOVE && ret->host == g->owner))
+        ret->host = NULL;
+    else if (is_held_by_lock(g, ret->host))
+        return CAUSE_WAITS_FOR_LOCK;
+    *ret_code = code;
+    return CAUSE_NONE;
+}
+
+enum cause queue_obstacle(struct cluster *c, struct group_record *g)
+{
+    struct decision d;
+    uint32_t code;
+
+    return queue_judge(c, g, &d, &code);
+}
+
+bool queue_try(struct cluster *c, struct group_record *g)
+{
+    struct decision d;
+    uint32_t code = 0;
+    enum cause wait;
+
+    if (!g->group.operation.queued || c->effort.cut_off || displacement_holds(c, g))
+        return false;
+    wait = queue_judge(c, g, &d, &code);
+    if (wait == CAUSE_NONE)
+        return d.host != NULL ? queue_begin(c, g, &d) : queue_end(c, g, code);
+    bool preempts = wait == CAUSE_WAITS_FOR_CAPACITY && g->group.operation.kind != OPERATION_MOVE &&
+                    preempt_for_queued(c, g);
+    queue_keep(c, g, wait);
+    if (!preempts && queued_start_displaces(c, g) && !displacement_is_deferred(c, g))
+        displace_for(c, g, &(struct question){0});
+    return false;
+}
+
+/* Go on with a queued operation of `g`, unless it waits for capacity. Capacity is given out only in
+ * the order of the queue: otherwise a preempted group would take its capacity back before the group
+ * that preempted it could start. */
+bool queue_go_on(struct cluster *c, struct group_record *g)
+{
+    if (group_is_queued_for_provider(g)) { /* Dependents start in the order of the queue, too. */
+        queue_wake(c);
+        return false;
+    }
+    return g->group.operation.wait != CAUSE_WAITS_FOR_CAPACITY && queue_try(c, g);
+}
+
+/* --------------------------------------------------------------- whole queue */
+
+struct turn {
+    struct queue_rank rank;
+    struct group_record *group;
+};
+
+static int turn_compare(const void *a, const void *b)
+{
+    return queue_rank_compare(&((const struct turn *)a)->rank, &((const struct turn *)b)->rank);
+}
+
+/* Get the groups that are awake, in the order in which they begin; the caller frees the array. */
+static struct turn *awake_sorted(struct cluster *c, unsigned *ret_count)
+{
+    struct turn *turns = xcalloc(c->queue.count - c->queue.asleep + 1, sizeof *turns);
+    struct group_record *g;
+    unsigned count = 0;
+
+    while (c->queue.restless != NULL) /* After this try they may be able to sleep. */
+        queue_note_group(c->queue.restless);
+    DL_FOREACH2(c->queue.changed, g, waiter.next)
+    {
+        turns[count++] = (struct turn){queue_rank_of(g), g};
+    }
+    qsort(turns, count, sizeof *turns, turn_compare);
+    *ret_count = count;
+    return turns;
+}
+
+/* A group that begins may take capacity that the next one waits for, so settle it at once. */
+static void turn_take(struct cluster *c, struct group_record *g)
+{
+    if (!group_awaits_hold(c, g) && queue_try(c, g))
+        group_settle(c, g);
+}
+
+/* The result is that of trying every queued group in order. That relies on a try changing no other
+ * queued group: a victim has no operation. */
+void queue_run(struct cluster *c)
+{
+    struct sleeper_walk walk;
+    struct group_record *g;
+    struct turn *awake;
+    unsigned count;
+
+    if (!c->queue_woken)
+        return;
+    c->queue_woken = false;
+    c->queue_runs++;
+    walk = sleepers_walk(c);
+    awake = awake_sorted(c, &count);
+    for (unsigned i = 0; i <= count; i++) {
+        while ((g = sleepers_next(c, &walk, i < count ? &awake[i].rank : NULL)) != NULL)
+            turn_take(c, g);
+        if (i < count)
+            turn_take(c, awake[i].group);
+    }
+    free(awake);
+    queue_sleep(c);
+}

@@ -1,0 +1,435 @@
+#include "groupmgr/rules/calls/queue_sleep.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "groupmgr/rules/calls/queue.h"
+#include "groupmgr/rules/placement/displace.h"
+#include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/rules/placement/preempt.h"
+#include "groupmgr/rules/providers.h"
+#include "groupmgr/rules/recovery/cold_start.h"
+#include "groupmgr/rules/sets/scores.h"
+#include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/placement/affinity.h"
+#include "groupmgr/state/placement/capacity.h"
+#include "groupmgr/state/predicates.h"
+
+/* ---------------------------------------------------------------- premises */
+
+/* Store the present premises of a node in `p`. Returns whether they differ from the former ones. */
+static bool node_premises_renew(const struct cluster *c, const struct node_record *n,
+                                struct node_premises *p)
+{
+    struct node_premises was = *p;
+
+    *p = (struct node_premises){.types = n->node.types != NULL ? n->node.types->digest : 0,
+                                .id = n->node.id,
+                                .slot = n->slot,
+                                .host_code = node_host_code(n),
+                                .awaits_fencing = all_groups_await_fencing(c, &n->node),
+                                .holds_groups = node_is_up(n) && host_is_presumed_down(c, n)};
+    return p->types != was.types || p->id != was.id || p->slot != was.slot ||
+           p->host_code != was.host_code || p->awaits_fencing != was.awaits_fencing ||
+           p->holds_groups != was.holds_groups;
+}
+
+static bool premises_renew(const struct cluster *c, struct queue_premises *p)
+{
+    const struct settings *s = &c->settings;
+    bool differ = p->level != c->level || p->node_count != c->node_count ||
+                  p->enforced_anti_affinity != s->enforced_anti_affinity ||
+                  p->never_preempt_priority != s->never_preempt_priority ||
+                  p->preemptor_priority != s->preemptor_priority;
+
+    p->level = c->level;
+    p->node_count = c->node_count;
+    p->enforced_anti_affinity = s->enforced_anti_affinity;
+    p->never_preempt_priority = s->never_preempt_priority;
+    p->preemptor_priority = s->preemptor_priority;
+    for (unsigned i = 0; i < c->node_count; i++)
+        differ |= node_premises_renew(c, c->nodes[i], &p->nodes[i]);
+    return differ;
+}
+
+/* ------------------------------------------------------------- one sleeper */
+
+enum { ROOMS = 4 };
+
+/* The cluster and its changes, as the checks of many sleepers need them. Valid until something
+ * changes. */
+struct survey {
+    const struct cluster *c;
+    const struct node_record *by_slot[NODES_MAX];
+    uint64_t giving_way;    /* Nodes on which groups are being preempted. */
+    uint32_t lowest_victim; /* victims_lowest_priority() */
+    uint64_t changed;       /* Nodes to check. */
+    /* For each bit of class_bits(), the nodes on which such a class has changed. */
+    uint64_t changed_by_class[64];
+    /* The most capacity on any changed node, for the first few quantities that were asked for. */
+    struct need rooms[ROOMS];
+};
+
+static void survey_take(const struct cluster *c, struct survey *ret)
+{
+    *ret = (struct survey){.c = c, .lowest_victim = victims_lowest_priority(c)};
+    for (unsigned i = 0; i < c->node_count; i++) {
+        const struct node_record *n = c->nodes[i];
+
+        ret->by_slot[n->slot] = n;
+        ret->giving_way |= n->giving_way > 0 ? node_bit(n) : 0;
+    }
+}
+
+static void survey_add(struct survey *v, const struct room_changes *changes)
+{
+    for (unsigned i = 0; i < v->c->node_count; i++) {
+        const struct node_record *n = v->c->nodes[i];
+
+        v->changed |= changes->nodes & node_bit(n);
+        for (uint64_t bits = changes->classes[n->slot]; bits != 0; bits &= bits - 1)
+            v->changed_by_class[__builtin_ctzll(bits)] |= node_bit(n);
+    }
+}
+
+static void survey_add_all(struct survey *v)
+{
+    for (unsigned i = 0; i < v->c->node_count; i++)
+        v->changed |= node_bit(v->c->nodes[i]);
+    memset(v->changed_by_class, 0xff, sizeof v->changed_by_class);
+}
+
+/* Get the node of the lowest bit. `nodes &= nodes - 1` then takes it out of the set. */
+static const struct node_record *first_of(const struct survey *v, uint64_t nodes)
+{
+    return v->by_slot[__builtin_ctzll(nodes)];
+}
+
+static const struct need *sleeper_needs(const struct sleeper *s)
+{
+    return s->need_count <= sizeof s->few_needs / sizeof s->few_needs[0] ? s->few_needs
+                                                                         : s->group->needs;
+}
+
+static bool sleeper_meets_rival(const struct sleeper *s, const struct node_record *n)
+{
+    if (s->class != NULL)
+        return s->class->counts[n->slot] > 0;
+    return class_list_others(&s->group->apart, s->group, n) > 0;
+}
+
+/* Return whether `g` has a rival on `n` that is not being preempted already. */
+static bool rival_stays(const struct group_record *g, const struct node_record *n)
+{
+    for (unsigned i = 0; i < n->group_count; i++) {
+        const struct group_record *other = n->groups[i];
+
+        if (other->share.at != NULL && !other->share.gives_way && groups_are_rivals(g, other))
+            return true;
+    }
+    return false;
+}
+
+static bool sleeper_outranks_rivals(const struct sleeper *s, const struct node_record *n)
+{
+    if (s->class != NULL && s->class->tops[n->slot] > s->displaces_below)
+        return false;
+    return s->displaces_below > 0 && class_list_top(&s->group->apart, n) < s->displaces_below &&
+           rival_stays(s->group, n);
+}
+
+/* Get an amount of `quantity` that no changed node has more capacity for. */
+static uint64_t survey_room(struct survey *v, struct quantity *quantity)
+{
+    for (struct need *room = v->rooms; room < v->rooms + ROOMS; room++) {
+        if (room->quantity == NULL) {
+            room->quantity = quantity;
+            for (uint64_t nodes = v->changed; nodes != 0; nodes &= nodes - 1) {
+                uint64_t amount = room_for(quantity, first_of(v, nodes));
+
+                room->amount = amount > room->amount ? amount : room->amount;
+            }
+        }
+        if (room->quantity == quantity)
+            return room->amount;
+    }
+    return UINT64_MAX;
+}
+
+/* Get those of the changed `nodes` on which the sleeper's needs fit. */
+static uint64_t nodes_with_room(struct survey *v, const struct sleeper *s, uint64_t nodes)
+{
+    const struct need *needs = sleeper_needs(s);
+    uint64_t fit = 0;
+
+    for (unsigned i = 0; i < s->need_count; i++)
+        if (needs[i].amount > survey_room(v, needs[i].quantity))
+            return 0;
+    for (; nodes != 0; nodes &= nodes - 1)
+        if (needs_fit(needs, s->need_count, first_of(v, nodes)))
+            fit |= node_bit(first_of(v, nodes));
+    return fit;
+}
+
+/* Find out again which of the changed nodes have no capacity for the group, or keep it away. */
+static void sleeper_update(struct survey *v, struct sleeper *s)
+{
+    uint64_t changed = s->able & v->changed, recount = 0;
+
+    s->full = (s->full | changed) & ~nodes_with_room(v, s, changed);
+    s->unchecked |= changed;
+    for (uint64_t bits = s->classes; bits != 0; bits &= bits - 1)
+        recount |= v->changed_by_class[__builtin_ctzll(bits)] & changed;
+    s->apart &= ~recount;
+    for (; recount != 0; recount &= recount - 1)
+        if (sleeper_meets_rival(s, first_of(v, recount)))
+            s->apart |= node_bit(first_of(v, recount));
+}
+
+/* All that the accounts decide about a try, apart from preemption. */
+enum prospect { PROSPECT_NO_NODE, PROSPECT_NO_ROOM, PROSPECT_ROOM };
+
+static enum prospect sleeper_prospect(const struct sleeper *s)
+{
+    uint64_t allowed = s->ignores_affinity ? s->able : s->able & ~s->apart;
+
+    if (allowed == 0)
+        return PROSPECT_NO_NODE;
+    return (allowed & ~s->full) != 0 ? PROSPECT_ROOM : PROSPECT_NO_ROOM;
+}
+
+/* Return whether one of `nodes` would have capacity if the possible victims below `priority`
+ * went. */
+static bool room_comes(const struct survey *v, const struct sleeper *s, uint64_t nodes,
+                       uint32_t priority)
+{
+    for (; nodes != 0; nodes &= nodes - 1)
+        if (preemption_suffices(sleeper_needs(s), s->need_count, first_of(v, nodes), priority))
+            return true;
+    return false;
+}
+
+/* Return whether preempt_for_queued() may do something for the sleeper. */
+static bool sleeper_may_preempt(const struct survey *v, struct sleeper *s)
+{
+    uint64_t nodes = s->preempts_on & ~s->apart, emptying = nodes & v->giving_way;
+
+    if (s->preempts_below > v->lowest_victim) {
+        if (v->c->promised.count >= QUEUED_PROMISES_MAX)
+            return false;
+        if (room_comes(v, s, emptying & v->c->promising, 0))
+            return true; /* The group may be promised that capacity. */
+        if (room_comes(v, s, emptying & ~v->c->promising, 0))
+            return false; /* The group waits for that capacity. */
+        if (room_comes(v, s, nodes & s->unchecked, s->preempts_below))
+            return true;
+    }
+    s->unchecked = 0;
+    return false;
+}
+
+/* Return whether a try may preempt or displace groups. This follows displacement_is_deferred(). */
+static bool sleeper_may_stop_others(const struct survey *v, struct sleeper *s)
+{
+    uint64_t rivals = s->displaces_below > 0 ? s->apart & s->unchecked : 0;
+
+    if (sleeper_may_preempt(v, s))
+        return true;
+    if (rivals == 0 || s->unchecked != 0) /* In the latter case preemption is deferred, too. */
+        return false;
+    if (s->preempts_below > 0 &&
+        (v->c->promised.count >= QUEUED_PROMISES_MAX ||
+         room_comes(v, s, s->preempts_on & ~s->apart & v->giving_way, 0))) {
+        s->unchecked |= rivals;
+        return false;
+    }
+    for (; rivals != 0; rivals &= rivals - 1)
+        if (sleeper_outranks_rivals(s, first_of(v, rivals)))
+            return true;
+    return false;
+}
+
+/* Get the nodes that only the accounts can keep from taking the queued operation of `g`. */
+static uint64_t nodes_able(const struct cluster *c, const struct group_record *g)
+{
+    const struct operation *op = &g->group.operation;
+    struct question q = {.ignore_refusals = true};
+
+    if (op->target != 0)
+        q = (struct question){.target = find_node(c, op->target),
+                              .ignore_refusals = op->kind == OPERATION_ONLINE};
+    else if (op->kind == OPERATION_MOVE)
+        q = (struct question){.not_this = g->owner};
+    return placement_able_nodes(c, g, &q);
+}
+
+/* Describe `g` as a sleeper. Returns false if it must stay awake. */
+static bool sleeper_make(struct cluster *c, struct survey *v, struct group_record *g,
+                         struct sleeper *s)
+{
+    const struct operation *op = &g->group.operation;
+
+    *s = (struct sleeper){.group = g, .rank = queue_rank_of(g)};
+    if (group_awaits_hold(c, g))
+        return true;
+    if (g->promised_on != NULL || group_has_promotion(g) || queue_obstacle(c, g) != op->wait)
+        return false;
+    if (op->wait == CAUSE_WAITS_FOR_PENDING || op->wait == CAUSE_WAITS_FOR_PROVIDER)
+        return true;
+    if (group_is_linked(g)) /* Its placement depends on other groups. */
+        return false;
+    s->able = nodes_able(c, g);
+    if (s->able == 0)
+        return true;
+    /* These cases are rare and brief, and a sleeper cannot describe them. Whether a group that is
+     * neither desired online nor running needs capacity depends on the command:
+     * group_will_run(). */
+    if ((!group_is_wanted(g) && !group_runs(g)) || g->share.toward != NULL ||
+        (g->share.at != NULL && (s->able & node_bit(g->share.at)) != 0) ||
+        (op->target != 0 && op->kind != OPERATION_MOVE))
+        return false;
+    s->need_count = g->need_count;
+    for (unsigned i = 0; sleeper_needs(s) == s->few_needs && i < g->need_count; i++)
+        s->few_needs[i] = g->needs[i];
+    s->class = g->apart.count == 1 ? g->apart.items[0] : NULL;
+    s->ignores_affinity = operation_ignores_affinity(op);
+    s->classes = c->settings.enforced_anti_affinity != 0 ? class_bits(&g->apart) : 0;
+    if (op->wait == CAUSE_WAITS_FOR_CAPACITY && op->kind != OPERATION_MOVE) {
+        s->preempts_below = preempts_below(c, g);
+        s->preempts_on = placement_able_nodes(c, g, &(struct question){0});
+    }
+    s->displaces_below = queued_start_displaces(c, g) ? displaces_below(c, g) : 0;
+    sleeper_update(v, s);
+    return !sleeper_may_stop_others(v, s);
+}
+
+/* ------------------------------------------------------------ all sleepers */
+
+struct sleeper_walk sleepers_walk(struct cluster *c)
+{
+    struct queue *q = &c->queue;
+    struct sleeper_walk w = {0};
+
+    victims_renew(c);
+    if (premises_renew(c, &q->premises)) {
+        for (unsigned i = 0; i < q->sleeper_count; i++)
+            if (q->sleepers[i].group != NULL)
+                queue_note_group(q->sleepers[i].group);
+    }
+    w.changes = q->changes;
+    if (w.changes.nodes != 0)
+        w.seen_at = q->partly_seen ? sleepers_place(q, &q->seen_from) : q->sleeper_count;
+    q->changes = (struct room_changes){0};
+    return w;
+}
+
+/* Check the sleepers before the position `end`, and stop after one that has to wake. */
+static struct group_record *sleepers_check(struct cluster *c, struct sleeper_walk *w, unsigned end)
+{
+    struct queue *q = &c->queue;
+    struct survey v;
+
+    survey_take(c, &v);
+    survey_add(&v, &w->changes);
+    survey_add(&v, &q->changes);
+    while (w->at < end) {
+        struct sleeper *s = &q->sleepers[w->at++];
+
+        if (s->group == NULL)
+            continue;
+        q->checks++;
+        enum prospect was = sleeper_prospect(s);
+        sleeper_update(&v, s);
+        if (sleeper_prospect(s) != was || sleeper_may_stop_others(&v, s))
+            return s->group;
+    }
+    return NULL;
+}
+
+struct group_record *sleepers_next(struct cluster *c, struct sleeper_walk *w,
+                                   const struct queue_rank *until)
+{
+    struct queue *q = &c->queue;
+    unsigned end = until != NULL ? sleepers_place(q, until) : q->sleeper_count, unseen_end = end;
+    struct group_record *g = NULL;
+
+    victims_renew(c);
+    if (q->changes.nodes == 0) {
+        unseen_end = w->seen_at < end ? w->seen_at : end;
+    } else if (!q->partly_seen && w->at < q->sleeper_count) {
+        /* The rest of this walk sees the changes that were made during it. They stay noted for the
+         * sleepers that it has passed, which are few, since capacity goes to the first that fit. */
+        q->partly_seen = true;
+        q->seen_from = q->sleepers[w->at].rank;
+    }
+    if (w->at < unseen_end && q->asleep > 0)
+        g = sleepers_check(c, w, unseen_end);
+    if (g != NULL)
+        queue_note_group(g);
+    else
+        w->at = end;
+    return g;
+}
+
+void queue_sleep(struct cluster *c)
+{
+    struct queue *q = &c->queue;
+    struct group_record *g, *next;
+    struct sleeper *fresh;
+    struct survey v;
+    unsigned count = 0;
+
+    if (q->changed == NULL)
+        return;
+    victims_renew(c);
+    survey_take(c, &v);
+    survey_add_all(&v);
+    DL_COUNT2(q->changed, g, count, waiter.next);
+    fresh = xcalloc(count, sizeof *fresh);
+    count = 0;
+    DL_FOREACH_SAFE2(q->changed, g, next, waiter.next)
+    {
+        if (sleeper_make(c, &v, g, &fresh[count]))
+            count++;
+        else
+            waiter_stay_awake(c, g);
+    }
+    sleepers_add(c, fresh, count);
+    free(fresh);
+}
+
+void queue_keep_up(struct cluster *c)
+{
+    struct sleeper_walk w;
+
+    victims_renew(c);
+    if (c->queue.count == 0)
+        return;
+    w = sleepers_walk(c);
+    while (sleepers_next(c, &w, NULL) != NULL)
+        continue;
+    queue_sleep(c);
+}
+
+/* ----------------------------------------------------------------- recount */
+
+const char *queue_sleep_fault(const struct cluster *c)
+{
+    /* Asking changes only the counters of the cost. */
+    struct cluster *asked = (struct cluster *)(uintptr_t)c;
+
+    for (unsigned i = 0; i < c->queue.sleeper_count; i++) {
+        struct group_record *g = c->queue.sleepers[i].group;
+
+        if (g == NULL || group_awaits_hold(c, g))
+            continue;
+        const struct operation *op = &g->group.operation;
+        MUST(queue_obstacle(asked, g) == op->wait);
+        const struct node_record *n =
+            queued_start_displaces(c, g) ? displacement_node(c, g, &(struct question){0}) : NULL;
+        MUST(n == NULL || !rival_stays(g, n) || displacement_is_deferred(c, g));
+        MUST(op->wait != CAUSE_WAITS_FOR_CAPACITY || op->kind == OPERATION_MOVE ||
+             !preemption_is_due(c, g));
+    }
+    return NULL;
+}

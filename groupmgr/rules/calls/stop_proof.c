@@ -1,0 +1,180 @@
+#include "groupmgr/rules/calls/stop_proof.h"
+
+#include "base/proplist.h"
+#include "groupmgr/double_run.h"
+#include "groupmgr/rules/calls/call_watch.h"
+#include "groupmgr/rules/providers.h"
+#include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/predicates.h"
+
+/* ----------------------------------------------------------- instructions */
+
+/* Return whether `given` may hold an instruction for `r`. An instruction has the name of a type or
+ * its alias. The state does not know aliases, so every name that is no type's counts. */
+static bool is_meant_for(const struct instructions *given, const struct resource *r)
+{
+    const struct node *owner = &group_record(r->group)->owner->node;
+    struct proplist_property one;
+    struct proplist list;
+    struct arena a = {0};
+    bool is_meant = proplist_open(given->data, given->len, PROPLIST_UTF16, &list) != 0;
+
+    while (!is_meant && proplist_next(&list, &one))
+        is_meant = proplist_name_is(&one, r->type) ||
+                   (owner->types != NULL && !node_has_type(owner, proplist_name(&one, &a)));
+    arena_release(&a);
+    return is_meant;
+}
+
+/* Get the instructions of `o`; none once its operation has finished. */
+static struct instructions instructions_of(const struct cluster *c, const struct outcome *o)
+{
+    const struct group_record *g = find_group(c, o->group);
+    const struct operation *op = g != NULL ? &g->group.operation : NULL;
+
+    if (op == NULL || !operation_runs(op) || (op->id != o->id && op->replaced_call != o->id))
+        return (struct instructions){0};
+    return (struct instructions){op->instructions, op->instructions_len};
+}
+
+static void miss_keep(struct outcome_record *o, const struct resource *r, enum miss miss)
+{
+    static const struct {
+        uint32_t code;
+        const char *text;
+    } faults[] = {
+        [MISS_OTHER_STOP] = {ERROR_OPERATION_ABORTED,
+                             "it was already stopping for another reason, without the instruction"},
+        [MISS_EXITED] = {ERROR_RESOURCE_NOT_ONLINE, "it exited before the instruction reached it"},
+        [MISS_NODE_LOST] = {ERROR_HOST_NODE_NOT_AVAILABLE,
+                            "its node was lost, so the instruction could not reach it"},
+    };
+
+    outcome_keep_fault(o, FAULT_STOP, r, r->group->owner, faults[miss].code, faults[miss].text);
+}
+
+/* Return whether `r` belongs to the group or set that the call names, and not to a dependent. */
+static bool is_own(const struct outcome *o, const struct resource *r)
+{
+    return r->group->id == o->group || group_definition(r->group)->id == o->group;
+}
+
+/* Return whether the planned stop of `r` is one for which `o` has given instructions. */
+static bool expects_instructions(const struct cluster *c, const struct outcome_record *o,
+                                 const struct resource *r)
+{
+    const struct outcome *call = &o->outcome;
+    struct instructions given = instructions_of(c, call);
+    const struct group_record *g = find_group(c, call->group);
+
+    if (given.len == 0 || o->forced || (asks_online(call) && !operation_is_leaving(g)))
+        return false;
+    /* A run that the call has started itself may stop again, because of a failure. */
+    if (is_own(call, r) &&
+        (!outcome_takes_along(call, r) ||
+         (r->operation > call->id && !asks_offline(call) && !operation_is_leaving(g))))
+        return false;
+    return is_meant_for(&given, r);
+}
+
+/* ------------------------------------------------------------------ stops */
+
+static void note_miss_for(struct cluster *c, const struct group *g, const struct resource *r,
+                          enum miss miss)
+{
+    for (struct outcome_record *o = outcome_next_watching(c, g, NULL); o != NULL;
+         o = outcome_next_watching(c, g, o)) {
+        bool has_begun = miss == MISS_OTHER_STOP || r->state == RESOURCE_OFFLINE_PENDING;
+
+        /* The loss of its own node aborts a call. */
+        if (miss == MISS_NODE_LOST ? g == r->group : has_begun && r->stop_call == o->outcome.id)
+            continue;
+        if (!expects_instructions(c, o, r))
+            continue;
+        outcome_note(c, o);
+        miss_keep(o, r, miss);
+    }
+}
+
+void outcomes_note_missed_stop(struct cluster *c, const struct resource_record *r, enum miss miss)
+{
+    if (c->level < PROVED_STOPS_LEVEL || c->outcomes->instructed_count == 0)
+        return;
+    struct group_search s = search_stopping_providers(group_record(r->resource.group));
+
+    for (unsigned i = 0; i < s.found.count; i++)
+        note_miss_for(c, &s.found.groups[i]->group, &r->resource, miss);
+    group_search_release(&s);
+}
+
+void outcome_check_begun_stops(struct cluster *c, struct outcome_record *o)
+{
+    if (c->level < PROVED_STOPS_LEVEL || !o->instructed)
+        return;
+    struct group_search s = search_deprived_dependents(find_group(c, o->outcome.group));
+
+    for (unsigned i = 0; i < s.found.count; i++) {
+        const struct group *g = &s.found.groups[i]->group;
+
+        for (unsigned k = 0; k < g->resource_count; k++) {
+            const struct resource *r = g->resources[k];
+
+            if (r->state == RESOURCE_OFFLINE_PENDING && r->stop_call != o->outcome.id &&
+                expects_instructions(c, o, r))
+                miss_keep(o, r, MISS_OTHER_STOP);
+        }
+    }
+    group_search_release(&s);
+}
+
+/* ------------------------------------------------------------- lost nodes */
+
+/* Find a resource of `g` that is shown as Offline only because its node was lost, and that may
+ * still run there. Of a dependent, only those count that `given` is meant for, unless it is NULL.
+ */
+static const struct resource *unconfirmed_in(const struct outcome *o, const struct group_record *g,
+                                             const struct instructions *given)
+{
+    for (unsigned i = 0; i < g->group.resource_count && group_may_still_run(g); i++) {
+        const struct resource *r = g->group.resources[i];
+        bool counts =
+            is_own(o, r) ? outcome_is_about(o, r) : given == NULL || is_meant_for(given, r);
+        /* COMPAT(level 4): a resource counts although it was lost with an earlier incarnation. */
+        bool was_lost =
+            g->cluster->level < UNCONFIRMED_LEVEL && r->why.cause == CAUSE_NODE_LEASE_EXPIRED;
+
+        if (counts && r->state == RESOURCE_OFFLINE && (was_lost || resource_may_still_run(r)))
+            return r;
+    }
+    return NULL;
+}
+
+static const struct resource *find_unconfirmed(const struct cluster *c, const struct outcome *o,
+                                               const struct instructions *given)
+{
+    const struct group_record *g = find_group(c, o->group);
+
+    if (c->level < PROVED_STOPS_LEVEL || (!group_is_set(&g->group) && !group_is_linked(g)))
+        return unconfirmed_in(o, g, given);
+    struct group_search s = search_deprived_dependents(g);
+    const struct resource *found = NULL;
+
+    for (unsigned i = 0; found == NULL && i < s.found.count; i++)
+        found = unconfirmed_in(o, s.found.groups[i], given);
+    group_search_release(&s);
+    return found;
+}
+
+const struct resource *call_unconfirmed(const struct cluster *c, const struct outcome *o)
+{
+    return find_unconfirmed(c, o, NULL);
+}
+
+void outcome_check_lost_resources(struct cluster *c, struct outcome_record *o,
+                                  const struct instructions *given)
+{
+    const struct resource *r = find_unconfirmed(c, &o->outcome, given);
+
+    if (r != NULL)
+        miss_keep(o, r, MISS_NODE_LOST);
+}

@@ -1,0 +1,102 @@
+#include "groupmgr/rules/calls/unconfirmed.h"
+
+#include "groupmgr/rules/providers.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/transition.h"
+
+static bool has_desired_offline(const struct group *g)
+{
+    for (unsigned i = 0; g->persistent_online && i < g->resource_count; i++)
+        if (g->resources[i]->persistent == 0)
+            return true;
+    return !g->persistent_online;
+}
+
+/* Get a dependent that may still run on a lost node, if `g` must be Pending for that; else NULL. */
+static const struct group *lost_dependent(const struct cluster *c, const struct group_record *g)
+{
+    if (c->level < UNCONFIRMED_LEVEL || group_dependent_at(&g->group, 0) == NULL ||
+        !has_desired_offline(&g->group) || hosts_up(c) == hosts_count(c))
+        return NULL;
+    struct group_search s = search_deprived_dependents(g);
+    const struct group *found = NULL;
+
+    for (unsigned i = 1; found == NULL && i < s.found.count; i++)
+        if (group_has_unconfirmed(s.found.groups[i]))
+            found = &s.found.groups[i]->group;
+    group_search_release(&s);
+    return found;
+}
+
+static bool is_outdated(const struct cluster *c, const struct group_record *g)
+{
+    return (lost_dependent(c, g) != NULL) != g->awaits_lost_dependent;
+}
+
+void unconfirmed_follow(struct cluster *c, struct group_record *g)
+{
+    if (!is_outdated(c, g))
+        return;
+    g->awaits_lost_dependent = !g->awaits_lost_dependent;
+    digest_touch(c, &g->tracked);
+    if (g->awaits_lost_dependent)
+        group_note(c, g, CAUSE_DEPENDENT_UNCONFIRMED, lost_dependent(c, g)->name);
+}
+
+static void node_review(struct cluster *c, const struct node_record *n)
+{
+    struct group_list due = {0};
+
+    for (unsigned i = 0; i < n->group_count; i++) {
+        struct group_record *g = n->groups[i];
+
+        if (!g->touched && (g->group.state == GROUP_PENDING || group_may_still_run(g)) &&
+            group_state_of(g) != g->group.state)
+            group_set_add(&due, g);
+    }
+    /* By id, since the order of a node's groups differs between replicas. */
+    for (unsigned i = 0; i < due.count; i++)
+        group_touch(c, due.groups[i],
+                    due.groups[i]->group.state == GROUP_PENDING ? CAUSE_ENDED : CAUSE_ENDING);
+    group_list_release(&due);
+}
+
+void unconfirmed_review(struct cluster *c)
+{
+    if (!c->review_due || c->level < UNCONFIRMED_LEVEL)
+        return;
+    for (unsigned i = 0; i < c->node_count; i++)
+        if (!node_is_up(c->nodes[i]))
+            node_review(c, c->nodes[i]);
+    c->unconfirmed_due = true;
+}
+
+void unconfirmed_note_service(struct cluster *c)
+{
+    /* A node that comes up or is evicted causes a review in any case. */
+    c->unconfirmed_due |= c->level >= UNCONFIRMED_LEVEL && hosts_up(c) < hosts_count(c);
+}
+
+bool unconfirmed_run(struct cluster *c)
+{
+    struct group_record *g;
+
+    if (!c->unconfirmed_due)
+        return false;
+    c->unconfirmed_due = false;
+    for (unsigned i = 0; i < c->linked.count; i++)
+        for (unsigned k = 0; (g = group_instance(&c->linked.groups[i]->group, k)) != NULL; k++)
+            if (!g->touched && is_outdated(c, g))
+                group_touch(c, g,
+                            g->awaits_lost_dependent ? CAUSE_OPERATION_ENDED
+                                                     : CAUSE_DEPENDENT_UNCONFIRMED);
+    return c->touched != NULL;
+}
+
+const char *unconfirmed_fault(const struct cluster *c)
+{
+    for (const struct group_record *g = c->groups; g != NULL; g = g->next)
+        MUST(!is_outdated(c, g));
+    return NULL;
+}

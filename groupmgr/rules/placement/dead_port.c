@@ -1,0 +1,105 @@
+#include "groupmgr/rules/placement/dead_port.h"
+
+#include "base/format/scan.h"
+#include "groupmgr/rules/placement/displace.h"
+#include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/rules/recovery/failure.h"
+#include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/transition.h"
+
+enum {
+    /* A node reports a dead port about this long after the fault: node/paths/reach.h. */
+    DETECTION_MS = 4000,
+    /* When a switch goes or comes for all nodes, their reports are up to this far apart. */
+    DELAY_MS_MIN = 3000,
+    BUSY_RETRY_MS = 1000,
+};
+
+static uint32_t link_timeout_ms(const struct resource *r)
+{
+    const char *text = resource_private_text(r, "LinkTimeout");
+    uint32_t ms = LINK_TIMEOUT_MS_DEFAULT;
+
+    for (unsigned i = 0; i < r->property_count; i++)
+        if (name_equal(r->properties[i].name, "LinkTimeout") &&
+            r->properties[i].type == PROPERTY_DWORD)
+            return r->properties[i].dword;
+    (void)scan_u32(&text, &ms);
+    return ms;
+}
+
+/* Get the address behind a dead port that has the shortest LinkTimeout, of those whose failure
+ * would move the group; NULL: there is none. */
+static const struct resource *stranded_address(const struct group_record *g)
+{
+    const struct resource *found = NULL;
+
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        const struct resource *r = g->group.resources[i];
+
+        if (r->state == RESOURCE_ONLINE && r->restart_action == 2 &&
+            interface_is_proven_dead(resource_interface(r, &g->owner->node)) &&
+            (found == NULL || link_timeout_ms(r) < link_timeout_ms(found)))
+            found = r;
+    }
+    return found;
+}
+
+/* Get the address for which `g` is to leave, and where it would go; NULL: it stays. */
+static const struct resource *reason_to_leave(struct cluster *c, const struct group_record *g,
+                                              struct decision *ret)
+{
+    if (c->level < DEAD_PORT_LEVEL || g->owner == NULL || !node_is_isolated(&g->owner->node) ||
+        g->group.failover_threshold == 0 || operation_is_leaving(g) || cluster_in_maintenance(c) ||
+        group_may_run_unwatched(&g->group))
+        return NULL;
+    const struct resource *address = stranded_address(g);
+    const struct question q = {.not_this = g->owner, .next = true};
+
+    if (address == NULL || placement_choose(c, g, &q, ret) == NULL)
+        return NULL;
+    return group_lacks_link(&g->group, &ret->host->node) ? NULL : address;
+}
+
+void dead_port_follow(struct cluster *c, struct group_record *g)
+{
+    struct decision d;
+    const struct resource *address = reason_to_leave(c, g, &d);
+
+    if (address == NULL) {
+        timer_set(c, &g->dead_port, 0);
+    } else if (g->group.dead_port_at_ms == 0) {
+        uint32_t timeout_ms = link_timeout_ms(address);
+
+        timer_set_in(c, &g->dead_port,
+                     timeout_ms > DETECTION_MS + DELAY_MS_MIN ? timeout_ms - DETECTION_MS
+                                                              : DELAY_MS_MIN);
+    }
+}
+
+void dead_ports_follow_node(struct cluster *c, const struct node_record *n)
+{
+    for (unsigned i = 0; i < n->group_count; i++)
+        dead_port_follow(c, n->groups[i]);
+}
+
+void dead_ports_review(struct cluster *c)
+{
+    for (unsigned i = 0; i < c->node_count; i++)
+        if (node_is_isolated(&c->nodes[i]->node))
+            dead_ports_follow_node(c, c->nodes[i]);
+}
+
+void dead_port_due(struct cluster *c, struct group_record *g)
+{
+    struct decision d;
+
+    if (reason_to_leave(c, g, &d) == NULL)
+        return;
+    if (group_may_be_disturbed(c, g, false))
+        transfer_begin(c, g, OPERATION_FAILOVER, &d, CAUSE_DEAD_PORT);
+    else
+        timer_set_in(c, &g->dead_port, BUSY_RETRY_MS);
+}

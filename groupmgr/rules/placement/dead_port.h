@@ -1,0 +1,20 @@
+/* Takes a running group off a node whose interface for one of its addresses is a dead port
+ * (state/nodes/network.h). The address's driver sees a carrier there, so only the cluster can act.
+ *
+ * Invariant: the group stops only for a node on which none of its addresses lacks a link. So a
+ * switch that is away for all nodes moves nothing. The failover is not counted: the service has not
+ * failed. */
+#ifndef HOLDFAST_GROUPMGR_RULES_DEAD_PORT_H
+#define HOLDFAST_GROUPMGR_RULES_DEAD_PORT_H
+
+#include "groupmgr/state/record.h"
+
+/* Plan the failover of `g`, or drop the plan. Call this after each change of the group. */
+void dead_port_follow(struct cluster *c, struct group_record *g);
+/* Do that for the groups of `n`, after a change of its interfaces. */
+void dead_ports_follow_node(struct cluster *c, const struct node_record *n);
+/* Do that for all nodes with an isolated interface, after a change of the cluster. */
+void dead_ports_review(struct cluster *c);
+void dead_port_due(struct cluster *c, struct group_record *g);
+
+#endif

@@ -1,0 +1,180 @@
+#include "groupmgr/rules/placement/displace.h"
+
+#include <stdlib.h>
+
+#include "groupmgr/locks.h"
+#include "groupmgr/rules/calls/locking.h"
+#include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/rules/placement/preempt.h"
+#include "groupmgr/rules/providers.h"
+#include "groupmgr/rules/recovery/cold_start.h"
+#include "groupmgr/state/placement/affinity.h"
+#include "groupmgr/state/placement/capacity.h"
+#include "groupmgr/state/placement/refused_nodes.h"
+#include "groupmgr/state/predicates.h"
+
+bool group_may_be_disturbed(const struct cluster *c, const struct group_record *g, bool heed_locks)
+{
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        if (g->group.resources[i]->maintenance)
+            return false;
+    return group_rests(g) && !c->effort.cut_off && !cluster_in_maintenance(c) &&
+           !group_awaits_hold(c, g) && (!heed_locks || group_stop_locked_by(&g->group) == NULL);
+}
+
+static bool must_keep_apart(const struct cluster *c, const struct group_record *g)
+{
+    return c->settings.enforced_anti_affinity != 0 && c->level >= DISPLACEMENT_LEVEL &&
+           g->apart.count > 0;
+}
+
+uint32_t displaces_below(const struct cluster *c, const struct group_record *g)
+{
+    return must_keep_apart(c, g) ? preempts_below(c, g) : 0;
+}
+
+static bool outranks_rivals(const struct cluster *c, const struct group_record *g,
+                            const struct node_record *n)
+{
+    return must_keep_apart(c, g) && class_list_others(&g->apart, g, n) > 0 &&
+           class_list_top(&g->apart, n) < displaces_below(c, g);
+}
+
+static bool is_to_displace(const struct group_record *other, const struct group_record *g)
+{
+    return other->share.at != NULL && !other->share.gives_way && groups_are_rivals(g, other);
+}
+
+static bool fits_after(const struct group_record *g, const struct node_record *n,
+                       const uint64_t freed[])
+{
+    for (unsigned i = 0; i < g->need_count; i++) {
+        const struct offer *offer = offer_find(n, g->needs[i].quantity);
+
+        if (offer != NULL && g->needs[i].amount > 0 &&
+            offer->used - offer->leaving - freed[i] + g->needs[i].amount > offer->amount)
+            return false;
+    }
+    return true;
+}
+
+#define IMPOSSIBLE UINT64_MAX
+
+/* Rate a displacement on `n`: by the number of locked victims, of all victims, and their
+ * priorities. */
+static uint64_t cost_on(const struct cluster *c, const struct group_record *g,
+                        const struct node_record *n, const struct question *q)
+{
+    uint64_t cost = 0, freed[QUANTITIES_MAX] = {0};
+
+    /* Only capacity is checked after anti-affinity. */
+    if (!outranks_rivals(c, g, n) ||
+        placement_exclusion(c, g, n, q) != PLACEMENT_ANTI_AFFINITY_ENFORCED ||
+        group_first_refusing(&g->group, n->node.id) < g->group.resource_count ||
+        provider_missing_on(g, n, true) != NULL)
+        return IMPOSSIBLE;
+    for (unsigned i = 0; i < n->group_count; i++) {
+        const struct group_record *v = n->groups[i];
+
+        if (!is_to_displace(v, g))
+            continue;
+        if (v->group.operation.kind != OPERATION_NONE ||
+            !group_may_be_disturbed(c, v, start_heeds_locks(g)) || group_is_needed_against(v, g))
+            return IMPOSSIBLE;
+        cost += group_stop_locked_by(&v->group) != NULL ? UINT64_C(1) << 48 : 0;
+        cost += (UINT64_C(1) << 32) + v->group.priority;
+        for (unsigned k = 0; k < g->need_count; k++)
+            freed[k] += need_of(v, g->needs[k].quantity);
+    }
+    return fits_after(g, n, freed) ? cost : IMPOSSIBLE;
+}
+
+struct node_record *displacement_node(const struct cluster *c, const struct group_record *g,
+                                      const struct question *q)
+{
+    struct node_record *best = NULL;
+    uint64_t least = IMPOSSIBLE;
+
+    for (unsigned i = 0; must_keep_apart(c, g) && i < c->node_count; i++) {
+        uint64_t cost = cost_on(c, g, c->nodes[i], q);
+
+        if (cost < least) {
+            least = cost;
+            best = c->nodes[i];
+        }
+    }
+    return best;
+}
+
+struct node_record *displace_for(struct cluster *c, const struct group_record *g,
+                                 const struct question *q)
+{
+    struct node_record *n = displacement_node(c, g, q);
+    unsigned count = 0;
+
+    if (n == NULL)
+        return NULL;
+    struct group_record **groups = node_groups_by_priority(n, &count);
+    for (unsigned i = 0; i < count; i++)
+        if (is_to_displace(groups[i], g))
+            preempt_victim(c, groups[i]);
+    free(groups);
+    return n;
+}
+
+bool queued_start_displaces(const struct cluster *c, const struct group_record *g)
+{
+    const struct operation *op = &g->group.operation;
+
+    return must_keep_apart(c, g) && op->kind == OPERATION_ONLINE && op->target == 0 &&
+           (op->wait == CAUSE_WAITS_FOR_NODE || op->wait == CAUSE_WAITS_FOR_CAPACITY) &&
+           !group_runs(g) && group_is_incomplete(g);
+}
+
+bool displacement_is_deferred(const struct cluster *c, const struct group_record *g)
+{
+    if (g->group.operation.wait != CAUSE_WAITS_FOR_CAPACITY)
+        return false;
+    for (unsigned i = 0; i < c->node_count; i++) {
+        const struct node_record *n = c->nodes[i];
+
+        if (n->giving_way == 0 || !preemption_suffices(g->needs, g->need_count, n, 0))
+            continue;
+        enum placement_rule rule = placement_exclusion(c, g, n, &(struct question){0});
+        if (rule == PLACEMENT_CAPACITY || rule == PLACEMENT_CHOSEN)
+            return true;
+    }
+    return c->promised.count >= QUEUED_PROMISES_MAX;
+}
+
+bool displacement_holds(const struct cluster *c, const struct group_record *g)
+{
+    return must_keep_apart(c, g) && g->owner->giving_way > 0 &&
+           (g->group.preempted || outranks_rivals(c, g, g->owner));
+}
+
+static bool is_outranked_by_any(const struct cluster *c, const struct group_record *g,
+                                struct group_record *const *others, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++)
+        if (displaces_below(c, others[i]) > g->group.priority && groups_are_rivals(g, others[i]))
+            return true;
+    return false;
+}
+
+void rivals_wake(struct cluster *c, const struct group_record *g)
+{
+    if (g->apart.count == 0 || (c->yielding.count == 0 && !must_keep_apart(c, g)) ||
+        g->share.at == NULL || !group_rests(g))
+        return;
+    queue_wake(c);
+    if (!must_keep_apart(c, g) || c->room_freed)
+        return;
+    /* Failed and stranded groups are not in the queue. */
+    bool awaited = is_outranked_by_any(c, g, c->failed.groups, c->failed.count);
+    for (unsigned i = 0; !awaited && i < c->node_count; i++)
+        awaited = !node_can_host(c->nodes[i]) &&
+                  is_outranked_by_any(c, g, c->nodes[i]->groups, c->nodes[i]->group_count);
+    if (awaited)
+        room_freed(c);
+}

@@ -1,0 +1,471 @@
+#include "groupmgr/rules/placement/drain.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "groupmgr/locks.h"
+#include "groupmgr/rules/placement/failback.h"
+#include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/rules/providers.h"
+#include "groupmgr/rules/recovery/auto_start.h"
+#include "groupmgr/rules/recovery/rescue.h"
+#include "groupmgr/rules/sets/seats.h"
+#include "groupmgr/rules/transfer.h"
+#include "groupmgr/sets.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/transition.h"
+
+/* ----------------------------------------------------------------- groups */
+
+bool group_is_locked(const struct group_record *g)
+{
+    return group_stop_locked_by(&g->group) != NULL;
+}
+
+void group_drained_from(struct cluster *c, struct group_record *g, uint32_t n)
+{
+    struct node_record *last = find_node(c, g->group.drained_from);
+
+    /* The drain of `last` counted the group's move and waits for it: let that drain go on. */
+    if (last != NULL && last->node.id != n && last->node.drain == DRAIN_IN_PROGRESS)
+        drain_wake(last);
+    group_set_drained_from(c, g, n);
+    g->drained_online = false;
+    digest_touch(c, &g->tracked);
+}
+
+void group_note_interruption(struct cluster *c, struct group_record *g)
+{
+    if (c->level < SERVED_DRAIN_LEVEL || !group_runs(g))
+        return;
+    g->interrupted = c->index;
+    digest_touch(c, &g->tracked);
+}
+
+bool group_relocate(struct cluster *c, struct group_record *g, const struct decision *d,
+                    enum cause cause)
+{
+    bool parked = group_is_parked(g);
+
+    assert(d->host != g->owner && group_rests(g));
+    if (!parked && !group_is_idle(g)) {
+        transfer_begin(c, g, OPERATION_MOVE, d, cause);
+        return true;
+    }
+    placement_plan(c, g, d);
+    group_give(c, g, d->host, cause);
+    /* Start a parked group, which has only waited for a node. Any other idle group may be Offline
+     * for a different reason, so it only changes its owner. */
+    if (parked)
+        group_start(c, g, OPERATION_FAILOVER, cause);
+    return parked;
+}
+
+void drained_forget(struct cluster *c, struct node_record *n)
+{
+    for (unsigned i = n->drained.count; i > 0; i--)
+        group_drained_from(c, n->drained.groups[i - 1], 0);
+}
+
+/* --------------------------------------------------------------- the drain */
+
+void drain_wake(struct node_record *n)
+{
+    n->woken = true;
+}
+
+/* Get how many groups a drain moves at once. A node that stops waits for its drain for a minute at
+ * most, and then the remaining groups go all at once. A move takes as long as its services need.
+ * With the usual limit, a node with thousands of groups would still have most of them after that
+ * minute. So for a node that stops, the limit grows with the number of its groups. */
+static unsigned drain_moves_max(const struct cluster *c, const struct node_record *n)
+{
+    enum { GROUPS_EACH = 256 };
+    unsigned times = 1;
+
+    if (n->node.leaving && c->level >= FAST_SHUTDOWN_LEVEL && n->group_count > GROUPS_EACH)
+        times = (n->group_count + GROUPS_EACH - 1) / GROUPS_EACH;
+    return c->settings.parallel_moves * times;
+}
+
+static bool drain_may_retry(const struct node_record *n)
+{
+    return n->node.drain == DRAIN_FAILED &&
+           (n->node.leaving || (n->node.drain_flags & NODE_PAUSE_RETRY_DRAIN_ON_FAILURE) != 0);
+}
+
+/* COMPAT(level 4): a drain in progress looks again only when one of its groups comes to rest. */
+void drains_retry(struct cluster *c)
+{
+    for (unsigned i = 0; i < c->node_count; i++) {
+        struct node_record *n = c->nodes[i];
+
+        if (drain_may_retry(n) || (c->level >= LOCKS_LEVEL && n->node.drain == DRAIN_IN_PROGRESS) ||
+            (n->drained.count > 0 && node_can_host(n)))
+            drain_wake(n);
+    }
+}
+
+void drains_review(struct cluster *c)
+{
+    for (unsigned i = 0; c->review_due && i < c->node_count; i++)
+        if (drain_waits_for_locks(&c->nodes[i]->node))
+            drain_wake(c->nodes[i]);
+}
+
+static void drain_enter(struct cluster *c, struct node_record *n, enum drain_status next,
+                        enum cause cause)
+{
+    assert(n->node.paused || n->node.leaving);
+    n->node.drain = next;
+    node_note(c, n, cause, NULL);
+}
+
+static void drain_failure_forget(struct cluster *c, struct group_record *g)
+{
+    if (!g->group.drain_failed)
+        return;
+    g->group.drain_failed = false;
+    digest_touch(c, &g->tracked);
+}
+
+/* Let the drain of `n` try again to move the groups whose move has failed, whether they are back on
+ * `n` or still on their way back. */
+static void drain_failures_forget(struct cluster *c, struct node_record *n)
+{
+    for (unsigned i = 0; i < n->group_count; i++)
+        drain_failure_forget(c, n->groups[i]);
+    for (unsigned i = 0; i < n->drained.count; i++)
+        drain_failure_forget(c, n->drained.groups[i]);
+}
+
+void drain_begin(struct cluster *c, struct node_record *n, uint32_t flags,
+                 const struct node_record *target)
+{
+    n->node.drain_flags = flags;
+    n->node.drain_target = target != NULL ? target->node.id : 0;
+    n->node.drain_why = why_now(c, CAUSE_DRAIN);
+    drain_failures_forget(c, n);
+    drain_enter(c, n, DRAIN_IN_PROGRESS, CAUSE_DRAIN);
+    drain_wake(n);
+}
+
+void drain_end(struct cluster *c, struct node_record *n)
+{
+    assert(!n->node.leaving);
+    n->node.drain = DRAIN_NOT_INITIATED;
+    n->node.drain_flags = 0;
+    n->node.drain_target = 0;
+    n->node.drain_why = (struct why){0};
+    drain_failures_forget(c, n);
+    digest_touch(c, &n->tracked);
+}
+
+static enum cause drain_cause(const struct node_record *n)
+{
+    return n->node.leaving ? CAUSE_NODE_LEAVING : CAUSE_DRAIN;
+}
+
+static bool drain_lets_remain(const struct node_record *n)
+{
+    return (n->node.drain_flags & NODE_PAUSE_REMAIN_ON_PAUSED_NODE_ON_MOVE_ERROR) != 0;
+}
+
+/* Count the moves of the drain that are under way: of groups that `n` still owns, and of groups
+ * that their targets own already. Only the checks of the state use this count; the rules read the
+ * same number from `agenda.moves_away`. */
+static unsigned drain_moves(const struct node_record *n)
+{
+    unsigned moves = 0;
+
+    for (unsigned i = 0; i < n->group_count; i++)
+        moves += is_drain_move(n->groups[i], n);
+    for (unsigned i = 0; i < n->drained.count; i++)
+        moves += n->drained.groups[i]->owner != n && is_drain_move(n->drained.groups[i], n);
+    return moves;
+}
+
+/* Return whether a move of the drain would return to `n` if it failed. A move to a refused node
+ * does so whatever the flags of the drain are. */
+static bool drain_may_get_back(const struct cluster *c, const struct node_record *n)
+{
+    if (drain_lets_remain(n))
+        return true;
+    for (unsigned i = 0; c->level >= EARLY_RETRY_LEVEL && i < n->drained.count; i++) {
+        const struct group_record *g = n->drained.groups[i];
+
+        if (is_drain_move(g, n) &&
+            (g->group.operation.flags & GROUP_MOVE_RETURN_TO_SOURCE_NODE_ON_ERROR) != 0)
+            return true;
+    }
+    return false;
+}
+
+bool drain_is_moving(const struct cluster *c, const struct node_record *n)
+{
+    for (unsigned i = 0; i < n->group_count; i++)
+        if (!group_rests(n->groups[i]) || drain_awaited_job(&n->groups[i]->group) != NULL ||
+            (drain_waits_for_locks(&n->node) && group_is_locked(n->groups[i])))
+            return true;
+    return (n->group_count > 0 || drain_may_get_back(c, n)) && drain_moves(n) > 0;
+}
+
+/* Return whether `g` runs nothing, and has to wait for its providers on any node that it can go to.
+ */
+static bool waits_anywhere(const struct cluster *c, const struct group_record *g)
+{
+    return g->group.provider_count > 0 && group_is_idle(g) &&
+           !placement_exists(c, g, &(struct question){.not_this = g->owner});
+}
+
+/* Choose the node that takes `g` from `n`: the target of the drain if it can, else any. */
+static struct node_record *drain_host(struct cluster *c, const struct node_record *n,
+                                      const struct group_record *g, struct decision *ret)
+{
+    const struct node_record *target = find_node(c, n->node.drain_target);
+    /* The reason for the move is the pause or stop of the node, even if the group's turn comes much
+     * later. */
+    struct question q = {.not_this = n, .why = &n->node.drain_why};
+
+    q.ignore_providers = waits_anywhere(c, g);
+    if (target != NULL) {
+        q.target = target;
+        if (placement_choose(c, g, &q, ret) != NULL)
+            return ret->host;
+        q.target = NULL;
+    }
+    return placement_choose(c, g, &q, ret);
+}
+
+/* Move `g` away, unless `moves_max` moves are under way already. Returns false if something other
+ * than that limit or an awaited lock keeps `g` from moving now. */
+static bool drain_move_group(struct cluster *c, struct node_record *n, struct group_record *g,
+                             unsigned *moves, unsigned moves_max)
+{
+    bool remain = drain_lets_remain(n);
+    struct question elsewhere = {.not_this = n};
+    struct decision d;
+
+    assert(g->owner == n);
+    if (!group_rests(g) || (!n->node.leaving && group_running_job(&g->group) != NULL))
+        return true; /* Moving already, or still pending. */
+    if (g->group.drain_failed)
+        return false;
+    if (drain_heeds_locks(&n->node) && group_is_locked(g))
+        return drain_waits_for_locks(&n->node);
+    if (group_followed(g) != NULL && group_followed(g)->owner == n->node.id)
+        return false; /* The provider goes first. */
+    if (!group_is_idle(g) && *moves >= moves_max)
+        return true;
+    if (g->agenda.stuck_at == c->node_changes)
+        return false;
+    c->placement_steps += c->node_count;
+    elsewhere.ignore_providers = waits_anywhere(c, g);
+    if (!placement_exists(c, g, &elsewhere)) {
+        /* If capacity is not the reason, asking again is useless until a node or the group
+         * changes. */
+        g->agenda.stuck_at = placement_able_nodes(c, g, &elsewhere) == 0 ? c->node_changes : 0;
+        return false;
+    }
+    drain_host(c, n, g, &d);
+    group_drained_from(c, g, n->node.id);
+    g->drained_online = c->level >= SERVED_DRAIN_LEVEL &&
+                        (g->group.state == GROUP_ONLINE || g->group.state == GROUP_PARTIAL_ONLINE);
+    *moves += group_relocate(c, g, &d, drain_cause(n));
+    if (remain && operation_runs(&g->group.operation) && g->group.operation.kind == OPERATION_MOVE)
+        g->group.operation.flags |= GROUP_MOVE_RETURN_TO_SOURCE_NODE_ON_ERROR;
+    return true;
+}
+
+static enum cause remain_cause(const struct node_record *n, const struct group_record *g)
+{
+    if (g->group.drain_failed && g->group.why.cause == CAUSE_STAYED_ONLINE)
+        return CAUSE_STAYED_ONLINE;
+    if (g->group.drain_failed)
+        return CAUSE_RETURNED;
+    return drain_heeds_locks(&n->node) && group_is_locked(g) ? CAUSE_LOCKED : CAUSE_NO_OTHER_NODE;
+}
+
+/* Record the reason for each group that stays on `n`. */
+static void drain_fail(struct cluster *c, struct node_record *n)
+{
+    unsigned count;
+    struct group_record **groups = node_groups_by_priority(n, &count);
+
+    for (unsigned i = 0; i < count; i++)
+        if (groups[i]->group.spare == CAUSE_NONE)
+            group_note(c, groups[i], remain_cause(n, groups[i]), NULL);
+    free(groups);
+    drain_enter(c, n, DRAIN_FAILED, CAUSE_DRAIN_FAILED);
+}
+
+static bool member_is_needed(const struct group_record *m)
+{
+    return group_is_needed_here(m) ||
+           (!m->owner->node.leaving && group_is_needed_elsewhere(m) && !member_is_replaceable(m));
+}
+
+/* Return whether `m` is busy with a client's call, whose instructions a drain must not replace. */
+static bool member_serves_a_stop(const struct group_record *m)
+{
+    const struct operation *op = &m->group.operation;
+
+    return m->cluster->level >= SET_OPERATION_LEVEL &&
+           (op->cause == CAUSE_REQUESTED_OFFLINE || op->cause == CAUSE_REQUESTED_RESTART);
+}
+
+/* Stop the members of sets on `n`, from which all other groups that can leave have left. Returns
+ * whether the drain must wait for a member. */
+static bool drain_members(struct cluster *c, struct node_record *n)
+{
+    bool waits = false;
+
+    for (const struct group_record *set = c->sets; set != NULL; set = set->next) {
+        struct group_record *m = group_record(group_member_on(&set->group, n->node.id));
+
+        if (m == NULL)
+            continue;
+        if (m->group.spare == CAUSE_NONE && !member_is_needed(m) && !member_serves_a_stop(m)) {
+            if (drain_awaited_job(&m->group) != NULL)
+                waits = true;
+            else if (drain_heeds_locks(&n->node) && group_is_locked(m))
+                waits |= drain_waits_for_locks(&n->node);
+            else
+                seat_withdraw(c, m);
+        }
+        waits |= !group_rests(m);
+    }
+    return waits;
+}
+
+/* Finish the drain of `n` if it is completed or has failed. `moves` is the number of moves under
+ * way, and `stuck` is the number of groups that cannot leave. */
+static void drain_conclude(struct cluster *c, struct node_record *n, unsigned moves, unsigned stuck)
+{
+    unsigned movable = n->group_count - n->member_count;
+
+    /* A move may need the members until it has finished: to return, or to hand a role over. */
+    if (n->member_count > 0 && (moves > 0 || stuck != movable || drain_members(c, n)))
+        return;
+    /* If groups return to `n` after a failed move, a group counts as gone only when it has arrived
+     * at its target. */
+    bool is_empty = movable + n->seats == 0 && (moves == 0 || !drain_may_get_back(c, n));
+    bool is_over = moves == 0 && stuck + n->seats > 0 && stuck == movable;
+
+    if (is_empty)
+        drain_enter(c, n, DRAIN_COMPLETED, CAUSE_DRAIN_COMPLETED);
+    else if (n->node.drain == DRAIN_IN_PROGRESS && is_over)
+        drain_fail(c, n);
+}
+
+static struct drain_premises drain_premises(const struct cluster *c, const struct node_record *n)
+{
+    return (struct drain_premises){.nodes = c->node_changes,
+                                   .room = c->queue.room_notes,
+                                   .groups = n->agenda.group_notes,
+                                   .group_count = n->group_count,
+                                   .enforced_anti_affinity = c->settings.enforced_anti_affinity};
+}
+
+/* A failed drain is woken whenever any group comes to rest. Return whether it would only fail
+ * again. During an online call more groups need capacity (group_will_run()), so a failure then says
+ * nothing about other commands. The premises do not cover dependencies between groups. */
+static bool drain_retry_is_vain(const struct cluster *c, const struct node_record *n)
+{
+    struct drain_premises now = drain_premises(c, n);
+
+    return n->node.drain == DRAIN_FAILED && c->linked.count == 0 &&
+           memcmp(&now, &n->agenda.failed_under, sizeof now) == 0 &&
+           (!n->agenda.failed_for_online || command_brings_online(c));
+}
+
+void drain_run(struct cluster *c, struct node_record *n)
+{
+    unsigned before = n->group_count - n->member_count;
+    unsigned moves, moves_max = drain_moves_max(c, n), stuck;
+    struct agenda_walk walk;
+    struct group_record *g;
+
+    if ((n->node.drain != DRAIN_IN_PROGRESS && !drain_may_retry(n)) || drain_retry_is_vain(c, n))
+        return;
+    agenda_renew(c);
+    moves = n->agenda.moves_away;
+    stuck = n->agenda.returned;
+    walk = agenda_walk(n, AGENDA_IDLE, AGENDA_RUNNING);
+    while ((g = agenda_next(&walk)) != NULL) {
+        if (!drain_move_group(c, n, g, &moves, moves_max))
+            stuck++;
+        /* At the limit, skip the running groups that are left: only idle ones may still go. `stuck`
+         * is then too small, but it matters only when nothing is moving. */
+        if (n->node.drain == DRAIN_IN_PROGRESS && moves >= moves_max)
+            agenda_skip(&walk, AGENDA_RUNNING);
+    }
+    if (n->node.drain == DRAIN_FAILED && stuck < before)
+        drain_enter(c, n, DRAIN_IN_PROGRESS, CAUSE_DRAIN);
+    if (stuck > 0 && n->group_count < before && c->linked.count > 0) {
+        drain_wake(n); /* A provider may have left, which its dependents can follow now. */
+        return;
+    }
+    if (n->node.drain == DRAIN_FAILED && stuck > 0) {
+        n->agenda.failed_under = drain_premises(c, n);
+        n->agenda.failed_for_online = command_brings_online(c);
+    }
+    drain_conclude(c, n, moves, stuck);
+}
+
+/* ---------------------------------------------------------------- progress */
+
+/* Return whether `g` no longer has to return to the drained node `from`: `g` is back, `g` never
+ * left, or `from` is gone. */
+static bool is_return_over(const struct group_record *g, const struct node_record *from)
+{
+    if (g->owner == from)
+        return group_rests(g) || node_can_host(from);
+    return group_rests(g) && !from->node.paused && !node_can_host(from);
+}
+
+/* If the group's move has finished, wake the drain of the node that the group was taken from. If
+ * the group will not return to that node, forget the node. */
+static void wake_drained_node(struct cluster *c, struct group_record *g)
+{
+    struct node_record *from = find_node(c, g->group.drained_from);
+
+    if (from == NULL)
+        return;
+    assert(group_set_has(&from->drained, g));
+    if (from->node.drain == DRAIN_IN_PROGRESS && !is_drain_move(g, from))
+        drain_wake(from);
+    if (is_return_over(g, from))
+        group_drained_from(c, g, 0);
+}
+
+void drain_progress(struct cluster *c, struct group_record *g)
+{
+    wake_drained_node(c, g);
+    failback_progress(c, g);
+    if (!group_rests(g))
+        return;
+    if (g->owner->node.drain == DRAIN_IN_PROGRESS)
+        drain_wake(g->owner);
+    /* The group's move or stop has finished: this may leave capacity on a node for another group,
+     * or let the next move begin. */
+    drains_retry(c);
+}
+
+bool drains_run(struct cluster *c)
+{
+    bool any = false;
+
+    for (unsigned i = 0; i < c->node_count; i++) {
+        struct node_record *n = c->nodes[i];
+
+        if (!n->woken)
+            continue;
+        n->woken = false;
+        any = true;
+        drain_run(c, n);
+        failback_run(c, n);
+    }
+    return any;
+}

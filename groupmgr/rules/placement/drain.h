@@ -1,0 +1,49 @@
+/* Pause, drain and resume of nodes, and the drain of a node that is about to stop.
+ *
+ * When a command has changed something that a drain may wait for, drain_run() runs again at the end
+ * of the command. It goes over the groups that can leave now, the highest priority first, and
+ * begins as many moves as may be under way at once. It decides by the state alone, so an extra run
+ * does no harm. agenda.h keeps the lists of groups that can leave, so that a run need not visit all
+ * groups of the node. */
+#ifndef HOLDFAST_GROUPMGR_RULES_DRAIN_H
+#define HOLDFAST_GROUPMGR_RULES_DRAIN_H
+
+#include "groupmgr/state/placement/decision.h"
+#include "groupmgr/state/record.h"
+
+/* Go on with drains and failbacks that may have waited for `g`, which has just been settled. */
+void drain_progress(struct cluster *c, struct group_record *g);
+/* Begin to move all groups away from `n`, which is paused or leaving. */
+void drain_begin(struct cluster *c, struct node_record *n, uint32_t flags,
+                 const struct node_record *target);
+/* End the drain of `n`, which is no longer up, or may keep its groups after all. */
+void drain_end(struct cluster *c, struct node_record *n);
+/* Mark `n`, so that drains_run() continues its drain and moves back the groups that must return to
+ * it. */
+void drain_wake(struct node_record *n);
+/* Wake the drains that are in progress or allow a retry, and try again to bring back drained
+ * groups. Call this when a node, a lock or capacity has changed. */
+void drains_retry(struct cluster *c);
+/* If `review_due` is set, wake the drains that wait for locks: the lock of a dependent stops
+ * counting with any change of its dependencies. */
+void drains_review(struct cluster *c);
+/* Handle the nodes that drain_wake() marked; true if there were any. */
+bool drains_run(struct cluster *c);
+/* True if the drain of `n`, which is in progress, has something to wait for. */
+bool drain_is_moving(const struct cluster *c, const struct node_record *n);
+bool group_is_locked(const struct group_record *g);
+/* Move `g`, which has nothing under way, to `d->host`. Returns false if only the owner had to
+ * change: the move is then already over. */
+bool group_relocate(struct cluster *c, struct group_record *g, const struct decision *d,
+                    enum cause cause);
+/* Note that a drain took the group from `n`, to which it may come back. If `n` is 0, the group does
+ * not come back to any node. */
+void group_drained_from(struct cluster *c, struct group_record *g, uint32_t n);
+/* Note that `g` stops for another group. A drain under way is not done unless `g` comes back. */
+void group_note_interruption(struct cluster *c, struct group_record *g);
+/* Forget which groups should return to `n`. */
+void drained_forget(struct cluster *c, struct node_record *n);
+/* Move away as many groups of `n` as may move at once. */
+void drain_run(struct cluster *c, struct node_record *n);
+
+#endif

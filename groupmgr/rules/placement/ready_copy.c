@@ -1,0 +1,132 @@
+#include "groupmgr/rules/placement/ready_copy.h"
+
+#include "groupmgr/alternatives.h"
+#include "groupmgr/claim.h"
+#include "groupmgr/rules/calls/locking.h"
+#include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/rules/providers.h"
+#include "groupmgr/rules/recovery/failure.h"
+#include "groupmgr/rules/sets/scores.h"
+#include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/placement/refused_nodes.h"
+#include "groupmgr/state/placement/tried_nodes.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/dependency.h"
+
+enum { PROOF_MS = 3000 }; /* A copy that has failed lately must have run this long again. */
+
+/* Return whether a move of `g` is forbidden, or costs more than the restart of a copy. */
+static bool is_rooted(const struct group_record *g)
+{
+    uint64_t until_ms;
+
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        if (type_is_storage(g->group.resources[i]->type) ||
+            type_is_guest(g->group.resources[i]->type))
+            return true;
+    return g->group.failover_threshold == 0 || group_has_promotion(g) ||
+           group_locked(g, true) != NULL || group_may_run_unwatched(&g->group) ||
+           group_failovers_used_up(g->cluster, &g->group, &until_ms);
+}
+
+/* Return whether `g` would fail on `n`, or have another address, which clients learn only late. */
+static bool is_poor_host(const struct cluster *c, const struct group *g, const struct node *n)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (resource_is_unused_on(g->resources[i], n) != resource_is_unused(g->resources[i]))
+            return true;
+    return group_first_refusing(g, n->id) < g->resource_count ||
+           tried_is_known_to_fail(c, g, n->id) || group_lacks_link(g, n);
+}
+
+/* Get the nodes (node_bit()) that `g` may go to. The groups that follow it would move with it. */
+static uint64_t open_nodes(const struct group_record *g)
+{
+    const struct cluster *c = g->cluster;
+    struct group_search s = {0};
+    uint64_t open = UINT64_MAX;
+
+    if (c->level < STATELESS_COPIES_LEVEL || g->group.set != NULL || cluster_in_maintenance(c))
+        return 0;
+    group_search_add(&s, &g->group);
+    for (unsigned i = 0; open != 0 && i < s.found.count; i++) {
+        struct group_walk w = {.from = &s.found.groups[i]->group};
+
+        open = is_rooted(s.found.groups[i]) ? 0 : open;
+        for (unsigned k = 0; k < c->node_count; k++)
+            if (is_poor_host(c, w.from, &c->nodes[k]->node))
+                open &= ~node_bit(c->nodes[k]);
+        for (const struct group *d; (d = group_next_dependent(&w)) != NULL;)
+            if (group_dependency_kind(w.dependency) == GROUP_DEPENDENCY_SAME_NODE)
+                group_search_add(&s, d);
+    }
+    group_search_release(&s);
+    return open;
+}
+
+/* Return whether `holds` is true of a copy on `node` that `g` needs beside it. */
+static bool any_copy(const struct group_record *g, uint32_t node,
+                     bool (*holds)(const struct resource *copy, const struct group_record *g))
+{
+    for (unsigned i = 0; i < g->group.provider_count; i++) {
+        const struct group_dependency *d = &g->group.providers[i];
+        const struct group *member = group_member_on(d->group, node);
+
+        if (member == NULL || group_dependency_kind(d) != GROUP_DEPENDENCY_SAME_NODE)
+            continue;
+        for (unsigned k = 0; k < member->resource_count; k++)
+            if (holds(member->resources[k], g))
+                return true;
+    }
+    return false;
+}
+
+static bool is_down(const struct resource *copy, const struct group_record *g)
+{
+    (void)g;
+    return !resource_stays_online(resource_record(copy));
+}
+
+/* Without quorum all copies have stopped, and the reports of the others may still be under way. */
+static bool has_lost_lease(const struct resource *copy, const struct group_record *g)
+{
+    (void)g;
+    return copy->state == RESOURCE_FAILED && copy->status_code == ERROR_CLUSTER_NODE_DOWN;
+}
+
+static bool is_unproved(const struct resource *copy, const struct group_record *g)
+{
+    const struct operation *op = &g->group.operation;
+
+    return copy->state == RESOURCE_ONLINE &&
+           (copy->maintenance || (operation_runs(op) && copy->why.index > op->id) ||
+            (copy->failures > 0 && g->cluster->now_ms - copy->since_ms < PROOF_MS));
+}
+
+void ready_copy_note_stop(struct group_record *g)
+{
+    if (any_copy(g, g->group.owner, is_down) && open_nodes(g) != 0)
+        g->group.operation.flags |= GROUP_ONLINE_BEST_POSSIBLE_NODE;
+}
+
+bool ready_copy_find(struct cluster *c, const struct group_record *g, struct decision *ret)
+{
+    const struct operation *op = &g->group.operation;
+    struct question q = {.not_this = g->owner};
+    /* Without an operation, the group has failed before the failure of its copy was reported. */
+    bool is_free = op->kind == OPERATION_NONE ||
+                   (group_stops_for_provider(g) && g->group.next.kind == OPERATION_NONE &&
+                    (op->flags & GROUP_ONLINE_BEST_POSSIBLE_NODE) != 0);
+
+    if (!is_free || !any_copy(g, g->group.owner, is_down) ||
+        any_copy(g, g->group.owner, has_lost_lease) || c->effort.cut_off)
+        return false;
+    q.unready = ~open_nodes(g);
+    if (q.unready == UINT64_MAX)
+        return false;
+    for (unsigned i = 0; i < c->node_count; i++)
+        if (any_copy(g, c->nodes[i]->node.id, is_unproved))
+            q.unready |= node_bit(c->nodes[i]);
+    return placement_choose(c, g, &q, ret) != NULL && dependents_unable_on(g, ret->host) == 0 &&
+           provider_missing_on(g, ret->host, true) == NULL;
+}

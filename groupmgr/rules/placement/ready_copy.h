@@ -1,0 +1,22 @@
+/* Takes a group to a node whose copy is ready, when the copy that it needs on its own node has
+ * stopped. A floating IP then serves again long before that copy has restarted.
+ *
+ * The group has stopped in any case, and the choice is made once, at the end of that stop. So no
+ * running group is disturbed, and each move needs another stop of a copy. The move counts as no
+ * failover, because the group itself has not failed.
+ *
+ * Invariant: the group goes only to copies that were Online before it began to stop, and that have
+ * not just failed. So copies that keep crashing do not pass it around, and a restart of the whole
+ * set does not gather all dependents on the first copy that is back. */
+#ifndef HOLDFAST_GROUPMGR_RULES_READY_COPY_H
+#define HOLDFAST_GROUPMGR_RULES_READY_COPY_H
+
+#include "groupmgr/state/placement/decision.h"
+
+/* Call this when `g` begins an operation that stops it for a provider. The stop ends its locks, so
+ * the operation remembers whether the group may leave. */
+void ready_copy_note_stop(struct group_record *g);
+/* Return whether `g`, which has stopped and lacks a provider, is to go to `ret->host` now. */
+bool ready_copy_find(struct cluster *c, const struct group_record *g, struct decision *ret);
+
+#endif

@@ -1,0 +1,144 @@
+#include "groupmgr/rules/placement/requirements.h"
+
+#include <stdlib.h>
+
+#include "groupmgr/attributes.h"
+#include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/placement/displace.h"
+#include "groupmgr/rules/placement/failback.h"
+#include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/rules/recovery/auto_start.h"
+#include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/transition.h"
+
+enum { BUSY_RETRY_MS = 1000 };
+
+/* ----------------------------------------------------------------- starts */
+
+static uint64_t owner_awaited_until_ms(const struct group_record *g)
+{
+    return g->owner->node.since_ms + g->group.condition_delay_ms;
+}
+
+bool requirements_await_owner(struct cluster *c, struct group_record *g)
+{
+    if (g->group.set != NULL || owner_awaited_until_ms(g) <= c->now_ms)
+        return false;
+    timer_set(c, &g->start, owner_awaited_until_ms(g));
+    return true;
+}
+
+bool requirements_exclude_a_node(const struct cluster *c, const struct group_record *g)
+{
+    for (unsigned i = 0; g->group.requirements.len > 0 && i < c->node_count; i++)
+        if (placement_exclusion(c, g, c->nodes[i], &(struct question){0}) == PLACEMENT_REQUIRES)
+            return true;
+    return false;
+}
+
+/* ------------------------------------------------- changes of attributes */
+
+bool *requirements_survey(const struct cluster *c, const struct node_record *n)
+{
+    bool *met = xcalloc(c->requiring.count + 1, sizeof *met);
+
+    for (unsigned i = 0; i < c->requiring.count; i++)
+        met[i] = node_meets_requirements(n, c->requiring.groups[i]);
+    return met;
+}
+
+void requirements_compare(struct cluster *c, struct node_record *n, bool *was_met)
+{
+    for (unsigned i = 0; i < c->requiring.count; i++) {
+        struct group_record *g = c->requiring.groups[i];
+        bool met = node_meets_requirements(n, g);
+
+        if (met == was_met[i] || (g->group.set != NULL && g->owner != n))
+            continue;
+        /* A queued group waits for its turn, so that the highest Priority gets the node. */
+        if (g->group.operation.queued && g->share.at == NULL)
+            digest_touch(c, &g->tracked);
+        else
+            group_touch(c, g, met ? CAUSE_CONDITION_MET : CAUSE_CONDITION_UNMET);
+        if (met && g->owner == n && g->group.start_at_ms == owner_awaited_until_ms(g))
+            timer_set_in(c, &g->start, 1);
+        if (failback_target(c, g) == n)
+            failback_due(c, g);
+        else
+            failback_replan(c, g);
+        digest_touch(c, &n->tracked); /* Drains and failbacks cache what nodes can take. */
+        room_freed(c);
+    }
+    free(was_met);
+}
+
+/* ---------------------------------------------------------------- leaving */
+
+static bool must_leave(const struct cluster *c, const struct group_record *g)
+{
+    const struct operation *op = &g->group.operation;
+
+    return g->share.at != NULL && !node_meets_requirements(g->owner, g) &&
+           !cluster_in_maintenance(c) && !operation_is_leaving(g) &&
+           (op->kind != OPERATION_OFFLINE || op->resource != 0);
+}
+
+void requirements_follow(struct cluster *c, struct group_record *g)
+{
+    bool is_counting = g->group.unmet_at_ms != 0;
+
+    if (must_leave(c, g) == is_counting)
+        return;
+    const char *unmet = group_unmet_requirement(&g->group, &g->owner->node);
+    if (is_counting)
+        timer_set(c, &g->unmet, 0);
+    else
+        timer_set_in(c, &g->unmet,
+                     g->group.condition_delay_ms > 0 ? g->group.condition_delay_ms : 1);
+    if (!is_counting)
+        group_note(c, g, CAUSE_CONDITION_UNMET, unmet);
+    else if (unmet == NULL && group_rests(g))
+        group_note(c, g, CAUSE_CONDITION_MET, NULL);
+}
+
+void requirements_due(struct cluster *c, struct group_record *g)
+{
+    struct decision d;
+
+    if (!must_leave(c, g))
+        return;
+    /* The owner may have lost its network, so this is a failover, which no lock may delay. */
+    if (!group_may_be_disturbed(c, g, c->level < LOCKS_LEVEL)) {
+        timer_set_in(c, &g->unmet, BUSY_RETRY_MS);
+    } else if (placement_choose(c, g, &(struct question){0}, &d) != NULL) {
+        transfer_begin(c, g, OPERATION_MOVE, &d, CAUSE_CONDITION_UNMET);
+    } else {
+        operation_begin(c, g, OPERATION_OFFLINE, CAUSE_CONDITION_UNMET);
+        plan_stop_all(c, g, CAUSE_CONDITION_UNMET);
+    }
+}
+
+bool requirements_end_stop(struct cluster *c, struct group_record *g)
+{
+    const struct operation *op = &g->group.operation;
+
+    if (op->kind != OPERATION_OFFLINE || op->cause != CAUSE_CONDITION_UNMET || op->cancelled)
+        return false;
+    operation_end(c, g);
+    group_touch(c, g, CAUSE_CONDITION_UNMET);
+    if (group_is_to_start(g))
+        start_wait(c, g, CAUSE_CONDITION_MET);
+    return true;
+}
+
+const char *requirements_fault(const struct cluster *c)
+{
+    for (const struct group_record *g = c->groups; g != NULL; g = g->next) {
+        MUST(group_set_has(&c->requiring, g) == (g->group.requirements.len > 0));
+        MUST(group_set_has(&c->yielding, g) == (g->group.gives_way != 0));
+        MUST(!must_leave(c, g) || g->group.unmet_at_ms != 0);
+    }
+    return NULL;
+}

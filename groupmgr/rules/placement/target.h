@@ -1,0 +1,31 @@
+/* Targets of operations: the node that an operation takes its group to, and what prevents that.
+ * Both are checked when a client calls, and again when the turn of a queued operation comes. */
+#ifndef HOLDFAST_GROUPMGR_RULES_TARGET_H
+#define HOLDFAST_GROUPMGR_RULES_TARGET_H
+
+#include "groupmgr/state/placement/decision.h"
+#include "groupmgr/state/record.h"
+
+/* Check that nothing is under way in `g`: 0, or ERROR_INVALID_STATE with detail. */
+uint32_t group_idle_check(const struct group_record *g, struct reply *reply);
+/* Like group_idle_check(), but an early retry is no obstacle: a client's operation takes it over.
+ */
+uint32_t group_operable_check(const struct group_record *g, struct reply *reply);
+/* Check that an operation of `kind` may bring `g` to `n`: returns 0, or refuses. `ret` gets the
+ * decision for `n` in either case, since a refused operation may be queued to wait for `n`. */
+uint32_t target_check(struct cluster *c, struct group_record *g, struct node_record *n,
+                      enum operation_kind kind, bool ignore_affinity, struct reply *reply,
+                      struct decision *ret);
+/* Choose the node for a move without a target. */
+uint32_t target_elsewhere(struct cluster *c, struct group_record *g, bool ignore_affinity,
+                          struct reply *reply, struct decision *ret);
+/* Choose the node for an online operation without a target: the owner if it can host the group,
+ * else the best node. If `choose` is set and no resource of the group runs, always take the best
+ * node. */
+uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choose,
+                           bool ignore_affinity, struct reply *reply, struct decision *ret);
+/* Refuse a call because `n` lacks the type of `r`. */
+uint32_t target_lacks_type(const struct node_record *n, const struct resource *r,
+                           struct reply *reply);
+
+#endif

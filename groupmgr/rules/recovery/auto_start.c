@@ -1,0 +1,170 @@
+#include "groupmgr/rules/recovery/auto_start.h"
+
+#include "groupmgr/rules/calls/queue.h"
+#include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/rules/placement/preempt.h"
+#include "groupmgr/rules/placement/requirements.h"
+#include "groupmgr/rules/recovery/rescue.h"
+#include "groupmgr/rules/sets/election.h"
+#include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/placement/affinity.h"
+#include "groupmgr/state/placement/capacity.h"
+#include "groupmgr/state/placement/decision.h"
+#include "groupmgr/state/placement/waiting.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/transition.h"
+
+enum { BUSY_RETRY_MS = 1000 };
+
+void start_wait(struct cluster *c, struct group_record *g, enum cause cause)
+{
+    const struct operation *op = &g->group.operation;
+    bool lacks = need_lacking(g, g->owner) < g->need_count;
+
+    assert(!operation_runs(op));
+    if (op->queued && op->kind == OPERATION_ONLINE)
+        return;
+    operation_drop(c, g, CAUSE_WAITS_FOR_CAPACITY,
+                   ERROR_CLUSTER_RESOURCE_VETOED_MOVE_NOT_ENOUGH_RESOURCES_ON_DESTINATION);
+    operation_begin(c, g, OPERATION_ONLINE, cause);
+    queue_put(c, g, lacks ? CAUSE_WAITS_FOR_CAPACITY : CAUSE_WAITS_FOR_NODE);
+}
+
+bool start_admit(struct cluster *c, struct group_record *g, enum cause cause)
+{
+    if (g->share.at == g->owner || room_take_for_start(c, g))
+        return true;
+    start_wait(c, g, cause);
+    return false;
+}
+
+/* Start `g` on a node that may own it, because its present owner is no longer allowed to: the
+ * possible owners were changed while the group was down. If there is no such node now, the group
+ * waits for one. */
+static void start_elsewhere(struct cluster *c, struct group_record *g, enum cause cause)
+{
+    struct question q = {.not_this = g->owner};
+    struct decision d;
+
+    if (placement_choose(c, g, &q, &d) != NULL)
+        transfer_begin(c, g, OPERATION_FAILOVER, &d, cause);
+    else
+        start_wait(c, g, cause);
+}
+
+/* Begin an operation that starts what is wanted. */
+static void start_now(struct cluster *c, struct group_record *g, enum operation_kind kind,
+                      enum cause cause)
+{
+    if (c->level >= ABLE_NODES_LEVEL && !group_possible_on(g, g->owner)) {
+        start_elsewhere(c, g, cause);
+        return;
+    }
+    if (!node_meets_requirements(g->owner, g) && !group_runs(g)) {
+        if (cluster_in_maintenance(c))
+            start_wait(c, g, cause);
+        else if (!requirements_await_owner(c, g))
+            start_elsewhere(c, g, cause);
+        return;
+    }
+    if (group_awaited_copies(&g->group) != NULL || election_prefers_another(c, g)) {
+        start_wait(c, g, cause); /* The queue chooses the node by the scores. */
+        return;
+    }
+    if (!start_admit(c, g, cause))
+        return;
+    operation_begin(c, g, kind, cause);
+    if (kind == OPERATION_FAILOVER)
+        operation_target(c, g, g->owner);
+    plan_start_wanted(c, g, cause);
+}
+
+/* Get the reason why the cluster must not start the group, or CAUSE_NONE if it may start it. */
+static enum cause start_refusal(const struct group *g)
+{
+    if (cluster_is_released(group_record(g)->cluster))
+        return CAUSE_CLUSTER_IN_MAINTENANCE;
+    return g->priority == PRIORITY_DISABLED ? CAUSE_PRIORITY_DISABLED : g->held;
+}
+
+bool group_is_to_start(const struct group_record *g)
+{
+    return start_refusal(&g->group) == CAUSE_NONE && group_is_incomplete(g);
+}
+
+void group_start(struct cluster *c, struct group_record *g, enum operation_kind kind,
+                 enum cause cause)
+{
+    enum cause refusal = start_refusal(&g->group);
+
+    assert(node_is_up(g->owner));
+    group_touch(c, g, cause);
+    if (!group_is_incomplete(g))
+        return;
+    if (refusal != CAUSE_NONE) {
+        group_note(c, g, refusal, NULL);
+        return;
+    }
+    if (g->group.group_start_delay_ms > 0 || c->turn_ms > 0) {
+        timer_set_in(c, &g->start, g->group.group_start_delay_ms + c->turn_ms);
+        if (g->group.group_start_delay_ms > 0)
+            group_note(c, g, CAUSE_START_DELAY, NULL);
+        return;
+    }
+    start_now(c, g, kind, cause);
+}
+
+void start_due(struct cluster *c, struct group_record *g)
+{
+    /* At TURNS_LEVEL or higher, a group without a start delay has only waited for its turn. */
+    bool was_delayed = g->group.group_start_delay_ms > 0 || c->level < TURNS_LEVEL;
+    enum cause cause = was_delayed ? CAUSE_START_DELAY : CAUSE_PERSISTENT_STATE;
+
+    assert(node_is_up(g->owner));
+    if (!group_rests(g)) {
+        timer_set_in(c, &g->start, BUSY_RETRY_MS);
+        return;
+    }
+    if (!group_is_incomplete(g))
+        return;
+    /* If the owner was paused meanwhile or is leaving, another node takes the group, and its start
+     * delay begins again there. */
+    if (!node_can_host(g->owner) && !group_runs(g)) {
+        group_rescue(c, g, cause);
+        return;
+    }
+    start_now(c, g, OPERATION_ONLINE, cause);
+}
+
+/* Return whether `g` must keep away from its owner, whose attributes or groups may have changed
+ * while `g` did not run. */
+static bool is_kept_away(const struct cluster *c, const struct group_record *g)
+{
+    if (!node_meets_requirements(g->owner, g))
+        return true;
+    return c->settings.enforced_anti_affinity != 0 && class_list_others(&g->apart, g, g->owner) > 0;
+}
+
+bool start_has_room(const struct cluster *c, const struct group_record *g)
+{
+    return g->share.at == g->owner ||
+           (need_lacking(g, g->owner) == g->need_count && !is_kept_away(c, g));
+}
+
+bool room_take_for_start(struct cluster *c, struct group_record *g)
+{
+    struct question anywhere = {0};
+
+    if (need_lacking(g, g->owner) == g->need_count && !is_kept_away(c, g)) {
+        account_claim(c, g);
+        /* If nothing starts after all, settling the group takes the capacity back. */
+        group_touch(c, g, CAUSE_PERSISTENT_STATE);
+        return true;
+    }
+    if (placement_exists(c, g, &anywhere))
+        queue_wake(c);
+    else
+        preempt_for(c, g);
+    return false;
+}

@@ -1,0 +1,126 @@
+#include "groupmgr/rules/recovery/cold_start.h"
+
+#include "groupmgr/rules/recovery/failure.h"
+#include "groupmgr/rules/recovery/rescue.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/placement/waiting.h"
+#include "groupmgr/state/predicates.h"
+
+/* ------------------------------------------------------------ the beginning */
+
+/* Return whether `n`, a host that is up, may still have a lease. */
+static bool may_have_lease(const struct cluster *c, const struct node_record *n)
+{
+    uint32_t lease_ms = n->node.life.lease_ms;
+
+    return lease_ms == 0 || c->leased_ms == 0 || c->now_ms - c->leased_ms <= lease_ms;
+}
+
+bool cold_start_is_due(const struct cluster *c, uint32_t id)
+{
+    if (c->level < POWER_CUT_LEVEL)
+        return hosts_up(c) == 0;
+    for (unsigned i = 0; i < c->node_count; i++) {
+        const struct node_record *n = c->nodes[i];
+
+        if (n->node.id != id && !n->node.witness && node_is_up(n) && may_have_lease(c, n))
+            return false;
+    }
+    return true;
+}
+
+void cold_start_hold(struct cluster *c, struct group_record *g)
+{
+    enum cause held = CAUSE_NONE;
+    bool would_start = g->group.spare != CAUSE_NONE ? group_is_desired(g) : group_is_incomplete(g);
+
+    assert(!group_runs(g));
+    if (would_start && c->settings.ignore_persistent_state == 1)
+        held = CAUSE_IGNORE_PERSISTENT_STATE;
+    else if (would_start && g->group.cold_start == 1)
+        held = CAUSE_COLD_START_SETTING;
+    if (held == g->group.held)
+        return;
+    g->group.held = held;
+    digest_touch(c, &g->tracked);
+}
+
+void cold_start_begin(struct cluster *c)
+{
+    struct group_record *g;
+
+    c->cold_start_index = hosts_up(c) > 1 ? c->index : 0;
+    DL_FOREACH(c->groups, g)
+    {
+        if (!group_awaits_hold(c, g) || group_is_parked(g))
+            cold_start_hold(c, g);
+    }
+}
+
+bool host_is_presumed_down(const struct cluster *c, const struct node_record *n)
+{
+    return !n->node.witness && n->node.incarnation < c->cold_start_index;
+}
+
+bool group_awaits_hold(const struct cluster *c, const struct group_record *g)
+{
+    return node_is_up(g->owner) && host_is_presumed_down(c, g->owner);
+}
+
+void cold_start_note_lease(struct cluster *c, const struct node_record *n)
+{
+    if (n->node.witness || n->node.life.lease_ms == 0)
+        return;
+    c->leased_ms = c->now_ms;
+    if (!host_is_presumed_down(c, n))
+        return;
+    /* The host was only cut off, or had no majority. */
+    c->cold_start_index = 0;
+    c->review_due = true;
+    timer_set(c, &c->forming, 0);
+    forming_due(c);
+    queue_wake(c);
+    failures_look_elsewhere(c);
+}
+
+/* ------------------------------------------------------ the wait for owners */
+
+/* Return whether `n` may be about to come up and run its groups. A vacant node has lost its data
+ * directory, so it must join first (replace.h). */
+static bool host_is_awaited(const struct cluster *c, const struct node_record *n)
+{
+    if (node_is_up(n))
+        return host_is_presumed_down(c, n);
+    return !n->node.witness && !node_is_vacant(c, n);
+}
+
+static unsigned hosts_awaited(const struct cluster *c)
+{
+    unsigned awaited = 0;
+
+    for (unsigned i = 0; i < c->node_count; i++)
+        awaited += host_is_awaited(c, c->nodes[i]);
+    return awaited;
+}
+
+/* After a stop of all nodes the first one back must not take all groups: the other nodes are
+ * likely to come up soon, each with its own groups. */
+void forming_update(struct cluster *c, bool cold_start)
+{
+    uint64_t wait_ms = (uint64_t)c->settings.group_wait_delay_s * 1000;
+
+    if (cold_start && wait_ms > 0)
+        timer_set_in(c, &c->forming, wait_ms);
+    if (hosts_awaited(c) == 0 || hosts_up(c) == 0)
+        timer_set(c, &c->forming, 0);
+}
+
+uint64_t cluster_forming_until_ms(const struct cluster *c)
+{
+    return c->forming_until_ms;
+}
+
+void forming_due(struct cluster *c)
+{
+    rescue_stranded(c);
+}

@@ -1,0 +1,683 @@
+#include "groupmgr/rules/recovery/failure.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "groupmgr/rules/calls/call_watch.h"
+#include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/placement/displace.h"
+#include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/rules/recovery/auto_start.h"
+#include "groupmgr/rules/recovery/cold_start.h"
+#include "groupmgr/rules/recovery/retry.h"
+#include "groupmgr/rules/sets/election.h"
+#include "groupmgr/rules/sets/seats.h"
+#include "groupmgr/rules/transfer.h"
+#include "groupmgr/rules/unused.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/placement/account.h"
+#include "groupmgr/state/placement/decision.h"
+#include "groupmgr/state/placement/refused_nodes.h"
+#include "groupmgr/state/placement/tried_nodes.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/dependency.h"
+#include "groupmgr/state/transition.h"
+
+/* ---------------------------------------------------------------- windows */
+
+/* Count one more event in the period that began with the first event. If the period already has
+ * `max` events, count nothing and return false. */
+static bool window_take(unsigned *count, uint64_t *since_ms, uint64_t now_ms, uint64_t period_ms,
+                        uint32_t max)
+{
+    if (*count > 0 && now_ms - *since_ms >= period_ms)
+        *count = 0;
+    if (*count >= max)
+        return false;
+    if (*count == 0)
+        *since_ms = now_ms;
+    ++*count;
+    return true;
+}
+
+static bool restart_take(struct cluster *c, struct resource *r)
+{
+    return r->restart_action != 0 && window_take(&r->restarts, &r->restarts_since_ms, c->now_ms,
+                                                 r->restart_period_ms, r->restart_threshold);
+}
+
+static uint32_t failovers_max(const struct cluster *c, const struct group *g)
+{
+    assert(hosts_count(c) > 0); /* The group's owner is one. */
+    return g->failover_threshold == UINT32_MAX ? hosts_count(c) - 1 : g->failover_threshold;
+}
+
+static uint64_t failover_period_ms(const struct group *g)
+{
+    return (uint64_t)g->failover_period_h * 3600 * 1000;
+}
+
+static bool failover_take(struct cluster *c, struct group *g)
+{
+    return window_take(&g->failovers, &g->failovers_since_ms, c->now_ms, failover_period_ms(g),
+                       failovers_max(c, g));
+}
+
+/* Return whether failover_take() would succeed. */
+static bool failover_is_left(const struct cluster *c, const struct group *g)
+{
+    struct group trial = *g;
+
+    return window_take(&trial.failovers, &trial.failovers_since_ms, c->now_ms,
+                       failover_period_ms(g), failovers_max(c, g));
+}
+
+/* Return whether `g` has a resource whose failure would move it to another node only if failovers
+ * were left. The default FailoverThreshold does not limit the rounds of retry.h. */
+static bool failure_moves(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        const struct resource_record *r = resource_record(g->resources[i]);
+
+        if (r->resource.restart_action == 2 && !r->resource.maintenance && resource_is_wanted(r) &&
+            (g->failover_threshold != UINT32_MAX || !retry_backs_off(r)))
+            return true;
+    }
+    return false;
+}
+
+bool group_failovers_used_up(const struct cluster *c, const struct group *g, uint64_t *ret_until_ms)
+{
+    bool runs = g->state != GROUP_FAILED && g->state != GROUP_OFFLINE;
+
+    /* A group that never fails over (FailoverThreshold 0) has used up nothing. */
+    if (!runs || g->failovers == 0 || failover_is_left(c, g) || !failure_moves(g))
+        return false;
+    *ret_until_ms = g->failovers_since_ms + failover_period_ms(g);
+    return true;
+}
+
+void counters_reset(struct cluster *c, struct group_record *g, bool by_client)
+{
+    g->retry_moves = 0;
+    g->group.failovers = 0;
+    g->group.failovers_since_ms = 0;
+    tried_clear(c, g);
+    digest_touch(c, &g->tracked);
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        struct resource_record *r = resource_record(g->group.resources[i]);
+
+        r->resource.restarts = 0;
+        r->resource.restarts_since_ms = 0;
+        if (by_client || !retry_backs_off(r))
+            resource_forget_failures(r);
+        refusals_clear(c, r);
+        digest_touch(c, &r->tracked);
+    }
+}
+
+/* --------------------------------------------------------------- recovery */
+
+void dependents_cycle(struct cluster *c, struct resource_record *r)
+{
+    assert(!resource_supports(r));
+    for (unsigned i = 0; i < r->dependent_count; i++) {
+        struct resource_record *d = r->dependents[i];
+
+        /* If a stop is already planned for a dependent (with or without a start after it), that
+         * dependent and its own dependents have been handled before. */
+        if (!resource_runs(d) || (d->plan & PLAN_STOP) != 0 ||
+            resource_is_provided(d, resource_supports))
+            continue;
+        plan_set(c, d, PLAN_CYCLE, CAUSE_PROVIDER_FAILED);
+        dependents_cycle(c, d);
+    }
+}
+
+/* Restart `r` after its RestartDelay, or after `least_ms` if that is longer. */
+static enum cause restart_plan(struct cluster *c, struct resource_record *r, uint32_t least_ms)
+{
+    uint32_t delay_ms = r->resource.restart_delay_ms;
+
+    /* If the resource failed in maintenance, other groups may have taken its capacity by now. */
+    if (!start_admit(c, group_record(r->resource.group), CAUSE_RESTART))
+        return CAUSE_WAITS_FOR_CAPACITY;
+    if (delay_ms == 0 && least_ms == 0)
+        plan_set(c, r, PLAN_START, CAUSE_RESTART);
+    else
+        timer_set_in(c, &r->restart, delay_ms > least_ms ? delay_ms : least_ms);
+    return CAUSE_RESTART;
+}
+
+/* Record what is done about the failure of `r`, or why nothing is. */
+static void verdict_record(struct cluster *c, struct resource_record *r, enum cause verdict)
+{
+    r->resource.verdict = why_now(c, verdict);
+    resource_note(c, r, verdict);
+}
+
+bool resource_stops_on_request(const struct resource_record *r)
+{
+    return (r->plan & PLAN_STOP) != 0 &&
+           (r->plan_cause == CAUSE_REQUESTED_OFFLINE || r->plan_cause == CAUSE_REQUESTED_RESTART);
+}
+
+/* Begin a failover. If it replaces the offline or restart of a resource, the stops of that call
+ * keep their cause, and with it their instructions (next_stop.h). */
+static void failover_begin(struct cluster *c, struct group_record *g, const struct decision *d)
+{
+    struct operation *op = &g->group.operation;
+    const struct operation call = *op;
+
+    g->retry_moves -= g->retry_moves > 0;
+    if (c->level < KEPT_INSTRUCTIONS_LEVEL || call.resource == 0 || call.instructions_len == 0) {
+        transfer_begin(c, g, OPERATION_FAILOVER, d, CAUSE_FAILOVER);
+        return;
+    }
+    bool *requested = xcalloc(g->group.resource_count, sizeof *requested);
+
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        requested[i] = resource_stops_on_request(resource_record(g->group.resources[i]));
+    op->instructions = NULL;
+    op->instructions_len = 0;
+    transfer_begin(c, g, OPERATION_FAILOVER, d, CAUSE_FAILOVER);
+    op->instructions = call.instructions;
+    op->instructions_len = call.instructions_len;
+    if (c->level >= PROVED_STOPS_LEVEL)
+        op->replaced_call = call.id;
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        if (requested[i])
+            plan_set(c, resource_record(g->group.resources[i]), PLAN_STOP, call.cause);
+    free(requested);
+}
+
+static enum cause fail_over(struct cluster *c, struct group_record *g, bool is_counted)
+{
+    struct question q = {.not_this = g->owner, .next = true};
+    struct decision d;
+    bool taken;
+
+    if (is_counted && !failover_is_left(c, &g->group))
+        return CAUSE_FAILOVERS_USED_UP;
+    if (placement_choose(c, g, &q, &d) == NULL)
+        decision_for_host(c, displace_for(c, g, &q), &d);
+    else if (c->level >= BACKOFF_LEVEL && group_lacks_link(&g->group, &d.host->node))
+        return CAUSE_NO_OTHER_NODE;
+    if (d.host == NULL)
+        return CAUSE_NO_OTHER_NODE;
+    taken = !is_counted || failover_take(c, &g->group);
+    assert(taken);
+    failover_begin(c, g, &d);
+    return CAUSE_FAILOVER;
+}
+
+bool group_may_run_unwatched(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        const struct resource *r = g->resources[i];
+
+        if (r->maintenance || r->why.cause == CAUSE_CANNOT_ONLINE_ANYWHERE ||
+            (r->state == RESOURCE_ONLINE_PENDING && retry_backs_off(resource_record(r)) &&
+             r->verdict.cause == CAUSE_CANNOT_ONLINE_ANYWHERE))
+            return true;
+    }
+    return false;
+}
+
+/* Return whether a failover would start a resource that is meant to stay down for now: a client has
+ * stopped it and left it wanted, or it has crashed with RestartAction 0. */
+static bool failover_would_revive(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        const struct resource *res = g->resources[i];
+        const struct resource_record *r = resource_record(res);
+
+        if (!resource_is_wanted(r) || r->plan != PLAN_NONE || r->waits)
+            continue;
+        if ((res->state == RESOURCE_OFFLINE && res->why.cause == CAUSE_REPORTED) ||
+            (res->state == RESOURCE_FAILED && res->restart_action == 0 && !r->start_failed))
+            return true;
+    }
+    return false;
+}
+
+/* Return whether `g` may take only the failovers that FailoverThreshold counts. */
+static bool move_is_harmful(const struct group *g)
+{
+    return group_may_run_unwatched(g) || failover_would_revive(g);
+}
+
+/* Let an early retry, which cannot start a resource on the owner, go on to another node. The
+ * default FailoverThreshold does not limit that: the growing delay does. */
+static enum cause retry_elsewhere(struct cluster *c, struct resource_record *r)
+{
+    struct group_record *g = group_record(r->resource.group);
+    bool spares_running = group_runs(g) && !retry_goes_round(r);
+    struct question q = {.not_this = g->owner, .next = true, .ignore_refusals = true};
+    bool is_counted = g->group.failover_threshold != UINT32_MAX;
+    enum cause otherwise =
+        failover_is_left(c, &g->group) ? CAUSE_NO_OTHER_NODE : CAUSE_FAILOVERS_USED_UP;
+    struct decision d;
+
+    if (move_is_harmful(&g->group) || placement_choose(c, g, &q, &d) == NULL ||
+        group_lacks_link(&g->group, &d.host->node))
+        return otherwise;
+    if (spares_running && tried_is_known_to_fail(c, &g->group, d.host->node.id))
+        return otherwise;
+    if (is_counted && !failover_take(c, &g->group))
+        return otherwise;
+    failover_begin(c, g, &d);
+    return CAUSE_FAILOVER;
+}
+
+/* Take the group to a node that may own it. This is not counted as a failover, since an
+ * administrator has decided it. */
+static enum cause owner_leave(struct cluster *c, struct group_record *g)
+{
+    struct question q = {.not_this = g->owner};
+    struct decision d;
+
+    if (placement_choose(c, g, &q, &d) == NULL)
+        return CAUSE_NO_OTHER_NODE;
+    failover_begin(c, g, &d);
+    return CAUSE_FAILOVER;
+}
+
+/* Return whether the monitor stopped a service that had not failed, because its node had lost its
+ * lease. The node was not declared down: either no majority existed to do that, or the node came
+ * back in time. */
+static bool ended_with_lease(const struct cluster *c, const struct resource *res)
+{
+    return c->level >= LEASE_RESTART_LEVEL && res->why.cause == CAUSE_FAILED &&
+           res->status_code == ERROR_CLUSTER_NODE_DOWN;
+}
+
+/* Return whether the maintenance of `r` keeps it from being restarted. A stop for a lost lease is
+ * not the operator's work, so the cluster undoes it. */
+static bool maintenance_holds(const struct cluster *c, const struct resource_record *r)
+{
+    return r->resource.maintenance &&
+           (c->level < BACKOFF_LEVEL || !ended_with_lease(c, &r->resource) ||
+            resource_is_excluded_here(r));
+}
+
+/* Return whether the recovery of `r` must wait for the end of the cluster's maintenance. */
+static bool recovery_is_deferred(const struct cluster *c, const struct resource_record *r)
+{
+    return cluster_in_maintenance(c) &&
+           (!ended_with_lease(c, &r->resource) || resource_is_excluded_here(r));
+}
+
+/* Return whether the failure of `r` shows that its node is unfit, so that a restart there would
+ * only lose time: an address has no link, or a start has hung. The default FailoverThreshold does
+ * not limit such failovers. They cannot race: one goes to a node with a link, the other takes a
+ * minute. */
+static bool owner_is_unfit(const struct cluster *c, const struct resource_record *r)
+{
+    const struct resource *res = &r->resource;
+    const struct group_record *g = group_record(res->group);
+
+    if (c->level < BACKOFF_LEVEL || res->restart_action != 2 || move_is_harmful(res->group))
+        return false;
+    if (resource_interface(res, &g->owner->node) != NULL &&
+        group_lacks_link(res->group, &g->owner->node))
+        return true;
+    return failure_follows_hang(r) && res->restart_threshold <= 1 && retry_backs_off(r) &&
+           !group_still_serves(g);
+}
+
+/* Return whether `r` has failed at once although it is already being retried. One try on each node
+ * is then enough, unless more restarts were asked for. */
+static bool restart_is_vain(const struct resource_record *r)
+{
+    return retry_backs_off(r) && r->retry_waited_ms > 0 && r->resource.restart_threshold <= 1 &&
+           !failure_follows_run(r);
+}
+
+/* Recover `r` without counting anything, since its suspended predecessor may be the cause. So may
+ * its node, and then the wait would be in vain: the group tries one other node first. */
+static enum cause predecessor_outwait(struct cluster *c, struct resource_record *r)
+{
+    enum { RESTART_MS_MIN = 2000 };
+    const struct resource *res = &r->resource;
+    struct group_record *g = group_record(res->group);
+
+    if (failure_follows_run(r))
+        return restart_plan(c, r, 0);
+    if (res->restart_action == 2 && res->restart_threshold <= 1 && !move_is_harmful(&g->group) &&
+        g->group.placement.why.cause != CAUSE_FAILOVER && failover_is_left(c, &g->group) &&
+        fail_over(c, g, false) == CAUSE_FAILOVER)
+        return CAUSE_FAILOVER;
+    return restart_plan(c, r, RESTART_MS_MIN);
+}
+
+static void failure_count(struct cluster *c, struct resource *res)
+{
+    if (c->level < BACKOFF_LEVEL || res->failures == UINT32_MAX)
+        return;
+    if (res->failures++ == 0)
+        res->failures_since_ms = c->now_ms;
+}
+
+/* Take the group of `r` to another node, since no restart is left. */
+static enum cause leave_after_failure(struct cluster *c, struct resource_record *r, bool early)
+{
+    struct group_record *g = group_record(r->resource.group);
+    bool is_counted = g->group.failover_threshold != UINT32_MAX || !owner_is_unfit(c, r);
+
+    if (early)
+        return retry_elsewhere(c, r);
+    enum cause verdict = fail_over(c, g, is_counted);
+
+    return verdict != CAUSE_FAILOVER && retry_goes_round(r) ? retry_elsewhere(c, r) : verdict;
+}
+
+/* Choose the next step of recovery: restart, failover, nothing. Returns the step that was taken, or
+ * the reason why no step was left. `early`: an early retry has failed. */
+static enum cause recovery_choose(struct cluster *c, struct resource_record *r, bool early)
+{
+    struct resource *res = &r->resource;
+    enum cause cause = res->why.cause; /* The way in which it failed. */
+    bool lapsed = ended_with_lease(c, res);
+    /* A failed promote is not repeated in place. */
+    bool may_restart = cause != CAUSE_CANNOT_ONLINE_HERE && !early && !owner_is_unfit(c, r) &&
+                       !(r->start_failed && promotion_original(res) != NULL);
+    bool is_excused = may_restart && failure_meets_predecessor(c, r);
+
+    if (res->restart_action == 0 && !lapsed)
+        return CAUSE_RESTART_ACTION_NONE;
+    if (!lapsed && !is_excused)
+        failure_count(c, res);
+    if (cause == CAUSE_CANNOT_ONLINE_ANYWHERE)
+        return cause;
+    if (resource_is_excluded_here(r))
+        return owner_leave(c, group_record(res->group));
+    /* After a lost lease the resource starts as it would after a restart of its node: whatever its
+     * RestartAction, and without being counted. */
+    if (lapsed)
+        return restart_plan(c, r, 0);
+    if (is_excused)
+        return predecessor_outwait(c, r);
+    if (may_restart && !restart_is_vain(r) && restart_take(c, res))
+        return restart_plan(c, r, 0);
+    /* The failover of a resource that has run may use any node, even if the group as a whole has
+     * not run since it failed there. */
+    if (!r->start_failed && res->restart_action == 2 && failover_is_left(c, res->group))
+        tried_outdate_all(c, group_record(res->group));
+    tried_add(c, group_record(res->group));
+    if (res->restart_action == 1)
+        return cause == CAUSE_CANNOT_ONLINE_HERE ? cause : CAUSE_RESTARTS_USED_UP;
+    return leave_after_failure(c, r, early);
+}
+
+static void recover(struct cluster *c, struct resource_record *r, bool early)
+{
+    enum cause verdict;
+
+    if (!resource_is_wanted(r)) {
+        verdict_record(c, r, CAUSE_NOT_WANTED);
+        return;
+    }
+    if (transfer_return(c, group_record(r->resource.group))) {
+        tried_add(c, group_record(r->resource.group));
+        verdict_record(c, r, CAUSE_RETURNED);
+        return;
+    }
+    if (recovery_is_deferred(c, r)) {
+        verdict_record(c, r, CAUSE_IN_MAINTENANCE);
+        return;
+    }
+    if (r->start_failed && election_follow_agent(c, r)) {
+        verdict_record(c, r, CAUSE_ELECTION);
+        return;
+    }
+    verdict = recovery_choose(c, r, early);
+    verdict_record(c, r, verdict);
+    if (verdict != CAUSE_RESTART && verdict != CAUSE_FAILOVER &&
+        verdict != CAUSE_WAITS_FOR_CAPACITY && verdict != CAUSE_RESTART_ACTION_NONE)
+        retry_plan(c, r);
+}
+
+void resource_fails(struct cluster *c, struct resource_record *r, enum cause cause, uint32_t code,
+                    const char *text)
+{
+    bool was_to_stop = (r->plan & PLAN_STOP) != 0;
+    bool early = resource_is_retried_early(r);
+
+    assert(was_to_stop || r->resource.state != RESOURCE_OFFLINE_PENDING);
+    retry_note_failure(c, r, cause);
+    if (cause == CAUSE_CANNOT_ONLINE_HERE)
+        refusal_add(c, r, r->resource.group->owner);
+    if (was_to_stop) /* First, since a call waits for a dependent only while that runs. */
+        outcomes_note_dependent(c, r, FAULT_STOP, code, text);
+    resource_enter_failed(c, r, cause, code, text);
+    /* A stop was planned, and the resource has exited, although not cleanly: go on with the
+     * plan. */
+    if (was_to_stop) {
+        verdict_record(c, r, CAUSE_WAS_STOPPING);
+        return;
+    }
+    plan_set(c, r, PLAN_NONE, CAUSE_NONE);
+    if (maintenance_holds(c, r)) {
+        verdict_record(c, r, CAUSE_IN_MAINTENANCE);
+        return;
+    }
+    if (!r->resource.maintenance)
+        dependents_cycle(c, r);
+    unused_follow(c, group_record(r->resource.group));
+    if (!r->is_unused)
+        recover(c, r, early);
+}
+
+void resource_recover(struct cluster *c, struct resource_record *r)
+{
+    struct group_record *g = group_record(r->resource.group);
+
+    if (r->resource.state != RESOURCE_FAILED)
+        return;
+    dependents_cycle(c, r);
+    group_touch(c, g, r->resource.why.cause);
+    /* If the group is leaving for another node, its wanted resources start on that node. */
+    if (r->plan != PLAN_NONE || r->resource.restart_at_ms != 0 || operation_is_leaving(g))
+        return;
+    plan_set(c, r, PLAN_NONE, CAUSE_NONE); /* The resource no longer waits for a provider. */
+    recover(c, r, false);
+}
+
+/* Return whether `r` has no retry planned only because its RetryPeriodOnFailure was "never". */
+static bool retry_was_off(const struct cluster *c, const struct resource_record *r,
+                          const struct resource *old)
+{
+    const struct group_record *g = group_record(r->resource.group);
+
+    return old->retry_period_ms == PERIOD_ENDLESS && r->resource.restart_action != 0 &&
+           r->plan == PLAN_NONE && !r->waits && !r->resource.maintenance && resource_is_wanted(r) &&
+           node_is_up(g->owner) && group_rests(g) && !group_awaits_hold(c, g);
+}
+
+void recovery_replan(struct cluster *c, struct resource_record *r, const struct resource *old)
+{
+    const struct resource *res = &r->resource;
+    bool has_new_delay = res->restart_delay_ms != old->restart_delay_ms;
+    bool has_new_period = res->retry_period_ms != old->retry_period_ms ||
+                          res->restart_period_ms != old->restart_period_ms;
+    bool is_planned = res->restart_at_ms != 0 || res->retry_at_ms != 0;
+
+    if (c->level < EARLY_RETRY_LEVEL || res->state != RESOURCE_FAILED)
+        return;
+    if (is_planned && res->restart_action == 0 && !ended_with_lease(c, res)) {
+        timer_set(c, &r->restart, 0);
+        timer_set(c, &r->retry, 0);
+        verdict_record(c, r, CAUSE_RESTART_ACTION_NONE);
+        group_touch(c, group_record(res->group), res->why.cause);
+    } else if (res->restart_at_ms != 0) {
+        uint64_t waited_ms = c->now_ms - res->since_ms;
+
+        if (has_new_delay)
+            timer_set_in(c, &r->restart,
+                         res->restart_delay_ms > waited_ms ? res->restart_delay_ms - waited_ms : 1);
+    } else if ((has_new_period || has_new_delay) && (is_planned || retry_was_off(c, r, old))) {
+        timer_set(c, &r->retry, 0);
+        r->retry_waited_ms = 0;
+        retry_plan(c, r);
+        if (res->retry_at_ms != 0 && res->retry_at_ms <= c->now_ms) /* A period of 0. */
+            timer_set_in(c, &r->retry, 1);
+    }
+}
+
+bool resource_waits_for_another_node(const struct resource_record *r)
+{
+    const struct resource *res = &r->resource;
+    bool rests = res->retry_at_ms != 0 ||
+                 (res->retry_period_ms == PERIOD_ENDLESS && res->restart_at_ms == 0);
+
+    return res->state == RESOURCE_FAILED && res->verdict.cause == CAUSE_NO_OTHER_NODE && rests &&
+           r->plan == PLAN_NONE && !res->maintenance && resource_is_wanted(r);
+}
+
+/* Try a failover again for a group that found no other node. It counts like any other failover, so
+ * a group that fails everywhere does not try each node that comes up. */
+static void group_look_elsewhere(struct cluster *c, struct group_record *g)
+{
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        struct resource_record *r = resource_record(g->group.resources[i]);
+        enum cause verdict;
+
+        if (!resource_waits_for_another_node(r) || retry_is_imminent(c, r))
+            continue;
+        verdict = resource_is_excluded_here(r) ? owner_leave(c, g) : fail_over(c, g, true);
+        if (verdict != CAUSE_FAILOVER)
+            return;
+        timer_set(c, &r->retry, 0);
+        verdict_record(c, r, verdict);
+        return;
+    }
+}
+
+void failures_look_elsewhere(struct cluster *c)
+{
+    unsigned count = c->failed.count;
+    struct group_record **groups;
+
+    if (c->level < LOOK_AGAIN_LEVEL || count == 0 || cluster_in_maintenance(c))
+        return;
+    /* A group that fails over may leave the list at once. */
+    groups = xcalloc(count, sizeof(struct group_record *));
+    memcpy(groups, c->failed.groups, count * sizeof(struct group_record *));
+    for (unsigned i = 0; i < count && !c->effort.cut_off; i++)
+        if (node_is_up(groups[i]->owner) && group_rests(groups[i]) &&
+            !group_awaits_hold(c, groups[i]))
+            group_look_elsewhere(c, groups[i]);
+    free(groups);
+}
+
+/* COMPAT(level 4): the group waits for its retry, or for the next review. */
+void failure_look_at_rest(struct cluster *c, const struct group_record *g)
+{
+    if (c->level < BACKOFF_LEVEL || g->group.state != GROUP_FAILED)
+        return;
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        const struct resource *r = g->group.resources[i];
+
+        if (r->verdict.stamp_ms < c->now_ms && resource_waits_for_another_node(resource_record(r)))
+            room_freed(c);
+    }
+}
+
+/* Start `r`, which has failed, on a node that may own it; if there is none, retry later. */
+static void start_elsewhere(struct cluster *c, struct resource_record *r)
+{
+    struct group_record *g = group_record(r->resource.group);
+    enum cause verdict;
+
+    if (operation_is_leaving(g)) /* The group's wanted resources start on its new owner. */
+        return;
+    plan_set(c, r, PLAN_NONE, CAUSE_NONE);
+    verdict = owner_leave(c, g);
+    verdict_record(c, r, verdict);
+    if (verdict == CAUSE_NO_OTHER_NODE)
+        retry_plan(c, r);
+}
+
+void restart_due(struct cluster *c, struct resource_record *r)
+{
+    if (r->resource.state != RESOURCE_FAILED) {
+        assert(c->level < RETRY_FAILED_LEVEL); /* The group of `r` has changed its owner. */
+        return;
+    }
+    if (maintenance_holds(c, r) || recovery_is_deferred(c, r))
+        verdict_record(c, r, CAUSE_IN_MAINTENANCE);
+    else if (resource_is_excluded_here(r))
+        start_elsewhere(c, r);
+    else
+        plan_set(c, r, PLAN_START, CAUSE_RESTART);
+    group_touch(c, group_record(r->resource.group), CAUSE_RESTART);
+}
+
+/* Try a failed resource again, with all counters reset. Resources that wait for `r` start with it.
+ */
+static void retry(struct cluster *c, struct resource_record *r)
+{
+    struct group_record *g = group_record(r->resource.group);
+
+    g->group.failovers = 0;
+    g->group.failovers_since_ms = 0;
+    tried_clear(c, g);
+    r->resource.restarts = 0;
+    r->resource.restarts_since_ms = 0;
+    refusals_clear(c, r);
+    if (resource_is_excluded_here(r))
+        start_elsewhere(c, r);
+    else if (start_admit(c, g, CAUSE_RETRY))
+        plan_set(c, r, PLAN_START, CAUSE_RETRY);
+    group_touch(c, g, CAUSE_RETRY);
+}
+
+/* Start a failed resource again, with the counters as they are. If other groups have taken its
+ * capacity meanwhile, they keep it: this start is likely to fail. */
+static void retry_early(struct cluster *c, struct resource_record *r)
+{
+    struct group_record *g = group_record(r->resource.group);
+
+    if (r->resource.restart_action == 0)
+        return;
+    retry_begin_round(c, r);
+    if (resource_is_excluded_here(r))
+        start_elsewhere(c, r);
+    else if (start_has_room(c, g) && start_admit(c, g, CAUSE_EARLY_RETRY))
+        plan_set(c, r, PLAN_START, CAUSE_EARLY_RETRY);
+    else if (r->resource.restart_action == 2 && retry_elsewhere(c, r) == CAUSE_FAILOVER)
+        verdict_record(c, r, CAUSE_FAILOVER);
+    else
+        retry_plan(c, r);
+    group_touch(c, g, CAUSE_EARLY_RETRY);
+}
+
+/* Do nothing if `r` is no longer wanted, or if its retry was powered off meanwhile. */
+void retry_due(struct cluster *c, struct resource_record *r)
+{
+    if (r->resource.group->spare != CAUSE_NONE)
+        spare_retry_due(c, r);
+    if (r->resource.state != RESOURCE_FAILED || !resource_is_wanted(r) || r->resource.maintenance ||
+        r->resource.retry_period_ms == PERIOD_ENDLESS)
+        return;
+    if (cluster_in_maintenance(c))
+        verdict_record(c, r, CAUSE_IN_MAINTENANCE);
+    else if (r->resource.retry_early)
+        retry_early(c, r);
+    else
+        retry(c, r);
+}
+
+void failure_look_here(struct cluster *c, struct resource_record *r)
+{
+    struct group_record *g = group_record(r->resource.group);
+
+    if (!resource_waits_for_another_node(r) || !node_can_host(g->owner) ||
+        resource_is_excluded_here(r) || !group_rests(g) || group_awaits_hold(c, g) ||
+        cluster_in_maintenance(c))
+        return;
+    timer_set(c, &r->retry, 0);
+    retry(c, r);
+}

@@ -1,0 +1,247 @@
+#include "groupmgr/rules/sets/election.h"
+
+#include <string.h>
+
+#include "groupmgr/outcomes.h"
+#include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/dependents.h"
+#include "groupmgr/rules/placement/failback.h"
+#include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/rules/recovery/failure.h"
+#include "groupmgr/rules/sets/last_primary.h"
+#include "groupmgr/rules/sets/steps.h"
+#include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/transition.h"
+
+/* Get the promotion `definition` itself, or its copies if it is in a set; NULL after the last. */
+static const struct resource *instance_at(const struct resource *definition, unsigned i)
+{
+    if (definition != NULL && group_is_set(definition->group))
+        return copy_at(definition, i);
+    return i == 0 ? definition : NULL;
+}
+
+/* ------------------------------------------------------------------ scores */
+
+void elections_note_attribute(struct cluster *c, const char *name)
+{
+    const size_t prefix = strlen(SCORE_PREFIX);
+    const struct resource *p;
+
+    if (name == NULL || strncmp(name, SCORE_PREFIX, prefix) != 0)
+        return;
+    const struct resource_record *original = find_resource_called(c, name + prefix);
+    if (original == NULL)
+        return;
+    for (unsigned i = 0; (p = instance_at(resource_promotion(&original->resource), i)) != NULL; i++)
+        if (p->state == RESOURCE_ONLINE_PENDING)
+            role_change(p, 0, ROLE_RESCORED);
+}
+
+bool election_finds_better(struct cluster *c, const struct group_record *g,
+                           const struct node_record *n, struct decision *ret)
+{
+    const struct question q = {.not_this = g->owner, .next = true};
+
+    return group_has_promotion(g) && placement_choose(c, g, &q, ret) != NULL &&
+           group_score(g, ret->host) > group_score(g, n);
+}
+
+/* Return whether the cluster has chosen the target of the running move, and not a client. */
+static bool move_may_choose(const struct cluster *c, const struct operation *op)
+{
+    const struct node_record *source = find_node(c, op->source);
+    const struct outcome *call = cluster_outcome(c, op->id);
+
+    if (op->kind != OPERATION_MOVE || op->code != 0 || source == NULL || op->target == op->source)
+        return false;
+    if (op->cause == CAUSE_REQUESTED_MOVE)
+        return call != NULL && call->target == 0;
+    return source->node.drain_target != op->target;
+}
+
+bool election_redirects_move(struct cluster *c, struct group_record *g, struct decision *ret)
+{
+    const struct operation *op = &g->group.operation;
+
+    if (!group_has_promotion(g) || !move_may_choose(c, op))
+        return false;
+    const struct node_record *target = find_node(c, op->target);
+    const struct question q = {.not_this = find_node(c, op->source),
+                               .next = true,
+                               .ignore_affinity = operation_ignores_affinity(op)};
+
+    if (target == NULL || placement_choose(c, g, &q, ret) == NULL ||
+        group_score(g, ret->host) <= group_score(g, target))
+        return false;
+    if (op->cause == CAUSE_FAILBACK) /* Each further try would interrupt the service again. */
+        failback_forget(c, g);
+    return true;
+}
+
+/* Send a move on that has arrived, but whose promote `p` has not begun. It keeps its id. */
+static void move_follow_agent(struct cluster *c, struct resource_record *p)
+{
+    struct group_record *g = group_record(p->resource.group);
+    struct decision d;
+
+    if (!role_has(&p->resource, ROLE_RESCORED) || p->role->elections >= hosts_count(c) ||
+        !election_redirects_move(c, g, &d))
+        return;
+    role_edit(&p->resource)->elections++;
+    placement_plan(c, g, &d);
+    operation_target(c, g, d.host);
+    plan_stop_all(c, g, g->group.operation.cause);
+}
+
+bool election_prefers_another(struct cluster *c, const struct group_record *g)
+{
+    struct decision d;
+
+    return group_has_promotion(g) && !group_runs(g) && !cluster_in_maintenance(c) &&
+           election_finds_better(c, g, g->owner, &d);
+}
+
+bool election_follow_agent(struct cluster *c, struct resource_record *p)
+{
+    struct group_record *g = group_record(p->resource.group);
+    struct decision d;
+
+    /* Agents that keep naming each other run into FailoverThreshold in the end. */
+    if (!role_has(&p->resource, ROLE_RESCORED) || p->role->elections >= hosts_count(c) ||
+        cluster_in_maintenance(c) || !election_finds_better(c, g, g->owner, &d))
+        return false;
+    role_edit(&p->resource)->elections++;
+    transfer_begin(c, g, OPERATION_FAILOVER, &d, CAUSE_ELECTION);
+    return true;
+}
+
+bool election_leave(struct cluster *c, struct group_record *g)
+{
+    struct decision d;
+
+    if (cluster_in_maintenance(c) ||
+        placement_choose(c, g, &(struct question){.not_this = g->owner}, &d) == NULL)
+        return false;
+    transfer_begin(c, g, OPERATION_FAILOVER, &d, CAUSE_SCORE_LOST);
+    return true;
+}
+
+bool scores_exclude_a_node(const struct cluster *c, const struct group_record *g)
+{
+    const struct question q = {.ignore_refusals = true, .next = true};
+
+    for (unsigned i = 0; i < c->node_count && group_has_promotion(g); i++)
+        if (rule_is_about_scores(placement_exclusion(c, g, c->nodes[i], &q)))
+            return true;
+    return false;
+}
+
+/* ------------------------------------------------------------------ copies */
+
+/* Stop and start a copy and its dependents, without counting a failure. */
+static void copy_cycle(struct cluster *c, struct resource_record *copy, enum cause cause)
+{
+    unsigned plan = (resource_runs(copy) ? PLAN_STOP : PLAN_NONE) |
+                    (resource_is_wanted(copy) ? PLAN_START : PLAN_NONE);
+
+    plan_set(c, copy, (enum plan)plan, cause);
+    dependents_cycle(c, copy);
+    group_touch(c, group_record(copy->resource.group), cause);
+}
+
+static void copy_stopped(struct cluster *c, struct resource_record *copy)
+{
+    bool was_to_stop = (copy->plan & PLAN_STOP) != 0;
+
+    /* The demote after a failed promote counts, or the two could alternate for ever. */
+    if (!was_to_stop && !role_has(&copy->resource, ROLE_DEMOTING)) {
+        resource_fails(c, copy, CAUSE_FAILED, ERROR_RESOURCE_NOT_ONLINE,
+                       "the agent stopped the copy after its promotion had failed");
+        return;
+    }
+    resource_enter(c, copy, RESOURCE_OFFLINE, CAUSE_STOPPED_BY_DEMOTE);
+    if (!was_to_stop)
+        copy_cycle(c, copy, CAUSE_STOPPED_BY_DEMOTE);
+}
+
+void election_report(struct cluster *c, struct resource_record *copy, enum report_event event)
+{
+    const struct resource *r = &copy->resource;
+
+    if (r->original == NULL || !resource_runs(copy))
+        return;
+    if (event == REPORT_STOPPED_BY_DEMOTE) {
+        copy_stopped(c, copy);
+    } else if (copy_may_stay_promoted(r) && !role_has(r, ROLE_FOUND)) {
+        role_change(r, 0, ROLE_FOUND | ROLE_PROMOTED | ROLE_UNSCORED);
+        resource_note(c, copy, CAUSE_FOUND_PROMOTED);
+        role_wake(r->original);
+    }
+}
+
+static bool is_being_taken_over(const struct resource *copy)
+{
+    const struct resource *p = copy_promotion(copy);
+
+    if (p == NULL)
+        return false;
+    return copy->group->state == GROUP_PENDING || resource_will_start(p) ||
+           p->group->start_at_ms != 0 || group_is_queued_for_provider(group_record(p->group));
+}
+
+/* Demote the copies that were left promoted for a promotion which does not come after all. */
+static void found_copies_review(struct cluster *c, const struct resource *original)
+{
+    const struct resource *copy;
+    int64_t score;
+
+    for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
+        if (role_has(copy, ROLE_UNSCORED) && promotion_score(original, copy->group->owner, &score))
+            role_change(copy, ROLE_UNSCORED, 0);
+        if (role_has(copy, ROLE_FOUND) && copy->state == RESOURCE_ONLINE &&
+            resource_record(copy)->plan == PLAN_NONE && !is_being_taken_over(copy))
+            copy_cycle(c, resource_record(copy), CAUSE_FOUND_PROMOTED);
+    }
+}
+
+/* ----------------------------------------------------------------- reviews */
+
+static void promotions_review(struct cluster *c, const struct resource *original)
+{
+    const struct resource *p;
+
+    last_primary_review(original);
+    for (unsigned i = 0; (p = instance_at(resource_promotion(original), i)) != NULL; i++) {
+        struct group_record *g = group_record(p->group);
+
+        /* Agents revise their scores when they hear that the primary is gone. */
+        if (role_has(p, ROLE_HELD) && resource_record(p)->plan == PLAN_START &&
+            !c->effort.cut_off) {
+            if (g->group.operation.kind == OPERATION_FAILOVER)
+                election_follow_agent(c, resource_record(p));
+            else if (operation_runs(&g->group.operation))
+                move_follow_agent(c, resource_record(p));
+        }
+        dependent_review(c, g);
+    }
+}
+
+static void copies_review(struct cluster *c, const struct resource *original)
+{
+    if (resource_promotion(original) != NULL)
+        found_copies_review(c, original);
+    steps_advance(original);
+}
+
+bool elections_run(struct cluster *c)
+{
+    if (c->roles == NULL)
+        return false;
+    if (!roles_work(c, ROLE_WORK_ELECTION, promotions_review) &&
+        !roles_work(c, ROLE_WORK_STEPS, copies_review))
+        return false;
+    effort_step(c, NULL); /* Even after a cut, no step may be left half done. */
+    return true;
+}

@@ -1,0 +1,130 @@
+#include "groupmgr/rules/sets/last_primary.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "groupmgr/rules/placement/requirements.h"
+#include "groupmgr/rules/recovery/cold_start.h"
+#include "groupmgr/rules/sets/scores.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/members.h"
+#include "groupmgr/state/settings/attribute_store.h"
+
+/* After a power cut the state still shows the primary on a node that has not come back. */
+static bool is_primary_now(const struct resource *copy)
+{
+    return copy_is_promoted(copy) &&
+           !group_awaits_hold(group_record(copy->group)->cluster, group_record(copy->group));
+}
+
+/* Make `copy`, which an operator has promoted, the last primary, unless that is promoted, too. */
+static void note_manual_primary(const struct resource *copy)
+{
+    const struct resource *other, *last = last_primary(copy->original);
+
+    if (copy == last || is_primary_now(last) ||
+        (role_has(last, ROLE_MANUAL) && last->state == RESOURCE_ONLINE) ||
+        promotion_is_outdated(copy->original, copy->group->owner))
+        return;
+    role_note_primary(copy);
+    for (unsigned i = 0; (other = copy_at(copy->original, i)) != NULL; i++)
+        role_change(other, ROLE_CURRENT, 0);
+    role_wake(copy->original);
+}
+
+void last_primary_review(const struct resource *original)
+{
+    const struct cluster *c = group_record(original->group)->cluster;
+    const struct resource *copy, *last = last_primary(original);
+
+    for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
+        if (!role_tracks_primary(original) || node_is_vacant(c, group_record(copy->group)->owner))
+            role_change(copy, ROLE_HISTORY, 0);
+        else if (is_primary_now(copy) && !copy_is_promoted(last))
+            role_note_primary(last = copy);
+        else if (role_has(copy, ROLE_MANUAL) && copy->state == RESOURCE_ONLINE)
+            note_manual_primary(copy);
+    }
+    if (!is_primary_now(last))
+        return;
+    for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
+        uint32_t on = copy_is_promoted(copy) ? ROLE_CURRENT : ROLE_CURRENT | ROLE_FOLLOWED;
+
+        role_change(copy, ROLE_CURRENT, role_has(copy, ROLE_STARTED) ? on : 0);
+    }
+}
+
+/* Agents write a score only if it differs, so an old one has to go before it can be renewed. One
+ * that an operator has set stays: no agent may ever replace it. */
+static void score_forget(const struct resource *copy)
+{
+    struct cluster *c = group_record(copy->group)->cluster;
+    struct node_record *n = group_record(copy->group)->owner;
+    char name[sizeof SCORE_PREFIX + NAME_BYTES_MAX];
+    bool *was_met = requirements_survey(c, n);
+
+    snprintf(name, sizeof name, SCORE_PREFIX "%s", copy->original->name);
+    for (enum attribute_lifetime life = ATTRIBUTE_FOREVER; life <= ATTRIBUTE_REBOOT; life++) {
+        const struct attribute *a = attribute_find(c, n, name, life);
+
+        if (a != NULL && a->writer != 0)
+            attribute_remove(c, n, name, life);
+    }
+    requirements_compare(c, n, was_met);
+}
+
+void last_primary_note_start(const struct resource *copy)
+{
+    const struct resource *other;
+    bool had_primary = false; /* The primary's node may have been evicted since. */
+
+    for (unsigned i = 0; (other = copy_at(copy->original, i)) != NULL; i++)
+        had_primary |= role_has(other, ROLE_HISTORY);
+    if (role_has(copy, ROLE_NEWEST) && !promotion_is_outdated(copy->original, copy->group->owner))
+        role_change(copy, 0, ROLE_RECOVERS);
+    if (had_primary && !role_has(copy, ROLE_LAST | ROLE_CURRENT))
+        score_forget(copy);
+}
+
+void last_primary_note_attribute(const struct cluster *c, const struct node_record *n,
+                                 const char *name, uint32_t writer)
+{
+    bool is_own = n != NULL && writer == n->node.id;
+    const char *prefix = is_own ? "found-promoted-" : SCORE_PREFIX;
+
+    if (n == NULL || strncmp(name, prefix, strlen(prefix)) != 0)
+        return;
+    const struct resource_record *original = find_resource_called(c, name + strlen(prefix));
+
+    if (original == NULL || last_primary(&original->resource) == NULL)
+        return;
+    const struct resource *copy = resource_copy_on(&original->resource, n->node.id);
+
+    if (is_own && role_has(copy, ROLE_STARTED | ROLE_FOLLOWED))
+        note_manual_primary(copy);
+    else if (!is_own && role_has(copy, ROLE_STARTED))
+        role_change(copy, 0, ROLE_CURRENT);
+}
+
+/* Return whether an agent or an operator has turned the last primary down. */
+static bool is_unfit(const struct resource *last)
+{
+    int64_t score;
+
+    if (promotion_is_outdated(last->original, last->group->owner))
+        return true;
+    if (last->state == RESOURCE_ONLINE)
+        return !promotion_score(last->original, last->group->owner, &score) || score < 0;
+    return last->status_code != ERROR_CLUSTER_NODE_DOWN &&
+           ((last->state == RESOURCE_FAILED && resource_record(last)->start_failed) ||
+            copy_repeats_start(last));
+}
+
+bool copy_yields_to_last_primary(const struct resource *copy)
+{
+    if (copy == NULL || role_has(copy, ROLE_LAST | ROLE_CURRENT | ROLE_PROMOTED | ROLE_MANUAL))
+        return false;
+    const struct resource *last = last_primary(copy->original);
+
+    return last != NULL && !is_unfit(last);
+}

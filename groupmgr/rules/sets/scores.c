@@ -1,0 +1,283 @@
+#include "groupmgr/rules/sets/scores.h"
+
+#include "groupmgr/double_run.h"
+#include "groupmgr/rules/providers.h"
+#include "groupmgr/rules/recovery/cold_start.h"
+#include "groupmgr/rules/sets/last_primary.h"
+#include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/predicates.h"
+
+/* An election waits for the restart of a copy only up to this RestartDelay. */
+enum { AWAITED_RESTART_MS_MAX = 2000 };
+
+/* Get the next promotion of `g` from position `*at` on. One that a client has taken offline does
+ * not restrict its group. */
+static const struct resource *next_promotion(const struct group_record *g, unsigned *at)
+{
+    while (group_definition(&g->group)->provider_count > 0 && *at < g->group.resource_count) {
+        const struct resource *r = g->group.resources[(*at)++];
+
+        if (promotion_original(r) != NULL &&
+            (r->persistent != 0 || resource_runs(resource_record(r)) || resource_will_start(r)))
+            return r;
+    }
+    return NULL;
+}
+
+bool group_has_promotion(const struct group_record *g)
+{
+    return next_promotion(g, &(unsigned){0}) != NULL;
+}
+
+/* ------------------------------------------------ copies found promoted */
+
+static bool may_run(const struct resource *r)
+{
+    return r != NULL && (resource_runs(resource_record(r)) || resource_may_still_run(r));
+}
+
+/* Get the nodes whose copies have one of `flags`, or a promotion that may run. */
+static uint64_t claiming_nodes(const struct resource *original, uint32_t flags)
+{
+    const struct resource *copy;
+    uint64_t nodes = 0;
+
+    for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++)
+        if ((role_has(copy, flags) && may_run(copy)) || may_run(copy_promotion(copy)))
+            nodes |= node_bit(group_record(copy->group)->owner);
+    return nodes;
+}
+
+static bool is_full(const struct resource *original, uint64_t nodes)
+{
+    const struct group *g = resource_promotion(original)->group;
+
+    return (unsigned)__builtin_popcountll(nodes) >= (group_is_set(g) ? g->copies : 1);
+}
+
+/* Get the nodes on which a promotion would be one too many, because of copies found promoted. */
+static uint64_t barred_nodes(const struct resource *original)
+{
+    const struct resource *copy;
+    uint64_t found = 0, barred = 0;
+
+    for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++)
+        if (role_has(copy, ROLE_FOUND | ROLE_MANUAL) && may_run(copy))
+            found |= node_bit(group_record(copy->group)->owner);
+    if (found == 0)
+        return 0;
+    uint64_t claiming = claiming_nodes(original, ROLE_FOUND | ROLE_MANUAL);
+    for (uint64_t bit = 1; bit != 0; bit <<= 1)
+        if (is_full(original, claiming & ~bit))
+            barred |= bit;
+    return barred & ~found;
+}
+
+bool group_takes_over(const struct group_record *g)
+{
+    const struct resource *p;
+
+    for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;)
+        if (role_has(promotion_copy(p), ROLE_FOUND | ROLE_MAY_STAY))
+            return true;
+    return false;
+}
+
+bool copy_could_be_taken_over(const struct resource *copy)
+{
+    const struct resource *p = copy_promotion(copy);
+
+    if (p == NULL || !(p->persistent < 0 ? p->group->persistent_online : p->persistent == 1))
+        return false;
+    const struct group_record *g = group_record(p->group);
+
+    return !operation_is_leaving(g) && p->state != RESOURCE_FAILED && g->group.held == CAUSE_NONE &&
+           group_may_own(g, g->owner) && !promotion_is_outdated(copy->original, g->group.owner) &&
+           !is_full(copy->original, claiming_nodes(copy->original, ROLE_FOUND | ROLE_MAY_STAY));
+}
+
+/* ------------------------------------------------- copies that are starting */
+
+bool copy_repeats_start(const struct resource *copy)
+{
+    const struct resource_record *r = resource_record(copy);
+
+    return r->start_failed && (copy->restart_at_ms != 0 || r->plan_cause == CAUSE_RESTART ||
+                               r->plan_cause == CAUSE_RETRY || r->plan_cause == CAUSE_EARLY_RETRY);
+}
+
+static bool is_awaited(const struct resource *copy)
+{
+    const struct group_record *m = group_record(copy->group);
+
+    if (!node_is_up(m->owner) || group_awaits_hold(m->cluster, m))
+        return m->cluster->forming_until_ms != 0 && m->group.persistent_online;
+    if (copy->state == RESOURCE_ONLINE)
+        return role_has(copy, ROLE_UNTOLD(STEP_START));
+    if (copy_repeats_start(copy))
+        return false;
+    return resource_will_start(copy) || m->group.start_at_ms != 0 ||
+           (copy->restart_at_ms != 0 && copy->restart_delay_ms <= AWAITED_RESTART_MS_MAX) ||
+           (m->group.operation.queued && (m->announced.flags & ANNOUNCED_COMING) != 0);
+}
+
+static bool scores_are_incomplete(const struct resource *original)
+{
+    struct copy_step step = resource_step(original);
+    bool any = step.phase == STEP_POST && step.action == STEP_START; /* DRBD scores there. */
+    const struct resource *copy;
+
+    for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
+        if (copy_is_promoted(copy))
+            return false;
+        any = any || is_awaited(copy);
+    }
+    return any;
+}
+
+const struct group *group_awaited_copies(const struct group *group)
+{
+    const struct group_record *g = group_record(group);
+    const struct resource *p;
+
+    for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL && !group_runs(g);)
+        if (scores_are_incomplete(promotion_original(p)))
+            return promotion_original(p)->group;
+    return NULL;
+}
+
+/* --------------------------------------------------------------- placement */
+
+static enum placement_rule attribute_exclusion(const struct resource *original, uint32_t node)
+{
+    int64_t score;
+
+    if (promotion_is_outdated(original, node))
+        return PLACEMENT_OUTDATED;
+    if (copy_yields_to_last_primary(resource_copy_on(original, node)))
+        return PLACEMENT_NOT_LAST_PRIMARY;
+    if (promotion_score(original, node, &score)
+            ? score < 0
+            : !role_has(resource_copy_on(original, node), ROLE_UNSCORED))
+        return PLACEMENT_NO_SCORE;
+    return PLACEMENT_CHOSEN;
+}
+
+struct electorate electorate_of(const struct group_record *g, const struct question *q)
+{
+    struct electorate e = {0};
+    const struct resource *p;
+
+    for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;) {
+        e.votes = true;
+        e.barred |= barred_nodes(promotion_original(p));
+    }
+    e.waits = e.votes && q->target == NULL && !q->next && group_awaited_copies(&g->group) != NULL;
+    return e;
+}
+
+enum placement_rule score_exclusion(const struct group_record *g, const struct node_record *n,
+                                    const struct electorate *e)
+{
+    const struct resource *p;
+
+    if (e->waits)
+        return PLACEMENT_COPIES_STARTING;
+    for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;) {
+        enum placement_rule rule = attribute_exclusion(promotion_original(p), n->node.id);
+
+        if (rule != PLACEMENT_CHOSEN)
+            return rule;
+    }
+    return (e->barred & node_bit(n)) != 0 ? PLACEMENT_PROMOTED_ELSEWHERE : PLACEMENT_CHOSEN;
+}
+
+bool rule_is_about_scores(enum placement_rule rule)
+{
+    return rule == PLACEMENT_NO_SCORE || rule == PLACEMENT_OUTDATED ||
+           rule == PLACEMENT_NOT_LAST_PRIMARY || rule == PLACEMENT_COPIES_STARTING ||
+           rule == PLACEMENT_PROMOTED_ELSEWHERE;
+}
+
+uint32_t group_score(const struct group_record *g, const struct node_record *n)
+{
+    int64_t lowest = -1, score;
+    const struct resource *p;
+
+    for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;) {
+        if (!promotion_score(promotion_original(p), n->node.id, &score) || score < 0)
+            return 0;
+        lowest = lowest < 0 || score < lowest ? score : lowest;
+    }
+    if (lowest < 0)
+        return 0;
+    return lowest < UINT32_MAX ? (uint32_t)lowest : UINT32_MAX;
+}
+
+/* Get the running copy with the highest score, if all running ones may lack writes; else NULL. */
+static const struct resource *best_doubtful_copy(const struct group_record *g,
+                                                 const struct resource *original)
+{
+    const struct resource *copy, *best = NULL;
+
+    for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
+        if (copy->state != RESOURCE_ONLINE || promotion_is_outdated(original, copy->group->owner))
+            continue;
+        if (role_has(copy, ROLE_LAST) && !group_may_own(g, group_record(copy->group)->owner))
+            continue;
+        if (role_has(copy, ROLE_LAST) ||
+            attribute_exclusion(original, copy->group->owner) == PLACEMENT_CHOSEN)
+            return NULL;
+        if (best == NULL || group_score(g, group_record(copy->group)->owner) >
+                                group_score(g, group_record(best->group)->owner))
+            best = copy;
+    }
+    return best;
+}
+
+const struct resource *group_awaited_primary(const struct group *group,
+                                             const struct resource **ret_best)
+{
+    const struct group_record *g = group_record(group);
+    const struct resource *p, *last;
+
+    for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL && !group_runs(g);)
+        if ((last = last_primary(promotion_original(p))) != NULL &&
+            (*ret_best = best_doubtful_copy(g, promotion_original(p))) != NULL)
+            return last;
+    return NULL;
+}
+
+/* ------------------------------------------------------------ on the owner */
+
+enum placement_rule promotion_exclusion(const struct resource *p)
+{
+    const struct node_record *owner = group_record(p->group)->owner;
+
+    if (p->state != RESOURCE_ONLINE && (barred_nodes(promotion_original(p)) & node_bit(owner)) != 0)
+        return PLACEMENT_PROMOTED_ELSEWHERE;
+    return attribute_exclusion(promotion_original(p), owner->node.id);
+}
+
+/* Agents change scores while they promote, so a promote that has begun is left to finish. */
+static bool needs_score(const struct resource *p)
+{
+    enum plan plan = resource_record(p)->plan;
+
+    if (p->state == RESOURCE_ONLINE && plan == PLAN_NONE)
+        return !p->maintenance && !cluster_in_maintenance(group_record(p->group)->cluster) &&
+               (promotion_copy(p) == NULL || !promotion_copy(p)->maintenance);
+    if (p->state == RESOURCE_ONLINE_PENDING && (plan & PLAN_STOP) == 0)
+        return role_has(p, ROLE_HELD);
+    return (plan & PLAN_START) != 0 || p->restart_at_ms != 0;
+}
+
+bool group_lacks_score(const struct group_record *g)
+{
+    const struct resource *p;
+
+    for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;)
+        if (needs_score(p) && promotion_exclusion(p) != PLACEMENT_CHOSEN)
+            return true;
+    return false;
+}

@@ -1,0 +1,192 @@
+#include "groupmgr/rules/sets/set_operation.h"
+
+#include "groupmgr/rules/calls/queue.h"
+#include "groupmgr/rules/providers.h"
+#include "groupmgr/rules/recovery/auto_start.h"
+#include "groupmgr/rules/recovery/cold_start.h"
+#include "groupmgr/rules/transfer.h"
+#include "groupmgr/rules/wanted_state.h"
+#include "groupmgr/set_state.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/transition.h"
+
+/* ------------------------------------------------------------------ parts */
+
+bool member_has_part(const struct group_record *g, uint64_t id)
+{
+    return g->group.set != NULL && id != 0 &&
+           (g->group.operation.id == id || g->group.next.id == id);
+}
+
+bool member_runs_part(const struct group_record *g)
+{
+    const struct group *set = g->group.set;
+
+    return set != NULL && operation_runs(&set->operation) && operation_runs(&g->group.operation) &&
+           g->group.operation.id == set->operation.id;
+}
+
+void member_join_online(struct group_record *member)
+{
+    const struct operation *call = &member->group.set->operation;
+    struct operation *start = &member->group.operation;
+
+    if (call->kind != OPERATION_ONLINE || call->code != 0 || !operation_runs(start) ||
+        member->shown_operation != 0)
+        return;
+    /* One turn for each, or members that fail everywhere would keep the operation running. */
+    for (unsigned i = 0; i < member->group.resource_count; i++)
+        if (member->group.resources[i]->operation >= call->id)
+            return;
+    start->id = call->id;
+}
+
+bool member_start_is_awaited(const struct group_record *member)
+{
+    const struct group *set = member->group.set;
+
+    if (!group_possible_on(member, member->owner))
+        return false;
+    return set->copies != COPIES_ALL || member_is_expected(&member->group) ||
+           (group_is_queued_for_provider(member) && group_providers_are_coming(&member->group)) ||
+           set_census(set).state == GROUP_OFFLINE;
+}
+
+/* Get what the set's operation waits for. CAUSE_NONE: a part runs. CAUSE_OPERATION_ENDED: nothing.
+ */
+static enum cause parts_wait(const struct group_record *set)
+{
+    const struct operation *op = &set->group.operation;
+    bool may_queue = op->kind == OPERATION_ONLINE && op->resource == 0 && op->code == 0;
+    enum cause wait = CAUSE_OPERATION_ENDED;
+
+    for (unsigned i = 0; i < set->group.member_count; i++) {
+        const struct group *m = set->group.members[i];
+        const struct operation *part = m->next.id == op->id ? &m->next : &m->operation;
+
+        if (part->id != op->id)
+            continue;
+        if (!part->queued)
+            return CAUSE_NONE;
+        if (may_queue && wait == CAUSE_OPERATION_ENDED && member_start_is_awaited(group_record(m)))
+            wait = part->wait;
+    }
+    return wait;
+}
+
+/* ------------------------------------------------------------- turning back */
+
+/* Give a member that has finished its stop a part again, so that undoing it restarts the member. */
+static void part_reopen(struct cluster *c, struct group_record *m, const struct operation *op)
+{
+    const struct resource_record *original = find_resource(c, op->resource);
+    struct operation *part = &m->group.operation;
+
+    if (part->kind != OPERATION_NONE || !node_is_up(m->owner) || m->owner->node.leaving ||
+        !group_is_incomplete(m) || group_awaits_hold(c, m))
+        return;
+    enum cause cause = op->stayed ? CAUSE_STAYED_ONLINE : CAUSE_CANCELLED;
+
+    /* The member waits in the queue if its node has lost a type, or others have its capacity. */
+    if (!group_possible_on(m, m->owner)) {
+        group_start(c, m, OPERATION_ONLINE, cause);
+        return;
+    }
+    if (!start_admit(c, m, cause))
+        return;
+    operation_begin(c, m, op->kind, op->cause);
+    part->id = op->id;
+    part->by = op->by;
+    if (original != NULL)
+        part->resource = resource_copy_in(&original->resource, &m->group)->id;
+}
+
+void set_operation_turn_back(struct cluster *c, struct group_record *set,
+                             const struct operation *op)
+{
+    wanted_restore(c, set, op);
+    digest_touch(c, &set->tracked);
+    for (unsigned i = 0; i < set->group.member_count; i++) {
+        struct group_record *m = group_record(set->group.members[i]);
+        struct operation *part = m->group.next.id == op->id ? &m->group.next : &m->group.operation;
+
+        if (op->kind == OPERATION_OFFLINE)
+            part_reopen(c, m, op);
+        if (part->id != op->id)
+            continue;
+        /* Undoing a part restores its own former states, which must not differ from these. */
+        part->was_persistent_online = m->group.persistent_online;
+        wanted_settle(c, m);
+        digest_touch(c, &m->tracked);
+    }
+}
+
+/* --------------------------------------------------------------- following */
+
+static void operation_resume(struct cluster *c, struct group_record *set)
+{
+    struct operation *op = &set->group.operation;
+
+    op->queued = false;
+    op->wait = CAUSE_NONE;
+    group_touch(c, set, op->cause);
+    group_update_state(c, set);
+}
+
+bool set_operation_follow(struct cluster *c, struct group_record *set)
+{
+    struct operation *op = &set->group.operation;
+
+    if (op->kind == OPERATION_NONE)
+        return false;
+    enum cause wait = parts_wait(set);
+
+    if (wait == CAUSE_OPERATION_ENDED) {
+        operation_end(c, set);
+        return true;
+    }
+    if (wait == op->wait)
+        return false;
+    if (wait == CAUSE_NONE) {
+        operation_resume(c, set);
+    } else if (op->queued) {
+        op->wait = wait;
+        group_note_operation(c, set, op, wait, 0);
+    } else {
+        queue_put(c, set, wait);
+        group_update_state(c, set);
+    }
+    return false;
+}
+
+/* Get why the state of `set` has changed while its operation has not. */
+static enum cause change_cause(const struct cluster *c, const struct group *set)
+{
+    for (unsigned i = 0; i < set->member_count; i++)
+        if (set->members[i]->why.index == c->index)
+            return set->members[i]->why.cause;
+    return set_census(set).state == GROUP_ONLINE ? CAUSE_ENOUGH_COPIES : CAUSE_COPY_NEEDED;
+}
+
+void set_update_state(struct cluster *c, struct group_record *set)
+{
+    if (set->shown_operation == set->group.operation.id && set->ended_index != c->index)
+        set->touched_cause = change_cause(c, &set->group);
+    group_update_state(c, set);
+}
+
+const char *set_operation_fault(const struct group_record *set)
+{
+    const struct operation *op = &set->group.operation, *next = &set->group.next;
+
+    MUST(op->kind == OPERATION_NONE || set->cluster->level >= SET_OPERATION_LEVEL);
+    MUST(next->kind == OPERATION_NONE || (next->queued && operation_runs(op)));
+    MUST(op->target == 0 && next->target == 0 && op->queued == (op->wait != CAUSE_NONE));
+    MUST(op->kind == OPERATION_NONE || parts_wait(set) == op->wait);
+    MUST(op->resource == 0 ||
+         (find_resource(set->cluster, op->resource) != NULL &&
+          find_resource(set->cluster, op->resource)->resource.group == &set->group));
+    MUST(set->shown_operation == op->id && set->ended_code == 0);
+    return NULL;
+}

@@ -1,0 +1,269 @@
+/* Finds networks and interfaces, and answers questions about them. There are a few of them as a
+ * rule and some thousands at most, so all searches are linear. */
+#include <string.h>
+
+#include "base/guid.h"
+#include "groupmgr/alternatives.h"
+#include "groupmgr/state/nodes/network.h"
+
+unsigned cluster_network_count(const struct cluster *c)
+{
+    return c->networks.count;
+}
+
+const struct network *cluster_network_at(const struct cluster *c, unsigned position)
+{
+    assert(position < c->networks.count);
+    return c->networks.items[position];
+}
+
+struct network *find_network(const struct cluster *c, uint64_t id)
+{
+    for (unsigned i = 0; i < c->networks.count; i++)
+        if (c->networks.items[i]->id == id)
+            return c->networks.items[i];
+    return NULL;
+}
+
+struct network *find_network_by_subnet(const struct cluster *c, const struct ip_address *a)
+{
+    for (unsigned i = 0; i < c->networks.count; i++)
+        if (ip_same_subnet(&c->networks.items[i]->subnet, a))
+            return c->networks.items[i];
+    return NULL;
+}
+
+const struct network *cluster_network_by_name(const struct cluster *c, const char *name)
+{
+    uint64_t id;
+
+    if (name != NULL && guid_parse(name, GUID_NETWORK, &id))
+        return find_network(c, id);
+    for (unsigned i = 0; name != NULL && i < c->networks.count; i++)
+        if (name_equal(c->networks.items[i]->name, name))
+            return c->networks.items[i];
+    return NULL;
+}
+
+const struct network *cluster_network_of(const struct cluster *c, const struct ip_address *a)
+{
+    const struct network *best = NULL;
+
+    for (unsigned i = 0; i < c->networks.count; i++) {
+        const struct network *n = c->networks.items[i];
+
+        if (ip_contains(&n->subnet, a) &&
+            (best == NULL || n->subnet.prefix_length > best->subnet.prefix_length))
+            best = n;
+    }
+    return best;
+}
+
+/* Find the interface with this name or, if `name` is NULL, with this id. */
+static struct net_interface *interface_with(const struct cluster *c, const char *name, uint64_t id)
+{
+    for (unsigned i = 0; i < c->node_count; i++) {
+        const struct node *n = &c->nodes[i]->node;
+
+        for (unsigned k = 0; k < n->interface_count; k++)
+            if (name != NULL ? name_equal(n->interfaces[k]->name, name)
+                             : n->interfaces[k]->id == id)
+                return n->interfaces[k];
+    }
+    return NULL;
+}
+
+struct net_interface *find_interface(const struct cluster *c, uint64_t id)
+{
+    return interface_with(c, NULL, id);
+}
+
+const struct net_interface *cluster_interface_by_name(const struct cluster *c, const char *name)
+{
+    uint64_t id;
+
+    return guid_parse(name, GUID_INTERFACE, &id) ? find_interface(c, id)
+                                                 : interface_with(c, name, 0);
+}
+
+bool network_is_listed(const struct strings *subnets, const struct network *n)
+{
+    struct ip_address subnet;
+
+    for (size_t at = 0; at < subnets->len; at += strlen(subnets->text + at) + 1)
+        if (ip_parse_subnet(subnets->text + at, &subnet) && ip_same_subnet(&subnet, &n->subnet))
+            return true;
+    return false;
+}
+
+bool network_is_chosen(const struct cluster *c, const struct network *n)
+{
+    return n->role != NETWORK_ROLE_NONE && network_is_listed(&c->settings.networks, n);
+}
+
+const struct net_interface *node_interface_in(const struct node *n, const struct network *in)
+{
+    const struct net_interface *found = NULL;
+
+    for (unsigned k = 0; k < n->interface_count; k++)
+        if (n->interfaces[k]->network == in &&
+            (found == NULL || n->interfaces[k]->facts.carries_cluster))
+            found = n->interfaces[k];
+    return found;
+}
+
+bool interface_carries_cluster(const struct cluster *c, const struct net_interface *i)
+{
+    return i->facts.carries_cluster ||
+           (network_is_chosen(c, i->network) &&
+            node_interface_in(cluster_node(c, i->node), i->network) == i);
+}
+
+bool network_carries_cluster(const struct cluster *c, const struct network *n)
+{
+    for (unsigned i = 0; i < n->interface_count; i++)
+        if (n->interfaces[i]->facts.carries_cluster)
+            return true;
+    return network_is_chosen(c, n);
+}
+
+bool network_may_be_called(const struct network *n, const char *name)
+{
+    struct ip_address a;
+    uint64_t id;
+
+    if (!name_is_valid(name) || guid_parse(name, GUID_NETWORK, &id))
+        return false;
+    return strchr(name, '/') == NULL || !ip_parse(name, &a) ||
+           name_equal(name, ip_format_subnet(&n->subnet).text);
+}
+
+/* -------------------------------------------------- addresses of resources */
+
+const char *resource_private_text(const struct resource *r, const char *name)
+{
+    for (unsigned i = 0; i < r->property_count; i++)
+        if (name_equal(r->properties[i].name, name) && r->properties[i].type == PROPERTY_SZ)
+            return r->properties[i].text;
+    return "";
+}
+
+/* Get the interface of `n` that the driver of the address resource `r` would choose: one of the
+ * adapter that `r` names, or else the one with the narrowest subnet around the address. */
+static const struct net_interface *interface_for(const struct resource *r, const struct node *n)
+{
+    const char *adapter = resource_private_text(r, "Interface");
+    const struct net_interface *best = NULL;
+    struct ip_address a;
+
+    if (!ip_parse(resource_private_text(r, "Address"), &a))
+        return NULL;
+    for (unsigned k = 0; k < n->interface_count; k++) {
+        const struct interface_facts *f = &n->interfaces[k]->facts;
+
+        if (adapter[0] != '\0' ? strcmp(f->adapter, adapter) != 0 : !ip_contains(&f->address, &a))
+            continue;
+        if (best == NULL || f->address.prefix_length > best->facts.address.prefix_length)
+            best = n->interfaces[k];
+    }
+    return best;
+}
+
+const struct net_interface *resource_interface(const struct resource *r, const struct node *n)
+{
+    bool is_used = strcmp(r->type, ADDRESS_TYPE) == 0 && !resource_is_unused_on(r, n);
+
+    return is_used ? interface_for(r, n) : NULL;
+}
+
+bool interface_serves_clients(const struct cluster *c, const struct net_interface *i)
+{
+    const struct node *n = cluster_node(c, i->node);
+
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        for (unsigned k = 0; k < g->resource_count; k++)
+            if ((g->persistent_online || g->state != GROUP_OFFLINE) &&
+                resource_interface(g->resources[k], n) == i)
+                return true;
+    return false;
+}
+
+bool node_is_isolated(const struct node *n)
+{
+    for (unsigned k = 0; k < n->interface_count; k++)
+        if (n->interfaces[k]->state == INTERFACE_UNREACHABLE && n->interfaces[k]->facts.is_isolated)
+            return true;
+    return false;
+}
+
+/* A node probes over one of its interfaces in a network, so its others there never complain. */
+static bool is_isolated_in(const struct network *in, uint32_t node)
+{
+    for (unsigned k = 0; k < in->interface_count; k++)
+        if (in->interfaces[k]->node == node && in->interfaces[k]->facts.is_isolated)
+            return true;
+    return false;
+}
+
+/* A single node without a complaint weighs less than a neighbour's answer. Nor is it proof: it may
+ * not probe at all, as with a static ARP entry. But if its cluster address is in this network, its
+ * lease shows that it reaches a third node. */
+static bool is_dead_port(const struct net_interface *i, bool needs_proof)
+{
+    uint32_t connected = 0;
+
+    if (i == NULL || i->state != INTERFACE_UNREACHABLE || !i->facts.is_isolated)
+        return false;
+    if (i->facts.hearing == HEARING_GATEWAY) /* A firewall may drop only the cluster's traffic. */
+        return false;
+    for (unsigned k = 0; k < i->network->interface_count; k++) {
+        const struct net_interface *other = i->network->interfaces[k];
+
+        if (other->node == i->node || other->state < INTERFACE_UNREACHABLE)
+            continue;
+        if (other->facts.hearing > HEARING_NOTHING && other->facts.hearing > i->facts.hearing)
+            return true;
+        if (other->node == connected || is_isolated_in(i->network, other->node))
+            continue;
+        if (connected != 0 || (i->facts.hearing < HEARING_NEIGHBOUR &&
+                               (!needs_proof || other->facts.carries_cluster)))
+            return true;
+        connected = other->node;
+    }
+    return false;
+}
+
+bool interface_is_dead_port(const struct net_interface *i)
+{
+    return is_dead_port(i, false);
+}
+
+bool interface_is_proven_dead(const struct net_interface *i)
+{
+    return is_dead_port(i, true);
+}
+
+bool group_meets_dead_port(const struct group *g, const struct node *n)
+{
+    if (!node_is_isolated(n) || group_record(g)->cluster->level < DEAD_PORT_LEVEL)
+        return false;
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (interface_is_dead_port(resource_interface(g->resources[i], n)))
+            return true;
+    return false;
+}
+
+bool group_lacks_link(const struct group *g, const struct node *n)
+{
+    bool some_failed = false;
+
+    for (unsigned k = 0; k < n->interface_count; k++)
+        some_failed |= n->interfaces[k]->state == INTERFACE_FAILED;
+    for (unsigned i = 0; some_failed && i < g->resource_count; i++) {
+        const struct net_interface *on = resource_interface(g->resources[i], n);
+
+        if (on != NULL && on->state == INTERFACE_FAILED)
+            return true;
+    }
+    return group_meets_dead_port(g, n);
+}

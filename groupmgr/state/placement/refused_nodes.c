@@ -1,0 +1,149 @@
+#include "groupmgr/state/placement/refused_nodes.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/placement/tried_nodes.h"
+#include "groupmgr/state/predicates.h"
+
+enum { REFUSAL_MS = 10 * 60 * 1000 };
+
+void refusing_add(struct cluster *c, struct resource_record *r)
+{
+    assert(r->resource.refused_count > 0 && r->prev_refusing == NULL);
+    DL_APPEND2(c->refusing, r, prev_refusing, next_refusing);
+}
+
+void refusing_remove(struct cluster *c, struct resource_record *r)
+{
+    DL_DELETE2(c->refusing, r, prev_refusing, next_refusing);
+    r->prev_refusing = r->next_refusing = NULL;
+}
+
+void refusal_add(struct cluster *c, struct resource_record *r, uint32_t node)
+{
+    struct resource *res = &r->resource;
+    unsigned at = 0;
+
+    while (at < res->refused_count && res->refused[at] < node)
+        at++;
+    if (at < res->refused_count && res->refused[at] == node)
+        return;
+    res->refused = xrealloc(res->refused, (res->refused_count + 1) * sizeof *res->refused);
+    memmove(&res->refused[at + 1], &res->refused[at],
+            (res->refused_count - at) * sizeof *res->refused);
+    res->refused[at] = node;
+    if (res->refused_count++ == 0)
+        refusing_add(c, r);
+    digest_touch(c, &r->tracked);
+}
+
+static bool group_has_refusals(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (g->resources[i]->refused_count > 0)
+            return true;
+    return false;
+}
+
+void refusals_clear(struct cluster *c, struct resource_record *r)
+{
+    assert((r->resource.refused_count > 0) == (r->prev_refusing != NULL));
+    if (r->resource.refused_count == 0)
+        return;
+    free(r->resource.refused);
+    r->resource.refused = NULL;
+    r->resource.refused_count = 0;
+    refusing_remove(c, r);
+    if (r->resource.group->refusals_until_ms != 0 && !group_has_refusals(r->resource.group))
+        timer_set(c, &group_record(r->resource.group)->refusals, 0);
+    room_need_less(c, group_record(r->resource.group));
+    digest_touch(c, &r->tracked);
+}
+
+void refusal_remove(struct cluster *c, struct resource_record *r, uint32_t node)
+{
+    struct resource *res = &r->resource;
+    unsigned at = 0;
+
+    while (at < res->refused_count && res->refused[at] != node)
+        at++;
+    if (at == res->refused_count)
+        return;
+    if (res->refused_count == 1) {
+        refusals_clear(c, r);
+        return;
+    }
+    res->refused_count--;
+    memmove(&res->refused[at], &res->refused[at + 1],
+            (res->refused_count - at) * sizeof *res->refused);
+    digest_touch(c, &r->tracked);
+}
+
+void refusals_forget(struct cluster *c, const struct node_record *n)
+{
+    struct resource_record *r = c->refusing, *next;
+
+    for (; r != NULL; r = next) {
+        next = r->next_refusing;
+        refusal_remove(c, r, n->node.id);
+    }
+}
+
+unsigned group_first_refusing(const struct group *g, uint32_t node)
+{
+    unsigned i = 0;
+
+    while (i < g->resource_count &&
+           !is_among(node, g->resources[i]->refused, g->resources[i]->refused_count))
+        i++;
+    return i;
+}
+
+void refusal_lift(struct cluster *c, struct resource_record *r, uint32_t node)
+{
+    struct group *g = r->resource.group;
+
+    if (c->level < EARLY_RETRY_LEVEL ||
+        !is_among(node, r->resource.refused, r->resource.refused_count))
+        return;
+    refusal_remove(c, r, node);
+    if (group_first_refusing(g, node) < g->resource_count)
+        return;
+    /* The default FailoverThreshold allows one try of each node. This node deserves another. */
+    if (g->failover_threshold == UINT32_MAX && g->failovers > 0)
+        g->failovers--;
+    tried_remove(c, group_record(g), node);
+}
+
+void refusals_follow(struct cluster *c, struct group_record *g)
+{
+    const struct group *group = &g->group;
+
+    if (c->level < EARLY_RETRY_LEVEL ||
+        (c->refusing == NULL && group->tried_count == 0 && group->refusals_until_ms == 0))
+        return;
+    bool is_well = !group_is_incomplete(g);
+
+    if (is_well)
+        tried_outdate_all(c, g);
+    /* A start that has succeeded disproves the refusal of the owner. */
+    for (unsigned i = 0; i < group->resource_count; i++)
+        if (group->resources[i]->state == RESOURCE_ONLINE)
+            refusal_remove(c, resource_record(group->resources[i]), group->owner);
+    if (!is_well || !group_has_refusals(group))
+        timer_set(c, &g->refusals, 0);
+    else if (group->refusals_until_ms == 0)
+        timer_set_in(c, &g->refusals, REFUSAL_MS);
+}
+
+void refusals_expire(struct cluster *c, struct group_record *g)
+{
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        struct resource *res = g->group.resources[i];
+
+        while (res->refused_count > 0)
+            refusal_lift(c, resource_record(res), res->refused[0]);
+    }
+}

@@ -1,0 +1,227 @@
+#include "groupmgr/state/placement/victims.h"
+
+#include <stdlib.h>
+
+#include "groupmgr/locks.h"
+#include "groupmgr/state/placement/capacity.h"
+#include "groupmgr/state/placement/waiting.h"
+#include "groupmgr/state/predicates.h"
+
+/* -------------------------------------------------------- sums by priority */
+
+enum { BLOCK = 64, BLOCKS = PRIORITY_THOUSANDS * 1000 / BLOCK + 1 };
+
+/* Running sums in two tiers: a query adds two numbers, and a booking changes about a hundred. */
+struct priority_sums {
+    uint64_t before[BLOCKS];  /* Sum of all priorities below the block. */
+    uint64_t *within[BLOCKS]; /* Sums of the lower priorities of the block; NULL: all are 0. */
+};
+
+/* The sums wrap round, so a negated `amount` takes a booking back. */
+static void sums_add(struct offer *offer, uint32_t priority, uint64_t amount)
+{
+    unsigned block = priority / BLOCK;
+
+    assert(block < BLOCKS);
+    if (offer->of_victims == NULL)
+        offer->of_victims = xcalloc(1, sizeof *offer->of_victims);
+    struct priority_sums *sums = offer->of_victims;
+    if (sums->within[block] == NULL)
+        sums->within[block] = xcalloc(BLOCK, sizeof(uint64_t));
+    for (unsigned i = priority % BLOCK + 1; i < BLOCK; i++)
+        sums->within[block][i] += amount;
+    for (unsigned i = block + 1; i < BLOCKS; i++)
+        sums->before[i] += amount;
+}
+
+uint64_t victims_use_below(const struct offer *offer, uint32_t priority)
+{
+    const struct priority_sums *sums = offer->of_victims;
+    unsigned block = priority / BLOCK;
+
+    assert(block < BLOCKS);
+    if (sums == NULL)
+        return 0;
+    return sums->before[block] +
+           (sums->within[block] != NULL ? sums->within[block][priority % BLOCK] : 0);
+}
+
+void victims_release_offer(struct offer *offer)
+{
+    for (unsigned i = 0; offer->of_victims != NULL && i < BLOCKS; i++)
+        free(offer->of_victims->within[i]);
+    free(offer->of_victims);
+    offer->of_victims = NULL;
+}
+
+static void sums_book(const struct group_record *g, bool add)
+{
+    for (unsigned i = 0; i < g->need_count; i++) {
+        struct offer *offer = offer_find(g->victim.on, g->needs[i].quantity);
+
+        if (offer != NULL)
+            sums_add(offer, g->victim.priority, add ? g->needs[i].amount : -g->needs[i].amount);
+    }
+}
+
+void victims_recount(struct node_record *n)
+{
+    for (unsigned i = 0; i < n->victims.count; i++)
+        sums_book(n->victims.groups[i], true);
+}
+
+/* ------------------------------------------------------------------- lists */
+
+/* Get the node on which `g` could be preempted now; NULL: it is spared. */
+static struct node_record *victim_node(const struct group_record *g)
+{
+    if (g->need_count == 0 || g->group.operation.kind != OPERATION_NONE || group_has_pending(g))
+        return NULL;
+    for (unsigned i = 0; g->cluster->level < LOCKS_LEVEL && i < g->group.resource_count; i++)
+        if (resource_is_locked(g->group.resources[i]))
+            return NULL;
+    return g->share.at;
+}
+
+static bool goes_before(const struct group_record *a, const struct group_record *b)
+{
+    if (a->victim.priority != b->victim.priority)
+        return a->victim.priority < b->victim.priority;
+    return a->group.id < b->group.id;
+}
+
+static unsigned list_place(const struct group_list *list, const struct group_record *g)
+{
+    unsigned low = 0, high = list->count;
+
+    while (low < high) {
+        unsigned middle = low + (high - low) / 2;
+
+        if (goes_before(list->groups[middle], g))
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static void victim_unbook(struct group_record *g)
+{
+    if (g->victim.on == NULL)
+        return;
+    struct group_list *list = &g->victim.on->victims;
+    unsigned at = list_place(list, g);
+
+    assert(at < list->count && list->groups[at] == g);
+    group_list_remove(list, at);
+    sums_book(g, false);
+    g->victim.on = NULL;
+}
+
+static void victim_renew(struct cluster *c, struct group_record *g)
+{
+    struct node_record *n = victim_node(g);
+
+    if (n == g->victim.on && g->victim.priority == g->group.priority)
+        return;
+    victim_unbook(g);
+    if (n == NULL)
+        return;
+    g->victim.on = n;
+    g->victim.priority = g->group.priority;
+    group_list_insert(&n->victims, list_place(&n->victims, g), g);
+    sums_book(g, true);
+    queue_note_victim(c, g);
+}
+
+uint32_t victims_lowest_priority(const struct cluster *c)
+{
+    uint32_t lowest = UINT32_MAX;
+
+    assert(c->noted_victims == NULL);
+    for (unsigned i = 0; i < c->node_count; i++) {
+        const struct group_list *list = &c->nodes[i]->victims;
+
+        if (list->count > 0 && list->groups[0]->victim.priority < lowest)
+            lowest = list->groups[0]->victim.priority;
+    }
+    return lowest;
+}
+
+/* ------------------------------------------------------------------- notes */
+
+void victim_note(struct cluster *c, struct group_record *g)
+{
+    if (g->need_count > 0 && g->victim.prev == NULL)
+        DL_APPEND2(c->noted_victims, g, victim.prev, victim.next);
+}
+
+static void victim_unnote(struct cluster *c, struct group_record *g)
+{
+    DL_DELETE2(c->noted_victims, g, victim.prev, victim.next);
+    g->victim.prev = g->victim.next = NULL;
+}
+
+void victim_forget(struct cluster *c, struct group_record *g)
+{
+    victim_unbook(g);
+    if (g->victim.prev != NULL)
+        victim_unnote(c, g);
+}
+
+void victims_renew(struct cluster *c)
+{
+    while (c->noted_victims != NULL) {
+        struct group_record *g = c->noted_victims;
+
+        victim_unnote(c, g);
+        victim_renew(c, g);
+    }
+}
+
+/* ----------------------------------------------------------------- recount */
+
+static const char *offer_fault(const struct node_record *n, const struct offer *offer)
+{
+    uint64_t below = 0;
+
+    for (unsigned i = 0; i < n->victims.count; i++) {
+        const struct group_record *g = n->victims.groups[i];
+
+        if (i == 0 || n->victims.groups[i - 1]->victim.priority != g->victim.priority)
+            MUST(victims_use_below(offer, g->victim.priority) == below);
+        below += need_of(g, offer->quantity);
+    }
+    MUST(victims_use_below(offer, PRIORITY_THOUSANDS * 1000) == below);
+    return NULL;
+}
+
+static const char *node_fault(const struct node_record *n)
+{
+    const char *fault = NULL;
+
+    for (unsigned i = 0; i < n->victims.count; i++) {
+        MUST(n->victims.groups[i]->victim.on == n);
+        MUST(i == 0 || goes_before(n->victims.groups[i - 1], n->victims.groups[i]));
+    }
+    for (unsigned i = 0; fault == NULL && i < n->offer_count; i++)
+        fault = offer_fault(n, &n->offers[i]);
+    return fault;
+}
+
+const char *victims_fault(const struct cluster *c)
+{
+    const struct group_record *g;
+    const char *fault = NULL;
+
+    DL_FOREACH(c->groups, g)
+    {
+        if (g->victim.prev != NULL)
+            continue;
+        MUST(g->victim.on == victim_node(g));
+        MUST(g->victim.on == NULL || g->victim.priority == g->group.priority);
+    }
+    for (unsigned i = 0; fault == NULL && i < c->node_count; i++)
+        fault = node_fault(c->nodes[i]);
+    return fault;
+}

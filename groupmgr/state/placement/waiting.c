@@ -1,0 +1,241 @@
+#include "groupmgr/state/placement/waiting.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "groupmgr/state/record.h"
+
+/* ------------------------------------------------------------------- order */
+
+struct queue_rank queue_rank_of(const struct group_record *g)
+{
+    const struct operation *op = &g->group.operation;
+    bool high = op->kind == OPERATION_MOVE && (op->flags & GROUP_MOVE_HIGH_PRIORITY_START) != 0;
+
+    return (struct queue_rank){.urgency =
+                                   g->group.priority + (high ? PRIORITY_THOUSANDS * 1000 : 0),
+                               .operation = op->id,
+                               .group = g->group.id};
+}
+
+int queue_rank_compare(const struct queue_rank *a, const struct queue_rank *b)
+{
+    if (a->urgency != b->urgency)
+        return a->urgency > b->urgency ? -1 : 1;
+    if (a->operation != b->operation)
+        return a->operation < b->operation ? -1 : 1;
+    return a->group < b->group ? -1 : a->group > b->group;
+}
+
+/* ---------------------------------------------------------------- sleepers */
+
+static unsigned place_among(const struct sleeper *sleepers, unsigned count,
+                            const struct queue_rank *rank)
+{
+    unsigned low = 0, high = count;
+
+    while (low < high) {
+        unsigned middle = low + (high - low) / 2;
+
+        if (queue_rank_compare(&sleepers[middle].rank, rank) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+unsigned sleepers_place(const struct queue *q, const struct queue_rank *rank)
+{
+    return place_among(q->sleepers, q->sleeper_count, rank);
+}
+
+/* Get the entry with this rank, which is empty if its group has woken; NULL if there is none. */
+static struct sleeper *sleeper_find(const struct queue *q, const struct queue_rank *rank)
+{
+    unsigned at = sleepers_place(q, rank);
+
+    return at < q->sleeper_count && queue_rank_compare(&q->sleepers[at].rank, rank) == 0
+               ? &q->sleepers[at]
+               : NULL;
+}
+
+/* Drop the empty entries. */
+static void sleepers_compact(struct queue *q)
+{
+    unsigned kept = 0;
+
+    q->preempts_below = 0;
+    for (unsigned i = 0; i < q->sleeper_count; i++) {
+        if (q->sleepers[i].group == NULL)
+            continue;
+        if (q->sleepers[i].preempts_below > q->preempts_below)
+            q->preempts_below = q->sleepers[i].preempts_below;
+        q->sleepers[kept++] = q->sleepers[i];
+    }
+    q->sleeper_count = kept;
+}
+
+/* Merge from the end, so that each entry moves once at most. */
+static void sleepers_merge(struct queue *q, const struct sleeper *fresh, unsigned count)
+{
+    unsigned end = q->sleeper_count;
+
+    q->sleeper_count += count;
+    if (q->sleeper_count > q->sleeper_size) {
+        q->sleeper_size = 2 * q->sleeper_count;
+        q->sleepers = xrealloc(q->sleepers, q->sleeper_size * sizeof *q->sleepers);
+    }
+    for (; count > 0; count--) {
+        unsigned at = place_among(q->sleepers, end, &fresh[count - 1].rank);
+
+        memmove(&q->sleepers[at + count], &q->sleepers[at], (end - at) * sizeof *q->sleepers);
+        q->sleepers[at + count - 1] = fresh[count - 1];
+        end = at;
+    }
+}
+
+static int sleeper_compare(const void *a, const void *b)
+{
+    return queue_rank_compare(&((const struct sleeper *)a)->rank,
+                              &((const struct sleeper *)b)->rank);
+}
+
+/* ------------------------------------------------------------------ states */
+
+/* The only place that writes a waiter's state. A group that falls asleep still needs its entry. */
+static void waiter_enter(struct queue *q, struct group_record *g, enum waiter_state next)
+{
+    if (g->waiter.state == WAITER_CHANGED)
+        DL_DELETE2(q->changed, g, waiter.prev, waiter.next);
+    else if (g->waiter.state == WAITER_RESTLESS)
+        DL_DELETE2(q->restless, g, waiter.prev, waiter.next);
+    else if (g->waiter.state == WAITER_ASLEEP)
+        sleeper_find(q, &g->waiter.rank)->group = NULL;
+    q->count += (next != WAITER_NONE) - (unsigned)(g->waiter.state != WAITER_NONE);
+    q->asleep += (next == WAITER_ASLEEP) - (unsigned)(g->waiter.state == WAITER_ASLEEP);
+    g->waiter.state = next;
+    if (next == WAITER_CHANGED)
+        DL_APPEND2(q->changed, g, waiter.prev, waiter.next);
+    else if (next == WAITER_RESTLESS)
+        DL_APPEND2(q->restless, g, waiter.prev, waiter.next);
+}
+
+void sleepers_add(struct cluster *c, struct sleeper *fresh, unsigned count)
+{
+    struct queue *q = &c->queue;
+    unsigned left = 0;
+
+    if (count == 0)
+        return;
+    if (q->sleeper_count > 2 * q->asleep)
+        sleepers_compact(q);
+    for (unsigned i = 0; i < count; i++) {
+        struct sleeper *former = sleeper_find(q, &fresh[i].rank);
+
+        assert(former == NULL || former->group == NULL);
+        fresh[i].group->waiter.rank = fresh[i].rank;
+        waiter_enter(q, fresh[i].group, WAITER_ASLEEP);
+        if (fresh[i].preempts_below > q->preempts_below)
+            q->preempts_below = fresh[i].preempts_below;
+        *(former != NULL ? former : &fresh[left++]) = fresh[i];
+    }
+    qsort(fresh, left, sizeof *fresh, sleeper_compare);
+    sleepers_merge(q, fresh, left);
+}
+
+void waiter_stay_awake(struct cluster *c, struct group_record *g)
+{
+    assert(g->waiter.state == WAITER_CHANGED);
+    waiter_enter(&c->queue, g, WAITER_RESTLESS);
+}
+
+void queue_link(struct cluster *c, struct group_record *g)
+{
+    assert(g->waiter.state == WAITER_NONE && g->group.operation.queued);
+    if (g->group.copies == 0) /* The members of a set wait in its place. */
+        waiter_enter(&c->queue, g, WAITER_CHANGED);
+}
+
+void queue_unlink(struct group_record *g)
+{
+    if (g->group.copies != 0)
+        return;
+    assert(g->waiter.state != WAITER_NONE);
+    waiter_enter(&g->cluster->queue, g, WAITER_NONE);
+}
+
+void queue_wake(struct cluster *c)
+{
+    /* Groups with GivesWay wait for the same changes. */
+    c->queue_woken |= c->queue.count > 0 || c->yielding.count > 0;
+}
+
+void queue_release(struct cluster *c)
+{
+    free(c->queue.sleepers);
+}
+
+/* ------------------------------------------------------------------- notes */
+
+void queue_note_group(struct group_record *g)
+{
+    if (g->waiter.state == WAITER_ASLEEP || g->waiter.state == WAITER_RESTLESS)
+        waiter_enter(&g->cluster->queue, g, WAITER_CHANGED);
+}
+
+void queue_note_room(struct cluster *c, const struct node_record *n)
+{
+    c->queue.changes.nodes |= node_bit(n);
+    c->queue.partly_seen = false;
+    c->queue.room_notes++;
+}
+
+uint64_t class_bits(const struct class_list *list)
+{
+    uint64_t bits = 0;
+
+    for (unsigned i = 0; i < list->count; i++)
+        bits |= UINT64_C(1) << list->items[i]->by_name.hashv % 64;
+    return bits;
+}
+
+void queue_note_place(struct cluster *c, const struct group_record *g, const struct node_record *n)
+{
+    if (g->need_count == 0 && g->apart.count == 0 && !g->share.gives_way)
+        return;
+    queue_note_room(c, n);
+    c->queue.changes.classes[n->slot] |= class_bits(&g->apart);
+}
+
+void queue_note_victim(struct cluster *c, const struct group_record *g)
+{
+    if (g->victim.priority < c->queue.preempts_below)
+        queue_note_room(c, g->victim.on);
+}
+
+/* ----------------------------------------------------------------- recount */
+
+const char *waiting_fault(const struct cluster *c)
+{
+    const struct queue *q = &c->queue;
+    const struct group_record *g;
+    unsigned queued = 0, awake = 0, asleep = 0;
+
+    DL_FOREACH(c->groups, g) queued += g->group.operation.queued;
+    DL_FOREACH2(q->changed, g, waiter.next) awake += g->waiter.state == WAITER_CHANGED;
+    DL_FOREACH2(q->restless, g, waiter.next) awake += g->waiter.state == WAITER_RESTLESS;
+    for (unsigned i = 0; i < q->sleeper_count; i++) {
+        const struct sleeper *s = &q->sleepers[i];
+
+        MUST(i == 0 || sleeper_compare(s - 1, s) < 0);
+        if (s->group == NULL)
+            continue;
+        struct queue_rank rank = queue_rank_of(s->group);
+        MUST(s->group->waiter.state == WAITER_ASLEEP && queue_rank_compare(&rank, &s->rank) == 0);
+        MUST(s->preempts_below <= q->preempts_below);
+        asleep++;
+    }
+    MUST(queued == q->count && queued == awake + asleep && asleep == q->asleep);
+    return NULL;
+}

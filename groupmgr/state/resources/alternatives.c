@@ -1,0 +1,174 @@
+#include "groupmgr/alternatives.h"
+#include "groupmgr/sets.h"
+
+#include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/dependency.h"
+#include "groupmgr/state/transition.h"
+
+static struct cluster *cluster_of(const struct resource *r)
+{
+    return group_record(r->group)->cluster;
+}
+
+/* Get what the present walk knows of `r`. Without that memory a walk could take exponential time.
+ * The walk does not use `visit`, since callers may be in the middle of a walk of their own. */
+static struct fit_memo *memo_of(const struct resource *r)
+{
+    struct fit_memo *memo = &resource_record(r)->fit;
+
+    if (memo->walk != cluster_of(r)->fit_walk)
+        *memo = (struct fit_memo){.walk = cluster_of(r)->fit_walk};
+    return memo;
+}
+
+static bool can_do_without(const struct resource *dependent, const struct resource *provider)
+{
+    bool there[PROVIDERS_MAX];
+
+    if (dependent->expression == NULL)
+        return false;
+    for (unsigned i = 0; i < dependent->provider_count; i++)
+        there[i] = dependent->providers[i] != provider;
+    return resource_has_what_it_needs(dependent, there);
+}
+
+static bool is_alternative(const struct resource *r)
+{
+    const struct resource_record *record = resource_record(r);
+    struct fit_memo *memo = memo_of(r);
+
+    if (memo->knows_role)
+        return memo->is_alternative;
+    memo->knows_role = true;
+    memo->is_alternative = record->dependent_count > 0;
+    for (unsigned i = 0; memo->is_alternative && i < record->dependent_count; i++) {
+        const struct resource *d = &record->dependents[i]->resource;
+
+        memo->is_alternative = can_do_without(d, r) || is_alternative(d);
+    }
+    return memo->is_alternative;
+}
+
+static bool lacks_subnet(const struct resource *r, const struct node *n)
+{
+    struct ip_address a;
+
+    /* The node has not reported yet, or may have more interfaces than it can report. */
+    if (n->interface_count == 0 || n->interface_count == NODE_INTERFACES_MAX ||
+        strcmp(r->type, ADDRESS_TYPE) != 0 || !ip_parse(resource_private_text(r, "Address"), &a))
+        return false;
+    for (unsigned i = 0; i < n->interface_count; i++)
+        if (ip_contains(&n->interfaces[i]->facts.address, &a))
+            return false;
+    /* With Interface, an address outside all networks is routed, and needs no subnet. */
+    return resource_private_text(r, "Interface")[0] == '\0' ||
+           cluster_network_of(cluster_of(r), &a) != NULL;
+}
+
+/* With `as_desired`, an alternative whose desired state is Offline fits no node. */
+static enum fit fit_of(const struct resource *r, const struct node *n, bool as_desired);
+
+static bool providers_fit(const struct resource *r, const struct node *n, bool as_desired)
+{
+    bool there[PROVIDERS_MAX];
+
+    for (unsigned i = 0; i < r->provider_count; i++)
+        there[i] = fit_of(r->providers[i], n, as_desired) <= FIT_USABLE;
+    return resource_has_what_it_needs(r, there);
+}
+
+static enum fit fit_of(const struct resource *r, const struct node *n, bool as_desired)
+{
+    struct fit_memo *memo = memo_of(r);
+
+    if (memo->knows_fit || !is_alternative(r))
+        return memo->fit;
+    memo->knows_fit = true;
+    if (!resource_possible_on(r, n->id))
+        memo->fit = FIT_NOT_POSSIBLE_OWNER;
+    else if (lacks_subnet(r, n))
+        memo->fit = FIT_NO_SUBNET;
+    else if (as_desired && !resource_is_wanted_somewhere(resource_record(r)))
+        memo->fit = FIT_NO_PROVIDER;
+    else
+        memo->fit = providers_fit(r, n, as_desired) ? FIT_USABLE : FIT_NO_PROVIDER;
+    return memo->fit;
+}
+
+bool resource_is_alternative(const struct resource *r)
+{
+    if (resource_record(r)->dependent_count == 0 || group_is_set(r->group) ||
+        cluster_of(r)->level < ALTERNATIVES_LEVEL)
+        return false;
+    cluster_of(r)->fit_walk++;
+    return is_alternative(r);
+}
+
+enum fit resource_fit_on(const struct resource *r, const struct node *n)
+{
+    return resource_is_alternative(r) ? fit_of(r, n, false) : FIT_REQUIRED;
+}
+
+bool resource_is_unused_on(const struct resource *r, const struct node *n)
+{
+    return resource_fit_on(r, n) > FIT_USABLE;
+}
+
+bool resource_is_unused(const struct resource *r)
+{
+    return resource_record(r)->is_unused;
+}
+
+bool group_has_alternatives(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (g->resources[i]->expression != NULL)
+            return group_record(g)->cluster->level >= ALTERNATIVES_LEVEL && !group_is_set(g);
+    return false;
+}
+
+unsigned group_first_without_alternative(const struct group *g, const struct node *n)
+{
+    unsigned i = 0;
+
+    if (!group_has_alternatives(g))
+        return g->resource_count;
+    group_record(g)->cluster->fit_walk++;
+    while (i < g->resource_count &&
+           (is_alternative(g->resources[i]) || providers_fit(g->resources[i], n, false)))
+        i++;
+    return i;
+}
+
+bool group_lacks_desired_alternative(const struct group *g, const struct node *n)
+{
+    if (!group_has_alternatives(g))
+        return false;
+    group_record(g)->cluster->fit_walk++;
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (resource_is_wanted(resource_record(g->resources[i])) &&
+            !is_alternative(g->resources[i]) && !providers_fit(g->resources[i], n, true))
+            return true;
+    return false;
+}
+
+bool group_is_allowed_on(const struct group *g, const struct node *n)
+{
+    return group_first_impossible(group_record(g), node_record(n)) == g->resource_count &&
+           group_first_without_alternative(g, n) == g->resource_count;
+}
+
+void alternatives_review_group(struct cluster *c, const struct group *g, enum cause cause)
+{
+    if (!group_has_alternatives(g))
+        return;
+    group_touch(c, group_record(g), cause);
+    room_freed(c);
+}
+
+void alternatives_review(struct cluster *c, enum cause cause)
+{
+    for (const struct group_record *g = c->groups; g != NULL; g = g->next)
+        alternatives_review_group(c, &g->group, cause);
+}

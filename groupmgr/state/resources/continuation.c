@@ -1,0 +1,85 @@
+#include "groupmgr/state/resources/continuation.h"
+
+#include "groupmgr/claim.h"
+#include "groupmgr/promotion.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/refuse.h"
+
+void continuation_end(struct cluster *c, struct resource_record *r)
+{
+    if (!r->resource.continues)
+        return;
+    r->resource.continues = false;
+    digest_touch(c, &r->tracked);
+}
+
+void continuation_end_on(struct cluster *c, const struct node_record *n)
+{
+    for (unsigned i = 0; n->member_count > 0 && i < n->group_count; i++)
+        for (unsigned k = 0; k < n->groups[i]->group.resource_count; k++)
+            continuation_end(c, resource_record(n->groups[i]->group.resources[k]));
+}
+
+void continuation_follow(struct cluster *c, struct resource_record *r, enum resource_state from)
+{
+    /* A start that has failed may not have reached the run that it was to adopt. */
+    bool is_reported = c->command == COMMAND_REPORT &&
+                       (from == RESOURCE_ONLINE || from == RESOURCE_OFFLINE_PENDING);
+
+    if (resource_runs(r) && r->resource.lease_loss_action == LEASE_LOSS_CONTINUE) {
+        r->resource.continues = true;
+        digest_touch(c, &r->tracked);
+    } else if (!resource_runs(r) && is_reported) {
+        continuation_end(c, r);
+    }
+}
+
+const struct resource *member_continuing(const struct group *m)
+{
+    for (unsigned i = 0; i < m->resource_count; i++)
+        if (m->resources[i]->continues)
+            return m->resources[i];
+    return NULL;
+}
+
+bool copy_continues_unseen(const struct resource *r)
+{
+    return r->continues && !node_is_up(group_record(r->group)->owner);
+}
+
+uint32_t continuation_check_set(const struct group *set, const char *change, struct reply *reply)
+{
+    for (unsigned i = 0; i < set->resource_count; i++)
+        if (set->resources[i]->lease_loss_action == LEASE_LOSS_CONTINUE)
+            return refuse(
+                reply, ERROR_INVALID_PARAMETER,
+                "%s has LeaseLossAction=continue, which rules out %s: set it to auto first",
+                set->resources[i]->name, change);
+    for (unsigned i = 0; i < set->member_count; i++) {
+        const struct resource *copy = member_continuing(set->members[i]);
+
+        if (copy != NULL)
+            return refuse(
+                reply, ERROR_INVALID_STATE, "%s may still run with LeaseLossAction=continue: %s",
+                copy->name,
+                node_is_up(group_record(copy->group)->owner)
+                    ? "restart it, or take it offline"
+                    : "wait for its node, or run `holdfast fence confirm` if that is off");
+    }
+    return 0;
+}
+
+const char *continuation_obstacle(const struct group *g, const char *type)
+{
+    if (g->copies != COPIES_ALL)
+        return "without Copies=all, another node would start the resource meanwhile";
+    if (type_is_storage(type))
+        return "a node without quorum must not write to shared storage";
+    if (name_equal(type, PROMOTION_TYPE) || name_equal(type, POSTGRESQL_TYPE))
+        return "a primary must stop before another is promoted";
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (resource_promotion(g->resources[i]) != NULL)
+            return "a copy of the set can be promoted, and must stop before another is";
+    return NULL;
+}

@@ -1,0 +1,113 @@
+#include "groupmgr/disk_fencing.h"
+
+#include <string.h>
+
+#include "base/mount_options.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/disk_state.h"
+
+static const struct cluster *cluster_of(const struct resource *r)
+{
+    return group_record(r->group)->cluster;
+}
+
+bool resource_has_disk(const struct resource *r)
+{
+    return strcmp(r->type, "File System") == 0 || strcmp(r->type, "Physical Disk") == 0;
+}
+
+/* --------------------------------------------------------- the next start */
+
+static bool needs_guard(const struct resource *r)
+{
+    return resource_has_disk(r) &&
+           mount_needs_guard(resource_private_text(r, "Type"), resource_private_text(r, "Options"));
+}
+
+/* While a lost node may write, any Device counts: it may be another name of the same disk. */
+static bool is_reserved(const struct resource *r)
+{
+    return r->disk.lost_count > 0 || disk_is_named(r, r->disk.reserved);
+}
+
+enum disk_fencing resource_disk_fencing(const struct resource *r)
+{
+    enum disk_fencing fencing = DISK_FENCING_AUTO;
+
+    if (cluster_of(r)->level < DISK_FENCING_LEVEL || !resource_has_disk(r))
+        return DISK_FENCING_NONE;
+    disk_fencing_parse(resource_private_text(r, "DiskFencing"), &fencing);
+    /* The setting may have changed before the reservation was reported. */
+    return fencing != DISK_FENCING_AUTO && is_reserved(r) ? DISK_FENCING_RESERVATION : fencing;
+}
+
+bool resource_must_reserve(const struct resource *r)
+{
+    return needs_guard(r) &&
+           (is_reserved(r) || resource_disk_fencing(r) == DISK_FENCING_RESERVATION);
+}
+
+uint16_t resource_disk_tag(const struct resource *r)
+{
+    if (!resource_has_disk(r))
+        return 0;
+    return r->disk.reserved != NULL ? r->disk.tag : r->group->disk_tag;
+}
+
+enum disk_guard resource_next_guard(const struct resource *r)
+{
+    static const enum disk_guard guards[DISK_FENCING_COUNT] = {
+        [DISK_FENCING_NONE] = DISK_GUARD_NONE,
+        [DISK_FENCING_WATCHDOG] = DISK_GUARD_WATCHDOG,
+        [DISK_FENCING_WAIT] = DISK_GUARD_WAIT,
+    };
+
+    if (!needs_guard(r))
+        return DISK_GUARD_UNNEEDED;
+    return resource_must_reserve(r) ? DISK_GUARD_RESERVATION : guards[resource_disk_fencing(r)];
+}
+
+bool resource_disk_is_locked(const struct resource *r)
+{
+    /* The difference wraps if the cluster's time was set back, which ends the lock, too. */
+    return r->disk.locked_ms != 0 &&
+           (cluster_of(r)->now_ms - r->disk.locked_ms < DISK_LOCK_MS || r->disk.lost_count > 0);
+}
+
+/* --------------------------------------------------- the present instance */
+
+/* A disk that has failed is in use until its dependents have stopped. In maintenance the
+ * administrator may be using it. */
+bool resource_uses_disk(const struct resource *r)
+{
+    const struct resource_record *record = resource_record(r);
+    bool used = resource_runs(record) || r->maintenance;
+
+    for (unsigned i = 0; r->state == RESOURCE_FAILED && i < record->dependent_count; i++)
+        used |= resource_runs(record->dependents[i]);
+    return used && resource_has_disk(r);
+}
+
+enum disk_guard resource_guard(const struct resource *r)
+{
+    enum disk_guard guard = r->disk.guard != DISK_GUARD_UNKNOWN ? r->disk.guard : r->disk.presumed;
+
+    if (!resource_uses_disk(r))
+        return DISK_GUARD_UNKNOWN;
+    if (guard == DISK_GUARD_UNKNOWN) /* COMPAT(level 3): it was started at an earlier level. */
+        return needs_guard(r) ? DISK_GUARD_NONE : DISK_GUARD_UNNEEDED;
+    /* The monitor holds the watchdog only for a resource that runs. */
+    if (guard == DISK_GUARD_WATCHDOG && !resource_runs(resource_record(r)))
+        return DISK_GUARD_WAIT;
+    if (guard == DISK_GUARD_RESERVATION && (r->disk.flags & DISK_TEST_FAILED) != 0)
+        return DISK_GUARD_WAIT;
+    return guard;
+}
+
+const struct resource *group_would_wait_for(const struct group *g)
+{
+    for (unsigned i = 0; g->disk_tag != 0 && i < g->resource_count; i++)
+        if (resource_guard(g->resources[i]) == DISK_GUARD_WAIT)
+            return g->resources[i];
+    return NULL;
+}

@@ -1,0 +1,223 @@
+#include "groupmgr/state/resources/lock_list.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "groupmgr/state/access/authorship.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/predicates.h"
+
+const char *lock_holder_name(enum lock_holder holder)
+{
+    static const char *const names[] = {[LOCK_BY_DRIVER] = "driver",
+                                        [LOCK_BY_SERVICE] = "service",
+                                        [LOCK_BY_OPERATOR] = "operator"};
+
+    return names[holder];
+}
+
+struct resource_lock *lock_find(const struct resource *r, uint64_t id)
+{
+    for (unsigned i = 0; i < r->lock_count; i++)
+        if (r->locks[i].id == id)
+            return &r->locks[i];
+    return NULL;
+}
+
+const struct resource_lock *resource_driver_lock(const struct resource *r)
+{
+    return lock_find(r, 0);
+}
+
+uint64_t resource_locked_since_ms(const struct resource *r)
+{
+    return resource_record(r)->locked_since_ms;
+}
+
+unsigned locks_count(const struct resource *r, enum lock_holder holder)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < r->lock_count; i++)
+        count += r->locks[i].holder == holder;
+    return count;
+}
+
+/* ---------------------------------------------------------------- changes */
+
+static uint64_t first_deadline(const struct resource *r)
+{
+    uint64_t first_ms = 0;
+
+    for (unsigned i = 0; i < r->lock_count; i++)
+        if (r->locks[i].until_ms != 0 && (first_ms == 0 || r->locks[i].until_ms < first_ms))
+            first_ms = r->locks[i].until_ms;
+    return first_ms;
+}
+
+static void locks_changed(struct cluster *c, struct resource_record *r)
+{
+    if (!resource_is_locked(&r->resource))
+        r->locked_since_ms = 0;
+    else if (c->level >= LOCKS_LEVEL && (r->locked_since_ms == 0 || r->locked_since_ms > c->now_ms))
+        r->locked_since_ms = c->now_ms;
+    timer_set(c, &r->unlock, first_deadline(&r->resource));
+    digest_touch(c, &r->tracked);
+}
+
+static struct resource_lock *lock_append(struct resource *r)
+{
+    r->locks = xrealloc(r->locks, (r->lock_count + 1) * sizeof *r->locks);
+    r->locks[r->lock_count] = (struct resource_lock){.holder = LOCK_BY_DRIVER};
+    return &r->locks[r->lock_count++];
+}
+
+struct resource_lock *lock_insert(struct cluster *c, struct resource_record *r,
+                                  enum lock_holder holder, const char *reason)
+{
+    struct resource_lock *lock = lock_append(&r->resource);
+
+    lock->holder = holder;
+    if (holder != LOCK_BY_DRIVER) {
+        lock->id = c->index;
+        lock->by = c->by;
+    }
+    if (c->level >= LOCKS_LEVEL) {
+        lock->reason = xstrdup(reason);
+        lock->since_ms = c->now_ms;
+    }
+    locks_changed(c, r);
+    return lock;
+}
+
+void lock_extend(struct cluster *c, struct resource_record *r, struct resource_lock *lock,
+                 uint32_t ms)
+{
+    lock->until_ms = c->now_ms < UINT64_MAX - 1 - ms ? c->now_ms + ms : UINT64_MAX - 1;
+    locks_changed(c, r);
+}
+
+void lock_remove(struct cluster *c, struct resource_record *r, struct resource_lock *lock)
+{
+    const struct resource_lock *last = &r->resource.locks[--r->resource.lock_count];
+
+    free(lock->reason);
+    memmove(lock, lock + 1, (size_t)(last - lock) * sizeof *lock);
+    locks_changed(c, r);
+}
+
+void locks_release(struct resource *r)
+{
+    while (r->lock_count > 0)
+        free(r->locks[--r->lock_count].reason);
+    free(r->locks);
+    r->locks = NULL;
+}
+
+void locks_clear(struct cluster *c, struct resource_record *r)
+{
+    if (!resource_is_locked(&r->resource))
+        return;
+    locks_release(&r->resource);
+    locks_changed(c, r);
+    if (c->level >= LOCKS_LEVEL) /* A start may wait to preempt the group. */
+        queue_wake(c);
+}
+
+void locks_turn_back(struct cluster *c, struct resource_record *r, uint64_t back_ms)
+{
+    for (unsigned i = 0; i < r->resource.lock_count; i++) {
+        struct resource_lock *lock = &r->resource.locks[i];
+
+        if (lock->since_ms > c->now_ms)
+            lock->since_ms = c->now_ms;
+        if (lock->until_ms != 0)
+            lock->until_ms = lock->until_ms > back_ms ? lock->until_ms - back_ms : 1;
+    }
+    if (resource_is_locked(&r->resource))
+        locks_changed(c, r);
+}
+
+void locks_migrate(struct cluster *c, struct resource_record *r)
+{
+    if (!resource_is_locked(&r->resource))
+        return;
+    r->resource.locks[0].since_ms = c->now_ms;
+    locks_changed(c, r);
+}
+
+/* -------------------------------------------------------------- snapshots */
+
+static void lock_fields(const void *object, struct field_writer *w)
+{
+    const struct resource_lock *lock = object;
+
+    field_uint(w, "id", lock->id);
+    field_uint(w, "holder", (uint64_t)lock->holder);
+    field_str(w, "reason", lock->reason);
+    authorship_write(w, "by", lock->by);
+    field_uint(w, "since_ms", lock->since_ms);
+    field_uint(w, "until_ms", lock->until_ms);
+}
+
+void locks_write(const struct resource *r, struct field_writer *w)
+{
+    if (!resource_is_locked(r))
+        return;
+    field_uint(w, "locked_since_ms", resource_locked_since_ms(r));
+    if (group_record(r->group)->cluster->level < LOCKS_LEVEL)
+        field_bool(w, "locked", true);
+    else if (field_array(w, "locks", r->lock_count))
+        for (unsigned i = 0; i < r->lock_count; i++)
+            fields_write(&r->locks[i], lock_fields, w->s);
+}
+
+static bool lock_read(struct cluster *c, const struct value *v, struct resource_lock *ret)
+{
+    struct field_reader r;
+
+    fields_begin(&r, v);
+    ret->id = read_uint(&r, "id", c->index);
+    ret->holder = (enum lock_holder)read_uint(&r, "holder", LOCK_BY_OPERATOR);
+    ret->reason = xstrdup(read_str(&r, "reason"));
+    ret->by = authorship_read(c, &r, "by");
+    ret->since_ms = read_uint(&r, "since_ms", UINT64_MAX);
+    ret->until_ms = read_uint(&r, "until_ms", UINT64_MAX);
+    return fields_end(&r);
+}
+
+void locks_read(struct cluster *c, struct field_reader *reader, struct resource_record *r)
+{
+    uint32_t count;
+
+    if (c->level < LOCKS_LEVEL) {
+        if (read_bool(reader, "locked"))
+            lock_append(&r->resource);
+        return;
+    }
+    r->locked_since_ms = read_uint(reader, "locked_since_ms", UINT64_MAX);
+    const struct value *items = read_array(reader, "locks", &count);
+
+    reader->bad |= count > 1 + 2 * LOCKS_PER_HOLDER_MAX;
+    for (uint32_t i = 0; !reader->bad && i < count; i++)
+        reader->bad = !lock_read(c, &items[i], lock_append(&r->resource));
+    timer_set(c, &r->unlock, first_deadline(&r->resource));
+}
+
+const char *locks_fault(const struct resource_record *r)
+{
+    const struct resource *res = &r->resource;
+
+    MUST(resource_runs(r) || !resource_is_locked(res));
+    MUST(r->unlock_at_ms == first_deadline(res));
+    for (unsigned i = 0; i < res->lock_count; i++) {
+        const struct resource_lock *lock = &res->locks[i];
+        bool is_clients = lock->holder != LOCK_BY_DRIVER;
+
+        MUST(lock_find(res, lock->id) == lock);
+        MUST(is_clients == (lock->id != 0) && is_clients == (lock->until_ms != 0));
+        MUST(!is_clients || lock->reason != NULL);
+        MUST(locks_count(res, lock->holder) <= LOCKS_PER_HOLDER_MAX);
+    }
+    return NULL;
+}

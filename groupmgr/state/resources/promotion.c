@@ -1,0 +1,199 @@
+#include "groupmgr/promotion.h"
+
+#include <stdio.h>
+
+#include "groupmgr/attributes.h"
+#include "groupmgr/state/resources/role.h"
+
+/* ------------------------------------------------------------------- roles */
+
+bool resource_is_promotion(const struct resource *r)
+{
+    return name_equal(r->type, PROMOTION_TYPE);
+}
+
+static const struct resource *linked(const struct resource *r)
+{
+    const struct role *role = resource_record(resource_definition(r))->role;
+
+    return role != NULL && role->link != NULL ? &role->link->resource : NULL;
+}
+
+const struct resource *promotion_original(const struct resource *r)
+{
+    return linked(r) != NULL && resource_is_promotion(resource_definition(r)) ? linked(r) : NULL;
+}
+
+const struct resource *resource_promotion(const struct resource *r)
+{
+    return promotion_original(r) == NULL ? linked(r) : NULL;
+}
+
+const struct resource *promotion_copy(const struct resource *r)
+{
+    const struct resource *original = promotion_original(r);
+
+    return original != NULL ? resource_copy_on(original, r->group->owner) : NULL;
+}
+
+const struct resource *copy_promotion(const struct resource *copy)
+{
+    const struct resource *p = resource_promotion(copy);
+
+    if (p != NULL && group_is_set(p->group))
+        return resource_copy_on(p, copy->group->owner);
+    return p != NULL && p->group->owner == copy->group->owner ? p : NULL;
+}
+
+bool copy_is_promoted(const struct resource *copy)
+{
+    return role_has(copy, ROLE_PROMOTED);
+}
+
+const struct resource *cluster_manual_primary(const struct cluster *c)
+{
+    for (const struct group_record *g = c->groups; g != NULL; g = g->next) {
+        for (unsigned i = 0; i < g->group.resource_count; i++) {
+            const struct resource *r = g->group.resources[i];
+
+            if (role_has(r, ROLE_MANUAL) && r->state == RESOURCE_ONLINE &&
+                resource_promotion(r) != NULL)
+                return r;
+        }
+    }
+    return NULL;
+}
+
+static const char *attribute_of(const char *prefix, const struct resource *original, uint32_t node)
+{
+    char name[sizeof OUTDATED_PREFIX + NAME_BYTES_MAX];
+
+    snprintf(name, sizeof name, "%s%s", prefix, original->name);
+    return cluster_attribute(group_record(original->group)->cluster, node, name);
+}
+
+bool promotion_score(const struct resource *original, uint32_t node, int64_t *ret)
+{
+    const char *text = attribute_of(SCORE_PREFIX, original, node);
+
+    return text != NULL && attribute_number(text, ret);
+}
+
+bool promotion_is_outdated(const struct resource *original, uint32_t node)
+{
+    return attribute_of(OUTDATED_PREFIX, original, node) != NULL;
+}
+
+bool copy_may_stay_promoted(const struct resource *copy)
+{
+    return role_has(copy, ROLE_MAY_STAY);
+}
+
+bool copy_may_recover(const struct resource *copy)
+{
+    return role_has(copy, ROLE_RECOVERS);
+}
+
+static unsigned instances_max(const struct group *g)
+{
+    if (!group_is_set(g))
+        return 1;
+    return g->copies < g->member_count ? g->copies : g->member_count;
+}
+
+struct copy_meta copy_meta(const struct resource *copy)
+{
+    const struct group *set = group_definition(copy->group);
+    const struct resource *p = resource_promotion(copy);
+    struct copy_meta meta = {.clone_max = instances_max(set)};
+
+    for (unsigned i = 0; i < set->member_count; i++)
+        meta.clone += set->members[i]->owner < copy->group->owner;
+    if (p != NULL)
+        meta.promoted_max = instances_max(p->group);
+    if (meta.promoted_max > meta.clone_max)
+        meta.promoted_max = meta.clone_max;
+    return meta;
+}
+
+/* ------------------------------------------------------------------- steps */
+
+const char *step_list_name(enum step_list list)
+{
+    static const char *const names[STEP_LIST_COUNT] = {"demote", "stop",  "start",  "promote",
+                                                       "master", "slave", "active", "inactive"};
+
+    return names[list];
+}
+
+const char *step_phase_name(enum step_phase phase)
+{
+    static const char *const names[] = {"none", "pre", "action", "post"};
+
+    return names[phase];
+}
+
+struct copy_step resource_step(const struct resource *r)
+{
+    const struct resource *original = stepping_original(r);
+    const struct role *role = original != NULL ? resource_record(original)->role : NULL;
+
+    return role != NULL ? role->step : (struct copy_step){0};
+}
+
+bool resource_is_held(const struct resource *r)
+{
+    return role_has(r, ROLE_HELD) &&
+           (r->state == RESOURCE_ONLINE_PENDING || (!r->terminate && !r->fail_requested));
+}
+
+bool copy_owes_notification(const struct resource *copy)
+{
+    return role_has(copy, ROLE_OWES);
+}
+
+static bool is_listed(const struct resource *copy, enum step_list list)
+{
+    if (list == STEP_SLAVE && resource_promotion(copy) == NULL)
+        return false;
+    if (list < STEP_ACTIVE)
+        return role_has(copy, ROLE_LISTED(list));
+    return role_has(copy, ROLE_LISTED(STEP_MASTER) | ROLE_LISTED(STEP_SLAVE)) ==
+           (list == STEP_ACTIVE);
+}
+
+unsigned step_list_get(const struct resource *r, enum step_list list,
+                       const struct resource *ret[NODES_MAX])
+{
+    const struct resource *original = stepping_original(r), *copy;
+    const struct cluster *c = group_record(r->group)->cluster;
+    unsigned count = 0;
+
+    for (unsigned i = 0; original != NULL && i < c->node_count; i++)
+        if ((copy = resource_copy_on(original, c->nodes[i]->node.id)) != NULL &&
+            is_listed(copy, list))
+            ret[count++] = copy;
+    return count;
+}
+
+const struct resource *step_awaited(const struct resource *r)
+{
+    const struct resource *original = stepping_original(r), *copy;
+    enum step_phase phase = resource_step(r).phase;
+
+    for (unsigned i = 0; phase != STEP_NONE && (copy = copy_at(original, i)) != NULL; i++) {
+        if (role_has(copy, phase == STEP_ACTION ? ROLE_ACTS : ROLE_OWES))
+            return copy;
+        if (phase == STEP_ACTION && role_has(copy_promotion(copy), ROLE_ACTS))
+            return copy_promotion(copy);
+    }
+    return NULL;
+}
+
+const uint64_t *cluster_step_changes(const struct cluster *c, unsigned *ret_count)
+{
+    bool any = c->roles != NULL && c->roles->changes_index == c->index;
+
+    *ret_count = any ? c->roles->changes.count : 0;
+    return any ? c->roles->changes.items : NULL;
+}

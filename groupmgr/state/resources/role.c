@@ -1,0 +1,372 @@
+#include "groupmgr/state/resources/role.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/members.h"
+
+static struct cluster *cluster_of(const struct resource *r)
+{
+    return group_record(r->group)->cluster;
+}
+
+static struct role *role_of(const struct resource *r)
+{
+    if (resource_record(r)->role == NULL)
+        resource_record(r)->role = xcalloc(1, sizeof(struct role));
+    return resource_record(r)->role;
+}
+
+struct role *role_edit(const struct resource *r)
+{
+    digest_touch(cluster_of(r), &resource_record(r)->tracked);
+    return role_of(r);
+}
+
+void role_change(const struct resource *r, uint32_t off, uint32_t on)
+{
+    uint32_t flags = (role_of(r)->flags & ~off) | on;
+
+    if (flags != role_of(r)->flags)
+        role_edit(r)->flags = flags;
+}
+
+/* ------------------------------------------------------------------- links */
+
+const struct resource *copy_at(const struct resource *original, unsigned i)
+{
+    const struct group *set = original->group;
+
+    return i < set->member_count ? resource_copy_in(original, set->members[i]) : NULL;
+}
+
+bool resource_has_agent(const struct resource *r)
+{
+    return strncasecmp(r->type, "ocf:", 4) == 0;
+}
+
+bool resource_guards_role(const struct resource *r)
+{
+    return r != NULL && name_equal(r->type, POSTGRESQL_TYPE);
+}
+
+const struct resource *stepping_original(const struct resource *r)
+{
+    if (cluster_of(r)->sets == NULL)
+        return NULL;
+    const struct resource *original = promotion_original(r);
+
+    if (original != NULL)
+        return original;
+    original = resource_definition(r);
+    return group_is_set(original->group) &&
+                   (resource_promotion(r) != NULL || resource_has_agent(original))
+               ? original
+               : NULL;
+}
+
+const char *promotion_of(const struct property_list *properties)
+{
+    const char *of = NULL;
+
+    for (unsigned i = 0; i < properties->count; i++) {
+        const struct property *p = &properties->items[i];
+
+        if (name_equal(p->name, PROMOTION_OF))
+            of = p->type == PROPERTY_SZ && p->text != NULL ? p->text : "";
+    }
+    return of;
+}
+
+const char *promotion_obstacle(const struct resource *original)
+{
+    if (original->original != NULL)
+        return "is a single copy. Name the resource of its set, without the node";
+    if (!group_is_set(original->group))
+        return "does not run as copies. Create it in a group that has Copies";
+    if (!resource_has_agent(original) && !resource_guards_role(original) &&
+        !name_equal(original->type, "Dummy"))
+        return "has a type without a promoted role. Use an OCF agent that has one";
+    return NULL;
+}
+
+void promotion_unlink(struct resource_record *r)
+{
+    if (r->role == NULL || r->role->link == NULL)
+        return;
+    r->role->link->role->link = NULL;
+    r->role->link = NULL;
+}
+
+bool promotion_link(struct cluster *c, struct resource_record *r)
+{
+    const struct resource *res = &r->resource;
+
+    if (!resource_is_promotion(res) || res->original != NULL)
+        return true;
+    const char *of = promotion_of(&(struct property_list){res->properties, res->property_count});
+    struct resource_record *original = find_resource_by_name(c, of);
+
+    promotion_unlink(r);
+    if (original == NULL)
+        return true;
+    if (promotion_obstacle(&original->resource) != NULL ||
+        resource_promotion(&original->resource) != NULL)
+        return false;
+    role_of(res)->link = original;
+    role_of(&original->resource)->link = r;
+    return true;
+}
+
+bool promotions_link(struct cluster *c)
+{
+    for (struct group_record *g = c->sets; g != NULL; g = next_set_or_group(c, g))
+        for (unsigned i = 0; i < g->group.resource_count; i++)
+            if (!promotion_link(c, resource_record(g->group.resources[i])))
+                return false;
+    return true;
+}
+
+/* -------------------------------------------------------- the last primary */
+
+bool role_tracks_primary(const struct resource *original)
+{
+    const struct resource *p = resource_promotion(original);
+
+    /* DRBD marks an outdated peer itself, so any other has every write. */
+    return p != NULL && cluster_of(original)->level >= LAST_PRIMARY_LEVEL &&
+           !name_equal(original->type, "ocf:linbit:drbd") && group_is_set(original->group) &&
+           p->group->copies <= 1 &&
+           (resource_has_agent(original) || name_equal(original->type, "Dummy"));
+}
+
+const struct resource *last_primary(const struct resource *original)
+{
+    const struct resource *copy = NULL;
+
+    for (unsigned i = 0; role_tracks_primary(original) && (copy = copy_at(original, i)) != NULL;
+         i++)
+        if (role_has(copy, ROLE_LAST))
+            break;
+    return copy;
+}
+
+/* Take the flags `off` from all copies, and give `copy` the flags `on`. */
+static void role_pass_to(const struct resource *copy, uint32_t off, uint32_t on)
+{
+    const struct resource *other;
+
+    for (unsigned i = 0;
+         role_tracks_primary(copy->original) && (other = copy_at(copy->original, i)) != NULL; i++)
+        role_change(other, off, other == copy ? on : 0);
+}
+
+void role_note_promote(const struct resource *copy)
+{
+    role_pass_to(copy, ROLE_NEWEST, ROLE_NEWEST);
+    role_change(copy, ROLE_FOLLOWED, 0);
+}
+
+void role_note_primary(const struct resource *copy)
+{
+    role_pass_to(copy, ROLE_LAST | ROLE_NEWEST | ROLE_HANDED_OVER, ROLE_LAST | ROLE_NEWEST);
+    role_change(copy, ROLE_FOLLOWED, 0);
+}
+
+/* -------------------------------------------------------- changes of state */
+
+void role_note_return(const struct resource *r)
+{
+    enum { AWAY_MS_MAX = 60000 };
+    const struct resource *last = role_has(r, ROLE_FOLLOWED) ? last_primary(r->original) : NULL;
+
+    if (last == NULL)
+        return;
+    uint64_t written_ms = role_has(last, ROLE_PROMOTED) ? cluster_of(r)->now_ms : last->since_ms;
+
+    if (written_ms > r->since_ms + AWAY_MS_MAX)
+        role_change(r, ROLE_FOLLOWED, 0);
+}
+
+static void copy_demoted(const struct resource *copy, bool gracefully)
+{
+    if (gracefully && role_has(copy, ROLE_PROMOTED) && role_has(copy, ROLE_LAST))
+        role_change(copy, 0, ROLE_HANDED_OVER);
+    if (role_has(copy, ROLE_PROMOTED))
+        role_change(copy, ROLE_PROMOTED | ROLE_UNSCORED | ROLE_UNTOLD(STEP_PROMOTE),
+                    ROLE_UNTOLD(STEP_DEMOTE) | ROLE_DONE(STEP_DEMOTE));
+}
+
+static void copy_follow(const struct resource *copy, enum resource_state from)
+{
+    if (copy->state != RESOURCE_OFFLINE_PENDING) /* An interrupted start has reported nothing. */
+        role_change(copy, ROLE_MAY_STAY | ROLE_RECOVERS, 0);
+    if (copy->state == RESOURCE_ONLINE_PENDING)
+        role_change(copy, ROLE_FOUND | ROLE_MANUAL, 0);
+    if (copy->state == RESOURCE_ONLINE && !role_has(copy, ROLE_STARTED))
+        role_change(copy, 0, ROLE_STARTED | ROLE_UNTOLD(STEP_START));
+    if (resource_runs(resource_record(copy)) || from == RESOURCE_FAILED)
+        return;
+    copy_demoted(copy, copy->why.cause == CAUSE_STOPPED_BY_DEMOTE);
+    if (role_has(copy, ROLE_CURRENT) && !role_has(last_primary(copy->original), ROLE_HANDED_OVER))
+        role_change(copy, ROLE_CURRENT, 0);
+    if (role_has(copy, ROLE_STARTED))
+        role_change(copy, 0, ROLE_UNTOLD(STEP_STOP) | ROLE_DONE(STEP_STOP));
+    role_change(copy,
+                ROLE_STARTED | ROLE_UNTOLD(STEP_START) | ROLE_LISTENS | ROLE_OWES | ROLE_DEMOTING,
+                cause_ends_lives(copy->why.cause) ? ROLE_LOST : 0);
+}
+
+static void promotion_follow(const struct resource *p)
+{
+    const struct resource *copy = promotion_copy(p);
+
+    if (p->state == RESOURCE_ONLINE_PENDING)
+        role_change(p, ROLE_RESCORED, 0);
+    if (p->state == RESOURCE_ONLINE)
+        role_edit(p)->elections = 0;
+    if (!role_has(copy, ROLE_STARTED))
+        return;
+    if (p->state == RESOURCE_ONLINE_PENDING && resource_guards_role(copy) && !p->fenced_by_self)
+        resource_record(p)->resource.budget_ms = 0;
+    /* The watchdog of a copy resets its node only at the end of the copy's budget. */
+    if (p->state == RESOURCE_ONLINE_PENDING && copy->fenced_by_self &&
+        copy->budget_ms > p->budget_ms)
+        resource_record(p)->resource.budget_ms = copy->budget_ms;
+    if (copy->owes_probe) /* The owner holds the report back while the role is in doubt. */
+        role_note_change(copy);
+    if (p->state == RESOURCE_ONLINE)
+        role_note_primary(copy);
+    if (p->state == RESOURCE_ONLINE)
+        role_change(copy, ROLE_FOUND | ROLE_MANUAL | ROLE_DEMOTING,
+                    ROLE_PROMOTED | ROLE_UNTOLD(STEP_PROMOTE));
+    else if (resource_is_pending(resource_record(p)))
+        role_change(copy, ROLE_DEMOTING, p->state == RESOURCE_OFFLINE_PENDING ? ROLE_DEMOTING : 0);
+    else if (!role_has(copy, ROLE_FOUND)) /* Else the node may never have got an order. */
+        copy_demoted(copy, p->state == RESOURCE_OFFLINE && p->why.cause == CAUSE_REPORTED);
+}
+
+void role_follow(const struct resource *r, enum resource_state from)
+{
+    if (stepping_original(r) == NULL)
+        return;
+    /* A stop that interrupts a start must not wait for the step of that start. */
+    bool held = resource_is_pending(resource_record(r)) && from != RESOURCE_ONLINE_PENDING;
+
+    role_change(r, ROLE_HELD | ROLE_ACTS, held ? ROLE_HELD : 0);
+    if (resource_is_promotion(r))
+        promotion_follow(r);
+    else
+        copy_follow(r, from);
+}
+
+/* ------------------------------------------------------ work of a command */
+
+static struct roles *roles_of(struct cluster *c)
+{
+    if (c->roles == NULL)
+        c->roles = xcalloc(1, sizeof *c->roles);
+    return c->roles;
+}
+
+static void ids_add(struct role_ids *ids, uint64_t id)
+{
+    if (ids->count == ids->size) {
+        ids->size = 2 * ids->size + 16;
+        ids->items = xrealloc(ids->items, ids->size * sizeof *ids->items);
+    }
+    ids->items[ids->count++] = id;
+}
+
+void role_wake(const struct resource *original)
+{
+    struct role *role = role_of(original);
+
+    for (unsigned kind = ROLE_WORK_ELECTION; kind <= ROLE_WORK_STEPS; kind++) {
+        if (!role->woken[kind])
+            ids_add(&roles_of(cluster_of(original))->woken[kind], original->id);
+        role->woken[kind] = true;
+    }
+}
+
+void roles_wake_group(const struct group_record *g)
+{
+    for (unsigned i = 0; g->cluster->sets != NULL && i < g->group.resource_count; i++) {
+        const struct resource *original = stepping_original(g->group.resources[i]);
+
+        if (original != NULL)
+            role_wake(original);
+    }
+}
+
+bool roles_work(struct cluster *c, enum role_work kind,
+                void (*work)(struct cluster *, const struct resource *original))
+{
+    if (c->roles == NULL || c->roles->woken[kind].count == 0)
+        return false;
+    struct role_ids ids = c->roles->woken[kind];
+
+    c->roles->woken[kind] = (struct role_ids){0};
+    for (unsigned i = 0; i < ids.count; i++) {
+        struct resource_record *original = find_resource(c, ids.items[i]);
+
+        if (original == NULL)
+            continue;
+        original->role->woken[kind] = false;
+        if (stepping_original(&original->resource) != NULL)
+            work(c, &original->resource);
+    }
+    free(ids.items);
+    return true;
+}
+
+void role_note_change(const struct resource *r)
+{
+    struct cluster *c = cluster_of(r);
+    struct roles *roles = roles_of(c);
+
+    if (roles->changes_index != c->index)
+        roles->changes.count = 0;
+    roles->changes_index = c->index;
+    ids_add(&roles->changes, r->id);
+}
+
+void roles_free(struct roles *roles)
+{
+    if (roles == NULL)
+        return;
+    free(roles->woken[ROLE_WORK_ELECTION].items);
+    free(roles->woken[ROLE_WORK_STEPS].items);
+    free(roles->changes.items);
+    free(roles);
+}
+
+/* --------------------------------------------------------------- snapshots */
+
+void role_write(const struct resource_record *r, struct field_writer *w)
+{
+    if (r->role == NULL)
+        return;
+    field_uint(w, "role", r->role->flags);
+    field_uint(w, "step", r->role->step.number);
+    field_uint(w, "step_phase", r->role->step.phase);
+    field_uint(w, "step_action", r->role->step.action);
+    field_uint(w, "elections", r->role->elections);
+}
+
+void role_read(struct resource_record *r, struct field_reader *reader)
+{
+    struct role role = {0};
+
+    if (cluster_of(&r->resource)->sets == NULL)
+        return;
+    role.flags = (uint32_t)read_uint(reader, "role", ROLE_FLAGS_ALL);
+    role.step.number = read_u32(reader, "step");
+    role.step.phase = (enum step_phase)read_uint(reader, "step_phase", STEP_POST);
+    role.step.action = (enum step_list)read_uint(reader, "step_action", STEP_PROMOTE);
+    role.elections = read_u32(reader, "elections");
+    if ((role.flags | role.step.number | role.step.phase | role.step.action | role.elections) != 0)
+        *role_of(&r->resource) = role;
+}

@@ -1,0 +1,100 @@
+#include "groupmgr/state/resources/state_path_list.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+const char *resource_state_path(const struct resource *r, unsigned position)
+{
+    const struct resource_record *record = resource_record(r);
+
+    return position < record->state_path_count ? record->state_paths[position] : NULL;
+}
+
+uint64_t resource_last_run(const struct resource *r)
+{
+    return resource_record(r)->last_run;
+}
+
+static bool has_list(const struct cluster *c, const struct resource *r)
+{
+    return c->level >= STATE_PATHS_LEVEL && strcmp(r->type, "Virtual Machine") == 0;
+}
+
+static const char *present_path(const struct resource *r)
+{
+    for (unsigned i = 0; i < r->property_count; i++)
+        if (r->properties[i].type == PROPERTY_SZ && name_equal(r->properties[i].name, "StatePath"))
+            return r->properties[i].text;
+    return "";
+}
+
+static void append(struct resource_record *r, const char *path)
+{
+    r->state_paths = xrealloc(r->state_paths, (r->state_path_count + 1) * sizeof *r->state_paths);
+    r->state_paths[r->state_path_count++] = xstrdup(path);
+}
+
+/* A full list loses its newest value, which was superseded before a stop could use it. Half of the
+ * space is kept for changes during a stop, so that they do not displace the value of that stop. */
+void state_paths_add(const struct cluster *c, struct resource_record *r)
+{
+    unsigned max = r->resource.state == RESOURCE_ONLINE ? STATE_PATHS_MAX / 2 : STATE_PATHS_MAX;
+    const char *path;
+
+    if (!has_list(c, &r->resource))
+        return;
+    path = present_path(&r->resource);
+    for (unsigned i = 0; i < r->state_path_count; i++)
+        if (strcmp(r->state_paths[i], path) == 0)
+            return;
+    if (r->state_path_count >= max)
+        free(r->state_paths[--r->state_path_count]);
+    append(r, path);
+}
+
+/* A start that fails adds nothing: a mistyped StatePath must not hold up the next start. */
+void state_paths_follow(const struct cluster *c, struct resource_record *r,
+                        enum resource_state from)
+{
+    const struct resource *res = &r->resource;
+
+    if (from == RESOURCE_ONLINE_PENDING && res->state == RESOURCE_ONLINE && has_list(c, res)) {
+        r->last_run = res->operation;
+        /* The start has used up all states. But after a change during the start, the guest may run
+         * with a former value. */
+        if (res->changed_index <= res->operation)
+            state_paths_forget(r);
+    }
+    if (res->state == RESOURCE_ONLINE || res->state == RESOURCE_OFFLINE_PENDING)
+        state_paths_add(c, r);
+}
+
+void state_paths_forget(struct resource_record *r)
+{
+    while (r->state_path_count > 0)
+        free(r->state_paths[--r->state_path_count]);
+    free(r->state_paths);
+    r->state_paths = NULL;
+}
+
+void state_paths_write(const struct resource_record *r, struct field_writer *w)
+{
+    field_uint(w, "last_run", r->last_run);
+    if (field_array(w, "state_paths", r->state_path_count))
+        for (unsigned i = 0; i < r->state_path_count; i++)
+            sink_str(w->s, r->state_paths[i]);
+}
+
+void state_paths_read(struct field_reader *reader, struct resource_record *r)
+{
+    uint32_t count;
+    const struct value *items = read_array(reader, "state_paths", &count);
+
+    r->last_run = read_uint(reader, "last_run", UINT64_MAX);
+    reader->bad |= count > STATE_PATHS_MAX;
+    for (unsigned i = 0; !reader->bad && i < count; i++) {
+        reader->bad = items[i].type != VALUE_STR || strlen(items[i].str) != items[i].len;
+        if (!reader->bad)
+            append(r, items[i].str);
+    }
+}

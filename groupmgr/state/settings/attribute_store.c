@@ -1,0 +1,307 @@
+#include "groupmgr/state/settings/attribute_store.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/digest.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/predicates.h"
+
+/* An attribute with the id of its node, as snapshots have it. */
+struct entry {
+    const struct attribute *attribute;
+    uint32_t node;
+};
+
+static void entry_fields(const void *object, struct field_writer *w)
+{
+    const struct entry *e = object;
+
+    field_uint(w, "node", e->node);
+    field_str(w, "name", e->attribute->name);
+    field_str(w, "value", e->attribute->value);
+    field_uint(w, "lifetime", e->attribute->lifetime);
+    field_uint(w, "writer", e->attribute->writer);
+    field_uint(w, "since_ms", e->attribute->since_ms);
+}
+
+static uint64_t attribute_digest(const struct attribute *a)
+{
+    struct digest_sink d;
+
+    digest_sink_begin(&d);
+    fields_write(&(struct entry){a, 0}, entry_fields, &d.sink);
+    return digest_mix(digest_sink_end(&d));
+}
+
+/* ---------------------------------------------------------------- reading */
+
+/* Find the position that the attribute has or would get. Returns whether it is there. */
+static bool store_search(const struct attribute_store *store, const char *name,
+                         enum attribute_lifetime lifetime, unsigned *ret_at)
+{
+    unsigned low = 0, high = store->count;
+
+    while (low < high) {
+        unsigned middle = low + (high - low) / 2;
+        int order = strcmp(store->items[middle].name, name);
+
+        if (order < 0 || (order == 0 && store->items[middle].lifetime < lifetime))
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    *ret_at = low;
+    return low < store->count && store->items[low].lifetime == lifetime &&
+           strcmp(store->items[low].name, name) == 0;
+}
+
+static const struct attribute *store_find(const struct attribute_store *store, const char *name,
+                                          enum attribute_lifetime lifetime)
+{
+    unsigned at = 0;
+
+    return store_search(store, name, lifetime, &at) ? &store->items[at] : NULL;
+}
+
+const struct attribute *attribute_find(const struct cluster *c, const struct node_record *n,
+                                       const char *name, enum attribute_lifetime lifetime)
+{
+    return store_find(n != NULL ? &n->attributes : &c->attributes, name, lifetime);
+}
+
+const char *attribute_configured(const struct node_record *n, const char *name)
+{
+    const struct strings *list = &n->node.attributes;
+    size_t len = strlen(name);
+
+    for (const char *s = list->text; s < list->text + list->len; s += strlen(s) + 1)
+        if (strncmp(s, name, len) == 0 && s[len] == '=')
+            return s + len + 1;
+    return NULL;
+}
+
+static const char *node_value_for(const struct node_record *n, const char *name,
+                                  enum attribute_lifetime lifetime)
+{
+    const struct attribute *a = store_find(&n->attributes, name, lifetime);
+
+    if (a != NULL)
+        return a->value;
+    return lifetime == ATTRIBUTE_FOREVER ? attribute_configured(n, name) : NULL;
+}
+
+static const char *node_value(const struct node_record *n, const char *name)
+{
+    const char *value = node_value_for(n, name, ATTRIBUTE_REBOOT);
+
+    return value != NULL ? value : node_value_for(n, name, ATTRIBUTE_FOREVER);
+}
+
+const char *cluster_attribute_for(const struct cluster *c, uint32_t node, const char *name,
+                                  enum attribute_lifetime lifetime)
+{
+    const struct node_record *n = find_node(c, node);
+
+    if (node != 0)
+        return n != NULL ? node_value_for(n, name, lifetime) : NULL;
+    const struct attribute *a = store_find(&c->attributes, name, lifetime);
+    return a != NULL ? a->value : NULL;
+}
+
+const char *cluster_attribute(const struct cluster *c, uint32_t node, const char *name)
+{
+    const struct node_record *n = find_node(c, node);
+
+    return n != NULL ? node_value(n, name)
+                     : cluster_attribute_for(c, node, name, ATTRIBUTE_FOREVER);
+}
+
+const struct attribute *cluster_attribute_at(const struct cluster *c, uint32_t node, unsigned at)
+{
+    const struct node_record *n = find_node(c, node);
+    const struct attribute_store *store = n != NULL ? &n->attributes : &c->attributes;
+
+    return (node == 0 || n != NULL) && at < store->count ? &store->items[at] : NULL;
+}
+
+const char *conditions_unmet(const struct strings *conditions, const struct node_record *n)
+{
+    for (size_t at = 0; at < conditions->len; at += strlen(conditions->text + at) + 1) {
+        const char *condition = conditions->text + at;
+        size_t len = attribute_name_length(condition);
+        char name[NAME_BYTES_MAX + 1];
+
+        assert(len < sizeof name);
+        memcpy(name, condition, len);
+        name[len] = '\0';
+        if (!attribute_condition_holds(condition, node_value(n, name)))
+            return condition;
+    }
+    return NULL;
+}
+
+const char *group_unmet_requirement(const struct group *g, const struct node *n)
+{
+    return conditions_unmet(&g->requirements, node_record(n));
+}
+
+/* ---------------------------------------------------------------- writing */
+
+static void store_remove(struct attribute_store *store, unsigned at)
+{
+    assert(store->items != NULL && at < store->count);
+    struct attribute *a = &store->items[at];
+
+    store->sum -= attribute_digest(a);
+    free(a->name);
+    free(a->value);
+    store->count--;
+    memmove(a, a + 1, (store->count - at) * sizeof *a);
+}
+
+void attribute_put(struct cluster *c, struct node_record *n, const struct attribute *a)
+{
+    struct attribute_store *store = n != NULL ? &n->attributes : &c->attributes;
+    struct attribute copy = *a;
+    unsigned at = 0;
+
+    copy.name = xstrdup(a->name);
+    copy.value = xstrdup(a->value);
+    if (store_search(store, copy.name, copy.lifetime, &at))
+        store_remove(store, at);
+    assert(store->count < ATTRIBUTES_MAX);
+    store->items = xrealloc(store->items, (store->count + 1) * sizeof copy);
+    memmove(&store->items[at + 1], &store->items[at], (store->count - at) * sizeof copy);
+    store->items[at] = copy;
+    store->count++;
+    store->sum += attribute_digest(&copy);
+}
+
+void attribute_remove(struct cluster *c, struct node_record *n, const char *name,
+                      enum attribute_lifetime lifetime)
+{
+    struct attribute_store *store = n != NULL ? &n->attributes : &c->attributes;
+    unsigned at = 0;
+
+    if (store_search(store, name, lifetime, &at))
+        store_remove(store, at);
+}
+
+void attributes_expire(struct cluster *c, struct node_record *n)
+{
+    for (unsigned at = n->attributes.count; at-- > 0;)
+        if (n->attributes.items[at].lifetime == ATTRIBUTE_REBOOT)
+            store_remove(&n->attributes, at);
+    /* If the node is up again within this command, the queue's premises show no change. */
+    for (unsigned i = 0; i < c->requiring.count; i++)
+        queue_note_group(c->requiring.groups[i]);
+}
+
+void attributes_uncover_configured(struct node_record *n)
+{
+    for (unsigned at = n->attributes.count; at-- > 0;) {
+        const struct attribute *a = &n->attributes.items[at];
+
+        if (a->lifetime == ATTRIBUTE_FOREVER && attribute_configured(n, a->name) != NULL)
+            store_remove(&n->attributes, at);
+    }
+}
+
+void attribute_store_release(struct attribute_store *store)
+{
+    for (unsigned i = 0; i < store->count; i++) {
+        free(store->items[i].name);
+        free(store->items[i].value);
+    }
+    free(store->items);
+}
+
+/* -------------------------------------------------------------- snapshots */
+
+uint64_t attributes_digest(const struct cluster *c)
+{
+    uint64_t sum = c->attributes.sum;
+
+    for (unsigned i = 0; i < c->node_count; i++)
+        if (c->nodes[i]->attributes.count > 0)
+            sum += digest_mix(c->nodes[i]->attributes.sum + c->nodes[i]->node.id);
+    return digest_mix(sum);
+}
+
+static void store_write(const struct attribute_store *store, uint32_t node, struct sink *s)
+{
+    for (unsigned i = 0; i < store->count; i++)
+        fields_write(&(struct entry){&store->items[i], node}, entry_fields, s);
+}
+
+void attributes_write(const struct cluster *c, struct field_writer *w)
+{
+    unsigned count = c->attributes.count;
+
+    for (unsigned i = 0; i < c->node_count; i++)
+        count += c->nodes[i]->attributes.count;
+    if (!field_array(w, "attributes", count))
+        return;
+    store_write(&c->attributes, 0, w->s);
+    for (unsigned i = 0; i < c->node_count; i++)
+        store_write(&c->nodes[i]->attributes, c->nodes[i]->node.id, w->s);
+}
+
+static bool entry_read(struct cluster *c, const struct value *v)
+{
+    struct field_reader r;
+    struct attribute a;
+
+    fields_begin(&r, v);
+    uint32_t node = read_u32(&r, "node");
+    struct node_record *n = find_node(c, node);
+    a.name = (char *)read_str(&r, "name");
+    a.value = (char *)read_str(&r, "value");
+    a.lifetime = (enum attribute_lifetime)read_uint(&r, "lifetime", ATTRIBUTE_REBOOT);
+    a.writer = read_u32(&r, "writer");
+    a.since_ms = read_uint(&r, "since_ms", UINT64_MAX);
+    if (!fields_end(&r) || (node != 0 && n == NULL) || !attribute_name_is_valid(a.name) ||
+        !attribute_value_is_valid(a.value) || attribute_find(c, n, a.name, a.lifetime) != NULL ||
+        cluster_attribute_at(c, node, ATTRIBUTES_MAX - 1) != NULL)
+        return false;
+    attribute_put(c, n, &a);
+    return true;
+}
+
+bool attributes_read(struct cluster *c, struct field_reader *r)
+{
+    uint32_t count = 0;
+    const struct value *items = read_array(r, "attributes", &count);
+
+    for (uint32_t i = 0; i < count; i++)
+        if (!entry_read(c, &items[i]))
+            return false;
+    return true;
+}
+
+static const char *store_fault(const struct cluster *c, const struct attribute_store *store,
+                               bool has_incarnation)
+{
+    uint64_t sum = 0;
+
+    for (unsigned i = 0; i < store->count; i++) {
+        const struct attribute *a = &store->items[i];
+
+        MUST(c->level >= ATTRIBUTES_LEVEL);
+        MUST(a->lifetime == ATTRIBUTE_FOREVER || has_incarnation);
+        MUST(store_find(store, a->name, a->lifetime) == a);
+        sum += attribute_digest(a);
+    }
+    MUST(sum == store->sum);
+    return NULL;
+}
+
+const char *attributes_fault(const struct cluster *c)
+{
+    const char *fault = store_fault(c, &c->attributes, false);
+
+    for (unsigned i = 0; fault == NULL && i < c->node_count; i++)
+        fault = store_fault(c, &c->nodes[i]->attributes, node_is_up(c->nodes[i]));
+    return fault;
+}

@@ -1,0 +1,99 @@
+#include "groupmgr/state/settings/in_force.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/settings/common_property.h"
+#include "groupmgr/state/settings/property.h"
+
+static struct property *find(const struct resource *r, const char *name)
+{
+    for (unsigned i = 0; i < r->in_force_count; i++)
+        if (name_equal(r->in_force[i].name, name))
+            return &r->in_force[i];
+    return NULL;
+}
+
+/* Get the value that is set now, borrowed from the resource; an empty text if none is. */
+static struct property value_now(const struct cluster *c, const struct resource *r,
+                                 const char *name)
+{
+    struct property p = {.name = (char *)name, .type = PROPERTY_SZ};
+
+    if (common_find(OBJECT_RESOURCE, name, c->level) != NULL) {
+        common_property_value(OBJECT_RESOURCE, r, name, &p);
+        return p;
+    }
+    for (unsigned i = 0; i < r->property_count; i++)
+        if (name_equal(r->properties[i].name, name))
+            return r->properties[i];
+    return p;
+}
+
+static bool is_same(const struct property *a, const struct property *b)
+{
+    if (a->type != PROPERTY_DWORD && b->type != PROPERTY_DWORD && a->text_len + b->text_len == 0)
+        return true; /* Neither value is set. */
+    return a->type == b->type && a->dword == b->dword && a->text_len == b->text_len &&
+           (a->text_len == 0 || memcmp(a->text, b->text, a->text_len) == 0);
+}
+
+void in_force_add(struct resource *r, const struct property *p)
+{
+    struct property *own;
+
+    r->in_force = xrealloc(r->in_force, (r->in_force_count + 1) * sizeof *r->in_force);
+    own = &r->in_force[r->in_force_count++];
+    *own = (struct property){.name = xstrdup(p->name), .type = p->type};
+    if (p->type == PROPERTY_DWORD) {
+        own->dword = p->dword;
+        return;
+    }
+    own->text = xcalloc(1, p->text_len + 1);
+    own->text_len = p->text_len;
+    if (p->text_len > 0)
+        memcpy(own->text, p->text, p->text_len);
+}
+
+void in_force_keep(const struct cluster *c, struct resource_record *r,
+                   const struct property_list *list)
+{
+    if (c->level < IN_FORCE_LEVEL || !resource_runs(r))
+        return;
+    for (unsigned i = 0; i < list->count; i++) {
+        const char *name = list->items[i].name;
+
+        if (resource_property_waits(c, &r->resource, name) && find(&r->resource, name) == NULL) {
+            struct property now = value_now(c, &r->resource, name);
+            in_force_add(&r->resource, &now);
+        }
+    }
+}
+
+void in_force_settle(const struct cluster *c, struct resource_record *record)
+{
+    struct resource *r = &record->resource;
+    unsigned kept = 0;
+
+    for (unsigned i = 0; i < r->in_force_count; i++) {
+        struct property now = value_now(c, r, r->in_force[i].name);
+
+        if (is_same(&r->in_force[i], &now))
+            property_release(&r->in_force[i]);
+        else
+            r->in_force[kept++] = r->in_force[i];
+    }
+    r->in_force_count = kept;
+    if (kept == 0)
+        in_force_forget(r);
+}
+
+void in_force_forget(struct resource *r)
+{
+    for (unsigned i = 0; i < r->in_force_count; i++)
+        property_release(&r->in_force[i]);
+    free(r->in_force);
+    r->in_force = NULL;
+    r->in_force_count = 0;
+}

@@ -1,0 +1,227 @@
+/* Writes the lists of access into a snapshot, reads them, and says what must hold for them. */
+#include <string.h>
+
+#include "base/digest.h"
+#include "groupmgr/state/access/access_list.h"
+#include "groupmgr/state/access/author.h"
+
+/* ---------------------------------------------------------------- writing */
+
+static void entry_fields(const void *object, struct field_writer *w)
+{
+    const struct access_entry *e = object;
+
+    field_str(w, "name", e->name);
+    field_fixed(w, "key", &e->key, sizeof e->key);
+    field_uint(w, "granted", (uint64_t)e->granted);
+    field_bool(w, "denied", e->denied);
+    field_str(w, "by", e->by);
+}
+
+static void node_keys_fields(const void *object, struct field_writer *w)
+{
+    const struct node_keys *n = object;
+
+    field_uint(w, "node", n->node);
+    field_fixed(w, "key", &n->keys[0], sizeof n->keys[0]);
+    field_fixed(w, "next_key", &n->keys[1], sizeof n->keys[1]);
+}
+
+static void invitation_fields(const void *object, struct field_writer *w)
+{
+    const struct invitation *i = object;
+
+    field_fixed(w, "id", &i->id, sizeof i->id);
+    field_str(w, "name", i->name);
+    field_uint(w, "role", (uint64_t)i->role);
+    field_fixed(w, "secrets", &i->secrets, sizeof i->secrets);
+    field_uint(w, "until_ms", i->until_ms);
+    field_fixed(w, "used_by", &i->used_by, sizeof i->used_by);
+    author_write(w, &i->by);
+    field_str(w, "by", i->by_name);
+}
+
+static void lists_fields(const void *object, struct field_writer *w)
+{
+    const struct access_lists *a = object;
+
+    field_uint(w, "index", a->index);
+    field_bool(w, "secured", a->secured);
+    field_bool(w, "opened", a->opened);
+    if (field_array(w, "entries", a->entry_count))
+        for (unsigned i = 0; i < a->entry_count; i++)
+            fields_write(&a->entries[i], entry_fields, w->s);
+    if (field_array(w, "nodes", a->node_count))
+        for (unsigned i = 0; i < a->node_count; i++)
+            fields_write(&a->nodes[i], node_keys_fields, w->s);
+    if (field_array(w, "invitations", a->invitation_count))
+        for (unsigned i = 0; i < a->invitation_count; i++)
+            fields_write(&a->invitations[i], invitation_fields, w->s);
+}
+
+static bool lists_are_used(const struct access_lists *a)
+{
+    return a->index != 0 || a->invitation_count > 0;
+}
+
+void access_write(const struct cluster *c, struct field_writer *w)
+{
+    if (field_object(w, "access", lists_are_used(&c->access)))
+        fields_write(&c->access, lists_fields, w->s);
+}
+
+uint64_t access_digest(struct cluster *c)
+{
+    struct digest_sink d;
+
+    if (!lists_are_used(&c->access))
+        return 0;
+    if (!c->access.digested) {
+        digest_sink_begin(&d);
+        fields_write(&c->access, lists_fields, &d.sink);
+        c->access.digest = digest_sink_end(&d);
+        c->access.digested = true;
+    }
+    return c->access.digest;
+}
+
+/* ---------------------------------------------------------------- reading */
+
+static bool entry_read(struct cluster *c, struct field_reader *r)
+{
+    const char *name = read_str(r, "name");
+    struct access_entry *e;
+
+    if (name == NULL || c->access.entry_count == ACCESS_ENTRIES_MAX || entry_find(c, name) != NULL)
+        return false;
+    e = entry_insert(c, name);
+    read_fixed(r, "key", &e->key, sizeof e->key);
+    e->granted = (enum access)read_uint(r, "granted", ACCESS_FULL);
+    e->denied = read_bool(r, "denied");
+    entry_set_by(e, read_str(r, "by"));
+    return true;
+}
+
+static bool node_keys_read(struct cluster *c, struct field_reader *r)
+{
+    struct node_keys n = {.node = read_u32(r, "node")};
+
+    read_fixed(r, "key", &n.keys[0], sizeof n.keys[0]);
+    read_fixed(r, "next_key", &n.keys[1], sizeof n.keys[1]);
+    if (c->access.node_count == KEYED_NODES_MAX || cluster_node_keys(c, n.node) != NULL)
+        return false;
+    node_keys_set(c, &n);
+    return true;
+}
+
+static bool invitation_read(struct cluster *c, struct field_reader *r)
+{
+    struct invitation i = {0};
+    struct arena a = {0};
+    bool valid;
+
+    read_fixed(r, "id", &i.id, sizeof i.id);
+    i.name = (char *)read_str(r, "name");
+    i.role = (enum invitation_role)read_uint(r, "role", INVITE_ADMINISTRATOR);
+    read_fixed(r, "secrets", &i.secrets, sizeof i.secrets);
+    i.until_ms = read_uint(r, "until_ms", UINT64_MAX);
+    read_fixed(r, "used_by", &i.used_by, sizeof i.used_by);
+    author_read(r, &a, &i.by);
+    i.by_name = (char *)read_str(r, "by");
+    valid = i.name != NULL && c->access.invitation_count < INVITATIONS_MAX &&
+            invitation_find(c, &i.id) == NULL;
+    if (valid)
+        invitation_insert(c, &i);
+    arena_release(&a);
+    return valid;
+}
+
+static bool list_read(struct cluster *c, struct field_reader *r, const char *key,
+                      bool (*item_read)(struct cluster *, struct field_reader *))
+{
+    uint32_t count;
+    const struct value *items = read_array(r, key, &count);
+
+    for (uint32_t i = 0; i < count; i++) {
+        struct field_reader item;
+
+        fields_begin(&item, &items[i]);
+        if (!item_read(c, &item) || !fields_end(&item))
+            return false;
+    }
+    return true;
+}
+
+bool access_read(struct cluster *c, struct field_reader *r)
+{
+    const struct value *v = read_object(r, "access");
+    struct field_reader lists;
+
+    if (v == NULL)
+        return true;
+    fields_begin(&lists, v);
+    c->access.index = read_uint(&lists, "index", access_index_now(c));
+    c->access.secured = read_bool(&lists, "secured");
+    c->access.opened = read_bool(&lists, "opened");
+    return list_read(c, &lists, "entries", entry_read) &&
+           list_read(c, &lists, "nodes", node_keys_read) &&
+           list_read(c, &lists, "invitations", invitation_read) && fields_end(&lists);
+}
+
+/* --------------------------------------------------------------- checking */
+
+static const char *entry_fault(const struct cluster *c, const struct access_entry *e)
+{
+    uint32_t number = 0;
+    enum entry_form form = entry_form_of(e->name, &number);
+
+    MUST(form != ENTRY_INVALID);
+    MUST(form != ENTRY_UID || number != 0);
+    MUST(number != UNMAPPED_ID || e->granted == ACCESS_NONE);
+    MUST(e->denied || e->granted != ACCESS_NONE);
+    MUST((form == ENTRY_USER || form == ENTRY_TOKEN) == !key_id_is_none(&e->key));
+    MUST(key_id_is_none(&e->key) || entry_with_key(c, &e->key) == e);
+    MUST(form == ENTRY_TOKEN || e->granted != ACCESS_OPERATE);
+    MUST(node_with_key(c, &e->key) == 0);
+    return NULL;
+}
+
+static const char *node_keys_fault(const struct cluster *c, const struct node_keys *n)
+{
+    MUST(n->node != 0 && !node_is_gone(c, n->node));
+    MUST(node_with_key(c, &n->keys[0]) == n->node);
+    MUST(key_id_is_none(&n->keys[1]) || node_with_key(c, &n->keys[1]) == n->node);
+    MUST(!key_id_equal(&n->keys[0], &n->keys[1]));
+    return NULL;
+}
+
+static const char *invitation_fault(const struct cluster *c, const struct invitation *i)
+{
+    uint32_t number;
+
+    MUST(!invitation_id_is_none(&i->id) && i->role != 0 && name_is_valid(i->name));
+    MUST(i->role == INVITE_NODE || entry_form_of(i->name, &number) == ENTRY_USER);
+    MUST(author_is_valid(&i->by));
+    MUST(!key_id_is_none(&i->used_by) || author_may_invite(c, &i->by));
+    return NULL;
+}
+
+const char *access_fault(const struct cluster *c)
+{
+    const struct access_lists *a = &c->access;
+    const char *fault = NULL;
+    unsigned unknown = 0;
+
+    MUST(c->level >= ACCESS_LEVEL || !lists_are_used(a));
+    MUST(a->index != 0 || (!a->secured && !a->opened && a->entry_count + a->node_count == 0));
+    for (unsigned i = 0; fault == NULL && i < a->entry_count; i++)
+        fault = entry_fault(c, &a->entries[i]);
+    for (unsigned i = 0; fault == NULL && i < a->node_count; i++) {
+        fault = node_keys_fault(c, &a->nodes[i]);
+        unknown += find_node(c, a->nodes[i].node) == NULL;
+    }
+    for (unsigned i = 0; fault == NULL && i < a->invitation_count; i++)
+        fault = invitation_fault(c, &a->invitations[i]);
+    MUST(unknown <= NODES_MAX);
+    return fault;
+}

@@ -1,0 +1,238 @@
+/* Writes, reads, digests and checks networks and interfaces. States and the names of interfaces are
+ * not written: they follow from the rest. */
+#include <string.h>
+
+#include "base/digest.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/settings/common_property.h"
+
+/* ---------------------------------------------------------------- writing */
+
+void interface_facts_fields(const void *object, struct field_writer *w)
+{
+    const struct interface_facts *f = object;
+
+    field_str(w, "adapter", f->adapter);
+    field_str(w, "hardware", f->hardware);
+    field_bin(w, "address", f->address.bytes, f->address.len);
+    field_uint(w, "prefix", f->address.prefix_length);
+    field_bool(w, "link", f->has_link);
+    field_bool(w, "cluster", f->carries_cluster);
+    field_bool(w, "isolated", f->is_isolated);
+    field_uint(w, "unreached", f->unreached);
+    field_uint(w, "hearing", f->hearing);
+}
+
+static void interface_fields(const void *object, struct field_writer *w)
+{
+    const struct net_interface *i = object;
+
+    field_uint(w, "id", i->id);
+    field_uint(w, "node", i->node);
+    field_uint(w, "ordinal", i->ordinal);
+    interface_facts_fields(&i->facts, w);
+}
+
+static void network_fields(const void *object, struct field_writer *w)
+{
+    const struct network *n = object;
+
+    field_uint(w, "id", n->id);
+    field_str(w, "name", n->name);
+    commons_write(OBJECT_NETWORK, n, w);
+    if (field_array(w, "interfaces", n->interface_count))
+        for (unsigned i = 0; i < n->interface_count; i++)
+            fields_write(n->interfaces[i], interface_fields, w->s);
+}
+
+void networks_write(const struct cluster *c, struct field_writer *w)
+{
+    field_uint(w, "network_id_max", c->networks.id_max);
+    if (field_array(w, "networks", c->networks.count))
+        for (unsigned i = 0; i < c->networks.count; i++)
+            fields_write(c->networks.items[i], network_fields, w->s);
+}
+
+uint64_t networks_digest(struct cluster *c)
+{
+    uint64_t sum = digest_mix(c->networks.id_max);
+
+    for (unsigned i = 0; i < c->networks.count; i++) {
+        struct network_record *r = network_record(c->networks.items[i]);
+        struct digest_sink d;
+
+        if (!r->digested) {
+            digest_sink_begin(&d);
+            fields_write(&r->network, network_fields, &d.sink);
+            r->digest = digest_mix(digest_sink_end(&d));
+            r->digested = true;
+        }
+        sum += r->digest;
+    }
+    return sum;
+}
+
+/* ---------------------------------------------------------------- reading */
+
+static void text_read(struct field_reader *r, const char *key, char *ret, size_t size)
+{
+    const char *text = read_str(r, key);
+
+    if (text != NULL && strlen(text) < size)
+        memcpy(ret, text, strlen(text) + 1);
+    else
+        r->bad = true;
+}
+
+/* Check only the form, as for all parts of a command. */
+static void facts_read(struct field_reader *r, struct interface_facts *ret)
+{
+    size_t len;
+
+    memset(ret, 0, sizeof *ret);
+    text_read(r, "adapter", ret->adapter, sizeof ret->adapter);
+    text_read(r, "hardware", ret->hardware, sizeof ret->hardware);
+    const uint8_t *bytes = read_bin(r, "address", &len);
+    r->bad |= len > sizeof ret->address.bytes;
+    if (!r->bad && len > 0) {
+        memcpy(ret->address.bytes, bytes, len);
+        ret->address.len = (uint8_t)len;
+    }
+    ret->address.prefix_length = (uint8_t)read_uint(r, "prefix", UINT8_MAX);
+    ret->has_link = read_bool(r, "link");
+    ret->carries_cluster = read_bool(r, "cluster");
+    ret->is_isolated = read_bool(r, "isolated");
+    ret->unreached = read_u32(r, "unreached");
+    ret->hearing = (enum interface_hearing)read_uint(r, "hearing", HEARING_GATEWAY);
+}
+
+bool interface_list_read(struct field_reader *r, const char *key, struct arena *a,
+                         struct interface_list *ret)
+{
+    const struct value *items = read_array(r, key, &ret->count);
+    struct interface_facts *facts = arena_alloc(a, (ret->count + 1) * sizeof *facts);
+
+    for (unsigned i = 0; i < ret->count; i++) {
+        struct field_reader item;
+
+        fields_begin(&item, &items[i]);
+        facts_read(&item, &facts[i]);
+        if (!fields_end(&item))
+            return false;
+    }
+    ret->items = facts;
+    return true;
+}
+
+static bool interface_read(struct cluster *c, struct network *in, const struct value *v)
+{
+    struct interface_facts facts;
+    struct field_reader r;
+
+    fields_begin(&r, v);
+    uint64_t id = read_uint(&r, "id", UINT64_MAX);
+    struct node_record *n = find_node(c, read_u32(&r, "node"));
+    uint32_t ordinal = read_u32(&r, "ordinal");
+    facts_read(&r, &facts);
+    if (!fields_end(&r) || !interface_facts_are_valid(&facts) || n == NULL ||
+        n->node.interface_count == NODE_INTERFACES_MAX)
+        return false;
+    if (in->interface_count == 0)
+        in->subnet = ip_subnet(&facts.address);
+    interface_insert(in, n, id, ordinal, &facts);
+    return true;
+}
+
+static bool network_read(struct cluster *c, const struct value *v)
+{
+    struct field_reader r;
+    uint32_t count;
+
+    fields_begin(&r, v);
+    uint64_t id = read_uint(&r, "id", UINT64_MAX);
+    const char *name = read_str(&r, "name");
+    if (name == NULL)
+        return false;
+    struct network *n = network_insert(c, id, name, &(struct ip_address){0});
+    commons_read(OBJECT_NETWORK, n, &r);
+    const struct value *items = read_array(&r, "interfaces", &count);
+    for (uint32_t i = 0; i < count; i++)
+        if (!interface_read(c, n, &items[i]))
+            return false;
+    n->state = network_state_of(n);
+    return fields_end(&r) && count > 0;
+}
+
+bool networks_read(struct cluster *c, struct field_reader *r)
+{
+    uint32_t count;
+
+    c->networks.id_max = read_uint(r, "network_id_max", INT64_MAX);
+    const struct value *items = read_array(r, "networks", &count);
+    for (uint32_t i = 0; i < count; i++)
+        if (!network_read(c, &items[i]))
+            return false;
+    return true;
+}
+
+/* ------------------------------------------------------------- invariants */
+
+static const char *network_fault(const struct cluster *c, const struct network *n)
+{
+    MUST(n->id > 0 && n->id <= c->networks.id_max && n->interface_count > 0);
+    MUST(network_may_be_called(n, n->name) && cluster_network_by_name(c, n->name) == n);
+    MUST(find_network_by_subnet(c, &n->subnet) == n);
+    MUST(n->state == network_state_of(n));
+    MUST(n->role != 2);
+    for (unsigned k = 0; k < n->interface_count; k++) {
+        const struct net_interface *i = n->interfaces[k];
+
+        MUST(k == 0 || n->interfaces[k - 1]->id < i->id);
+        MUST(i->facts.unreached == 0 || c->level >= PATHS_LEVEL);
+        MUST(i->facts.hearing == HEARING_UNKNOWN || c->level >= DEAD_PORT_LEVEL);
+        MUST(i->network == n && ip_same_subnet(&n->subnet, &i->facts.address));
+        MUST(i->id > 0 && i->id <= c->networks.id_max && find_interface(c, i->id) == i);
+    }
+    return NULL;
+}
+
+static const char *node_fault(const struct node *n)
+{
+    MUST(n->interface_count <= NODE_INTERFACES_MAX);
+    for (unsigned k = 0; k < n->interface_count; k++) {
+        const struct net_interface *i = n->interfaces[k];
+
+        MUST(i->node == n->id && i->state == interface_state_of(n, &i->facts));
+        MUST(i->ordinal > 0 && strncmp(i->name, n->name, strlen(n->name)) == 0);
+        for (unsigned j = 0; j < k; j++) {
+            const struct net_interface *other = n->interfaces[j];
+
+            MUST(other->id < i->id && !name_equal(other->name, i->name));
+            MUST(other->network != i->network ||
+                 strcmp(other->facts.adapter, i->facts.adapter) != 0);
+        }
+    }
+    return NULL;
+}
+
+const char *networks_fault(const struct cluster *c)
+{
+    const char *fault = NULL;
+    unsigned of_networks = 0, of_nodes = 0;
+
+    MUST(c->networks.id_max == 0 || c->level >= NETWORKS_LEVEL);
+    for (unsigned i = 0; fault == NULL && i < c->networks.count; i++) {
+        MUST(i == 0 || c->networks.items[i - 1]->id < c->networks.items[i]->id);
+        fault = network_fault(c, c->networks.items[i]);
+        of_networks += c->networks.items[i]->interface_count;
+    }
+    for (unsigned i = 0; fault == NULL && i < c->node_count; i++) {
+        fault = node_fault(&c->nodes[i]->node);
+        of_nodes += c->nodes[i]->node.interface_count;
+    }
+    if (fault != NULL)
+        return fault;
+    MUST(of_networks == of_nodes);
+    return NULL;
+}
