@@ -29,11 +29,12 @@ OWN_CFLAGS   := -std=gnu11 -pthread -fno-omit-frame-pointer -fvisibility=hidden 
 OWN_LDFLAGS  := -pthread -Wl,--build-id
 ifeq ($(MODE),debug)
 CFLAGS       ?= -g1 -O1
-OWN_CPPFLAGS += -DFULL_TABLE_LOG2=5U
+OWN_CPPFLAGS += -DFULL_TABLE_LOG2=5U -DCHECK_INVARIANTS
 OWN_CFLAGS   += -fsanitize=address,undefined -fno-sanitize-recover=undefined
 OWN_LDFLAGS  += -fsanitize=address,undefined
 else ifeq ($(MODE),fuzz)
 CFLAGS       ?= -g1 -O1
+OWN_CPPFLAGS += -DCHECK_INVARIANTS
 OWN_CFLAGS   += -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=undefined
 OWN_LDFLAGS  += -fsanitize=address,undefined
 else ifeq ($(MODE),valgrind)

@@ -39,4 +39,7 @@ enum msgpack_scan_result { MSGPACK_SCAN_MORE, MSGPACK_SCAN_DONE, MSGPACK_SCAN_BA
 enum msgpack_scan_result msgpack_scan(struct msgpack_scan *scan, const uint8_t *data, size_t len,
                                       size_t len_max);
 
+/* True if `data` is exactly one object. */
+bool msgpack_is_one_object(const uint8_t *data, size_t len);
+
 #endif

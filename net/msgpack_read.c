@@ -257,3 +257,10 @@ uint32_t msgpack_read(const void *data, size_t len, struct arena *a, const struc
     *ret = memcpy(arena_alloc(a, sizeof root), &root, sizeof root);
     return ERROR_SUCCESS;
 }
+
+bool msgpack_is_one_object(const uint8_t *data, size_t len)
+{
+    struct msgpack_scan scan = {0};
+
+    return msgpack_scan(&scan, data, len, len) == MSGPACK_SCAN_DONE && scan.position == len;
+}

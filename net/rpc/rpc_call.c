@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "base/invariant.h"
 #include "base/memory.h"
 #include "net/rpc/rpc_private.h"
 
@@ -41,6 +42,7 @@ static void params_append(struct bytes *out, const struct bytes *params)
     struct msgpack_sink m;
 
     if (params != NULL && params->len > 0) {
+        INVARIANT(msgpack_is_one_object(params->data, params->len));
         bytes_append(out, params->data, params->len);
         return;
     }

@@ -3,6 +3,7 @@
 #include <utlist.h>
 
 #include "base/error.h"
+#include "base/invariant.h"
 #include "base/format/reason.h"
 #include "base/memory.h"
 #include "net/rpc/rpc_private.h"
@@ -114,10 +115,12 @@ void rpc_reply(struct rpc_request *r, const struct bytes *result)
         return;
     msgpack_sink_init(&m, out);
     sink_nil(&m.sink);
-    if (result == NULL || result->len == 0)
+    if (result == NULL || result->len == 0) {
         sink_nil(&m.sink);
-    else
+    } else {
+        INVARIANT(msgpack_is_one_object(result->data, result->len));
         bytes_append(out, result->data, result->len);
+    }
     rpc_out_queued(c);
 }
 

@@ -15,7 +15,7 @@ $(call test_program,sim/sim,sim/*.c,$(SIM_PRODUCT),raft z tls)
 $(BUILD)/tests/sim/sim: private LINK_FLAGS = $(SIM_WRAPPED:%=-Wl,--wrap=%)
 
 # The linker's --wrap does not see calls within code that is optimized at link time.
-$(BUILD)/sim/%.o: LAST += -include tests/sim/redirect.h -O1 -g1 -fno-lto
+$(BUILD)/sim/%.o: LAST += -include tests/sim/redirect.h -DCHECK_INVARIANTS -O1 -g1 -fno-lto
 $(BUILD)/tests/sim/%.o: LAST += -fno-lto
 $(BUILD)/sim/%.o: %.c tests/sim/redirect.h $(BUILD)/flags
 	$(compile)
