@@ -13,6 +13,39 @@ void sink_int(struct sink *s, int64_t i)
         s->ops->integer(s, i);
 }
 
+static void sink_begin(struct sink *s, bool is_map)
+{
+    assert(s->ops->begin != NULL);
+    s->ops->begin(s, is_map);
+}
+
+void sink_array_begin(struct sink *s)
+{
+    sink_begin(s, false);
+}
+
+void sink_map_begin(struct sink *s)
+{
+    sink_begin(s, true);
+}
+
+void sink_kv_array_begin(struct sink *s, const char *key)
+{
+    sink_str(s, key);
+    sink_begin(s, false);
+}
+
+void sink_kv_map_begin(struct sink *s, const char *key)
+{
+    sink_str(s, key);
+    sink_begin(s, true);
+}
+
+void sink_end(struct sink *s)
+{
+    s->ops->end(s);
+}
+
 void sink_value(struct sink *s, const struct value *v)
 {
     switch (v->type) {

@@ -96,8 +96,8 @@ uint64_t value_number(const struct value *v, const char *key);
 
 /* ------------------------------------------------------------------- sink */
 
-/* Receives a tree from the root downwards: an array or map announces how many items or pairs
- * follow. Writing to a sink cannot fail. */
+/* Receives a tree from the root downwards. An array or map either announces how many items or pairs
+ * follow, or is begun and ended, and the sink counts them. Writing to a sink cannot fail. */
 struct sink {
     const struct sink_ops *ops;
 };
@@ -112,6 +112,9 @@ struct sink_ops {
     void (*bin)(struct sink *, const void *, size_t len);
     void (*array)(struct sink *, uint32_t items);
     void (*map)(struct sink *, uint32_t pairs);
+    /* NULL in a sink that needs each size first, such as a digest. */
+    void (*begin)(struct sink *, bool is_map);
+    void (*end)(struct sink *);
 };
 
 static inline void sink_nil(struct sink *s) { s->ops->nil(s); }
@@ -167,6 +170,15 @@ static inline void sink_kv_map(struct sink *s, const char *key, uint32_t pairs)
     sink_str(s, key);
     sink_map(s, pairs);
 }
+
+/* Write an array or map whose size the sink counts. The result is that of sink_array() or
+ * sink_map() with the right size. Only the sinks for MessagePack and JSON can do this. */
+void sink_array_begin(struct sink *s);
+void sink_map_begin(struct sink *s);
+void sink_kv_array_begin(struct sink *s, const char *key);
+void sink_kv_map_begin(struct sink *s, const char *key);
+/* End the array or map that was begun last. */
+void sink_end(struct sink *s);
 
 /* Write a whole tree. */
 void sink_value(struct sink *s, const struct value *v);

@@ -14,8 +14,19 @@ enum { MSGPACK_DEPTH_MAX = 32 };
 struct msgpack_sink {
     struct sink sink;
     struct bytes *out;
+    /* Values written, less the items that their containers have announced. A complete value of any
+     * depth therefore adds exactly one. */
+    uint64_t values;
+    unsigned depth; /* Containers that are begun and not ended. */
+    struct msgpack_open {
+        size_t header;   /* Offset in `out`. */
+        uint64_t values; /* After the header. */
+        bool is_map;
+    } open[MSGPACK_DEPTH_MAX];
 };
 void msgpack_sink_init(struct msgpack_sink *m, struct bytes *out);
+/* Write one object that is already encoded. */
+void msgpack_sink_encoded(struct msgpack_sink *m, const void *object, size_t len);
 
 /* Decode `data`, which must be exactly one object, into `a`; strings and bytes are copied to `a`.
  * Returns 0, or ERROR_INVALID_DATA if the object is cut short, is followed by more bytes, is nested

@@ -33,7 +33,8 @@ struct json_sink {
     enum json_style style; /* May be changed before the first write. */
     unsigned depth;
     struct json_level {
-        uint64_t count, done; /* Of items; a pair counts as two. */
+        uint64_t count, done; /* Of items; a pair counts as two. UINT64_MAX: until sink_end(). */
+        size_t end;           /* Offset in `out` behind the last item, before its separator. */
         bool is_map;
     } levels[JSON_WRITE_DEPTH_MAX];
 };

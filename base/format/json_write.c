@@ -44,6 +44,7 @@ static void value_done(struct json_sink *j)
         struct json_level *level = &j->levels[j->depth - 1];
 
         if (++level->done < level->count) {
+            level->end = j->out->len;
             put_separator(j, level->is_map && level->done % 2 == 1 ? ':' : ',');
             return;
         }
@@ -171,7 +172,8 @@ static void open_container(struct json_sink *j, uint64_t count, bool is_map)
     assert(j->depth < JSON_WRITE_DEPTH_MAX);
     put(j, is_map ? '{' : '[');
     if (count > 0) {
-        j->levels[j->depth++] = (struct json_level){.count = count, .is_map = is_map};
+        j->levels[j->depth++] =
+            (struct json_level){.count = count, .end = j->out->len, .is_map = is_map};
         break_line(j, j->depth);
         return;
     }
@@ -189,10 +191,31 @@ static void write_map(struct sink *s, uint32_t pairs)
     open_container(json_of(s), 2 * (uint64_t)pairs, true);
 }
 
+static void write_begin(struct sink *s, bool is_map)
+{
+    open_container(json_of(s), UINT64_MAX, is_map);
+}
+
+/* Take back the separator that was written for a further item, and close the container. */
+static void write_end(struct sink *s)
+{
+    struct json_sink *j = json_of(s);
+
+    assert(j->depth > 0 && j->levels[j->depth - 1].count == UINT64_MAX);
+    const struct json_level *level = &j->levels[--j->depth];
+
+    j->out->len = level->end;
+    if (level->done > 0)
+        break_line(j, j->depth);
+    put(j, level->is_map ? '}' : ']');
+    value_done(j);
+}
+
 void json_sink_init(struct json_sink *j, struct bytes *out)
 {
-    static const struct sink_ops ops = {write_nil, write_bool, write_uint,  write_int, write_real,
-                                        write_str, write_bin,  write_array, write_map};
+    static const struct sink_ops ops = {write_nil,  write_bool,  write_uint, write_int,
+                                        write_real, write_str,   write_bin,  write_array,
+                                        write_map,  write_begin, write_end};
 
     j->sink.ops = &ops;
     j->out = out;
