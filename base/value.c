@@ -113,3 +113,53 @@ bool value_has_str(const struct value *v, const char *s)
             return true;
     return false;
 }
+
+const char *value_text(const struct value *v, const char *key)
+{
+    const char *text = "";
+
+    value_get_str(v, key, SIZE_MAX, &text);
+    return text;
+}
+
+const struct value *value_next_item(const struct value *array, const struct value *item)
+{
+    if (array == NULL || array->type != VALUE_ARRAY)
+        return NULL;
+    size_t next = item != NULL ? (size_t)(item - array->items) + 1 : 0;
+
+    return next < array->len ? &array->items[next] : NULL;
+}
+
+static struct value copy_of(struct arena *a, struct value v)
+{
+    if (v.type == VALUE_STR || v.type == VALUE_BIN) {
+        char *bytes = arena_alloc(a, (size_t)v.len + 1);
+
+        v.str = v.len > 0 ? memcpy(bytes, v.str, v.len) : bytes;
+    } else if (v.type == VALUE_ARRAY) {
+        struct value *items = arena_alloc(a, v.len * sizeof *items);
+
+        for (uint32_t i = 0; i < v.len; i++)
+            items[i] = copy_of(a, v.items[i]);
+        v.items = items;
+    } else if (v.type == VALUE_MAP) {
+        struct value_pair *pairs = arena_alloc(a, v.len * sizeof *pairs);
+
+        for (uint32_t i = 0; i < v.len; i++)
+            pairs[i] =
+                (struct value_pair){copy_of(a, v.pairs[i].key), copy_of(a, v.pairs[i].value)};
+        v.pairs = pairs;
+    }
+    return v;
+}
+
+const struct value *value_copy(struct arena *a, const struct value *v)
+{
+    if (v == NULL)
+        return NULL;
+    struct value *copy = arena_alloc(a, sizeof *copy);
+
+    *copy = copy_of(a, *v);
+    return copy;
+}

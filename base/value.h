@@ -93,6 +93,20 @@ bool value_has_str(const struct value *v, const char *s);
 bool value_is_true(const struct value *v, const char *key);
 /* Get the number under `key` of the map `v`; 0 if there is none. */
 uint64_t value_number(const struct value *v, const char *key);
+/* Get the string under `key` of the map `v`; "" if there is none, or it has a NUL inside. */
+const char *value_text(const struct value *v, const char *key);
+
+/* Loop over the items of an array; there are none if `array` is NULL or not an array. Declares
+ * `item`, and evaluates `array` once. */
+#define VALUE_EACH(item, array)                                            \
+    for (const struct value *item##_array = (array),                       \
+                            *(item) = value_next_item(item##_array, NULL); \
+         (item) != NULL; (item) = value_next_item(item##_array, item))
+/* Get the item of `array` after `item`, or the first if `item` is NULL. NULL: there is no more. */
+const struct value *value_next_item(const struct value *array, const struct value *item);
+
+/* Copy a whole tree into `a`. The copy of NULL is NULL. */
+const struct value *value_copy(struct arena *a, const struct value *v);
 
 /* ------------------------------------------------------------------- sink */
 

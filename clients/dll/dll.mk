@@ -14,7 +14,8 @@ LINUX_ONLY  := $(addprefix clients/clusapi/,windows/% place.c registry/hive.c re
 DLL_SOURCES := $(wildcard clients/dll/*.c) clients/clusapi/windows/handle.c \
     $(filter-out $(LINUX_ONLY),$(call sources,clients/clusapi)) \
     $(addprefix clients/common/,outcome.c request.c tree.c) groupmgr/state/resources/expression.c \
-    $(addprefix net/,address.c client/client.c client/exactly_once.c msgpack.c msgpack_read.c) \
+    $(addprefix net/,address.c client/client.c client/exactly_once.c message.c msgpack.c \
+        msgpack_read.c) \
     $(addprefix base/,arena.c bytes.c error.c guid.c key_id.c memory.c proplist.c proplist_build.c \
         proplist_text.c sink.c text.c value.c format/config_text.c format/reason.c format/scan.c)
 DLL_OBJECTS := $(DLL_SOURCES:%.c=$(WINDOWS)/%.o)

@@ -31,6 +31,7 @@
 #include "base/bytes.h"
 #include "base/value.h"
 #include "net/address.h"
+#include "net/message.h"
 
 struct rpc_server;
 struct rpc_conn;
@@ -184,6 +185,26 @@ void rpc_request_watch(struct rpc_request *r, void (*answered)(uint32_t code, vo
                        void *data);
 /* Get the connection that `r` came on; NULL once that has ended. */
 struct rpc_conn *rpc_request_conn(const struct rpc_request *r);
+
+/* Like rpc_call(), rpc_notify() and rpc_reply(). Each finishes `m`, sends it, and releases it. */
+static inline void message_call(struct rpc_conn *c, const char *method, struct message *m,
+                                unsigned timeout_ms, rpc_done done, void *data)
+{
+    rpc_call(c, method, message_bytes(m), timeout_ms, done, data);
+    message_release(m);
+}
+
+static inline void message_notify(struct rpc_conn *c, const char *method, struct message *m)
+{
+    rpc_notify(c, method, message_bytes(m));
+    message_release(m);
+}
+
+static inline void message_reply(struct rpc_request *r, struct message *m)
+{
+    rpc_reply(r, message_bytes(m));
+    message_release(m);
+}
 
 /* Take the socket out of the connection: stop reading, wait for queued writes, then call `done`
  * with the stream, or with NULL if the connection ended first. The caller owns the stream, which

@@ -6,25 +6,11 @@
 #include "base/error.h"
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "net/rpc/rpc.h"
 #include "resources/link/monitor.h"
 #include "resources/link/monitor_link.h"
 #include "resources/link/monitor_protocol.h"
-
-struct message {
-    struct bytes bytes;
-    struct msgpack_sink sink;
-};
-
-static struct sink *message_begin(struct message *message, uint32_t pairs)
-{
-    message->bytes = (struct bytes)BYTES_INIT;
-    msgpack_sink_init(&message->sink, &message->bytes);
-    if (pairs > 0)
-        sink_map(&message->sink.sink, pairs);
-    return &message->sink.sink;
-}
 
 struct waiting_order {
     const char *method; /* A string literal. */
@@ -94,7 +80,7 @@ static void message_order(struct monitor *m, const char *method, struct message 
     struct orders *o = monitor_orders(m);
     struct waiting_order *w = xcalloc(1, sizeof *w);
 
-    *w = (struct waiting_order){.method = method, .params = message->bytes};
+    *w = (struct waiting_order){.method = method, .params = message_take(message)};
     if (o->last != NULL)
         o->last->next = w;
     else
@@ -115,11 +101,7 @@ static void monitor_on_shutdown_answered(uint32_t code, const char *message,
 
 void monitor_send_shutdown(struct rpc_conn *conn)
 {
-    struct message message;
-
-    message_begin(&message, 0);
-    rpc_call(conn, "shutdown", &message.bytes, 0, monitor_on_shutdown_answered, NULL);
-    bytes_release(&message.bytes);
+    rpc_call(conn, "shutdown", NULL, 0, monitor_on_shutdown_answered, NULL);
 }
 
 void monitor_online(struct monitor *m, const struct monitor_order *order)
@@ -128,7 +110,7 @@ void monitor_online(struct monitor *m, const struct monitor_order *order)
 
     if (monitor_conn(m) == NULL)
         return;
-    monitor_order_write(order, message_begin(&message, 0));
+    monitor_order_write(order, message_begin(&message));
     message_order(m, "online", &message);
 }
 
@@ -138,7 +120,7 @@ void monitor_offline(struct monitor *m, const struct monitor_stop *stop)
 
     if (monitor_conn(m) == NULL)
         return;
-    monitor_stop_write(stop, message_begin(&message, 0));
+    monitor_stop_write(stop, message_begin(&message));
     message_order(m, "offline", &message);
 }
 
@@ -150,7 +132,7 @@ void monitor_configure(struct monitor *m, uint64_t id, const struct bytes *prope
 
     if (monitor_conn(m) == NULL || !monitor_knows_configure(m))
         return;
-    s = message_begin(&message, 4);
+    s = message_begin_map(&message);
     sink_kv_uint(s, "id", id);
     sink_kv_uint(s, "looks_alive_ms", looks_alive_ms);
     sink_kv_uint(s, "is_alive_ms", is_alive_ms);
@@ -165,7 +147,7 @@ void monitor_instruct(struct monitor *m, uint64_t id, const uint8_t *instruction
 
     if (monitor_conn(m) == NULL || !monitor_knows_instruct(m))
         return;
-    s = message_begin(&message, 2);
+    s = message_begin_map(&message);
     sink_kv_uint(s, "id", id);
     sink_kv_bin(s, "instructions", instructions, len);
     message_order(m, "instruct", &message);
@@ -178,7 +160,7 @@ void monitor_set_suspension(struct monitor *m, uint64_t id, const struct monitor
 
     if (monitor_conn(m) == NULL || !monitor_suspends(m))
         return;
-    s = message_begin(&message, 2);
+    s = message_begin_map(&message);
     sink_kv_uint(s, "id", id);
     monitor_suspension_write(terms, s);
     message_order(m, "suspension", &message);
@@ -191,7 +173,7 @@ void monitor_withdraw(struct monitor *m, uint64_t id, uint64_t operation)
 
     if (monitor_conn(m) == NULL || !monitor_knows_withdraw(m))
         return;
-    s = message_begin(&message, 2);
+    s = message_begin_map(&message);
     sink_kv_uint(s, "id", id);
     sink_kv_uint(s, "operation", operation);
     message_order(m, "withdraw", &message);
@@ -204,7 +186,7 @@ void monitor_notify(struct monitor *m, uint64_t id, uint64_t number, const char 
 
     if (monitor_conn(m) == NULL)
         return;
-    s = message_begin(&message, 3);
+    s = message_begin_map(&message);
     sink_kv_uint(s, "id", id);
     sink_kv_uint(s, "number", number);
     sink_kv_str(s, "lists", lists);
@@ -217,7 +199,7 @@ void monitor_demote(struct monitor *m, uint64_t id)
 
     if (monitor_conn(m) == NULL)
         return;
-    sink_kv_uint(message_begin(&message, 1), "id", id);
+    sink_kv_uint(message_begin_map(&message), "id", id);
     message_order(m, "demote", &message);
 }
 
@@ -228,7 +210,7 @@ void monitor_fail_with(struct monitor *m, uint64_t id, uint64_t operation, const
 
     if (monitor_conn(m) == NULL)
         return;
-    s = message_begin(&message, text != NULL ? 3 : 2);
+    s = message_begin_map(&message);
     sink_kv_uint(s, "id", id);
     sink_kv_uint(s, "operation", operation);
     if (text != NULL)
@@ -248,7 +230,7 @@ void monitor_watch(struct monitor *m, uint64_t id, uint64_t operation, bool watc
 
     if (monitor_conn(m) == NULL)
         return;
-    s = message_begin(&message, 3);
+    s = message_begin_map(&message);
     sink_kv_uint(s, "id", id);
     sink_kv_uint(s, "operation", operation);
     sink_kv_bool(s, "watched", watched);
@@ -261,7 +243,7 @@ void monitor_terminate(struct monitor *m, uint64_t id)
 
     if (monitor_conn(m) == NULL)
         return;
-    sink_kv_uint(message_begin(&message, 1), "id", id);
+    sink_kv_uint(message_begin_map(&message), "id", id);
     message_order(m, "terminate", &message);
 }
 
@@ -292,13 +274,12 @@ void monitor_set_lease(struct monitor *m, uint64_t incarnation, uint64_t asked_m
 
     if (conn == NULL)
         return;
-    s = message_begin(&message, 4);
+    s = message_begin_map(&message);
     sink_kv_uint(s, "incarnation", incarnation);
     sink_kv_uint(s, "deadline_ms", slewed_deadline(monitor_clocks(m), deadline_ms));
     sink_kv_uint(s, "until_ms", deadline_ms);
     sink_kv_uint(s, "asked_ms", asked_ms);
-    rpc_notify(conn, "lease", &message.bytes);
-    bytes_release(&message.bytes);
+    message_notify(conn, "lease", &message);
     monitor_ping(m);
 }
 
@@ -327,7 +308,6 @@ void monitor_try_watchdog(struct monitor *m, monitor_trial_done done, void *data
 {
     struct rpc_conn *conn = monitor_conn(m);
     struct trial_order *order;
-    struct message message;
 
     if (conn == NULL) {
         done(ERROR_NOT_READY, "the node's monitor does not answer", NULL, data);
@@ -335,7 +315,5 @@ void monitor_try_watchdog(struct monitor *m, monitor_trial_done done, void *data
     }
     order = xcalloc(1, sizeof *order);
     *order = (struct trial_order){done, data};
-    message_begin(&message, 0);
-    rpc_call(conn, "try_watchdog", &message.bytes, 0, monitor_on_trying, order);
-    bytes_release(&message.bytes);
+    rpc_call(conn, "try_watchdog", NULL, 0, monitor_on_trying, order);
 }
