@@ -43,4 +43,14 @@ static inline void bytes_clear(struct bytes *b) { b->len = 0; }
 uint8_t *bytes_detach(struct bytes *b, size_t *ret_len);
 void bytes_release(struct bytes *b);
 
+/* Read an unsigned number of up to eight bytes, the most significant one first. */
+static inline uint64_t big_endian(const uint8_t *data, size_t len)
+{
+    uint64_t n = 0;
+
+    for (size_t i = 0; i < len; i++)
+        n = n << 8 | data[i];
+    return n;
+}
+
 #endif

@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <stdbool.h>
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "net/msgpack.h"
 
@@ -53,15 +54,6 @@ __attribute__((always_inline)) static inline struct head head_of(uint8_t byte)
     default: /* 0xc1 and the extension types. */
         return (struct head){HEAD_BAD, 0, 0};
     }
-}
-
-static uint64_t big_endian(const uint8_t *data, unsigned width)
-{
-    uint64_t number = 0;
-
-    for (unsigned i = 0; i < width; i++)
-        number = number << 8 | data[i];
-    return number;
 }
 
 /* -------------------------------------------------------------------- scan */

@@ -1,6 +1,7 @@
 #include "base/os/process.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <spawn.h>
@@ -51,7 +52,8 @@ bool process_own_directory(char ret[PATH_MAX])
 
 int process_spawn(const struct process_plan *plan, pid_t *ret)
 {
-    char *const argv[] = {(char *)plan->path, NULL};
+    const char *const name[] = {plan->path, NULL};
+    const char *const *argv = plan->arguments != NULL ? plan->arguments : name;
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attributes;
     short flags = POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF;
@@ -59,6 +61,8 @@ int process_spawn(const struct process_plan *plan, pid_t *ret)
 
     if (plan->own_group)
         flags |= POSIX_SPAWN_SETPGROUP;
+    if (plan->own_session)
+        flags |= POSIX_SPAWN_SETSID;
     sigemptyset(&none);
     sigfillset(&all);
     posix_spawnattr_init(&attributes);
@@ -66,13 +70,17 @@ int process_spawn(const struct process_plan *plan, pid_t *ret)
     posix_spawnattr_setsigdefault(&attributes, &all);
     posix_spawnattr_setflags(&attributes, flags);
     posix_spawn_file_actions_init(&files);
-    posix_spawn_file_actions_adddup2(&files, plan->input, STDIN_FILENO);
-    if (plan->output >= 0) {
+    if (plan->input >= 0)
+        posix_spawn_file_actions_adddup2(&files, plan->input, STDIN_FILENO);
+    else
+        posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+    if (plan->output >= 0)
         posix_spawn_file_actions_adddup2(&files, plan->output, STDOUT_FILENO);
+    if (plan->output >= 0 && !plan->keeps_stderr)
         posix_spawn_file_actions_adddup2(&files, plan->output, STDERR_FILENO);
-    }
     posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-    int error = posix_spawn(ret, plan->path, &files, &attributes, argv, plan->environment);
+    int error = posix_spawnp(ret, plan->path, &files, &attributes, (char *const *)(uintptr_t)argv,
+                             plan->environment != NULL ? plan->environment : environ);
     posix_spawn_file_actions_destroy(&files);
     posix_spawnattr_destroy(&attributes);
     return error;

@@ -24,11 +24,13 @@ bool process_stat_file(const char *path, struct process_stat *ret);
 bool process_own_directory(char ret[PATH_MAX]);
 
 struct process_plan {
-    const char *path; /* The program gets no arguments. */
-    char *const *environment;
-    int input;
-    int output; /* For standard output and standard error; -1: those of this process. */
-    bool own_group;
+    const char *path;             /* A name without a slash is searched in PATH. */
+    const char *const *arguments; /* With the program's name, and a final NULL. NULL: none. */
+    char *const *environment;     /* NULL: that of this process. */
+    int input;                    /* -1: /dev/null. */
+    int output;                   /* Standard output and error; -1: those of this process. */
+    bool keeps_stderr;            /* `output` is only the standard output. */
+    bool own_group, own_session;  /* At most one of them. */
 };
 
 /* Start a program with no signal blocked or ignored, and no other descriptors. The caller reaps it.

@@ -1,5 +1,6 @@
 #include "groupmgr/rules/clock.h"
 
+#include "base/array.h"
 #include "groupmgr/rules/placement/failback.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/resources/lock_list.h"
@@ -7,8 +8,6 @@
 #include "groupmgr/state/session.h"
 
 enum { TURN_MS = 1000 };
-
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 uint64_t cluster_setback_ms(const struct cluster *c)
 {

@@ -1,4 +1,5 @@
 /* Groups and their operations, as the API shows them. */
+#include "base/array.h"
 #include "groupmgr/double_run.h"
 #include "groupmgr/set_state.h"
 #include "node/executor/suspension.h"
@@ -8,8 +9,6 @@
 #include "node/views/locks.h"
 #include "node/views/parts.h"
 #include "node/views/view_set.h"
-
-#define COUNT(array) ((unsigned)(sizeof(array) / sizeof((array)[0])))
 
 static const struct bit_name status_names[] = {
     {GROUP_STATUS_LOCKED_MODE, "locked-mode"},

@@ -1,6 +1,7 @@
 /* Resources, as the API shows them. */
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "groupmgr/alternatives.h"
 #include "groupmgr/cluster_stop.h"
@@ -18,8 +19,6 @@
 #include "node/views/view_set.h"
 #include "resources/schema/probe_read.h"
 #include "resources/schema/types.h"
-
-#define COUNT(array) ((unsigned)(sizeof(array) / sizeof((array)[0])))
 
 static const struct bit_name status_names[] = {
     {RESOURCE_STATUS_LOCKED_MODE, "locked-mode"},

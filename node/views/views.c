@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "base/array.h"
 #include "consensus/consensus.h"
 #include "net/tls/check_own_certificate.h"
 #include "node/config/config.h"
@@ -21,8 +22,6 @@
 #include "node/views/parts.h"
 #include "node/views/quorum.h"
 #include "node/views/view_set.h"
-
-#define COUNT(array) ((unsigned)(sizeof(array) / sizeof((array)[0])))
 
 /* ---------------------------------------------------------------------- nodes */
 

@@ -2,16 +2,8 @@
 
 #include <stdio.h>
 
+#include "base/bytes.h"
 #include "resources/disk/transport.h"
-
-static uint64_t big_endian(const uint8_t *data, size_t len)
-{
-    uint64_t number = 0;
-
-    for (size_t i = 0; i < len; i++)
-        number = number << 8 | data[i];
-    return number;
-}
 
 bool scsi_decode_sense(const uint8_t *data, size_t len, struct scsi_sense *ret)
 {

@@ -20,6 +20,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/error.h"
 #include "base/file.h"
 #include "base/log/log.h"
@@ -48,8 +49,6 @@ enum {
     GUARDIANS_MS = 100,
     LOOK_MS = 5,
 };
-
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 enum {
     LIFE,     /* Pipe whose other end only PID 1 has open: it closes when PID 1 exits. */

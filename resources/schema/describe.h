@@ -2,11 +2,10 @@
 #ifndef HOLDFAST_RESOURCES_DESCRIBE_H
 #define HOLDFAST_RESOURCES_DESCRIBE_H
 
+#include "base/array.h"
 #include "resources/schema/probe_read.h"
 #include "resources/schema/types.h"
 #include "resources/types/process/given.h"
-
-#define COUNT(array) ((unsigned)(sizeof(array) / sizeof((array)[0])))
 
 /* Each takes more members of struct type_property at its end, such as MS or `.required = true`. */
 #define TEXT(name_, default_, description_, ...)                                               \

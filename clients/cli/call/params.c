@@ -1,9 +1,8 @@
 /* Adds the parameters of the calls that both real commands and their rehearsals (what-if) use. */
 #include <string.h>
 
+#include "base/array.h"
 #include "clients/cli/call/call.h"
-
-#define COUNT(array) ((unsigned)(sizeof(array) / sizeof((array)[0])))
 
 /* An option, and its flag in the Ex calls of the Windows API. */
 struct option_flag {

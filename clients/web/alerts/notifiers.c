@@ -170,7 +170,11 @@ static const char *run(const struct programs *p, const char *path, char **enviro
     struct child c = {0};
     int input = input_open(text), ends[2] = {-1, -1};
     bool is_ready = input >= 0 && pipe2(ends, O_CLOEXEC) == 0;
-    const struct process_plan plan = {path, environment, input, ends[1], .own_group = true};
+    const struct process_plan plan = {.path = path,
+                                      .environment = environment,
+                                      .input = input,
+                                      .output = ends[1],
+                                      .own_group = true};
     int error = is_ready ? process_spawn(&plan, &c.pid) : errno;
 
     if (input >= 0)

@@ -3,6 +3,7 @@
  * alone. */
 #include <string.h>
 
+#include "base/array.h"
 #include "groupmgr/attributes.h"
 #include "groupmgr/state/settings/common_property.h"
 
@@ -228,8 +229,6 @@ static const struct common cluster_common[] = {
          .wants = "at most 7 subnets, such as 10.0.1.0/24"),
 };
 /* clang-format on */
-
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 const struct common *common_table(enum object_kind object, size_t *ret_count)
 {

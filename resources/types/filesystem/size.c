@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "base/error.h"
 
 /* Offsets from the start of the device. libblkid reports these sizes only since version 2.39. */
@@ -29,11 +30,6 @@ static uint64_t little_endian(const uint8_t *at)
     return le32toh(word);
 }
 
-static uint64_t big_endian(const uint8_t *at)
-{
-    return __builtin_bswap32((uint32_t)little_endian(at));
-}
-
 /* Get the size that the superblock in `head` states; 0 if it is of another kind. */
 static uint64_t stated_bytes(const uint8_t *head, const char *type)
 {
@@ -41,8 +37,9 @@ static uint64_t stated_bytes(const uint8_t *head, const char *type)
     uint64_t blocks = little_endian(head + EXT_BLOCKS_LOW);
 
     if (strcmp(type, "xfs") == 0 && memcmp(head, "XFSB", 4) == 0)
-        return (big_endian(head + XFS_BLOCKS_HIGH) << 32 | big_endian(head + XFS_BLOCKS_LOW)) *
-               big_endian(head + XFS_BLOCK_BYTES);
+        return (big_endian(head + XFS_BLOCKS_HIGH, 4) << 32 |
+                big_endian(head + XFS_BLOCKS_LOW, 4)) *
+               big_endian(head + XFS_BLOCK_BYTES, 4);
     if (strncmp(type, "ext", 3) != 0 || memcmp(head + EXT_MAGIC, "\x53\xef", 2) != 0 ||
         shift > EXT_BLOCK_SHIFT_MAX)
         return 0;

@@ -52,3 +52,25 @@ Test(process, a_program_gets_its_streams_environment_and_group)
     close(plan.input);
     close(plan.output);
 }
+
+Test(process, a_program_is_searched_and_gets_its_arguments_and_a_session)
+{
+    const struct process_plan plan = {
+        .path = "sh",
+        .arguments = (const char *[]){"sh", "-c", "cat; echo $0; echo >&2", "word", NULL},
+        .input = -1,
+        .output = file_with(""),
+        .keeps_stderr = true,
+        .own_session = true};
+    char text[16] = "";
+    siginfo_t info;
+    pid_t pid;
+
+    cr_assert_eq(process_spawn(&plan, &pid), 0);
+    cr_assert_eq(waitid(P_PID, (id_t)pid, &info, WEXITED | WNOWAIT), 0);
+    cr_expect_eq(getsid(pid), pid);
+    waitpid(pid, NULL, 0);
+    cr_expect_gt(pread(plan.output, text, sizeof text - 1, 0), 0);
+    cr_expect_str_eq(text, "word\n");
+    close(plan.output);
+}
