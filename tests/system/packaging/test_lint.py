@@ -140,6 +140,19 @@ def test_a_changed_comment_is_not_analyzed(repository):
         assert done.returncode == code, done.stdout + done.stderr
 
 
+@pytest.mark.parametrize("old, new, code", [
+    ("unset", "never_set", 0), ("old(", "renamed(", 0),
+    ("old(", "known(", 1), ("int unset", "long unset", 1), ("unset +", "unset -", 1)])
+def test_a_changed_name_is_not_analyzed(repository, old, new, code):
+    """Unless a function takes the name of another one."""
+    write(repository, {"known.h": "int known(int *p);\n"})
+    git(repository, "add", ".")
+    git(repository, "commit", "-q", "-m", "a known function")
+    write(repository, {"old.c": OLD_C.replace(old, new).replace("*p;", "*p; /* New. */")})
+    done = lint(repository, "--base", "HEAD")
+    assert done.returncode == code, done.stdout + done.stderr
+
+
 def test_format_mends_changed_lines_only(repository):
     write(repository, {"old.c": "int  kept;\n", "less.c": "int  kept;\nint gone;\n"})
     git(repository, "add", ".")
