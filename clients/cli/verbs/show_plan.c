@@ -12,7 +12,7 @@ static const struct {
              [DIFFERENCE_DELETED] = {"-", STYLE_BAD},
              [DIFFERENCE_KEPT] = {"?", STYLE_PLAIN}};
 
-static const char *value_text(struct arena *a, const struct value *v)
+static const char *shown_value(struct arena *a, const struct value *v)
 {
     struct bytes text = BYTES_INIT;
     const char *clean;
@@ -49,8 +49,8 @@ static void print_difference(struct cli *cli, const struct planned *p, const str
 
         fprintf(cli->io->out, "    %s = ", text_field(&a, setting, "name"));
         if (d->kind != DIFFERENCE_NEW)
-            fprintf(cli->io->out, "%s -> ", value_text(&a, value_get(setting, "from")));
-        fprintf(cli->io->out, "%s\n", value_text(&a, value_get(setting, "to")));
+            fprintf(cli->io->out, "%s -> ", shown_value(&a, value_get(setting, "from")));
+        fprintf(cli->io->out, "%s\n", shown_value(&a, value_get(setting, "to")));
     }
     arena_release(&a);
 }

@@ -24,7 +24,7 @@ static void config_note(struct cluster *c, const char *name)
 }
 
 /* Get the value as text, even if the client's parser turned it into a number. */
-static const char *value_text(const struct property *p, char number[16])
+static const char *property_as_text(const struct property *p, char number[16])
 {
     if (p->type == PROPERTY_SZ)
         return p->text != NULL ? p->text : "";
@@ -50,8 +50,8 @@ static uint32_t values_check(const struct cluster *c, const struct fence_device 
         for (unsigned j = 0; j < i; j++)
             if (name_equal(values->items[j].name, p->name))
                 return refuse(reply, ERROR_INVALID_PARAMETER, "%s is set twice", p->name);
-        if (value_text(p, number)[0] != '\0' || name_equal(p->name, "agent"))
-            fault = fence_value_fault(p->name, value_text(p, number));
+        if (property_as_text(p, number)[0] != '\0' || name_equal(p->name, "agent"))
+            fault = fence_value_fault(p->name, property_as_text(p, number));
         if (fault != NULL)
             return refuse(reply, ERROR_INVALID_PARAMETER, "%.100s: %s", p->name, fault);
         has_agent |= name_equal(p->name, "agent");
@@ -88,7 +88,7 @@ uint32_t apply_fence_create(struct cluster *c, const struct command *cmd, struct
         d = fence_device_insert(c, cmd->name);
     for (unsigned i = 0; i < values->count; i++) {
         const struct property *p = &values->items[i];
-        const char *value = value_text(p, number);
+        const char *value = property_as_text(p, number);
         struct fence_value *old = fence_value_find(d, p->name);
 
         if (old != NULL && value[0] == '\0') {
