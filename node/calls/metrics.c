@@ -95,8 +95,6 @@ static void write_datagrams(const struct peers *peers, struct sink *s)
     sink_kv_uint(s, "rejected", counts.rejected);
 }
 
-enum { OWN_PAIRS = 9 + METRICS_NODE_PAIRS };
-
 static void write_own(const struct api *a, const struct view *v, bool current, struct sink *s)
 {
     const struct node *self = cluster_node(v->cluster, v->self);
@@ -188,8 +186,6 @@ static void write_interfaces(const struct view *v, struct sink *s)
                 view_interface(v, n->interfaces[i], s);
 }
 
-enum { CLUSTER_PAIRS = 11 + COPY_METRICS_PAIRS };
-
 static void write_cluster(const struct api *a, const struct view *v, struct sink *s)
 {
     unsigned voters, voters_up;
@@ -235,8 +231,6 @@ static void write_group(const struct api *a, const struct view *v, const struct 
     metrics_write_group(a->config.metrics, g->id, s);
 }
 
-enum { PAGE_PAIRS = 2 };
-
 /* Write the groups whose ids follow `after`. Ids rise in the order of cluster_next_group(). */
 static void write_page(const struct api *a, const struct view *v, uint64_t after, struct sink *s)
 {
@@ -268,8 +262,7 @@ void serve_metrics(const struct request *r)
 
     loop_latency_note(a->config.gap, "node.metrics");
     msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 2u + (first ? OWN_PAIRS : 0) + (first && current ? CLUSTER_PAIRS : 0) +
-                          (current ? PAGE_PAIRS : 0));
+    sink_map_begin(&m.sink);
     sink_kv_bool(&m.sink, "quorum", quorum);
     sink_kv_bool(&m.sink, "current", current);
     if (first)
@@ -278,6 +271,7 @@ void serve_metrics(const struct request *r)
         write_cluster(a, &v, &m.sink);
     if (current)
         write_page(a, &v, after, &m.sink);
+    sink_end(&m.sink);
     rpc_reply(r->rpc, &result);
     bytes_release(&result);
 }

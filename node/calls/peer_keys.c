@@ -15,8 +15,9 @@ void serve_keys(const struct request *r)
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, KEYRING_CLAIM_PAIRS);
+    sink_map_begin(&m.sink);
     keyring_write_claim(r->api->config.keyring, &m.sink);
+    sink_end(&m.sink);
     rpc_reply(r->rpc, &result);
     bytes_release(&result);
 }

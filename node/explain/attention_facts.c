@@ -123,12 +123,13 @@ static void view_action(const struct attention_action *action, struct sink *s)
     sink_map(s, 4);
     sink_kv_str(s, "label", action->label);
     sink_kv_str(s, "method", action->method);
-    sink_kv_map(s, "params", 1u + (action->option != NULL) + (action->flags != 0));
+    sink_kv_map_begin(s, "params");
     sink_kv_str(s, "name", action->name);
     if (action->option != NULL)
         sink_kv_bool(s, action->option, action->option_value);
     if (action->flags != 0)
         sink_kv_uint(s, "flags", action->flags);
+    sink_end(s);
     sink_kv_bool(s, "destructive", action->destructive);
 }
 

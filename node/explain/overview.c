@@ -285,37 +285,40 @@ static struct badge verdict_of(struct overview *o)
 
 /* ---------------------------------------------------------------- writing */
 
+static void write_resource(struct overview *o, const struct resource *r, struct sink *s)
+{
+    bool quorum = o->facts.quorum;
+    const char *replication = quorum ? replication_text(o->view->cluster, r, &o->arena) : NULL;
+
+    sink_map_begin(s);
+    if (replication != NULL)
+        sink_kv_str(s, "replication_text", replication);
+    if (quorum && resource_is_locked(r))
+        sink_kv_bool(s, "locked", true);
+    if (r->maintenance && !r->with_cluster)
+        sink_kv_bool(s, "maintenance", true);
+    if (quorum && r->group->set != NULL && copy_is_promoted(r))
+        sink_kv_bool(s, "promoted", true);
+    sink_kv_str(s, "name", r->name);
+    sink_kv_str(s, "mark", sign_name(badge_of_resource(r, quorum)));
+    sink_end(s);
+}
+
 static void write_tile(struct overview *o, const struct tile *t, struct sink *s)
 {
     const struct group *g = t->group;
 
-    sink_map(s, 4u + t->detailed);
+    sink_map_begin(s);
     sink_kv_str(s, "name", g->name);
     sink_kv_str(s, "mark", sign_name(t->standing.sign));
     sink_kv_str(s, "word", t->standing.word);
     sink_kv_uint(s, "since_ms", g->since_ms);
-    if (!t->detailed)
-        return;
-    sink_kv_array(s, "resources", g->resource_count);
-    for (unsigned i = 0; i < g->resource_count; i++) {
-        bool maintenance = g->resources[i]->maintenance && !g->resources[i]->with_cluster;
-        bool promoted = o->facts.quorum && g->set != NULL && copy_is_promoted(g->resources[i]);
-        bool locked = o->facts.quorum && resource_is_locked(g->resources[i]);
-        const char *replication =
-            o->facts.quorum ? replication_text(o->view->cluster, g->resources[i], &o->arena) : NULL;
-
-        sink_map(s, 2u + maintenance + promoted + locked + (replication != NULL));
-        if (replication != NULL)
-            sink_kv_str(s, "replication_text", replication);
-        if (locked)
-            sink_kv_bool(s, "locked", true);
-        if (maintenance)
-            sink_kv_bool(s, "maintenance", true);
-        if (promoted)
-            sink_kv_bool(s, "promoted", true);
-        sink_kv_str(s, "name", g->resources[i]->name);
-        sink_kv_str(s, "mark", sign_name(badge_of_resource(g->resources[i], o->facts.quorum)));
+    if (t->detailed) {
+        sink_kv_array(s, "resources", g->resource_count);
+        for (unsigned i = 0; i < g->resource_count; i++)
+            write_resource(o, g->resources[i], s);
     }
+    sink_end(s);
 }
 
 static void write_tiles(struct overview *o, const char *key, unsigned card, struct sink *s)
@@ -328,17 +331,15 @@ static void write_tiles(struct overview *o, const char *key, unsigned card, stru
 static void write_sets(struct overview *o, struct sink *s)
 {
     const struct group *set = NULL;
-    uint32_t count = 0;
 
-    while ((set = cluster_next_set(o->view->cluster, set)) != NULL)
-        count++;
-    sink_kv_array(s, "sets", count);
+    sink_kv_array_begin(s, "sets");
     while ((set = cluster_next_set(o->view->cluster, set)) != NULL) {
         const struct tile t = {.group = set,
                                .standing = badge_of_set(o->view, set, o->facts.quorum, &o->arena)};
 
         write_tile(o, &t, s);
     }
+    sink_end(s);
 }
 
 /* Write the digest of a card's groups, and the groups unless the caller has them. Most changes
@@ -367,7 +368,7 @@ static void write_cards(struct overview *o, uint32_t leader, struct sink *s)
         const struct card *card = &o->cards[i];
         const struct node *n = card->node;
 
-        sink_map(s, 10);
+        sink_map_begin(s);
         sink_kv_str(s, "name", card->name);
         sink_kv_str(s, "mark", sign_name(card->standing.sign));
         sink_kv_str(s, "word", card->standing.word);
@@ -377,6 +378,7 @@ static void write_cards(struct overview *o, uint32_t leader, struct sink *s)
         sink_kv_bool(s, "paused", n != NULL && n->paused);
         sink_kv_bool(s, "down", n != NULL && o->facts.quorum && n->state == NODE_DOWN);
         write_holdings(o, i, s);
+        sink_end(s);
     }
 }
 
@@ -417,7 +419,7 @@ void view_overview(const struct view *v, uint64_t now_ms, const char *known, str
     attention_find(&o.facts, &o.attention);
     gather_cards(&o);
     gather_tiles(&o);
-    sink_map(s, 15);
+    sink_map_begin(s);
     write_head(&o, leader, s);
     sink_kv_array(s, "attention", o.attention.count);
     for (unsigned i = 0; i < o.attention.count; i++) {
@@ -433,6 +435,7 @@ void view_overview(const struct view *v, uint64_t now_ms, const char *known, str
     write_sets(&o, s);
     sink_str(s, "stories");
     view_stories(v, o.facts.quorum, UINT64_MAX, STORIES_SHOWN, s);
+    sink_end(s);
     free(o.tiles);
     attention_release(&o.attention);
     arena_release(&o.arena);

@@ -411,7 +411,7 @@ static void write_fated(enum fate fate, const struct fated *f, struct sink *s)
 
 static void write_node(struct risks *all, const struct node_risk *r, struct sink *s)
 {
-    sink_map(s, 5 + 2 * FATE_COUNT);
+    sink_map_begin(s);
     sink_kv_str(s, "name", r->node->name);
     sink_kv_str(s, "mark", r->stands ? danger_mark(r->danger) : "off");
     sink_kv_str(s, "text", node_text(all, r));
@@ -419,6 +419,7 @@ static void write_node(struct risks *all, const struct node_risk *r, struct sink
     sink_kv_str(s, "fencing", fencing_step_name(r->forecast->fencing));
     for (enum fate fate = 0; fate < FATE_COUNT; fate++)
         write_fated(fate, &r->forecast->fates[fate], s);
+    sink_end(s);
 }
 
 void view_risk(const struct view *v, const struct forecasts *f, bool current, struct sink *s)

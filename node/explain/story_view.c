@@ -89,7 +89,7 @@ static void write_story(const struct view *v, const struct story *story, bool qu
     rank(v, story, quorum, lines, shown, &a);
     if (shown > 0 && lines[0].standing.sign < t.sign && !sign_is_as_wanted(lines[0].standing.sign))
         t.sign = lines[0].standing.sign;
-    sink_map(s, whole ? 17 : 15);
+    sink_map_begin(s);
     sink_kv_uint(s, "id", story->id);
     sink_kv_uint(s, "index", story->index);
     sink_kv_uint(s, "stamp_ms", story->stamp_ms);
@@ -113,6 +113,7 @@ static void write_story(const struct view *v, const struct story *story, bool qu
         for (unsigned i = 0; i < story->event_count; i++)
             view_event(v, &story->events[i]->event, story->events[i]->number, true, s);
     }
+    sink_end(s);
     arena_release(&a);
     free(lines);
 }

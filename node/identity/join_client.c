@@ -60,7 +60,7 @@ static void write_request(const struct asking *k, const struct tls_peer *member,
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, out);
-    sink_map(&m.sink, (member != NULL ? 9U + PROOF_PAIRS : 8U) + (unfit != NULL));
+    sink_map_begin(&m.sink);
     if (unfit != NULL)
         sink_kv_str(&m.sink, "unfit", unfit);
     free(unfit);
@@ -79,6 +79,7 @@ static void write_request(const struct asking *k, const struct tls_peer *member,
     sink_kv_uint(&m.sink, "lease_ms", c->timing.lease_ms);
     sink_kv_uint(&m.sink, "level", c->functional_level);
     sink_kv_uint(&m.sink, "level_min", LEVEL_MIN);
+    sink_end(&m.sink);
 }
 
 static bool read_answer(const struct value *v, struct joined *ret)

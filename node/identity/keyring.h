@@ -75,9 +75,8 @@ bool keyring_is_departing(const struct keyring *k, uint32_t id);
  * the cluster is secured. */
 void keyring_try_tls(struct keyring *k, uint32_t id, bool on);
 
-/* Write the KEYRING_CLAIM_PAIRS pairs of a map by which a node says who it is: its vouchers, and
- * the age of its copy. */
-enum { KEYRING_CLAIM_PAIRS = 3 };
+/* Write the pairs of a map by which a node identifies itself: its vouchers, and the version of its
+ * key list. */
 void keyring_write_claim(const struct keyring *k, struct sink *s);
 /* Return whether a caller that keyring_refuse() has refused, and that sent `claim`, has a key that
  * was taken from node `id`. The caller's data directory is then older than a change of key. */

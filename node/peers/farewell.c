@@ -161,7 +161,7 @@ static void write_hello(const struct speaker *self, uint32_t to, struct bytes *o
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, out);
-    sink_map(&m.sink, 6U + KEYRING_CLAIM_PAIRS + self->is_restarting);
+    sink_map_begin(&m.sink);
     if (self->is_restarting)
         sink_kv_bool(&m.sink, "restarting", true);
     keyring_write_claim(self->keyring, &m.sink);
@@ -172,6 +172,7 @@ static void write_hello(const struct speaker *self, uint32_t to, struct bytes *o
     sink_kv_uint(&m.sink, "to", to);
     sink_kv_str(&m.sink, "disk", self->disk);
     sink_kv_uint(&m.sink, "lease_ms", self->config->timing.lease_ms);
+    sink_end(&m.sink);
 }
 
 /* Call `method` of one other node with the map `say`. Returns whether it has answered without an

@@ -221,8 +221,7 @@ void link_say_hello(struct link *l)
 
     msgpack_sink_init(&m, &params);
     l->told_until_ms = expiry_to_send(l);
-    sink_map(&m.sink, (p->peers->hides_address ? 12U : 13U) + (claims ? KEYRING_CLAIM_PAIRS : 0U) +
-                          (l->told_until_ms != 0));
+    sink_map_begin(&m.sink);
     if (l->told_until_ms != 0)
         sink_kv_uint(&m.sink, "certificate_until_ms", l->told_until_ms);
     sink_kv_str(&m.sink, "cluster", c->cluster);
@@ -241,6 +240,7 @@ void link_say_hello(struct link *l)
     sink_kv_str(&m.sink, "version", p->peers->version);
     if (claims)
         keyring_write_claim(c->keyring, &m.sink);
+    sink_end(&m.sink);
     rpc_call(l->conn, "peer.hello", &params, HELLO_TIMEOUT_MS, hello_answered, l);
     bytes_release(&params);
 }

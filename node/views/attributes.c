@@ -17,12 +17,9 @@ static const char *unmet_on(const struct group *g, const struct node *n)
 void view_unmet(const struct view *v, const struct group *g, struct sink *s)
 {
     const struct node *n = NULL;
-    uint32_t count = 0;
 
-    while ((n = cluster_next_node(v->cluster, n)) != NULL)
-        count += unmet_on(g, n) != NULL;
     sink_kv_uint(s, "unmet_at_ms", cluster_in_maintenance(v->cluster) ? 0 : g->unmet_at_ms);
-    sink_kv_array(s, "unmet", count);
+    sink_kv_array_begin(s, "unmet");
     while ((n = cluster_next_node(v->cluster, n)) != NULL) {
         const char *condition = unmet_on(g, n);
         char name[NAME_BYTES_MAX + 1];
@@ -35,13 +32,13 @@ void view_unmet(const struct view *v, const struct group *g, struct sink *s)
         sink_kv_str(s, "condition", condition);
         sink_kv_str(s, "value", cluster_attribute(v->cluster, n->id, name));
     }
+    sink_end(s);
 }
 
 struct listing {
     const struct view *view;
     const char *name;
-    struct sink *sink; /* NULL: only count. */
-    uint32_t count;
+    struct sink *sink;
 };
 
 static void write_node(const struct listing *l, const char *key, uint32_t id)
@@ -61,9 +58,6 @@ static void list_one(struct listing *l, uint32_t node, const struct attribute *a
         strncmp(a->name, ATTRIBUTE_SECRET_PREFIX, strlen(ATTRIBUTE_SECRET_PREFIX)) == 0;
 
     if (l->name[0] != '\0' && strcmp(l->name, a->name) != 0)
-        return;
-    l->count++;
-    if (s == NULL)
         return;
     sink_map(s, 7);
     write_node(l, "node", node);
@@ -97,26 +91,20 @@ static void list_configured(struct listing *l, const struct node *n)
     }
 }
 
-static void list_all(struct listing *l, const struct node *only)
-{
-    if (only == NULL)
-        list_written(l, 0);
-    for (const struct node *n = NULL; (n = cluster_next_node(l->view->cluster, n)) != NULL;) {
-        if (only != NULL && n != only)
-            continue;
-        list_configured(l, n);
-        list_written(l, n->id);
-    }
-}
-
 void view_attributes(const struct view *v, const struct node *only, const char *name,
                      struct sink *s)
 {
-    struct listing l = {.view = v, .name = name};
+    struct listing l = {.view = v, .name = name, .sink = s};
 
-    list_all(&l, only);
     sink_map(s, 1);
-    sink_kv_array(s, "attributes", l.count);
-    l.sink = s;
-    list_all(&l, only);
+    sink_kv_array_begin(s, "attributes");
+    if (only == NULL)
+        list_written(&l, 0);
+    for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL;) {
+        if (only != NULL && n != only)
+            continue;
+        list_configured(&l, n);
+        list_written(&l, n->id);
+    }
+    sink_end(s);
 }

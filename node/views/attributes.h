@@ -9,7 +9,6 @@
 void view_attributes(const struct view *v, const struct node *only, const char *name,
                      struct sink *s);
 
-enum { VIEW_UNMET_PAIRS = 2 };
 /* Write the pairs of a group that say which nodes fail its Requires. */
 void view_unmet(const struct view *v, const struct group *g, struct sink *s);
 

@@ -1,5 +1,6 @@
 #include "node/views/copy_metrics.h"
 
+#include "base/array.h"
 #include "groupmgr/attributes.h"
 #include "groupmgr/group_dependencies.h"
 #include "groupmgr/locks.h"
@@ -23,12 +24,12 @@ static void add(struct samples *to, const char *first, const char *second, int64
     to->count++;
     if (to->sink == NULL)
         return;
-    sink_map(to->sink, second != NULL ? 3 : 2);
+    sink_map_begin(to->sink);
     sink_kv_str(to->sink, to->labels[0], first);
     if (second != NULL)
         sink_kv_str(to->sink, to->labels[1], second);
-    sink_str(to->sink, "value");
-    sink_int(to->sink, value);
+    sink_kv_int(to->sink, "value", value);
+    sink_end(to->sink);
 }
 
 static void gather_online(const struct cluster *c, struct samples *to)
@@ -92,7 +93,7 @@ static void gather_attributes(const struct cluster *c, struct samples *to)
 
 void view_copy_metrics(const struct view *v, struct sink *s)
 {
-    static const struct samples lists[COPY_METRICS_PAIRS] = {
+    static const struct samples lists[] = {
         {"copies_online", {"group"}, .gather = gather_online},
         {"copies_expected", {"group"}, .gather = gather_expected},
         {"promoted", {"node", "resource"}, gather_roles, .holds = copy_is_promoted},
@@ -104,7 +105,7 @@ void view_copy_metrics(const struct view *v, struct sink *s)
         {"attributes", {"attribute", "node"}, .gather = gather_attributes},
     };
 
-    for (size_t i = 0; i < COPY_METRICS_PAIRS; i++) {
+    for (size_t i = 0; i < COUNT(lists); i++) {
         struct samples counted = lists[i], written = lists[i];
 
         counted.gather(v->cluster, &counted);

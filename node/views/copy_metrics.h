@@ -4,8 +4,6 @@
 
 #include "node/views/views.h"
 
-enum { COPY_METRICS_PAIRS = 9 };
-
 /* Each pair is a list of samples: maps with one or two labels and an integer `value`. */
 void view_copy_metrics(const struct view *v, struct sink *s);
 

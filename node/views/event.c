@@ -6,8 +6,6 @@
 #include "node/stories/stories.h"
 #include "node/views/parts.h"
 
-enum { EVENT_PAIRS = 23 };
-
 void view_authorship(const struct view *v, const char *key, const struct authorship *by,
                      struct sink *s)
 {
@@ -99,22 +97,23 @@ static void write_event(const struct view *v, const struct event *e, struct sink
 void view_event(const struct view *v, const struct event *e, uint64_t number, bool candidates,
                 struct sink *s)
 {
-    candidates = candidates && e->candidate_count > 0;
-    sink_map(s, EVENT_PAIRS + 1 + candidates);
+    sink_map_begin(s);
     sink_kv_uint(s, "number", number);
     write_event(v, e, s);
-    if (candidates)
+    if (candidates && e->candidate_count > 0)
         view_candidates(v, "candidates", e->candidates, e->candidate_count, e->node, false, s);
+    sink_end(s);
 }
 
 void view_whatif_event(const struct view *v, const struct event *e, uint64_t after_ms,
                        struct sink *s)
 {
-    sink_map(s, EVENT_PAIRS + 1 + (e->candidate_count > 0));
+    sink_map_begin(s);
     sink_kv_uint(s, "after_ms", after_ms);
     write_event(v, e, s);
     if (e->candidate_count > 0)
         view_candidates(v, "candidates", e->candidates, e->candidate_count, e->node, false, s);
+    sink_end(s);
 }
 
 const struct event *view_kept_event(const struct view *v, uint64_t number)

@@ -6,12 +6,6 @@
 #include "groupmgr/sets.h"
 #include "node/views/views.h"
 
-unsigned view_dependency_pairs(const struct group *g)
-{
-    return (group_definition(g)->provider_count > 0 ? 1u : 0u) +
-           (group_dependent_at(g, 0) != NULL ? 2u : 0u);
-}
-
 static void view_providers(const struct group *g, struct sink *s)
 {
     const struct group *definition = group_definition(g);

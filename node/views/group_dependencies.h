@@ -6,7 +6,6 @@
 #include "groupmgr/group_dependencies.h"
 
 /* Write the pairs "providers", "dependents" and "awaited_dependent", as far as `g` has any. */
-unsigned view_dependency_pairs(const struct group *g);
 void view_dependencies(const struct group *g, struct sink *s);
 /* Get what the queued operation `op` of `g` waits for, with the name of a provider. `g` may be
  * NULL. */

@@ -115,17 +115,15 @@ static void view_each_lock(const struct view *v, const struct resource *r, struc
 
 void view_resource_locks(const struct view *v, const struct resource *r, struct sink *s)
 {
-    sink_kv_array(s, "locks", count_locks(r));
+    sink_kv_array_begin(s, "locks");
     view_each_lock(v, r, s);
+    sink_end(s);
 }
 
 void view_group_locks(const struct view *v, const struct group *g, struct sink *s)
 {
-    unsigned count = 0;
-
+    sink_kv_array_begin(s, "locks");
     for (unsigned i = 0; i < g->resource_count; i++)
-        count += count_locks(g->resources[i]);
-    sink_kv_array(s, "locks", count);
-    for (unsigned i = 0; count > 0 && i < g->resource_count; i++)
         view_each_lock(v, g->resources[i], s);
+    sink_end(s);
 }

@@ -37,8 +37,7 @@ void view_network(const struct view *v, const struct network *n, struct sink *s)
     sink_kv_uint(s, "state_code", n->state);
     sink_kv_bool(s, "carries_cluster", network_carries_cluster(v->cluster, n));
     sink_kv_uint(s, "role", n->role);
-    sink_kv_map(s, "properties", view_common_count(OBJECT_NETWORK));
-    view_commons(OBJECT_NETWORK, n, s);
+    view_properties(OBJECT_NETWORK, n, s);
     view_interfaces(v, n->interfaces, n->interface_count, s);
 }
 

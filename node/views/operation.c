@@ -82,7 +82,7 @@ bool view_ended_operation(const struct view *v, uint64_t id, struct sink *s)
     if (e != NULL)
         fault = (struct outcome_fault){e->to == RESOURCE_ONLINE ? FAULT_STATE_LOST : FAULT_STOP,
                                        e->code, e->node, e->name, e->text};
-    sink_map(s, 13 + VIEW_OUTCOME_REASON_PAIRS);
+    sink_map_begin(s);
     sink_kv_uint(s, "id", id);
     sink_kv_bool(s, "ended", true);
     sink_kv_str(s, "outcome", outcome);
@@ -104,6 +104,7 @@ bool view_ended_operation(const struct view *v, uint64_t id, struct sink *s)
                                      end->name, outcome,
                                      view_event_cause(v, e != NULL ? e : end, &phrase)),
                         s);
+    sink_end(s);
     arena_release(&a);
     return true;
 }

@@ -118,7 +118,7 @@ static void view_decided(const struct view *v, const struct outcome *o, struct s
     struct phrase phrase;
     struct arena a = {0};
 
-    sink_map(s, 14 + VIEW_OUTCOME_REASON_PAIRS);
+    sink_map_begin(s);
     sink_kv_uint(s, "id", o->id);
     sink_kv_str(s, "kind", kind_of(o));
     sink_kv_bool(s, "ended", true);
@@ -134,6 +134,7 @@ static void view_decided(const struct view *v, const struct outcome *o, struct s
     sink_kv_str(s, "end_text", cause_in_words(v, o, &phrase));
     view_authorship(v, "by", o->by, s);
     view_outcome_reason(v, &o->fault, outcome_in_words(v, o, &a), s);
+    sink_end(s);
     arena_release(&a);
 }
 

@@ -7,8 +7,6 @@
 
 void view_property(const struct property *p, bool is_signed, struct sink *s)
 {
-    uint32_t count = 0;
-
     switch (p->type) {
     case PROPERTY_DWORD:
         if (is_signed)
@@ -20,22 +18,12 @@ void view_property(const struct property *p, bool is_signed, struct sink *s)
         sink_kv_str(s, p->name, p->text);
         break;
     case PROPERTY_MULTI_SZ:
-        for (size_t at = 0; at < p->text_len; at += strlen(p->text + at) + 1)
-            count++;
-        sink_kv_array(s, p->name, count);
+        sink_kv_array_begin(s, p->name);
         for (size_t at = 0; at < p->text_len; at += strlen(p->text + at) + 1)
             sink_str(s, p->text + at);
+        sink_end(s);
         break;
     }
-}
-
-uint32_t view_common_count(enum object_kind object)
-{
-    uint32_t count = 0;
-
-    while (common_property(object, count) != NULL)
-        count++;
-    return count;
 }
 
 void view_commons(enum object_kind object, const void *of, struct sink *s)
@@ -46,6 +34,13 @@ void view_commons(enum object_kind object, const void *of, struct sink *s)
     for (unsigned i = 0; (common = common_property(object, i)) != NULL; i++)
         if (common_property_value(object, of, common->name, &p))
             view_property(&p, common->is_signed, s);
+}
+
+void view_properties(enum object_kind object, const void *of, struct sink *s)
+{
+    sink_kv_map_begin(s, "properties");
+    view_commons(object, of, s);
+    sink_end(s);
 }
 
 /* -------------------------------------------------------------------- reasons */
@@ -321,7 +316,7 @@ void view_candidates(const struct view *v, const char *key, const struct candida
     sink_kv_array(s, key, count);
     for (unsigned i = 0; i < count; i++) {
         const struct candidate *c = &candidates[i];
-        sink_map(s, now ? 6 : 5);
+        sink_map_begin(s);
         sink_kv_str(s, "node", view_node_name(v, c->node));
         sink_kv_str(s, "rule", placement_rule_name(c->rule));
         sink_kv_str(s, "text", placement_rule_text(c->rule, view_node_name(v, owner), &phrase));
@@ -329,6 +324,7 @@ void view_candidates(const struct view *v, const char *key, const struct candida
         sink_kv_uint(s, "best", c->best);
         if (now)
             sink_kv_uint(s, "until_ms", excluded_until_ms(v, c));
+        sink_end(s);
     }
 }
 
@@ -345,14 +341,11 @@ void view_node_names(const struct view *v, const char *key, const uint32_t *ids,
 void view_bits(const char *key, uint32_t bits, const struct bit_name *names, unsigned count,
                struct sink *s)
 {
-    uint32_t set = 0;
-
-    for (unsigned i = 0; i < count; i++)
-        set += (bits & names[i].bit) != 0;
-    sink_kv_array(s, key, set);
+    sink_kv_array_begin(s, key);
     for (unsigned i = 0; i < count; i++)
         if ((bits & names[i].bit) != 0)
             sink_str(s, names[i].name);
+    sink_end(s);
 }
 
 void view_index(const char *key, uint64_t index, struct sink *s)

@@ -10,10 +10,10 @@ static inline const char *view_node_name(const struct view *v, uint32_t id)
 }
 
 /* Write pairs of a map. view_property() writes one property. view_commons() writes all common
- * properties of an object, and view_common_count() returns their number. */
+ * properties of an object, and view_properties() writes them as the map "properties". */
 void view_property(const struct property *p, bool is_signed, struct sink *s);
-uint32_t view_common_count(enum object_kind object);
 void view_commons(enum object_kind object, const void *of, struct sink *s);
+void view_properties(enum object_kind object, const void *of, struct sink *s);
 /* type.c. Write "types" and "types_missing" of a node; write the nodes that have said that
  * they lack `type`. */
 void view_node_types(const struct view *v, const struct node *n, struct sink *s);
@@ -80,7 +80,7 @@ const struct resource *view_obstructed_resource(const struct group *g);
 /* Write one pair, "interfaces". */
 void view_interfaces(const struct view *v, struct net_interface *const *interfaces, unsigned count,
                      struct sink *s);
-/* Write seven pairs. */
+/* Write the pairs about the fencing of `n`. */
 void view_node_fencing(const struct view *v, const struct node *n, struct sink *s);
 /* Write the names of the bits that are set in `bits`. */
 struct bit_name {

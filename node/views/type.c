@@ -9,14 +9,11 @@
 /* The meaning of a number: its unit, and the words for some numbers. */
 static void view_measure(const struct measure *m, struct sink *s)
 {
-    uint32_t count = 0;
-
-    for (const struct measure_word *w = m->words; w != NULL && w->word != NULL; w++)
-        count++;
     sink_kv_str(s, "unit", m->unit != UNIT_NONE ? measure_unit_name(m->unit) : NULL);
-    sink_kv_map(s, "words", count);
-    for (uint32_t i = 0; i < count; i++)
-        sink_kv_uint(s, m->words[i].word, m->words[i].number);
+    sink_kv_map_begin(s, "words");
+    for (const struct measure_word *w = m->words; w != NULL && w->word != NULL; w++)
+        sink_kv_uint(s, w->word, w->number);
+    sink_end(s);
 }
 
 static void view_common_property(const struct common_property *p, struct sink *s)
@@ -28,18 +25,19 @@ static void view_common_property(const struct common_property *p, struct sink *s
 
     if (p->type == PROPERTY_DWORD)
         snprintf(preset, sizeof preset, "%u", p->preset);
-    sink_map(s, 7);
+    sink_map_begin(s);
     sink_kv_str(s, "name", p->name);
     sink_kv_str(s, "type", kinds[p->type]);
     sink_kv_str(s, "default", preset);
     sink_kv_bool(s, "required", false);
     sink_kv_str(s, "description", m->text);
     view_measure(&m->measure, s);
+    sink_end(s);
 }
 
 static void view_own_property(const struct type_property *p, struct sink *s)
 {
-    sink_map(s, 11);
+    sink_map_begin(s);
     sink_kv_str(s, "name", p->name);
     sink_kv_str(s, "type", type_property_kind_name(p->kind));
     sink_kv_str(s, "default", p->default_text);
@@ -50,6 +48,7 @@ static void view_own_property(const struct type_property *p, struct sink *s)
     sink_kv_bool(s, "assignments", p->assignments);
     sink_kv_uint(s, "min", p->min);
     sink_kv_uint(s, "max", p->max);
+    sink_end(s);
 }
 
 /* Write the nodes that have said that they have the type or, unless `has`, that they lack it. */
@@ -78,7 +77,6 @@ void view_nodes_without(const struct view *v, const char *key, const char *type,
     view_nodes_by_type(v, key, type, false, s);
 }
 
-enum { HEAD_PAIRS = 6 };
 static void view_head(const struct view *v, const char *name, const char *alias,
                       const char *description, struct sink *s)
 {
@@ -90,18 +88,33 @@ static void view_head(const struct view *v, const char *name, const char *alias,
     view_nodes_by_type(v, "missing_on", name, false, s);
 }
 
+static void view_instruction(const struct type *t, struct sink *s)
+{
+    if (!type_takes_instruction(t)) {
+        sink_kv_str(s, "instruction", NULL);
+        return;
+    }
+    sink_kv_map_begin(s, "instruction");
+    sink_kv_uint(s, "max", t->instruction_max);
+    sink_kv_bool(s, "text", t->instruction_is_text);
+    view_measure(&t->instruction, s);
+    sink_end(s);
+}
+
 void view_type(const struct view *v, const struct type *t, struct sink *s)
 {
-    uint32_t common_count = view_common_count(OBJECT_RESOURCE);
+    const struct common_property *common;
 
-    sink_map(s, HEAD_PAIRS + 10);
+    sink_map_begin(s);
     view_head(v, t->name, t->alias, t->description, s);
-    sink_kv_array(s, "common", common_count);
-    for (unsigned i = 0; i < common_count; i++)
-        sink_str(s, common_property(OBJECT_RESOURCE, i)->name);
-    sink_kv_array(s, "common_properties", common_count);
-    for (unsigned i = 0; i < common_count; i++)
-        view_common_property(common_property(OBJECT_RESOURCE, i), s);
+    sink_kv_array_begin(s, "common");
+    for (unsigned i = 0; (common = common_property(OBJECT_RESOURCE, i)) != NULL; i++)
+        sink_str(s, common->name);
+    sink_end(s);
+    sink_kv_array_begin(s, "common_properties");
+    for (unsigned i = 0; (common = common_property(OBJECT_RESOURCE, i)) != NULL; i++)
+        view_common_property(common, s);
+    sink_end(s);
     sink_kv_array(s, "properties", t->property_count);
     for (unsigned i = 0; i < t->property_count; i++)
         view_own_property(&t->properties[i], s);
@@ -111,15 +124,8 @@ void view_type(const struct view *v, const struct type *t, struct sink *s)
     sink_kv_uint(s, "looks_alive_ms", t->looks_alive_ms);
     sink_kv_uint(s, "is_alive_ms", t->is_alive_ms);
     sink_kv_uint(s, "ending_ms", type_ending_ms(t, NULL));
-    sink_str(s, "instruction");
-    if (!type_takes_instruction(t)) {
-        sink_nil(s);
-        return;
-    }
-    sink_map(s, 4);
-    sink_kv_uint(s, "max", t->instruction_max);
-    sink_kv_bool(s, "text", t->instruction_is_text);
-    view_measure(&t->instruction, s);
+    view_instruction(t, s);
+    sink_end(s);
 }
 
 static int by_name(const void *a, const void *b)
@@ -160,12 +166,13 @@ static void view_member(const struct view *v, const char *name, struct sink *s)
     struct arena a = {0};
     const struct type *t = member_kept(v->cluster, name, &a);
 
-    sink_map(s, HEAD_PAIRS + 4);
+    sink_map_begin(s);
     view_head(v, name, name, t != NULL ? t->description : "", s);
     sink_kv_bool(s, "in_use", t != NULL);
     sink_kv_array(s, "common", 0);
     sink_kv_array(s, "common_properties", 0);
     sink_kv_array(s, "properties", 0);
+    sink_end(s);
     arena_release(&a);
 }
 
@@ -173,16 +180,14 @@ void view_types(const struct view *v, struct sink *s)
 {
     struct arena a = {0};
     struct name_list names = all_names(v->cluster, NULL, &a);
-    uint32_t members = 0;
 
-    for (unsigned i = 0; i < names.count; i++)
-        members += type_is_member(names.items[i]);
-    sink_array(s, type_count() + members);
+    sink_array_begin(s);
     for (unsigned i = 0; i < type_count(); i++)
         view_type(v, type_at(i), s);
     for (unsigned i = 0; i < names.count; i++)
         if (type_is_member(names.items[i]))
             view_member(v, names.items[i], s);
+    sink_end(s);
     arena_release(&a);
 }
 

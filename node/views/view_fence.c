@@ -30,42 +30,34 @@ void view_node_fencing(const struct view *v, const struct node *n, struct sink *
 
 static void view_levels(const struct node *n, struct sink *s)
 {
-    uint32_t count = 0;
-
-    for (size_t at = 0; at < n->fence_levels.len; at += strlen(n->fence_levels.text + at) + 1)
-        count++;
-    sink_str(s, "levels");
-    sink_array(s, count);
+    sink_kv_array_begin(s, "levels");
     for (size_t at = 0; at < n->fence_levels.len; at += strlen(n->fence_levels.text + at) + 1)
         sink_str(s, n->fence_levels.text + at);
+    sink_end(s);
 }
 
 static void view_fenced(const struct view *v, const struct node *n, struct sink *s)
 {
-    sink_map(s, 10);
+    sink_map_begin(s);
     sink_kv_str(s, "name", n->name);
     sink_kv_str(s, "state", node_state_name(n->state));
     view_node_fencing(v, n, s);
     view_levels(n, s);
+    sink_end(s);
 }
 
 void view_fencing(const struct view *v, struct sink *s)
 {
     const struct fence_device *d = NULL;
     const struct node *n = NULL;
-    uint32_t devices = 0, nodes = 0;
 
-    while ((d = cluster_next_fence_device(v->cluster, d)) != NULL)
-        devices++;
-    while ((n = cluster_next_node(v->cluster, n)) != NULL)
-        nodes++;
     sink_map(s, 2);
-    sink_str(s, "devices");
-    sink_array(s, devices);
+    sink_kv_array_begin(s, "devices");
     while ((d = cluster_next_fence_device(v->cluster, d)) != NULL)
         view_device(d, s);
-    sink_str(s, "nodes");
-    sink_array(s, nodes);
+    sink_end(s);
+    sink_kv_array_begin(s, "nodes");
     while ((n = cluster_next_node(v->cluster, n)) != NULL)
         view_fenced(v, n, s);
+    sink_end(s);
 }

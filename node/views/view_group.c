@@ -22,8 +22,6 @@ static const struct bit_name status_names[] = {
 
 /* ----------------------------------------------------------------- operations */
 
-enum { OPERATION_PAIRS = 15 };
-
 /* Write `op`: the operation of `g`, or the next one, which waits until the first has finished. */
 static void write_operation(const struct view *v, const struct group *g, const struct operation *op,
                             struct sink *s)
@@ -60,14 +58,15 @@ static void view_operation_of(const struct view *v, const struct group *g, const
         sink_nil(s);
         return;
     }
-    sink_map(s, OPERATION_PAIRS);
+    sink_map_begin(s);
     write_operation(v, g, op, s);
+    sink_end(s);
 }
 
 void view_open_call(const struct view *v, const struct group *g, const struct operation *op,
                     bool watched, struct sink *s)
 {
-    sink_map(s, OPERATION_PAIRS + 6);
+    sink_map_begin(s);
     sink_kv_bool(s, "ended", false);
     sink_kv_bool(s, "watched", watched);
     sink_kv_bool(s, "stands_by", g != NULL && op == &g->operation && member_stands_by(g));
@@ -75,6 +74,7 @@ void view_open_call(const struct view *v, const struct group *g, const struct op
     sink_kv_str(s, "state", g != NULL ? group_state_name(g->state) : "");
     sink_kv_str(s, "owner", view_node_name(v, g != NULL ? g->owner : op->source));
     write_operation(v, g, op, s);
+    sink_end(s);
 }
 
 void view_operation(const struct view *v, const struct group *g, const struct operation *op,
@@ -90,38 +90,25 @@ static bool is_listed(const struct group *g, const struct operation *op)
            (g->set == NULL || (op->id != g->set->operation.id && op->id != g->set->next.id));
 }
 
-/* Count the listed operations of `g`, and write them unless `s` is NULL. */
-static uint32_t list_operations_of(const struct view *v, const struct group *g, struct sink *s)
+static void list_operations_of(const struct view *v, const struct group *g, struct sink *s)
 {
-    if (s != NULL && is_listed(g, &g->operation))
+    if (is_listed(g, &g->operation))
         view_operation(v, g, &g->operation, s);
-    if (s != NULL && is_listed(g, &g->next))
+    if (is_listed(g, &g->next))
         view_operation(v, g, &g->next, s);
-    return (uint32_t)is_listed(g, &g->operation) + is_listed(g, &g->next);
-}
-
-static uint32_t list_operations(const struct view *v, struct sink *s)
-{
-    uint32_t count = 0;
-
-    for (const struct group *set = NULL; (set = cluster_next_set(v->cluster, set)) != NULL;)
-        count += list_operations_of(v, set, s);
-    for (const struct group *g = NULL; (g = cluster_next_group(v->cluster, g)) != NULL;)
-        count += list_operations_of(v, g, s);
-    return count;
 }
 
 void view_operations(const struct view *v, struct sink *s)
 {
-    sink_array(s, list_operations(v, NULL));
-    list_operations(v, s);
+    sink_array_begin(s);
+    for (const struct group *set = NULL; (set = cluster_next_set(v->cluster, set)) != NULL;)
+        list_operations_of(v, set, s);
+    for (const struct group *g = NULL; (g = cluster_next_group(v->cluster, g)) != NULL;)
+        list_operations_of(v, g, s);
+    sink_end(s);
 }
 
 /* --------------------------------------------------------------------- groups */
-
-/* Number of extra pairs in the view of a single group. Lists leave them out, so that a list of
- * thousands of groups stays cheap. */
-enum { WHOLE_PAIRS = VIEW_UNMET_PAIRS + 27 };
 
 static void view_placement(const struct view *v, const struct group *g, const char *key,
                            const struct placement *p, struct sink *s)
@@ -213,6 +200,8 @@ static void view_unsuspendable(const struct view *v, const struct group *g, stru
     sink_kv_str(s, "text", why);
 }
 
+/* Write the extra pairs in the view of a single group. Lists leave them out, so that a list of
+ * thousands of groups stays cheap. */
 static void view_whole(const struct view *v, const struct group *g, struct sink *s)
 {
     const struct resource *ending = cluster_resource(v->cluster, g->ending_resource);
@@ -245,15 +234,14 @@ static void view_whole(const struct view *v, const struct group *g, struct sink 
     sink_kv_bool(s, "recovers", view_group_recovers(v, g));
     view_index("changed_index", g->changed_index, s);
     view_index("wanted_index", g->wanted_index, s);
-    sink_kv_map(s, "properties", view_common_count(OBJECT_GROUP));
-    view_commons(OBJECT_GROUP, g, s);
+    view_properties(OBJECT_GROUP, g, s);
     sink_str(s, "resources");
     view_resources(v, g, VIEW_ALL, s);
 }
 
 void view_group(const struct view *v, const struct group *g, bool whole, struct sink *s)
 {
-    sink_map(s, 20 + view_set_pairs(g) + view_dependency_pairs(g) + (whole ? WHOLE_PAIRS : 0));
+    sink_map_begin(s);
     sink_kv_uint(s, "id", g->id);
     sink_kv_str(s, "name", g->name);
     sink_kv_str(s, "state", group_state_name(g->state));
@@ -278,6 +266,7 @@ void view_group(const struct view *v, const struct group *g, bool whole, struct 
     view_set(v, g, s);
     if (whole)
         view_whole(v, g, s);
+    sink_end(s);
 }
 
 void view_group_brief(const struct view *v, const struct group *g, enum view_detail detail,
@@ -287,25 +276,20 @@ void view_group_brief(const struct view *v, const struct group *g, enum view_det
         view_group(v, g, false, s);
         return;
     }
-    sink_map(s, g->set != NULL ? 3 : 2);
+    sink_map_begin(s);
     sink_kv_uint(s, "id", g->id);
     sink_kv_str(s, "name", g->name);
     if (g->set != NULL)
         sink_kv_str(s, "set", g->set->name);
+    sink_end(s);
 }
 
 void view_groups(const struct view *v, struct sink *s)
 {
-    uint32_t count = 0;
-    const struct group *g;
-
-    for (g = cluster_next_group(v->cluster, NULL); g != NULL; g = cluster_next_group(v->cluster, g))
-        count++;
-    while ((g = cluster_next_set(v->cluster, g)) != NULL)
-        count++;
-    sink_array(s, count);
-    while ((g = cluster_next_set(v->cluster, g)) != NULL)
+    sink_array_begin(s);
+    for (const struct group *set = NULL; (set = cluster_next_set(v->cluster, set)) != NULL;)
+        view_group(v, set, false, s);
+    for (const struct group *g = NULL; (g = cluster_next_group(v->cluster, g)) != NULL;)
         view_group(v, g, false, s);
-    for (g = cluster_next_group(v->cluster, NULL); g != NULL; g = cluster_next_group(v->cluster, g))
-        view_group(v, g, false, s);
+    sink_end(s);
 }

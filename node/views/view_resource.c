@@ -132,7 +132,6 @@ static void view_policy(const struct view *v, const struct resource *r, struct s
     sink_kv_bool(s, "tells_ready", resource_tells_ready(r));
     sink_kv_str(s, "waits_for_run_of", job != NULL ? job->name : NULL);
 }
-enum { POLICY_PAIRS = 18 };
 
 static void view_private(const struct type *t, const struct property *p, struct sink *s)
 {
@@ -147,12 +146,13 @@ static void view_private(const struct type *t, const struct property *p, struct 
     arena_release(&a);
 }
 
-static void view_properties(const struct type *t, const struct resource *r, struct sink *s)
+static void view_resource_properties(const struct type *t, const struct resource *r, struct sink *s)
 {
-    sink_kv_map(s, "properties", view_common_count(OBJECT_RESOURCE) + r->property_count);
+    sink_kv_map_begin(s, "properties");
     view_commons(OBJECT_RESOURCE, r, s);
     for (unsigned i = 0; i < r->property_count; i++)
         view_private(t, &r->properties[i], s);
+    sink_end(s);
 }
 
 /* Write the properties whose new values come into force when the resource is started next, each
@@ -226,8 +226,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
     }
     const struct resource *run = view_telling_copy(r);
 
-    sink_map(s, 24 + view_copies_pairs(r) + view_role_pairs(r) + POLICY_PAIRS +
-                    (detail == VIEW_ALL ? 7u : 0u));
+    sink_map_begin(s);
     sink_kv_uint(s, "id", r->id);
     sink_kv_str(s, "name", r->name);
     sink_kv_str(s, "group", r->group->name);
@@ -271,7 +270,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
                     resource_awaits_cluster_start(r) ? "starts"
                     : resource_is_kept_offline(r)    ? "stays-offline"
                                                      : NULL);
-        view_properties(t, r, s);
+        view_resource_properties(t, r, s);
         view_pending(t, run, s);
         arena_release(&a);
         view_nodes_without(v, "type_missing_on", r->type, s);
@@ -281,22 +280,20 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         else
             sink_nil(s);
     }
+    sink_end(s);
 }
 
 void view_resources(const struct view *v, const struct group *only, enum view_detail detail,
                     struct sink *s)
 {
-    uint32_t count = only != NULL ? only->resource_count : 0;
     const struct group *g;
 
-    for (g = only == NULL ? cluster_next_group(v->cluster, NULL) : NULL; g != NULL;
-         g = cluster_next_group(v->cluster, g))
-        count += g->resource_count;
-    sink_array(s, count);
+    sink_array_begin(s);
     for (unsigned i = 0; only != NULL && i < only->resource_count; i++)
         view_resource_brief(v, only->resources[i], detail, s);
     for (g = only == NULL ? cluster_next_group(v->cluster, NULL) : NULL; g != NULL;
          g = cluster_next_group(v->cluster, g))
         for (unsigned i = 0; i < g->resource_count; i++)
             view_resource_brief(v, g->resources[i], detail, s);
+    sink_end(s);
 }

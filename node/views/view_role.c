@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/copy_report.h"
 #include "base/format/shell_quote.h"
 #include "groupmgr/attributes.h"
@@ -109,15 +110,6 @@ const struct resource *group_waiting_primary(const struct cluster *c, const stru
     return NULL;
 }
 
-enum { COPY_PAIRS = 5 };
-
-unsigned view_role_pairs(const struct resource *r)
-{
-    if (resource_promotion(r) == NULL && promotion_original(r) == NULL)
-        return resource_is_held(r);
-    return has_role(r) ? COPY_PAIRS + 1 : 2;
-}
-
 static const char *role_name(const struct resource *copy)
 {
     if (copy->state == RESOURCE_OFFLINE || copy->state == RESOURCE_FAILED)
@@ -187,27 +179,27 @@ static void write_copy(const struct cluster *c, const struct resource *r, struct
     sink_kv_str(s, "score", score_text(r->original, r->group->owner, &a));
     sink_kv_bool(s, "can_take_over", copy_can_take_over(r));
     sink_kv_str(s, "replication_text", replication_text(c, r, &a));
-    sink_kv_map(s, "replication", copy_has_report(c, r) ? 1 + sizeof keys / sizeof keys[0] : 0);
-    if (copy_has_report(c, r))
+    sink_kv_map_begin(s, "replication");
+    if (copy_has_report(c, r)) {
         sink_kv_str(s, "role", report_role(c, r, &a));
-    for (size_t i = 0; copy_has_report(c, r) && i < sizeof keys / sizeof keys[0]; i++)
-        sink_kv_int(s, keys[i], copy_report_number(c, r, keys[i]));
+        for (unsigned i = 0; i < COUNT(keys); i++)
+            sink_kv_int(s, keys[i], copy_report_number(c, r, keys[i]));
+    }
+    sink_end(s);
     arena_release(&a);
 }
 
 void view_roles(const struct view *v, const struct group *set, struct sink *s)
 {
-    uint32_t originals = 0;
-
-    for (unsigned i = 0; i < set->resource_count; i++)
-        originals += resource_promotion(set->resources[i]) != NULL;
-    sink_kv_array(s, "roles", originals * set->member_count);
+    sink_kv_array_begin(s, "roles");
     for (unsigned i = 0; i < set->resource_count; i++)
         for (unsigned k = 0; resource_promotion(set->resources[i]) && k < set->member_count; k++) {
-            sink_map(s, 1 + COPY_PAIRS);
+            sink_map_begin(s);
             sink_kv_str(s, "name", set->members[k]->resources[i]->name);
             write_copy(v->cluster, set->members[k]->resources[i], s);
+            sink_end(s);
         }
+    sink_end(s);
 }
 
 void view_role(const struct view *v, const struct resource *r, struct sink *s)

@@ -21,8 +21,7 @@ const struct resource *group_waiting_primary(const struct cluster *c, const stru
 
 /* Write one pair, "roles": the copies in `set` that have a promotion. */
 void view_roles(const struct view *v, const struct group *set, struct sink *s);
-/* Count the pairs that view_role() writes. */
-unsigned view_role_pairs(const struct resource *r);
+/* Write the pairs about the promotion role of `r`; most resources have none. */
 void view_role(const struct view *v, const struct resource *r, struct sink *s);
 
 #endif

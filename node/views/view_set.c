@@ -103,11 +103,6 @@ static void view_hosts(const struct view *v, const struct group *set,
     view_node_names(v, "runs_on", nodes, count, s);
 }
 
-unsigned view_set_pairs(const struct group *g)
-{
-    return group_is_set(g) ? 6 : g->set != NULL ? 2 : 0;
-}
-
 void view_set(const struct view *v, const struct group *g, struct sink *s)
 {
     if (g->set != NULL) {
@@ -137,11 +132,6 @@ void view_set(const struct view *v, const struct group *g, struct sink *s)
         sink_kv_str(s, "reason", member_reason(v, m, &a));
     }
     arena_release(&a);
-}
-
-unsigned view_copies_pairs(const struct resource *r)
-{
-    return r->original != NULL || group_is_set(r->group);
 }
 
 void view_copies(const struct view *v, const struct resource *r, struct sink *s)

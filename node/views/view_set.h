@@ -5,11 +5,9 @@
 #include "groupmgr/set_state.h"
 #include "node/views/views.h"
 
-/* Count and write the pairs for a set or a member; a plain group has none. */
-unsigned view_set_pairs(const struct group *g);
+/* Write the pairs for a set or a member; a plain group has none. */
 void view_set(const struct view *v, const struct group *g, struct sink *s);
-/* Likewise for an original or a copy. */
-unsigned view_copies_pairs(const struct resource *r);
+/* Write the pair for an original or a copy; a plain resource has none. */
 void view_copies(const struct view *v, const struct resource *r, struct sink *s);
 /* Get the resource whose failure and status a view of `r` shows: `r` itself, or for an original the
  * copy that most needs attention. */

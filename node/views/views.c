@@ -95,10 +95,8 @@ static void view_node_policy(const struct view *v, const struct node *n, struct 
     view_property(&capacities, false, s);
     view_node_fencing(v, n, s);
     view_index("changed_index", n->changed_index, s);
-    sink_kv_map(s, "properties", view_common_count(OBJECT_NODE));
-    view_commons(OBJECT_NODE, n, s);
+    view_properties(OBJECT_NODE, n, s);
 }
-enum { POLICY_PAIRS = 17 + 7 };
 
 /* Show how long the node's leases last: now, and after its next start. The second value is in the
  * node's configuration file, which only the node itself has read. nil: not known. */
@@ -192,7 +190,7 @@ void view_node(const struct view *v, const struct node *n, struct sink *s)
         isolated += waits;
         in_turn += owned && g->rescue_at_ms != 0 && !waits;
     }
-    sink_map(s, 39 + POLICY_PAIRS);
+    sink_map_begin(s);
     sink_kv_uint(s, "id", n->id);
     sink_kv_str(s, "name", n->name);
     sink_kv_str(s, "address", n->address);
@@ -230,18 +228,15 @@ void view_node(const struct view *v, const struct node *n, struct sink *s)
     view_node_types(v, n, s);
     view_interfaces(v, n->interfaces, n->interface_count, s);
     view_node_policy(v, n, s);
+    sink_end(s);
 }
 
 void view_nodes(const struct view *v, struct sink *s)
 {
-    uint32_t count = 0;
-    const struct node *n;
-
-    for (n = cluster_next_node(v->cluster, NULL); n != NULL; n = cluster_next_node(v->cluster, n))
-        count++;
-    sink_array(s, count);
-    for (n = cluster_next_node(v->cluster, NULL); n != NULL; n = cluster_next_node(v->cluster, n))
+    sink_array_begin(s);
+    for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL;)
         view_node(v, n, s);
+    sink_end(s);
 }
 
 /* --------------------------------------------------------------------- status */
@@ -258,16 +253,13 @@ static void view_level(const struct view *v, struct sink *s)
 static void view_maintenance(const struct view *v, struct sink *s)
 {
     const struct group *g = NULL;
-    uint32_t count = 0;
 
+    sink_kv_array_begin(s, "maintenance");
     while ((g = cluster_next_group(v->cluster, g)) != NULL)
-        for (unsigned i = 0; i < g->resource_count; i++)
-            count += g->resources[i]->maintenance && !g->resources[i]->with_cluster;
-    sink_kv_array(s, "maintenance", count);
-    while (count > 0 && (g = cluster_next_group(v->cluster, g)) != NULL)
         for (unsigned i = 0; i < g->resource_count; i++)
             if (g->resources[i]->maintenance && !g->resources[i]->with_cluster)
                 sink_str(s, g->resources[i]->name);
+    sink_end(s);
 }
 
 static void view_cluster_maintenance(const struct view *v, struct sink *s)
@@ -289,12 +281,9 @@ static void view_cluster_maintenance(const struct view *v, struct sink *s)
 static void view_refused_by(const struct view *v, struct sink *s)
 {
     struct consensus_server server;
-    uint32_t count = 0;
 
-    for (unsigned i = 0; v->peers != NULL && consensus_server_at(v->consensus, i, &server); i++)
-        count += peers_refusal(v->peers, server.id) != NULL;
-    sink_kv_array(s, "refused_by", count);
-    for (unsigned i = 0; count > 0 && consensus_server_at(v->consensus, i, &server); i++) {
+    sink_kv_array_begin(s, "refused_by");
+    for (unsigned i = 0; v->peers != NULL && consensus_server_at(v->consensus, i, &server); i++) {
         if (peers_refusal(v->peers, server.id) == NULL)
             continue;
         sink_map(s, 3);
@@ -302,6 +291,7 @@ static void view_refused_by(const struct view *v, struct sink *s)
         sink_kv_str(s, "node", replica_label(v->replica, server.id).text);
         sink_kv_str(s, "text", peers_refusal(v->peers, server.id));
     }
+    sink_end(s);
 }
 
 /* A node that was started without a quorum has no state yet, but its keyring knows. */
@@ -336,7 +326,7 @@ void view_status(const struct view *v, struct sink *s)
     bool lacking = space_is_lacking(v->cluster, v->consensus, text, sizeof text);
 
     quorum_count_voters(v, &voters, &voters_up);
-    sink_map(s, 24);
+    sink_map_begin(s);
     view_modes(v, s);
     view_cluster_maintenance(v, s);
     quorum_view_witness(v, s);
@@ -360,6 +350,7 @@ void view_status(const struct view *v, struct sink *s)
     view_nodes(v, s);
     sink_str(s, "groups");
     view_groups(v, s);
+    sink_end(s);
 }
 
 /* Timing settings, named as in the configuration file. */
@@ -379,7 +370,7 @@ static void view_timing(const struct config *c, struct sink *s)
 
 void view_settings(const struct view *v, struct sink *s)
 {
-    sink_map(s, v->config != NULL ? 13 : 11);
+    sink_map_begin(s);
     view_modes(v, s);
     view_cluster_maintenance(v, s);
     view_copy(v, s);
@@ -389,17 +380,16 @@ void view_settings(const struct view *v, struct sink *s)
     view_level(v, s);
     view_index("changed_index", cluster_settings(v->cluster)->changed_index, s);
     view_index("removed_index", cluster_settings(v->cluster)->removed_index, s);
-    sink_kv_map(s, "properties", view_common_count(OBJECT_CLUSTER));
-    view_commons(OBJECT_CLUSTER, cluster_settings(v->cluster), s);
+    view_properties(OBJECT_CLUSTER, cluster_settings(v->cluster), s);
     if (v->config != NULL)
         view_timing(v->config, s);
+    sink_end(s);
 }
 
 /* ------------------------------------------------------------------------ why */
 
-static void why_begin(const struct view *v, const char *kind, uint32_t more, struct sink *s)
+static void view_why_head(const struct view *v, const char *kind, struct sink *s)
 {
-    sink_map(s, 6 + more);
     view_modes(v, s);
     view_cluster_maintenance(v, s);
     view_copy(v, s);
@@ -454,11 +444,8 @@ static const struct resource *failure_of(const struct view *v, const struct grou
 static void view_failures(const struct view *v, const struct group *g, struct sink *s)
 {
     unsigned events = cluster_event_count(v->cluster);
-    uint32_t count = 0;
 
-    for (unsigned i = 0; i < events; i++)
-        count += failure_of(v, g, cluster_event(v->cluster, i)) != NULL;
-    sink_kv_array(s, "failures", count);
+    sink_kv_array_begin(s, "failures");
     for (unsigned i = 0; i < events; i++) {
         const struct event *e = cluster_event(v->cluster, i);
         const struct resource *r = failure_of(v, g, e);
@@ -470,6 +457,7 @@ static void view_failures(const struct view *v, const struct group *g, struct si
         sink_kv_uint(s, "code", e->code);
         sink_kv_str(s, "text", e->text);
     }
+    sink_end(s);
 }
 
 void view_why_group(const struct view *v, const struct group *g, const struct resource *r,
@@ -478,7 +466,8 @@ void view_why_group(const struct view *v, const struct group *g, const struct re
     struct arena a = {0};
     const char *left = move_blocker_after_drain(v->cluster, g, &a);
 
-    why_begin(v, r == NULL ? "group" : "resource", 7, s);
+    sink_map_begin(s);
+    view_why_head(v, r == NULL ? "group" : "resource", s);
     sink_kv_str(s, "stays", left != NULL ? left : move_blocker_reason(v->cluster, g, &a));
     arena_release(&a);
     view_authorship(v, "asked", g->asked, s);
@@ -495,6 +484,7 @@ void view_why_group(const struct view *v, const struct group *g, const struct re
         sink_nil(s);
     sink_str(s, "group");
     view_group(v, g, true, s);
+    sink_end(s);
 }
 
 /* Each reason asks placement about all nodes, and a node may have thousands of groups. */
@@ -512,16 +502,15 @@ static bool concerns_node(const struct group *g, const struct node *n)
 void view_why_node(const struct view *v, const struct node *n, struct sink *s)
 {
     const struct group *g;
-    uint32_t count = 0, explained = 0;
+    uint32_t explained = 0;
     struct arena a = {0};
 
-    why_begin(v, "node", 3, s);
+    sink_map_begin(s);
+    view_why_head(v, "node", s);
     view_authorship(v, "asked", n->asked, s);
     sink_str(s, "node");
     view_node(v, n, s);
-    for (g = cluster_next_group(v->cluster, NULL); g != NULL; g = cluster_next_group(v->cluster, g))
-        count += concerns_node(g, n);
-    sink_kv_array(s, "groups", count);
+    sink_kv_array_begin(s, "groups");
     for (g = cluster_next_group(v->cluster, NULL); g != NULL; g = cluster_next_group(v->cluster, g))
         if (concerns_node(g, n)) {
             bool explains = g->owner == n->id && explained++ < STAYS_SHOWN_MAX;
@@ -539,5 +528,7 @@ void view_why_node(const struct view *v, const struct node *n, struct sink *s)
             view_why_group_is(v, "why", g, &g->why, group_state_name(g->state), s);
             view_why_group_is(v, "placed", g, &g->placement.why, NULL, s);
         }
+    sink_end(s);
+    sink_end(s);
     arena_release(&a);
 }

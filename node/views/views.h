@@ -69,7 +69,6 @@ void view_operations(const struct view *v, struct sink *s);
 /* Write the outcome of a call, open or decided. */
 void view_outcome(const struct view *v, const struct outcome *o, struct sink *s);
 /* Write the pairs that say why an operation has finished as it has. */
-enum { VIEW_OUTCOME_REASON_PAIRS = 5 };
 void view_outcome_reason(const struct view *v, const struct outcome_fault *f, const char *message,
                          struct sink *s);
 /* Write how operation `id`, which has no outcome, has finished; it must neither run nor wait.
