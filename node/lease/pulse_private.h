@@ -78,7 +78,7 @@ struct pulse {
     bool joining, join_under_way, stopped;
     bool crashed;        /* pulse_on_crash() was called, and this node has not come up since. */
     uint64_t crashed_ms; /* When that call ended an incarnation of this daemon; 0: it did not. */
-    bool monitor_hangs;  /* See look_at_monitor(). */
+    bool monitor_hangs;  /* See pulse_check_monitor(). */
     uint64_t watched_ms; /* The part of the monitor's silence in which this process ran. */
     unsigned period_ms;  /* Period of `timer`. */
     uint64_t refusal;    /* Digest of the last logged reason why this node could not join. */
@@ -160,17 +160,45 @@ static inline void pulse_propose(struct pulse *p, const struct command *cmd, uns
     relay_change(p->config.relay, cmd, timeout_ms, done, p);
 }
 
+static inline void pulse_report_trouble(const struct pulse *p, const char *text)
+{
+    if (p->config.trouble != NULL && !p->closing)
+        p->config.trouble(text, p->config.data);
+}
+
+static inline uint32_t clamp_ms(uint64_t ms)
+{
+    return ms > UINT32_MAX ? UINT32_MAX : (uint32_t)ms;
+}
+
 /* ------------------------------------------------------------------- pulse.c */
 
-/* Get the life whose lease this node asks to renew; 0: none. */
-uint64_t pulse_life(const struct pulse *p);
-/* The same, but 0 while this node lets its lease expire. */
-uint64_t pulse_life_to_renew(const struct pulse *p);
+void pulse_on_timer(uv_timer_t *timer);
+/* Ask for a renewal: directly, through the log, or both. */
+void pulse_renew(struct pulse *p, uint64_t now);
+void pulse_keep_pace(struct pulse *p);
 /* Get when renewal `seq` was sent. Returns false if this process did not send it, or sent it too
  * long ago. */
 bool pulse_sent_time(const struct pulse *p, uint64_t seq, uint64_t *ret_ms);
 /* The renewal that was sent at `sent_ms` was accepted; the leases of its life last `lease_ms`. */
 void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms);
+
+/* -------------------------------------------------------------- pulse_join.c */
+
+/* Get the life whose lease this node asks to renew; 0: none. */
+uint64_t pulse_life(const struct pulse *p);
+/* The same, but 0 while this node lets its lease expire. */
+uint64_t pulse_life_to_renew(const struct pulse *p);
+/* Begin the next attempt to join, if one is due. */
+void pulse_join_step(struct pulse *p);
+void pulse_on_joined(struct pulse *p, uint64_t incarnation, bool resumed);
+
+/* --------------------------------------------------------- pulse_obstacles.c */
+
+void pulse_check_monitor(struct pulse *p);
+void pulse_note_vm_pause(struct pulse *p);
+void pulse_measure_obstacles(struct pulse *p);
+void pulse_record_expiry_cause(struct pulse *p);
 
 /* ------------------------------------------------------------ length.c */
 

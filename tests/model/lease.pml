@@ -271,7 +271,7 @@ inline extend_lease(n, inc, age)
     lease_of[n] = inc
 }
 
-/* pulse.c, heard(): counted from when the entry reached the log of whoever leads now, which
+/* pulse_apply.c, heard(): counted from when the entry reached the log of whoever leads now, which
  * is after it was asked for; that stands for all later moments. What a daemon asked that is
  * gone gives nobody a lease: for a renewal it counts from the one before, which came
  * earlier, and for a new incarnation, which has no lease yet, from any time. */

@@ -1,0 +1,247 @@
+/* Makes this node a member: it resumes the incarnation of a former daemon, or begins a new one. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/log/log.h"
+#include "groupmgr/state/level.h"
+#include "node/lease/pulse_private.h"
+
+/* Get the incarnation whose lease this node asks to renew; 0: none. A restarted daemon asks for a
+ * renewal before it knows whether its former incarnation is still up; the state machine decides
+ * that. If the daemon waited until it has joined, the leader might be gone by then. */
+uint64_t pulse_life(const struct pulse *p)
+{
+    return p->incarnation != 0 ? p->incarnation : p->joining ? p->wanted : 0;
+}
+
+uint64_t pulse_life_to_renew(const struct pulse *p)
+{
+    return p->stopped || p->monitor_hangs ? 0 : pulse_life(p);
+}
+
+uint64_t pulse_incarnation(const struct pulse *p)
+{
+    return p->incarnation;
+}
+
+/* Return whether `refusal` differs from the last reason. Attempts to join follow one another, and
+ * each reason is logged once. */
+static bool is_news(struct pulse *p, const char *refusal)
+{
+    uint64_t digest = digest_bytes(refusal, strlen(refusal)) | 1;
+    bool news = digest != p->refusal;
+
+    p->refusal = digest;
+    return news;
+}
+
+static void join_done(uint32_t code, const struct reply *reply, void *data)
+{
+    struct pulse *p = data;
+    char why[384], trouble[400];
+
+    p->join_under_way = false;
+    if (code != 0 || reply->code == 0 || !p->joining)
+        return;
+    snprintf(why, sizeof why, "%s%s%s (%u %s)", error_text(reply->code),
+             reply->detail[0] != '\0' ? ": " : "", reply->detail, reply->code,
+             error_name(reply->code));
+    snprintf(trouble, sizeof trouble, "it cannot join: %s", why);
+    pulse_report_trouble(p, trouble);
+    if (is_news(p, reply->detail))
+        log_error("pulse", "this node cannot join: %s", why);
+}
+
+static void resumption_said(uint32_t code, const struct reply *reply, void *data)
+{
+    (void)code;
+    (void)reply; /* The report is only for people. */
+    (void)data;
+}
+
+/* Report that this daemon goes on with the incarnation of a former one, which died without a
+ * report. Otherwise no other node would know of it. */
+static void say_resumed(struct pulse *p)
+{
+    enum { SAY_MS = 10000 };
+    const struct node *n = cluster_node(pulse_state(p), p->self);
+    uint64_t now_ms = clock_slewed_ms(); /* The clock that numbers renewals. */
+    struct command cmd = {.kind = COMMAND_NODE_LIFE,
+                          .node_life = {.node = p->self, .incarnation = p->incarnation}};
+
+    if (n == NULL || cluster_level(pulse_state(p)) < LIFE_FACTS_LEVEL)
+        return;
+    if (node_last_renewal(n) < now_ms && now_ms - node_last_renewal(n) < UINT32_MAX)
+        cmd.node_life.silent_ms = (uint32_t)(now_ms - node_last_renewal(n));
+    pulse_propose(p, &cmd, SAY_MS, resumption_said);
+}
+
+void pulse_on_joined(struct pulse *p, uint64_t incarnation, bool resumed)
+{
+    p->joining = p->crashed = false;
+    p->incarnation = incarnation;
+    p->lapse_cause = CAUSE_NONE; /* The reason was sent with the attempt to join. */
+    p->lapse_ms = 0;
+    p->refusal = p->crashed_ms = 0;
+    if (!p->monitor_hangs)
+        pulse_report_trouble(p, NULL);
+    replica_set_live(p->config.replica);
+    log_info("pulse", "this node is a member, incarnation %" PRIu64 "%s", incarnation,
+             resumed ? ", resumed: its resources never stopped" : "");
+    lease_length_log(p);
+    p->config.joined(incarnation, resumed, p->config.data);
+    if (!resumed)
+        return;
+    pulse_renew(p, clock_boot_ms()); /* The rest of the old lease is running out. */
+    pulse_keep_pace(p);
+    say_resumed(p);
+}
+
+/* The former incarnation cannot be taken over: join anew when nothing runs. */
+static void life_is_over(struct pulse *p)
+{
+    const struct node *n = cluster_node(pulse_state(p), p->self);
+    uint64_t now = clock_boot_ms(), number = clock_slewed_ms();
+
+    /* If this daemon has run for half a lease, its own measurements show what was in the way.
+     * Otherwise the former daemon had died: the number of its last renewal is a boot time, and
+     * shows since when it was silent. */
+    if (n != NULL && n->why.cause == CAUSE_RECOVERED) {
+        p->lapse_cause = CAUSE_NONE; /* The recovery ended all incarnations. */
+    } else if (now - p->started_ms >= pulse_lease_ms(p) / 2) {
+        pulse_record_expiry_cause(p);
+    } else if (n != NULL && n->incarnation == p->wanted) {
+        p->lapse_cause = CAUSE_LAPSE_DAEMON_DEAD;
+        p->lapse_ms = node_last_renewal(n) < number && number - node_last_renewal(n) < UINT32_MAX
+                          ? (uint32_t)(number - node_last_renewal(n))
+                          : 0;
+    }
+    p->joining = false; /* Clear it first: lost() may begin to join. */
+    p->config.lost(p->config.data);
+}
+
+/* Return whether services with a TerminateBudget ran here since this machine was booted, as far as
+ * this copy of the state knows. */
+static bool has_budgets(const struct pulse *p)
+{
+    const struct node *n = cluster_node(pulse_state(p), p->self);
+
+    return n != NULL && n->life.boot != 0 && n->life.boot == p->config.place.boot &&
+           node_has_budgets(pulse_state(p), n);
+}
+
+void pulse_on_crash(struct pulse *p)
+{
+    if (p->incarnation != 0 && !has_budgets(p))
+        return;
+    p->crashed = true;
+    if (p->incarnation != 0)
+        p->crashed_ms = clock_boot_ms();
+    if (pulse_life(p) == 0)
+        return;
+    /* A daemon that is still resuming gives up in any case: its copy may lack the budgets. */
+    p->incarnation = 0;
+    p->joining = false;
+    p->config.lost(p->config.data);
+}
+
+/* Return whether something of this node's former life may be left, and log why. `n` is this
+ * node. */
+static bool must_wait_to_join(struct pulse *p, const struct node *n, const struct life_facts *life)
+{
+    if (node_may_run_elsewhere(pulse_state(p), n, life)) {
+        pulse_report_trouble(
+            p, "the node was last up on another machine, or with another copy of its data "
+               "directory: it rejoins once no service can still be running there");
+        if (is_news(p, "elsewhere"))
+            log_warn("pulse",
+                     "this node was last up on another machine, or with another copy of %s, and "
+                     "may still run there: it joins once its former lease, the TerminateBudget and "
+                     "the wait for FencingRequired have expired",
+                     p->config.config->data_dir);
+        return true;
+    }
+    if (!p->crashed || !has_budgets(p))
+        return false;
+    pulse_report_trouble(
+        p, "the node's monitor was killed, so no StopCommand has run: it rejoins when the "
+           "TerminateBudget of its services expires");
+    if (is_news(p, "crashed"))
+        log_warn("pulse", "services were killed with their monitor, and no StopCommand has run: "
+                          "this node joins once its lease and their TerminateBudget have expired");
+    return true;
+}
+
+/* This copy of the state is up to date: take over the former incarnation, or begin a new one. */
+static void join_read(uint32_t code, void *data)
+{
+    struct pulse *p = data;
+    const struct node *n = cluster_node(pulse_state(p), p->self);
+    const struct config_peer *self = config_self(p->config.config);
+
+    p->join_under_way = false;
+    if (code != 0 || !p->joining || p->closing || p->stopped)
+        return;
+    if (p->wanted != 0) {
+        /* Take over an incarnation that is leaving, too: its resources need the lease to stop. */
+        if (n != NULL && n->state != NODE_DOWN && n->incarnation == p->wanted) {
+            p->unknown_ms = p->started_ms + TIMING_MS_MAX; /* Longest lease of a former daemon. */
+            pulse_on_joined(p, p->wanted, true);
+        } else {
+            life_is_over(p);
+        }
+        return;
+    }
+    struct life_facts life = pulse_life_facts(p, pulse_next_lease_ms(p));
+    if (n != NULL && must_wait_to_join(p, n, &life))
+        return;
+    p->join_sent_ms = clock_boot_ms();
+    if (p->crashed_ms != 0 && cluster_level(pulse_state(p)) >= MONITOR_KILLED_LEVEL) {
+        p->lapse_cause = CAUSE_LAPSE_MONITOR_KILLED;
+        p->lapse_ms = clamp_ms(p->join_sent_ms - p->crashed_ms);
+    }
+    p->join_client = digest_bytes(p->config.disk, strlen(p->config.disk)) | 1;
+    p->join_seq = pulse_join_number(cluster_index(pulse_state(p)), p->join_sent_ms);
+    struct command cmd = {.kind = COMMAND_NODE_UP,
+                          .client = p->join_client,
+                          .seq = p->join_seq,
+                          .name = p->config.config->node,
+                          .node_up = {.node = p->self,
+                                      .flags = self->witness ? NODE_UP_WITNESS : 0,
+                                      .address = self->address,
+                                      .client_address = pulse_client_address(p),
+                                      .disk = p->config.disk,
+                                      .life = life,
+                                      .levels.max = p->config.config->functional_level,
+                                      .levels.min = LEVEL_MIN,
+                                      .lapse = p->lapse_cause,
+                                      .lapse_ms = p->lapse_ms}};
+    p->join_under_way = true;
+    pulse_propose(p, &cmd, JOIN_TIMEOUT_MS, join_done);
+}
+
+void pulse_join_step(struct pulse *p)
+{
+    if (!p->joining || p->join_under_way || p->stopped || p->monitor_hangs)
+        return;
+    /* Do not join a cluster that has no name yet: the command that names it must come first. */
+    if (cluster_name(pulse_state(p))[0] == '\0' && consensus_is_leader(p->consensus))
+        return;
+    p->join_under_way = true;
+    relay_read(p->config.relay, JOIN_TIMEOUT_MS, join_read, p);
+}
+
+void pulse_join(struct pulse *p, uint64_t incarnation)
+{
+    p->incarnation = 0;
+    p->wanted = incarnation;
+    p->joining = true;
+    if (p->consensus == NULL)
+        return;
+    pulse_renew(p, clock_boot_ms());
+    pulse_join_step(p);
+}
