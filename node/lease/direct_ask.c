@@ -46,7 +46,7 @@ static uint64_t overdue_ms(const struct pulse *p, uint64_t now)
 {
     uint64_t lease_ms = passed_ms(p->direct.unleased_ms, now);
 
-    if (p->owing_ms == 0 || p->incarnation == 0 ||
+    if (p->owing_ms == 0 || p->phase != PULSE_MEMBER ||
         cluster_level(pulse_state(p)) > DIRECT_LEASE_LEVEL)
         return lease_ms;
     uint64_t report_ms = passed_ms(p->owing_ms + hearing_patience_ms(pulse_lease_ms(p)), now);
@@ -58,7 +58,7 @@ bool direct_needs_log(const struct pulse *p, uint64_t now)
 {
     uint64_t late_ms = lease_length_pulse_ms(p) * 3 / 4;
 
-    return p->incarnation == 0 || passed_ms(p->owing_ms, now) > late_ms ||
+    return p->phase != PULSE_MEMBER || passed_ms(p->owing_ms, now) > late_ms ||
            !node_may_renew_directly(pulse_state(p), p->self, p->incarnation) ||
            (p->direct.ungranted_ms != 0 && now - p->direct.ungranted_ms >= late_ms);
 }
@@ -179,8 +179,7 @@ static void on_retry(uv_timer_t *timer)
 static bool may_ask(const struct pulse *p)
 {
     return cluster_level(pulse_state(p)) >= DIRECT_LEASE_LEVEL ||
-           (p->incarnation == 0 && pulse_life(p) != 0 &&
-            p->config.config->functional_level >= DIRECT_LEASE_LEVEL);
+           (p->phase == PULSE_RESUMING && p->config.config->functional_level >= DIRECT_LEASE_LEVEL);
 }
 
 void direct_ask(struct pulse *p, uint64_t incarnation, uint64_t now)

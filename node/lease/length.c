@@ -229,8 +229,8 @@ static bool owes_length(const struct pulse *p)
 
     if (cluster_level(pulse_state(p)) < LIFE_FACTS_LEVEL || self == NULL)
         return false;
-    return p->incarnation != 0 && self->incarnation == p->incarnation && self->state != NODE_DOWN &&
-           self->life.lease_ms == 0;
+    return p->phase == PULSE_MEMBER && self->incarnation == p->incarnation &&
+           self->state != NODE_DOWN && self->life.lease_ms == 0;
 }
 
 static void say_life(struct pulse *p, uint32_t lease_ms)

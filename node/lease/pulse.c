@@ -73,10 +73,10 @@ static void renew_through_log(struct pulse *p, uint64_t now)
  * not while it works through a long log: that ends by itself. */
 static bool owes(const struct pulse *p)
 {
-    if (p->incarnation != 0)
+    if (p->phase == PULSE_MEMBER)
         return p->config.owes_outcome != NULL && p->config.owes_outcome(p->config.data);
-    return pulse_life(p) != 0 && !(consensus_is_replaying(p->consensus) &&
-                                   consensus_position(p->consensus) != p->position);
+    return p->phase == PULSE_RESUMING && !(consensus_is_replaying(p->consensus) &&
+                                           consensus_position(p->consensus) != p->position);
 }
 
 static void note_owing(struct pulse *p, uint64_t now)
@@ -86,7 +86,7 @@ static void note_owing(struct pulse *p, uint64_t now)
     else if (p->owing_ms == 0 || !direct_has_contact(p, now))
         p->owing_ms = now; /* Time in which this node is cut off does not count. */
     p->position = consensus_position(p->consensus);
-    if (p->owing_ms != 0 && p->incarnation == 0 && !p->has_warned &&
+    if (p->owing_ms != 0 && p->phase != PULSE_MEMBER && !p->has_warned &&
         now - p->owing_ms > hearing_patience_ms(pulse_lease_ms(p))) {
         p->has_warned = true;
         log_warn("pulse",

@@ -79,7 +79,7 @@ static void on_pulse(struct pulse *p, const struct command *cmd)
 {
     uint64_t sent_ms;
 
-    if (p->consensus != NULL && p->incarnation != 0 && direct_needs_log(p, clock_boot_ms()))
+    if (p->consensus != NULL && p->phase == PULSE_MEMBER && direct_needs_log(p, clock_boot_ms()))
         follow_step(p);
     for (unsigned i = 0; i < cmd->pulse.renewals.count; i++) {
         const struct renewal *r = &cmd->pulse.renewals.items[i];
@@ -112,18 +112,18 @@ static void on_node_up(struct pulse *p, const struct command *cmd, const struct 
     heard(p, cmd->node_up.node, n->incarnation, arrived_ms(p));
     if (cmd->node_up.node != p->self || n->incarnation == p->incarnation || p->stopped)
         return;
-    if (p->joining && cmd->client == p->join_client && cmd->seq == p->join_seq) {
-        p->incarnation = n->incarnation;
+    if (pulse_is_joining(p) && cmd->client == p->join_client && cmd->seq == p->join_seq) {
+        pulse_enter(p, PULSE_MEMBER, n->incarnation);
         p->lease_end_ms = p->unknown_ms = 0; /* Left from another incarnation. */
         p->most_ms = p->said_ms = 0;
         /* Extend the lease before anything is started. */
         pulse_extend_lease(p, p->join_sent_ms, pulse_lease_ms(p));
-        pulse_on_joined(p, n->incarnation, false);
-    } else if (p->incarnation != 0) {
+        pulse_on_joined(p, false);
+    } else if (p->phase == PULSE_MEMBER) {
         /* A NODE_UP of an earlier attempt, which was given up, was committed after all. That
          * command has ended the present incarnation, and this node does not know when it was
          * sent. */
-        p->incarnation = 0;
+        pulse_enter(p, PULSE_DOWN, 0);
         p->config.lost(p->config.data);
     }
 }
@@ -146,10 +146,10 @@ static void on_node_down(struct pulse *p)
     struct phrase phrase;
     const struct node *n = cluster_node(pulse_state(p), p->self);
 
-    if (n == NULL || n->state != NODE_DOWN || p->incarnation == 0 ||
+    if (n == NULL || n->state != NODE_DOWN || p->phase != PULSE_MEMBER ||
         n->incarnation != p->incarnation)
         return;
-    p->incarnation = 0;
+    pulse_enter(p, PULSE_DOWN, 0);
     if (p->stopped)
         return; /* This node has reported its end itself. */
     log_error("pulse", "this node was declared down: %s",
@@ -164,7 +164,7 @@ static void on_node_suspect(struct pulse *p, uint32_t node)
     if (p->consensus == NULL || p->closing)
         return;
     lead_look_soon(p);
-    if (node == p->self && p->incarnation != 0)
+    if (node == p->self && p->phase == PULSE_MEMBER)
         uv_timer_start(&p->timer, pulse_on_timer, 0, p->period_ms);
 }
 
@@ -227,9 +227,9 @@ void pulse_on_restored(struct pulse *p)
         if (n->id == p->self)
             self = n;
     }
-    if (p->incarnation != 0 && !p->stopped &&
+    if (p->phase == PULSE_MEMBER && !p->stopped &&
         (self == NULL || self->state == NODE_DOWN || self->incarnation != p->incarnation)) {
-        p->incarnation = 0;
+        pulse_enter(p, PULSE_DOWN, 0);
         pulse_record_expiry_cause(p);
         p->config.lost(p->config.data);
     }

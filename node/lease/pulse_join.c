@@ -6,16 +6,36 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/invariant.h"
 #include "base/log/log.h"
 #include "groupmgr/state/level.h"
 #include "node/lease/pulse_private.h"
+
+#define TO(phase) (1U << PULSE_##phase)
+static const unsigned next_phases[] = {
+    [PULSE_DOWN] = TO(JOINING) | TO(RESUMING),
+    [PULSE_JOINING] = TO(MEMBER),
+    [PULSE_RESUMING] = TO(MEMBER) | TO(DOWN),
+    /* The daemon may give up an incarnation itself, and call pulse_join() without lost(). */
+    [PULSE_MEMBER] = TO(DOWN) | TO(JOINING) | TO(RESUMING),
+};
+#undef TO
+
+void pulse_enter(struct pulse *p, enum pulse_phase next, uint64_t incarnation)
+{
+    INVARIANT((next_phases[p->phase] & (1U << next)) != 0);
+    INVARIANT((incarnation != 0) == (next == PULSE_RESUMING || next == PULSE_MEMBER));
+    p->phase = next;
+    p->incarnation = next == PULSE_MEMBER ? incarnation : 0;
+    p->former_incarnation = next == PULSE_RESUMING ? incarnation : 0;
+}
 
 /* Get the incarnation whose lease this node asks to renew; 0: none. A restarted daemon asks for a
  * renewal before it knows whether its former incarnation is still up; the state machine decides
  * that. If the daemon waited until it has joined, the leader might be gone by then. */
 uint64_t pulse_life(const struct pulse *p)
 {
-    return p->incarnation != 0 ? p->incarnation : p->joining ? p->wanted : 0;
+    return p->phase == PULSE_RESUMING ? p->former_incarnation : p->incarnation;
 }
 
 uint64_t pulse_life_to_renew(const struct pulse *p)
@@ -45,7 +65,7 @@ static void join_done(uint32_t code, const struct reply *reply, void *data)
     char why[384], trouble[400];
 
     p->join_under_way = false;
-    if (code != 0 || reply->code == 0 || !p->joining)
+    if (code != 0 || reply->code == 0 || !pulse_is_joining(p))
         return;
     snprintf(why, sizeof why, "%s%s%s (%u %s)", error_text(reply->code),
              reply->detail[0] != '\0' ? ": " : "", reply->detail, reply->code,
@@ -80,20 +100,19 @@ static void say_resumed(struct pulse *p)
     pulse_propose(p, &cmd, SAY_MS, resumption_said);
 }
 
-void pulse_on_joined(struct pulse *p, uint64_t incarnation, bool resumed)
+void pulse_on_joined(struct pulse *p, bool resumed)
 {
-    p->joining = p->crashed = false;
-    p->incarnation = incarnation;
+    p->crashed = false;
     p->lapse_cause = CAUSE_NONE; /* The reason was sent with the attempt to join. */
     p->lapse_ms = 0;
     p->refusal = p->crashed_ms = 0;
     if (!p->monitor_hangs)
         pulse_report_trouble(p, NULL);
     replica_set_live(p->config.replica);
-    log_info("pulse", "this node is a member, incarnation %" PRIu64 "%s", incarnation,
+    log_info("pulse", "this node is a member, incarnation %" PRIu64 "%s", p->incarnation,
              resumed ? ", resumed: its resources never stopped" : "");
     lease_length_log(p);
-    p->config.joined(incarnation, resumed, p->config.data);
+    p->config.joined(p->incarnation, resumed, p->config.data);
     if (!resumed)
         return;
     pulse_renew(p, clock_boot_ms()); /* The rest of the old lease is running out. */
@@ -114,13 +133,13 @@ static void life_is_over(struct pulse *p)
         p->lapse_cause = CAUSE_NONE; /* The recovery ended all incarnations. */
     } else if (now - p->started_ms >= pulse_lease_ms(p) / 2) {
         pulse_record_expiry_cause(p);
-    } else if (n != NULL && n->incarnation == p->wanted) {
+    } else if (n != NULL && n->incarnation == p->former_incarnation) {
         p->lapse_cause = CAUSE_LAPSE_DAEMON_DEAD;
         p->lapse_ms = node_last_renewal(n) < number && number - node_last_renewal(n) < UINT32_MAX
                           ? (uint32_t)(number - node_last_renewal(n))
                           : 0;
     }
-    p->joining = false; /* Clear it first: lost() may begin to join. */
+    pulse_enter(p, PULSE_DOWN, 0); /* First: lost() may begin to join. */
     p->config.lost(p->config.data);
 }
 
@@ -136,16 +155,15 @@ static bool has_budgets(const struct pulse *p)
 
 void pulse_on_crash(struct pulse *p)
 {
-    if (p->incarnation != 0 && !has_budgets(p))
+    if (p->phase == PULSE_MEMBER && !has_budgets(p))
         return;
     p->crashed = true;
-    if (p->incarnation != 0)
+    if (p->phase == PULSE_MEMBER)
         p->crashed_ms = clock_boot_ms();
     if (pulse_life(p) == 0)
         return;
     /* A daemon that is still resuming gives up in any case: its copy may lack the budgets. */
-    p->incarnation = 0;
-    p->joining = false;
+    pulse_enter(p, PULSE_DOWN, 0);
     p->config.lost(p->config.data);
 }
 
@@ -184,13 +202,14 @@ static void join_read(uint32_t code, void *data)
     const struct config_peer *self = config_self(p->config.config);
 
     p->join_under_way = false;
-    if (code != 0 || !p->joining || p->closing || p->stopped)
+    if (code != 0 || !pulse_is_joining(p) || p->closing || p->stopped)
         return;
-    if (p->wanted != 0) {
+    if (p->phase == PULSE_RESUMING) {
         /* Take over an incarnation that is leaving, too: its resources need the lease to stop. */
-        if (n != NULL && n->state != NODE_DOWN && n->incarnation == p->wanted) {
+        if (n != NULL && n->state != NODE_DOWN && n->incarnation == p->former_incarnation) {
             p->unknown_ms = p->started_ms + TIMING_MS_MAX; /* Longest lease of a former daemon. */
-            pulse_on_joined(p, p->wanted, true);
+            pulse_enter(p, PULSE_MEMBER, p->former_incarnation);
+            pulse_on_joined(p, true);
         } else {
             life_is_over(p);
         }
@@ -226,7 +245,7 @@ static void join_read(uint32_t code, void *data)
 
 void pulse_join_step(struct pulse *p)
 {
-    if (!p->joining || p->join_under_way || p->stopped || p->monitor_hangs)
+    if (!pulse_is_joining(p) || p->join_under_way || p->stopped || p->monitor_hangs)
         return;
     /* Do not join a cluster that has no name yet: the command that names it must come first. */
     if (cluster_name(pulse_state(p))[0] == '\0' && consensus_is_leader(p->consensus))
@@ -237,9 +256,7 @@ void pulse_join_step(struct pulse *p)
 
 void pulse_join(struct pulse *p, uint64_t incarnation)
 {
-    p->incarnation = 0;
-    p->wanted = incarnation;
-    p->joining = true;
+    pulse_enter(p, incarnation != 0 ? PULSE_RESUMING : PULSE_JOINING, incarnation);
     if (p->consensus == NULL)
         return;
     pulse_renew(p, clock_boot_ms());

@@ -44,6 +44,14 @@ struct told_lease {
     uint64_t heard; /* Number of its last hello; 0: none. */
 };
 
+/* This node's membership, as far as this process knows it. pulse_enter() has the legal moves. */
+enum pulse_phase {
+    PULSE_DOWN,     /* It has no incarnation, and waits for pulse_join(). */
+    PULSE_JOINING,  /* It asks for a new incarnation. */
+    PULSE_RESUMING, /* It renews `former_incarnation`, and finds out whether that is still up. */
+    PULSE_MEMBER,   /* It is up as `incarnation`. */
+};
+
 struct pulse {
     struct pulse_config config;
     struct consensus *consensus;
@@ -55,8 +63,10 @@ struct pulse {
     uint32_t self;
 
     /* This node as a member. */
-    uint64_t incarnation;  /* 0: none. */
-    uint64_t wanted;       /* Incarnation to take over, while joining. */
+    enum pulse_phase phase;
+    uint64_t incarnation;        /* 0 unless PULSE_MEMBER. */
+    uint64_t former_incarnation; /* 0 unless PULSE_RESUMING. */
+
     uint64_t lease_end_ms; /* End of the lease last renewed; 0: none in this life. */
     uint64_t started_ms;   /* When this process began. */
     uint32_t most_ms;      /* The longest lease of this life that this process knows of, */
@@ -75,7 +85,8 @@ struct pulse {
     uint64_t told_position, told_term, told_since_ms;
     uint64_t join_sent_ms;
     uint64_t join_client, join_seq; /* Identify the NODE_UP that was sent then. */
-    bool joining, join_under_way, stopped;
+    bool join_under_way; /* A read or a NODE_UP is unanswered; it may outlast the phase. */
+    bool stopped;        /* pulse_stop() was called, in any phase. */
     bool crashed;        /* pulse_on_crash() was called, and this node has not come up since. */
     uint64_t crashed_ms; /* When that call ended an incarnation of this daemon; 0: it did not. */
     bool monitor_hangs;  /* See pulse_check_monitor(). */
@@ -112,6 +123,11 @@ struct pulse {
 static inline struct cluster *pulse_state(const struct pulse *p)
 {
     return replica_cluster(p->config.replica);
+}
+
+static inline bool pulse_is_joining(const struct pulse *p)
+{
+    return p->phase == PULSE_JOINING || p->phase == PULSE_RESUMING;
 }
 
 static inline bool pulse_has_disk_witness(const struct pulse *p)
@@ -185,13 +201,17 @@ void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms);
 
 /* -------------------------------------------------------------- pulse_join.c */
 
+/* The only function that writes the phase and the incarnations. `incarnation` is the one to resume
+ * or to be a member with; 0 for the other phases. */
+void pulse_enter(struct pulse *p, enum pulse_phase next, uint64_t incarnation);
 /* Get the life whose lease this node asks to renew; 0: none. */
 uint64_t pulse_life(const struct pulse *p);
 /* The same, but 0 while this node lets its lease expire. */
 uint64_t pulse_life_to_renew(const struct pulse *p);
 /* Begin the next attempt to join, if one is due. */
 void pulse_join_step(struct pulse *p);
-void pulse_on_joined(struct pulse *p, uint64_t incarnation, bool resumed);
+/* Report that this node has entered PULSE_MEMBER. */
+void pulse_on_joined(struct pulse *p, bool resumed);
 
 /* --------------------------------------------------------- pulse_obstacles.c */
 

@@ -45,7 +45,8 @@ static bool has_work(const struct pulse *p)
 {
     uint64_t near_ms = (uint64_t)NEAR_PULSES * p->config.config->timing.pulse_ms;
 
-    return p->gathered_count > 0 || p->incarnation == 0 || !consensus_is_settled(p->consensus) ||
+    return p->gathered_count > 0 || p->phase != PULSE_MEMBER ||
+           !consensus_is_settled(p->consensus) ||
            cluster_next_deadline(pulse_state(p)) <= clock_wall_ms() + near_ms ||
            !replica_is_agreed(p->config.replica);
 }
