@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/invariant.h"
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "base/os/stop_marker.h"
@@ -26,6 +27,22 @@
 #include "node/peers/farewell.h"
 #include "node/resets/resets.h"
 #include "node/witness/host.h"
+
+#define TO(state) (1U << DAEMON_##state)
+static const unsigned next_states[] = {
+    [DAEMON_OPENING] = TO(AWAITING_MONITOR),
+    [DAEMON_AWAITING_MONITOR] = TO(JOINING) | TO(DOWN), /* DOWN: a disk witness has no monitor. */
+    [DAEMON_JOINING] = TO(JOINED) | TO(DOWN),
+    [DAEMON_JOINED] = TO(DOWN) | TO(JOINING), /* JOINING: an evicted node gets a new monitor. */
+    [DAEMON_DOWN] = TO(JOINING) | TO(DOWN),   /* DOWN: it gave up before it was declared down. */
+};
+#undef TO
+
+void daemon_enter(struct daemon *d, enum daemon_state next)
+{
+    INVARIANT((next_states[d->state] & (1U << next)) != 0);
+    d->state = next;
+}
 
 /* -------------------------------------------------------------------- opening */
 
@@ -157,10 +174,9 @@ static uint32_t open_consensus(struct daemon *d, char **ret_why)
                                           c->join == NULL && d->joined.count == 0 ? count : 0,
                                       .election_ms = c->timing.election_ms,
                                       .heartbeat_ms = c->timing.heartbeat_ms};
-    d->opening = true;
     uint32_t code =
         consensus_open(&d->loop, &config, &daemon_consensus_callbacks, d, &d->consensus, ret_why);
-    d->opening = false;
+    daemon_enter(d, DAEMON_AWAITING_MONITOR);
     return code;
 }
 

@@ -46,6 +46,16 @@ enum {
     EXIT_CONFIG = 78,    /* The configuration is wrong. */
 };
 
+/* daemon_enter() has the legal moves. A stop has steps of its own, and may begin in any state after
+ * the first. */
+enum daemon_state {
+    DAEMON_OPENING,          /* Until consensus_open() has returned. */
+    DAEMON_AWAITING_MONITOR, /* The monitor knows whether there is an incarnation to resume. */
+    DAEMON_JOINING,          /* pulse_join() was called, and has not led to joined(). */
+    DAEMON_JOINED,
+    DAEMON_DOWN, /* The incarnation is over. The node joins again when nothing runs here. */
+};
+
 struct stop;
 
 struct daemon {
@@ -92,9 +102,7 @@ struct daemon {
     struct api *api;
     struct monitor *monitor;
     struct stop *stop;      /* Orderly stop under way, or NULL. */
-    bool opening;           /* consensus_open() is running. */
-    bool joining;           /* pulse_join() was called and has not led to joined(). */
-    bool lost;              /* This node is down: it joins again when nothing runs here any more. */
+    enum daemon_state state;
     uint64_t lapse_told_ms; /* When the monitor last reported a lease that had ended; 0: never. */
     bool stranded;          /* The monitor died, and what it ran may go on until a reset. */
     uint64_t incarnation;

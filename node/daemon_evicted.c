@@ -29,7 +29,7 @@ void daemon_on_expelled(const char *message, void *data)
 {
     struct daemon *d = data;
 
-    if (d->stop != NULL || d->opening)
+    if (d->stop != NULL || d->state == DAEMON_OPENING)
         return;
     end_for_good(d, message);
 }

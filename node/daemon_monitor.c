@@ -70,7 +70,7 @@ void daemon_tell_of_obstacle(struct daemon *d)
 {
     uint64_t id;
     char *doubled;
-    const char *obstacle = d->lost ? executor_obstacle(d->executor, &id) : NULL;
+    const char *obstacle = d->state == DAEMON_DOWN ? executor_obstacle(d->executor, &id) : NULL;
     const struct resource *r;
 
     if (obstacle == NULL) {
@@ -90,11 +90,10 @@ void daemon_tell_of_obstacle(struct daemon *d)
 static void join_when_idle(struct daemon *d)
 {
     daemon_tell_of_obstacle(d);
-    if (!d->lost || d->stop != NULL || !executor_runs_nothing_leased(d->executor) ||
+    if (d->state != DAEMON_DOWN || d->stop != NULL || !executor_runs_nothing_leased(d->executor) ||
         (!daemon_is_disk_witness(d) && !monitor_is_ready(d->monitor)))
         return;
-    d->lost = false;
-    d->joining = true;
+    daemon_enter(d, DAEMON_JOINING);
     executor_end_wind_down(d->executor);
     pulse_join(d->pulse, 0);
 }
@@ -128,13 +127,13 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
     follow_suspension(d, 0);
     if (d->stop != NULL)
         daemon_give_up_starts(d);
-    if (d->incarnation == 0 && !d->joining && !d->lost) {
+    if (d->incarnation == 0 && d->state != DAEMON_JOINING && d->state != DAEMON_DOWN) {
+        daemon_enter(d, DAEMON_JOINING);
         if (monitor_follows_crash(d->monitor))
             pulse_on_crash(d->pulse);
-        d->joining = true;
         pulse_join(d->pulse, incarnation);
     }
-    if (d->lost)
+    if (d->state == DAEMON_DOWN)
         executor_terminate_leased(d->executor);
     join_when_idle(d);
 }
@@ -276,7 +275,7 @@ static void on_joined(uint64_t incarnation, bool resumed, void *data)
 {
     struct daemon *d = data;
 
-    d->joining = false;
+    daemon_enter(d, DAEMON_JOINED);
     d->incarnation = incarnation;
     if (!resumed && executor_lost(d->executor) != 0) { /* All runs are new: forget the lost ones. */
         executor_set_lost(d->executor, 0);
@@ -294,8 +293,7 @@ void daemon_on_lost(void *data)
 {
     struct daemon *d = data;
 
-    d->joining = false;
-    d->lost = true;
+    daemon_enter(d, DAEMON_DOWN);
     d->incarnation = 0;
     d->lease_deadline_ms = 0;
     executor_set_incarnation(d->executor, 0);

@@ -5,6 +5,9 @@
 
 #include "node/daemon.h"
 
+/* The only function that writes `d->state`. */
+void daemon_enter(struct daemon *d, enum daemon_state next);
+
 /* Callbacks whose `data` is the daemon. */
 extern const struct consensus_callbacks daemon_consensus_callbacks;
 extern const struct monitor_callbacks daemon_monitor_callbacks;

@@ -247,9 +247,9 @@ static void rejoin_if_leaving(struct daemon *d)
 {
     const struct node *n = cluster_node(replica_cluster(d->replica), d->self);
 
-    if (d->stop != NULL || d->incarnation == 0 || d->joining || n == NULL || !n->leaving ||
-        n->incarnation != d->incarnation || d->monitor == NULL || !monitor_is_ready(d->monitor) ||
-        executor_serves_a_stop(d->executor))
+    if (d->stop != NULL || d->incarnation == 0 || d->state == DAEMON_JOINING || n == NULL ||
+        !n->leaving || n->incarnation != d->incarnation || d->monitor == NULL ||
+        !monitor_is_ready(d->monitor) || executor_serves_a_stop(d->executor))
         return;
     if (!executor_is_idle(d->executor)) {
         if (n->drain != DRAIN_IN_PROGRESS) {
@@ -266,7 +266,7 @@ static void on_applied(void *data)
 {
     struct daemon *d = data;
 
-    if (d->opening)
+    if (d->state == DAEMON_OPENING)
         return; /* consensus_open() has not returned yet, so no call waits. */
     key_announcer_on_applied(d->key_announcer);
     relay_on_applied(d->relay);
@@ -275,7 +275,7 @@ static void on_applied(void *data)
     if (replica_rests(d->replica) && space_doubts_disk(d->space))
         relay_wake(d->relay); /* Writes will show what is wrong. */
     rejoin_if_leaving(d);
-    if (d->lost)
+    if (d->state == DAEMON_DOWN)
         daemon_tell_of_obstacle(d);
     type_report_on_state(d->catalog, d->incarnation);
     if (!daemon_is_disk_witness(d))
