@@ -10,7 +10,6 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/commands/build.h"
 #include "node/replica/replica.h"
@@ -140,13 +139,10 @@ static void write_seen(const struct api *a, struct sink *s)
 
 void serve_seen(const struct request *r)
 {
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
-    msgpack_sink_init(&m, &result);
-    write_seen(r->api, &m.sink);
-    rpc_reply(r->rpc, &result);
-    bytes_release(&result);
+    write_seen(r->api, message_begin(&result));
+    message_reply(r->rpc, &result);
 }
 
 /* ----------------------------------------------------------------- access.list */

@@ -25,7 +25,6 @@
 #include "groupmgr/promotion.h"
 #include "groupmgr/sets.h"
 #include "net/address.h"
-#include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/executor/executor.h"
 #include "node/executor/stop_timeouts.h"
@@ -211,23 +210,20 @@ static void reply(const struct request *r, const struct view *v)
     const struct resource *copy = value_get_str(r->params, "copy", NAME_BYTES_MAX, &name)
                                       ? cluster_resource_by_name(v->cluster, name)
                                       : NULL;
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
     if (name != NULL && (copy == NULL || copy->original == NULL)) {
         rpc_reply_error(r->rpc, ERROR_RESOURCE_NOT_FOUND, name);
         return;
     }
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, copy != NULL ? 5 : with_resources ? 6 : 4);
-    sink_kv_uint(&m.sink, "index", cluster_index(v->cluster));
-    sink_kv_uint(&m.sink, "incarnation", executor_incarnation(v->executor));
+    struct sink *s = message_begin_map(&result);
+    sink_kv_uint(s, "index", cluster_index(v->cluster));
+    sink_kv_uint(s, "incarnation", executor_incarnation(v->executor));
     if (copy != NULL)
-        write_set(v->cluster, copy->original, &m.sink);
+        write_set(v->cluster, copy->original, s);
     else
-        write_cluster(v, with_resources, &m.sink);
-    rpc_reply(r->rpc, &result);
-    bytes_release(&result);
+        write_cluster(v, with_resources, s);
+    message_reply(r->rpc, &result);
 }
 
 void serve_agent_view(const struct request *r)

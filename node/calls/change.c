@@ -167,25 +167,22 @@ static void on_lock_learned(uint32_t code, void *data)
 static void answer_success(const struct submitted *p, const struct reply *reply,
                            const struct bytes *disk_guard)
 {
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
     bool locks = p->method->command == COMMAND_RESOURCE_LOCK;
+    struct sink *s = message_begin_map(&result);
 
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 3u + locks + (p->warning != NULL) + (disk_guard != NULL));
-    sink_kv_uint(&m.sink, "code", reply->code);
-    sink_kv_uint(&m.sink, "index", reply->index);
-    sink_kv_str(&m.sink, "detail", reply->detail);
+    sink_kv_uint(s, "code", reply->code);
+    sink_kv_uint(s, "index", reply->index);
+    sink_kv_str(s, "detail", reply->detail);
     if (locks)
-        sink_kv_uint(&m.sink, "lock", p->renewed_lock != 0 ? p->renewed_lock : reply->index);
+        sink_kv_uint(s, "lock", p->renewed_lock != 0 ? p->renewed_lock : reply->index);
     if (p->warning != NULL)
-        sink_kv_str(&m.sink, "warning", p->warning);
+        sink_kv_str(s, "warning", p->warning);
     if (disk_guard != NULL) {
-        sink_str(&m.sink, "disk_guard");
-        bytes_append(&result, disk_guard->data, disk_guard->len);
+        sink_str(s, "disk_guard");
+        msgpack_sink_encoded(&result.msgpack, disk_guard->data, disk_guard->len);
     }
-    rpc_reply(p->request, &result);
-    bytes_release(&result);
+    message_reply(p->request, &result);
 }
 
 /* The change has been made, even if the prediction has failed. */

@@ -16,7 +16,6 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/config/config.h"
 #include "node/executor/executor.h"
@@ -85,13 +84,10 @@ static void run_here(const struct request *r, uint64_t id, uint64_t limit_ms, co
 
 static void answer_peer(const struct control_answer *answer, void *data)
 {
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
-    msgpack_sink_init(&m, &result);
-    control_answer_write(answer, &m.sink);
-    rpc_reply(data, &result);
-    bytes_release(&result);
+    control_answer_write(answer, message_begin(&result));
+    message_reply(data, &result);
 }
 
 void serve_peer_control(const struct request *r)
@@ -113,19 +109,16 @@ static void answer_client(const struct control_answer *answer, void *data)
 {
     struct call *c = data;
     const struct request *r = &c->held->request;
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
     if (answer->code != 0) {
         rpc_reply_error(r->rpc, answer->code,
                         answer->text != NULL && answer->text[0] != '\0' ? answer->text : NULL);
     } else {
-        msgpack_sink_init(&m, &result);
-        sink_map(&m.sink, 2);
-        sink_kv_str(&m.sink, "node", c->node);
-        sink_kv_bin(&m.sink, "data", answer->output, answer->len);
-        rpc_reply(r->rpc, &result);
-        bytes_release(&result);
+        struct sink *s = message_begin_map(&result);
+        sink_kv_str(s, "node", c->node);
+        sink_kv_bin(s, "data", answer->output, answer->len);
+        message_reply(r->rpc, &result);
     }
     r->api->controls--;
     deferred_free(c->held);
@@ -164,8 +157,7 @@ static void ask_there(struct call *c, const struct node *owner, uint64_t id, uns
 {
     const struct request *r = &c->held->request;
     struct rpc_conn *conn = peers_get(r->api->config.peers, owner->id);
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message params;
 
     if (conn == NULL) {
         fail_for_owner(c, ERROR_CLUSTER_NODE_NOT_READY, "is not connected at the moment");
@@ -176,17 +168,15 @@ static void ask_there(struct call *c, const struct node *owner, uint64_t id, uns
                        "has not yet read earlier requests from this node");
         return;
     }
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 7);
-    sink_kv_uint(&m.sink, "id", id);
-    sink_kv_uint(&m.sink, "code", c->control.code);
-    sink_kv_bin(&m.sink, "data", c->control.input, c->control.len);
-    sink_kv_uint(&m.sink, "limit_ms", limit_ms);
-    sink_kv_uint(&m.sink, "client", value_number(r->params, "client"));
-    sink_kv_uint(&m.sink, "seq", value_number(r->params, "seq"));
-    sink_kv_uint(&m.sink, "until_ms", value_number(r->params, "until_ms"));
-    rpc_call(conn, "peer.control", &params, limit_ms + WAY_MS, on_told, c);
-    bytes_release(&params);
+    struct sink *s = message_begin_map(&params);
+    sink_kv_uint(s, "id", id);
+    sink_kv_uint(s, "code", c->control.code);
+    sink_kv_bin(s, "data", c->control.input, c->control.len);
+    sink_kv_uint(s, "limit_ms", limit_ms);
+    sink_kv_uint(s, "client", value_number(r->params, "client"));
+    sink_kv_uint(s, "seq", value_number(r->params, "seq"));
+    sink_kv_uint(s, "until_ms", value_number(r->params, "until_ms"));
+    message_call(conn, "peer.control", &params, limit_ms + WAY_MS, on_told, c);
 }
 
 static void pass_on(struct call *c)

@@ -16,7 +16,6 @@
 #include "base/memory.h"
 #include "base/os/fork_snapshot.h"
 #include "consensus/consensus.h"
-#include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/replica/replica.h"
 #include "node/server/deferred.h"
@@ -93,23 +92,21 @@ static void digest_refuse(struct digest_query *q, uint32_t code, const char *why
 
 static void digest_reply(struct digest_query *q)
 {
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
     char digest[17], bytes[17];
 
     snprintf(digest, sizeof digest, "%016" PRIx64, q->digest);
     snprintf(bytes, sizeof bytes, "%016" PRIx64, q->bytes);
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 6);
-    sink_kv_str(&m.sink, "node", q->node[0] != '\0' ? q->node : NULL);
-    sink_kv_uint(&m.sink, "position", q->position);
-    sink_kv_uint(&m.sink, "index", q->index);
-    sink_kv_str(&m.sink, "digest", digest);
-    sink_kv_str(&m.sink, "bytes", bytes);
-    sink_kv_uint(&m.sink, "objects", q->objects);
+    struct sink *s = message_begin_map(&result);
+    sink_kv_str(s, "node", q->node[0] != '\0' ? q->node : NULL);
+    sink_kv_uint(s, "position", q->position);
+    sink_kv_uint(s, "index", q->index);
+    sink_kv_str(s, "digest", digest);
+    sink_kv_str(s, "bytes", bytes);
+    sink_kv_uint(s, "objects", q->objects);
     for (const struct deferred *h = q->calls; h != NULL; h = h->next)
-        rpc_reply(h->request.rpc, &result);
-    bytes_release(&result);
+        rpc_reply(h->request.rpc, message_bytes(&result));
+    message_release(&result);
     digest_end(q);
 }
 

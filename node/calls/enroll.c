@@ -8,7 +8,6 @@
 #include "base/format/shell_quote.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/config/config.h"
 #include "node/identity/keyring.h"
@@ -55,9 +54,12 @@ void enroll_refuse(struct enrollee *g, uint32_t code, const char *message)
     enroll_end(g, AUDIT_LOG_REFUSAL, has_message ? message : error_text(code));
 }
 
-void enroll_answer(struct enrollee *g, const struct bytes *result, const char *outcome)
+void enroll_answer(struct enrollee *g, struct message *result, const char *outcome)
 {
-    rpc_reply(g->rpc, result);
+    if (result != NULL)
+        message_reply(g->rpc, result);
+    else
+        rpc_reply(g->rpc, NULL);
     enroll_end(g, AUDIT_LOG_TOKEN, outcome);
 }
 
@@ -285,18 +287,15 @@ void enroll_admit(struct enrollee *g, enum invitation_role role, void (*then)(st
 
 static void prove(struct enrollee *g, const uint8_t member_key[PROOF_KEY_BYTES])
 {
-    struct bytes result = BYTES_INIT;
     uint8_t proof[PROOF_MEMBER_BYTES];
-    struct msgpack_sink m;
+    struct message result;
+    struct sink *s = message_begin_map(&result);
 
     proof_of_member(member_key, &g->tls, proof);
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, g->claim.kind != PROOF_AUTHORITY);
     if (g->claim.kind != PROOF_AUTHORITY)
-        sink_kv_bin(&m.sink, "proof", proof, sizeof proof);
+        sink_kv_bin(s, "proof", proof, sizeof proof);
     enroll_answer(g, &result,
                   "this node has authenticated itself to a client that wants to join or log in");
-    bytes_release(&result);
 }
 
 static void on_prove_read(uint32_t code, void *data)

@@ -7,7 +7,6 @@
 #ifndef HOLDFAST_NODE_CALLS_ENROLL_H
 #define HOLDFAST_NODE_CALLS_ENROLL_H
 
-#include "base/bytes.h"
 #include "groupmgr/groupmgr.h"
 #include "net/auth/proof.h"
 #include "node/server/request.h"
@@ -44,8 +43,9 @@ const struct invitation *enroll_invitation(const struct enrollee *g);
 /* Get the author of the guest's commands. It borrows from `g`. */
 struct author enroll_author(const struct enrollee *g);
 
-/* Answer, and free `g`. `message` NULL: the text of the code. `outcome` is for the journal. */
+/* Answer, and free `g`. `message` NULL: the text of the code. `result` is released, and
+ * may be NULL. `outcome` is for the audit log. */
 void enroll_refuse(struct enrollee *g, uint32_t code, const char *message);
-void enroll_answer(struct enrollee *g, const struct bytes *result, const char *outcome);
+void enroll_answer(struct enrollee *g, struct message *result, const char *outcome);
 
 #endif

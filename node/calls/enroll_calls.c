@@ -2,7 +2,6 @@
  * (join.c). */
 #include "base/error.h"
 #include "consensus/storage/bootstrap_id.h"
-#include "net/msgpack.h"
 #include "node/calls/enroll.h"
 #include "node/calls/handlers.h"
 #include "node/config/config.h"
@@ -57,21 +56,18 @@ void serve_found(const struct request *r)
 static void preview(struct enrollee *g)
 {
     struct view v = api_view(g->api, replica_cluster(g->api->config.replica));
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
+    struct sink *s = message_begin_map(&result);
 
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 4);
-    sink_kv_bool(&m.sink, "needs_tls",
+    sink_kv_bool(s, "needs_tls",
                  g->api->config.file->tls.authority != NULL &&
                      keyring_is_secured(g->api->config.keyring));
-    sink_kv_str(&m.sink, "name", g->name);
-    sink_str(&m.sink, "settings");
-    view_settings(&v, &m.sink);
-    sink_str(&m.sink, "nodes");
-    view_nodes(&v, &m.sink);
+    sink_kv_str(s, "name", g->name);
+    sink_str(s, "settings");
+    view_settings(&v, s);
+    sink_str(s, "nodes");
+    view_nodes(&v, s);
     enroll_answer(g, &result, arena_printf(&g->arena, "prepares to join as node %s", g->name));
-    bytes_release(&result);
 }
 
 /* peer.preview: `holdfast node join` asks what it must check and write before the daemon joins. */
@@ -89,19 +85,15 @@ void serve_preview(const struct request *r)
 static void on_user_known(uint32_t code, void *data)
 {
     struct enrollee *g = data;
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
     if (code != 0) {
         enroll_refuse(g, code, NULL);
         return;
     }
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 1);
-    sink_kv_str(&m.sink, "name", g->name);
+    sink_kv_str(message_begin_map(&result), "name", g->name);
     enroll_answer(g, &result,
                   arena_printf(&g->arena, "has used its token, and is user %s", g->name));
-    bytes_release(&result);
 }
 
 static void on_user_joined(uint32_t code, const struct reply *reply, void *data)

@@ -71,8 +71,7 @@ void serve_follow(const struct request *r)
     struct connection *c = connection_of(r);
     const struct cluster *cluster = replica_cluster(r->api->config.replica);
     uint64_t newest = cluster_event_total(cluster), since = cluster_index(cluster), after = 0;
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
     if (limits_refuse_follower(r))
         return;
@@ -83,13 +82,11 @@ void serve_follow(const struct request *r)
     c->with_candidates = value_is_true(r->params, "candidates");
     c->with_registry = value_is_true(r->params, "registry");
     c->last_change = cluster_registry_number(cluster);
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 3);
-    sink_kv_uint(&m.sink, "number", newest);
-    sink_kv_uint(&m.sink, "epoch", cluster_epoch(cluster));
-    sink_kv_uint(&m.sink, "registry_number", c->last_change);
-    rpc_reply(r->rpc, &result);
-    bytes_release(&result);
+    struct sink *s = message_begin_map(&result);
+    sink_kv_uint(s, "number", newest);
+    sink_kv_uint(s, "epoch", cluster_epoch(cluster));
+    sink_kv_uint(s, "registry_number", c->last_change);
+    message_reply(r->rpc, &result);
     c->last_event = after;
     send_kept(c, since);
     c->last_event = after > newest ? after : newest;

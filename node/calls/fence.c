@@ -15,7 +15,6 @@
 #include "base/format/reason.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/disks/disks.h"
 #include "node/fencing/agents.h"
@@ -153,17 +152,13 @@ static bool was_asked(const struct agent_search *s, uint32_t id)
 static void ask(struct agent_search *s, struct rpc_conn *conn, uint32_t id)
 {
     struct question *q = xcalloc(1, sizeof *q);
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message params;
 
     *q = (struct question){s, id};
     s->asked[s->asked_count++] = id;
     s->waiting++;
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 1);
-    sink_kv_str(&m.sink, "agent", s->agent);
-    rpc_call(conn, "peer.agent", &params, PEER_MS, on_told, q);
-    bytes_release(&params);
+    sink_kv_str(message_begin_map(&params), "agent", s->agent);
+    message_call(conn, "peer.agent", &params, PEER_MS, on_told, q);
 }
 
 /* Ask all other nodes that are connected. Returns whether a connection to another node is still
@@ -246,8 +241,7 @@ void serve_fence_create(const struct request *r)
 
 static void on_described(uint32_t code, const char *text, void *data)
 {
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
     if (code == ERROR_FILE_NOT_FOUND)
         text = "this node has no such fence agent: check the name, or install it on every node";
@@ -257,11 +251,8 @@ static void on_described(uint32_t code, const char *text, void *data)
     }
     bool is_metadata = text != NULL && strstr(text, "<resource-agent") != NULL &&
                        utf8_is_valid(text, strlen(text));
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 1);
-    sink_kv_str(&m.sink, "metadata", is_metadata ? text : NULL);
-    rpc_reply(data, &result);
-    bytes_release(&result);
+    sink_kv_str(message_begin_map(&result), "metadata", is_metadata ? text : NULL);
+    message_reply(data, &result);
 }
 
 void serve_fence_describe(const struct request *r)

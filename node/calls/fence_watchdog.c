@@ -28,7 +28,6 @@
 #include "base/memory.h"
 #include "base/os/reset_mark.h"
 #include "consensus/consensus.h"
-#include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/config/config.h"
 #include "node/executor/executor.h"
@@ -66,33 +65,27 @@ static bool is_about_to_reset(const struct api *a)
 
 static void reply_sign(const struct api *a, struct rpc_request *r)
 {
-    struct bytes result = BYTES_INIT;
+    struct message result;
     char boot[BOOT_ID_BYTES];
-    struct msgpack_sink m;
 
     boot_id(boot);
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 2);
-    sink_kv_str(&m.sink, "boot", boot);
-    sink_kv_bool(&m.sink, "resets", is_about_to_reset(a));
-    rpc_reply(r, &result);
-    bytes_release(&result);
+    struct sink *s = message_begin_map(&result);
+    sink_kv_str(s, "boot", boot);
+    sink_kv_bool(s, "resets", is_about_to_reset(a));
+    message_reply(r, &result);
 }
 
 static void reply_begun(struct rpc_request *r, const struct monitor_trial *trial)
 {
-    struct bytes result = BYTES_INIT;
+    struct message result;
     char boot[BOOT_ID_BYTES];
-    struct msgpack_sink m;
 
     boot_id(boot);
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 3);
-    sink_kv_str(&m.sink, "boot", boot);
-    sink_kv_uint(&m.sink, "timeout_ms", trial->timeout_ms);
-    sink_kv_uint(&m.sink, "lasts_ms", trial->lasts_ms);
-    rpc_reply(r, &result);
-    bytes_release(&result);
+    struct sink *s = message_begin_map(&result);
+    sink_kv_str(s, "boot", boot);
+    sink_kv_uint(s, "timeout_ms", trial->timeout_ms);
+    sink_kv_uint(s, "lasts_ms", trial->lasts_ms);
+    message_reply(r, &result);
 }
 
 /* Refuse the test, and free `asked`. */
@@ -301,8 +294,7 @@ void serve_watchdog(const struct request *r)
 
 static void on_told(uint32_t code, const char *message, const struct value *result, void *data)
 {
-    struct bytes answer = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message answer;
 
     if (code == ERROR_INVALID_FUNCTION) { /* COMPAT(level 2) */
         code = ERROR_NOT_SUPPORTED;
@@ -312,10 +304,8 @@ static void on_told(uint32_t code, const char *message, const struct value *resu
         rpc_reply_error(data, code, message);
         return;
     }
-    msgpack_sink_init(&m, &answer);
-    sink_value(&m.sink, result);
-    rpc_reply(data, &answer);
-    bytes_release(&answer);
+    sink_value(message_begin(&answer), result);
+    message_reply(data, &answer);
 }
 
 static void ask_there(const struct api *a, struct rpc_request *r, const struct node *n,
@@ -324,22 +314,19 @@ static void ask_there(const struct api *a, struct rpc_request *r, const struct n
     bool begin = value_is_true(params, "begin"), down = n->state == NODE_DOWN;
     bool passed, has_verdict = value_get_bool(params, "passed", &passed);
     struct rpc_conn *conn = peers_get(a->config.peers, n->id);
-    struct bytes asked = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message asked;
 
     if (conn == NULL || (begin && down)) {
         rpc_reply_error(r, down ? ERROR_HOST_NODE_NOT_AVAILABLE : ERROR_RETRY,
                         down ? "the node is down" : "the node is not connected at the moment");
         return;
     }
-    msgpack_sink_init(&m, &asked);
-    sink_map(&m.sink, 2U + has_verdict);
+    struct sink *s = message_begin_map(&asked);
     if (has_verdict) /* COMPAT(level 4): a former release refuses this. */
-        sink_kv_bool(&m.sink, "passed", passed);
-    sink_kv_bool(&m.sink, "begin", begin);
-    sink_kv_bool(&m.sink, "force", value_is_true(params, "force"));
-    rpc_call(conn, "peer.watchdog", &asked, begin || has_verdict ? BEGIN_MS : SIGN_MS, on_told, r);
-    bytes_release(&asked);
+        sink_kv_bool(s, "passed", passed);
+    sink_kv_bool(s, "begin", begin);
+    sink_kv_bool(s, "force", value_is_true(params, "force"));
+    message_call(conn, "peer.watchdog", &asked, begin || has_verdict ? BEGIN_MS : SIGN_MS, on_told, r);
 }
 
 void serve_fence_watchdog(const struct request *r)

@@ -1,7 +1,6 @@
 /* identity.get: which cluster this is, and who the caller is to it. A client calls this first, to
  * learn whether the node that has answered belongs to the cluster of its login. */
 #include "base/error.h"
-#include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/config/config.h"
 #include "node/identity/keyring.h"
@@ -78,12 +77,9 @@ void serve_identity(const struct request *r)
     const struct author *who = &r->caller->author;
     char fault[PARAMS_FAULT_BYTES];
     uint32_t code = rights_check_access(a, who, ACCESS_READ, fault);
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
-    struct sink *s = &m.sink;
+    struct message result;
+    struct sink *s = message_begin_map(&result);
 
-    msgpack_sink_init(&m, &result);
-    sink_map(s, code == 0 ? 7 : 4);
     sink_kv_str(s, "cluster",
                 cluster_name(c)[0] != '\0' ? cluster_name(c) : a->config.file->cluster);
     sink_kv_bool(s, "secured", rights_are_secured(a));
@@ -96,6 +92,5 @@ void serve_identity(const struct request *r)
         sink_kv_uint(s, "index", cluster_access_index(c));
         write_nodes(c, s);
     }
-    rpc_reply(r->rpc, &result);
-    bytes_release(&result);
+    message_reply(r->rpc, &result);
 }

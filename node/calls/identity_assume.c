@@ -9,7 +9,6 @@
 
 #include "api/calls.h"
 #include "base/error.h"
-#include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/server/connection.h"
 #include "node/server/limits.h"
@@ -83,8 +82,7 @@ void serve_assume(const struct request *r)
 {
     struct connection *c = connection_of(r);
     struct author who = {.node = r->api->config.self};
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
     if (c->calls > 1) {
         api_refuse(r, ERROR_ACCESS_DENIED,
@@ -99,8 +97,6 @@ void serve_assume(const struct request *r)
     c->caller.author = who;
     c->caller.address = who.address;
     limits_rank(c);
-    msgpack_sink_init(&m, &result);
-    api_write_caller(r->api, &who, &m.sink);
-    rpc_reply(r->rpc, &result);
-    bytes_release(&result);
+    api_write_caller(r->api, &who, message_begin(&result));
+    message_reply(r->rpc, &result);
 }

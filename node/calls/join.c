@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "base/log/log.h"
 #include "consensus/consensus.h"
-#include "net/msgpack.h"
 #include "node/calls/enroll.h"
 #include "node/calls/handlers.h"
 #include "node/identity/keyring.h"
@@ -68,8 +67,7 @@ static void joining_known(uint32_t code, void *data)
     const struct cluster *c = replica_cluster(g->api->config.replica);
     const struct node *self = cluster_node_by_name(c, g->name);
     bool has_key = g->claim.kind != PROOF_NONE;
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
     if (code == 0 && (self == NULL || strcmp(self->disk, g->disk) != 0))
         code = ERROR_CLUSTER_NODE_NOT_MEMBER; /* The node was evicted again meanwhile. */
@@ -77,17 +75,15 @@ static void joining_known(uint32_t code, void *data)
         enroll_refuse(g, code, NULL);
         return;
     }
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, has_key ? 4 : 3);
-    sink_kv_uint(&m.sink, "id", self->id);
-    sink_kv_uint(&m.sink, "epoch", cluster_epoch(c));
-    sink_members(g->api, self, &m.sink);
+    struct sink *s = message_begin_map(&result);
+    sink_kv_uint(s, "id", self->id);
+    sink_kv_uint(s, "epoch", cluster_epoch(c));
+    sink_members(g->api, self, s);
     if (has_key) {
-        sink_str(&m.sink, "welcome");
-        keyring_write_welcome(g->api->config.keyring, self->id, &g->tls.key, &m.sink);
+        sink_str(s, "welcome");
+        keyring_write_welcome(g->api->config.keyring, self->id, &g->tls.key, s);
     }
     enroll_answer(g, &result, arena_printf(&g->arena, "has joined as node %s", self->name));
-    bytes_release(&result);
 }
 
 /* Refuse a machine that has a member's name and another data directory. Usually the machine is that

@@ -6,7 +6,6 @@
 #include "base/histogram.h"
 #include "base/version.h"
 #include "consensus/consensus.h"
-#include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/calls/list.h"
 #include "node/config/config.h"
@@ -94,6 +93,8 @@ static void write_datagrams(const struct peers *peers, struct sink *s)
     sink_kv_uint(s, "tcp", counts.tcp);
     sink_kv_uint(s, "rejected", counts.rejected);
 }
+
+enum { OWN_PAIRS = 9 + METRICS_NODE_PAIRS };
 
 static void write_own(const struct api *a, const struct view *v, bool current, struct sink *s)
 {
@@ -186,6 +187,8 @@ static void write_interfaces(const struct view *v, struct sink *s)
                 view_interface(v, n->interfaces[i], s);
 }
 
+enum { CLUSTER_PAIRS = 11 + COPY_METRICS_PAIRS };
+
 static void write_cluster(const struct api *a, const struct view *v, struct sink *s)
 {
     unsigned voters, voters_up;
@@ -231,6 +234,8 @@ static void write_group(const struct api *a, const struct view *v, const struct 
     metrics_write_group(a->config.metrics, g->id, s);
 }
 
+enum { PAGE_PAIRS = 2 };
+
 /* Write the groups whose ids follow `after`. Ids rise in the order of cluster_next_group(). */
 static void write_page(const struct api *a, const struct view *v, uint64_t after, struct sink *s)
 {
@@ -257,21 +262,17 @@ void serve_metrics(const struct request *r)
     bool quorum = quorum_stands(&v), first = after == 0;
     /* A daemon that still reads its log would show the past as the present. */
     bool current = quorum && replica_is_live(v.replica);
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
     loop_latency_note(a->config.gap, "node.metrics");
-    msgpack_sink_init(&m, &result);
-    sink_map_begin(&m.sink);
-    sink_kv_bool(&m.sink, "quorum", quorum);
-    sink_kv_bool(&m.sink, "current", current);
+    struct sink *s = message_begin_map(&result);
+    sink_kv_bool(s, "quorum", quorum);
+    sink_kv_bool(s, "current", current);
     if (first)
-        write_own(a, &v, current, &m.sink);
+        write_own(a, &v, current, s);
     if (first && current)
-        write_cluster(a, &v, &m.sink);
+        write_cluster(a, &v, s);
     if (current)
-        write_page(a, &v, after, &m.sink);
-    sink_end(&m.sink);
-    rpc_reply(r->rpc, &result);
-    bytes_release(&result);
+        write_page(a, &v, after, s);
+    message_reply(r->rpc, &result);
 }

@@ -12,7 +12,6 @@
 #include "consensus/consensus.h"
 #include "consensus/storage/bootstrap_id.h"
 #include "consensus/storage/epoch.h"
-#include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/identity/key_list.h"
 #include "node/identity/keyring.h"
@@ -245,8 +244,7 @@ static bool has_key_list(const struct request *r)
 void serve_hello(const struct request *r)
 {
     const struct api *a = r->api;
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
     const char *fault = stranger_fault(r->api, r->params);
     bool is_stranger = fault != NULL;
     bool proved = !keyring_is_secured(a->config.keyring) || (is_stranger && has_key_of_its_id(r));
@@ -275,44 +273,39 @@ void serve_hello(const struct request *r)
                  replica_label(a->config.replica, r->caller->node_id).text, r->caller->address,
                  fault);
     rollback_on_hello(a->config.marks, r->caller->node_id);
-    msgpack_sink_init(&m, &result);
+    struct sink *s = message_begin_map(&result);
     uint64_t until_ms = peers_expiry(a->config.peers, a->config.self);
-    sink_map(&m.sink, 6U + (fault != NULL) + (until_ms != 0));
     if (until_ms != 0)
-        sink_kv_uint(&m.sink, "certificate_until_ms", until_ms);
-    sink_str(&m.sink, "keys");
+        sink_kv_uint(s, "certificate_until_ms", until_ms);
+    sink_str(s, "keys");
     if (has_key_list(r))
-        sink_nil(&m.sink);
+        sink_nil(s);
     else
-        keyring_write_list(a->config.keyring, r->caller->tls, &m.sink);
+        keyring_write_list(a->config.keyring, r->caller->tls, s);
     if (fault != NULL)
-        sink_kv_str(&m.sink, "only_marks", fault);
-    sink_kv_uint(&m.sink, "id", a->config.self);
-    sink_kv_str(&m.sink, "disk", a->config.disk);
-    sink_kv_uint(&m.sink, "level", cluster_level(replica_cluster(a->config.replica)));
-    sink_kv_uint(&m.sink, "epoch", a->config.epoch);
-    sink_kv_str(&m.sink, "version", peers_version(a->config.peers, a->config.self));
-    rpc_reply(r->rpc, &result);
-    bytes_release(&result);
+        sink_kv_str(s, "only_marks", fault);
+    sink_kv_uint(s, "id", a->config.self);
+    sink_kv_str(s, "disk", a->config.disk);
+    sink_kv_uint(s, "level", cluster_level(replica_cluster(a->config.replica)));
+    sink_kv_uint(s, "epoch", a->config.epoch);
+    sink_kv_str(s, "version", peers_version(a->config.peers, a->config.self));
+    message_reply(r->rpc, &result);
 }
 
 /* Answer where this node's log ends: recovering the cluster begins with finding the longest log. */
 void serve_log_end(const struct request *r)
 {
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
     struct consensus_end end;
 
     consensus_log_end(r->api->consensus, &end);
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 5);
-    sink_kv_uint(&m.sink, "present_term", end.reached);
-    sink_kv_bool(&m.sink, "waiting", rollback_is_waiting(r->api->config.marks));
-    sink_kv_uint(&m.sink, "term", end.term);
-    sink_kv_uint(&m.sink, "index", end.index);
-    sink_kv_uint(&m.sink, "leader", consensus_leader(r->api->consensus));
-    rpc_reply(r->rpc, &result);
-    bytes_release(&result);
+    struct sink *s = message_begin_map(&result);
+    sink_kv_uint(s, "present_term", end.reached);
+    sink_kv_bool(s, "waiting", rollback_is_waiting(r->api->config.marks));
+    sink_kv_uint(s, "term", end.term);
+    sink_kv_uint(s, "index", end.index);
+    sink_kv_uint(s, "leader", consensus_leader(r->api->consensus));
+    message_reply(r->rpc, &result);
 }
 
 static void ended_done(uint32_t code, const struct reply *reply, void *data)
@@ -449,12 +442,8 @@ void serve_fence_turn(const struct request *r)
 
 void serve_clock(const struct request *r)
 {
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 1);
-    sink_kv_uint(&m.sink, "wall_ms", clock_wall_ms());
-    rpc_reply(r->rpc, &result);
-    bytes_release(&result);
+    sink_kv_uint(message_begin_map(&result), "wall_ms", clock_wall_ms());
+    message_reply(r->rpc, &result);
 }

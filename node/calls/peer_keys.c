@@ -1,7 +1,6 @@
 /* The keys of the nodes that call this one: node/identity/keyring.h. */
 #include "base/error.h"
 #include "consensus/consensus.h"
-#include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/identity/keyring.h"
 #include "node/server/connection.h"
@@ -11,15 +10,10 @@
 /* peer.keys: a node that does not know this node's key asks what leads to it. */
 void serve_keys(const struct request *r)
 {
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
-    msgpack_sink_init(&m, &result);
-    sink_map_begin(&m.sink);
-    keyring_write_claim(r->api->config.keyring, &m.sink);
-    sink_end(&m.sink);
-    rpc_reply(r->rpc, &result);
-    bytes_release(&result);
+    keyring_write_claim(r->api->config.keyring, message_begin_map(&result));
+    message_reply(r->rpc, &result);
 }
 
 void hear_listed(const struct request *r)

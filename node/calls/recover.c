@@ -6,7 +6,6 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
-#include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/config/config.h"
 #include "node/membership/rollback.h"
@@ -27,14 +26,10 @@ struct recovering {
 
 static void answer_map(struct rpc_request *r, uint32_t epoch)
 {
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 1);
-    sink_kv_uint(&m.sink, "epoch", epoch);
-    rpc_reply(r, &result);
-    bytes_release(&result);
+    sink_kv_uint(message_begin_map(&result), "epoch", epoch);
+    message_reply(r, &result);
 }
 
 /* Returns 0 if the cluster may be recovered, or a code with the reason. */
@@ -70,13 +65,10 @@ static void recover(struct recovering *c, struct survey *s)
 
 static void show(struct recovering *c, struct survey *s)
 {
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
-    msgpack_sink_init(&m, &result);
-    survey_write(s, &m.sink);
-    rpc_reply(c->request, &result);
-    bytes_release(&result);
+    survey_write(s, message_begin(&result));
+    message_reply(c->request, &result);
 }
 
 static void surveyed(struct survey *s, uint32_t code, const char *why, void *data)

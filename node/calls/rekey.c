@@ -10,7 +10,6 @@
 
 #include "base/error.h"
 #include "base/memory.h"
-#include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/identity/keyring.h"
 #include "node/peers/peers.h"
@@ -26,14 +25,10 @@ struct rekeying {
 
 static void reply_key(struct rpc_request *request, const char *key)
 {
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 1);
-    sink_kv_str(&m.sink, "key", key);
-    rpc_reply(request, &result);
-    bytes_release(&result);
+    sink_kv_str(message_begin_map(&result), "key", key);
+    message_reply(request, &result);
 }
 
 static void on_rekeyed(uint32_t code, const char *why, void *data)
@@ -87,13 +82,10 @@ static void on_answer(uint32_t code, const char *message, const struct value *re
 
 static void pass_on(const struct request *r, struct rpc_conn *conn)
 {
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message params;
 
-    msgpack_sink_init(&m, &params);
-    sink_value(&m.sink, r->params);
-    rpc_call(conn, "peer.rekey", &params, REKEY_MS, on_answer, r->rpc);
-    bytes_release(&params);
+    sink_value(message_begin(&params), r->params);
+    message_call(conn, "peer.rekey", &params, REKEY_MS, on_answer, r->rpc);
 }
 
 void serve_rekey(const struct request *r)

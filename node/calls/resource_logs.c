@@ -15,7 +15,6 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
-#include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/config/config.h"
 #include "node/peers/peers.h"
@@ -173,23 +172,20 @@ static void on_work(uv_work_t *work)
 static void on_work_done(uv_work_t *work, int status)
 {
     struct reading *r = (struct reading *)work;
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
     if (status != 0 || r->code != 0) {
         rpc_reply_error(r->request, status != 0 ? ERROR_CLUSTER_NODE_SHUTTING_DOWN : r->code,
                         "the log of the service cannot be read");
     } else {
-        msgpack_sink_init(&m, &result);
-        sink_map(&m.sink, 4);
-        sink_kv_str(&m.sink, "node", r->node);
-        sink_str(&m.sink, "text");
-        m.sink.ops->str(&m.sink, r->text.len == 0 ? "" : (const char *)r->text.data, r->text.len);
-        sink_kv_uint(&m.sink, "next", r->next);
-        write_elsewhere(&r->elsewhere, &m.sink);
-        rpc_reply(r->request, &result);
+        struct sink *s = message_begin_map(&result);
+        sink_kv_str(s, "node", r->node);
+        sink_str(s, "text");
+        s->ops->str(s, r->text.len == 0 ? "" : (const char *)r->text.data, r->text.len);
+        sink_kv_uint(s, "next", r->next);
+        write_elsewhere(&r->elsewhere, s);
+        message_reply(r->request, &result);
     }
-    bytes_release(&result);
     reading_free(r);
 }
 
@@ -250,18 +246,15 @@ static void write_told(const struct asked *asked, const struct value *result, st
 static void on_told(uint32_t code, const char *message, const struct value *result, void *data)
 {
     struct asked *asked = data;
-    struct bytes answer = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message answer;
 
     if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 2) */
         message = "the resource's owner has an older version of Holdfast, which cannot send logs";
     if (code != 0) {
         rpc_reply_error(asked->request, code, message);
     } else {
-        msgpack_sink_init(&m, &answer);
-        write_told(asked, result, &m.sink);
-        rpc_reply(asked->request, &answer);
-        bytes_release(&answer);
+        write_told(asked, result, message_begin(&answer));
+        message_reply(asked->request, &answer);
     }
     free(asked);
 }
@@ -271,8 +264,7 @@ static void ask_there(const struct api *a, struct rpc_request *request, const st
 {
     struct rpc_conn *conn = peers_get(a->config.peers, n->id);
     struct asked *asked;
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message params;
     char text[NAME_BYTES_MAX + 80];
 
     if (conn == NULL) {
@@ -282,16 +274,14 @@ static void ask_there(const struct api *a, struct rpc_request *request, const st
                         n->state == NODE_DOWN ? ERROR_HOST_NODE_NOT_AVAILABLE : ERROR_RETRY, text);
         return;
     }
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, w->follows ? 3 : 2);
-    sink_kv_str(&m.sink, "name", w->name);
-    sink_kv_uint(&m.sink, "lines", w->lines);
+    struct sink *s = message_begin_map(&params);
+    sink_kv_str(s, "name", w->name);
+    sink_kv_uint(s, "lines", w->lines);
     if (w->follows)
-        sink_kv_uint(&m.sink, "after", w->after);
+        sink_kv_uint(s, "after", w->after);
     asked = xcalloc(1, sizeof *asked);
     *asked = (struct asked){.request = request, .elsewhere = *elsewhere};
-    rpc_call(conn, "peer.output", &params, PEER_TIMEOUT_MS, on_told, asked);
-    bytes_release(&params);
+    message_call(conn, "peer.output", &params, PEER_TIMEOUT_MS, on_told, asked);
 }
 
 /* Get the node where the resource runs. If the resource is Offline, search the events for the node

@@ -8,7 +8,6 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
-#include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/explain/risk_view.h"
 #include "node/inventory/standby.h"
@@ -79,15 +78,12 @@ static void waiter_answer(struct waiter *w, bool current)
 {
     struct api *a = w->risk->api;
     struct view v = api_view(a, replica_cluster(a->config.replica));
-    struct bytes answer = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message answer;
 
     if (!rights_refuse_now(a, w->rpc, w->method)) {
-        msgpack_sink_init(&m, &answer);
-        view_risk(&v, &w->risk->last, current, &m.sink);
-        rpc_reply(w->rpc, &answer);
+        view_risk(&v, &w->risk->last, current, message_begin(&answer));
+        message_reply(w->rpc, &answer);
     }
-    bytes_release(&answer);
     free(w);
 }
 

@@ -7,7 +7,6 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "net/msgpack.h"
 #include "net/tls/tls.h"
 #include "node/calls/handlers.h"
 #include "node/commands/build.h"
@@ -109,13 +108,10 @@ static void write_unlisted(const struct api *a, struct sink *s)
 
 void serve_unlisted(const struct request *r)
 {
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
-    msgpack_sink_init(&m, &result);
-    write_unlisted(r->api, &m.sink);
-    rpc_reply(r->rpc, &result);
-    bytes_release(&result);
+    write_unlisted(r->api, message_begin(&result));
+    message_reply(r->rpc, &result);
 }
 
 /* ------------------------------------------------------------------- the check */

@@ -41,13 +41,10 @@ static unsigned search_ms(const struct request *r)
 static void reply_type(const struct request *r, const struct type *t)
 {
     struct view v = api_view(r->api, replica_cluster(r->api->config.replica));
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
-    msgpack_sink_init(&m, &result);
-    view_type(&v, t, &m.sink);
-    rpc_reply(r->rpc, &result);
-    bytes_release(&result);
+    view_type(&v, t, message_begin(&result));
+    message_reply(r->rpc, &result);
 }
 
 static void reply_no_type(const struct request *r)
@@ -186,21 +183,18 @@ void serve_resource_set(const struct request *r)
 static void on_predicted(uint32_t code, const struct bytes *view, void *data)
 {
     struct deferred *h = data;
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 1);
-    sink_str(&m.sink, "disk_guard");
-    if (view != NULL)
-        bytes_append(&result, view->data, view->len);
-    else
-        sink_nil(&m.sink);
-    if (code != 0)
+    if (code != 0) {
         rpc_reply_error(h->request.rpc, code, NULL);
-    else
-        rpc_reply(h->request.rpc, &result);
-    bytes_release(&result);
+    } else {
+        sink_str(message_begin_map(&result), "disk_guard");
+        if (view != NULL)
+            msgpack_sink_encoded(&result.msgpack, view->data, view->len);
+        else
+            sink_nil(&result.msgpack.sink);
+        message_reply(h->request.rpc, &result);
+    }
     deferred_free(h);
 }
 

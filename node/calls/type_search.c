@@ -11,7 +11,6 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/inventory/installed_types.h"
 #include "node/inventory/type_report.h"
@@ -138,8 +137,7 @@ static bool ask(struct asked *n, bool describe)
     struct search *s = n->search;
     const struct api_config *config = &s->api->config;
     struct rpc_conn *conn = n->id != config->self ? peers_get(config->peers, n->id) : NULL;
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message params;
 
     if (n->id != config->self && conn == NULL)
         return false;
@@ -150,13 +148,11 @@ static bool ask(struct asked *n, bool describe)
     } else if (conn == NULL) {
         type_report_refresh(config->catalog, on_own_look, n);
     } else {
-        msgpack_sink_init(&m, &params);
-        sink_map(&m.sink, 2);
-        sink_kv_str(&m.sink, "name", s->name);
-        sink_kv_bool(&m.sink, "describe", describe);
-        rpc_call(conn, "peer.type", &params, describe ? CALL_TIMEOUT_MS : LOOK_MS, on_peer_answer,
+        struct sink *out = message_begin_map(&params);
+        sink_kv_str(out, "name", s->name);
+        sink_kv_bool(out, "describe", describe);
+        message_call(conn, "peer.type", &params, describe ? CALL_TIMEOUT_MS : LOOK_MS, on_peer_answer,
                  n);
-        bytes_release(&params);
     }
     return true;
 }
@@ -257,31 +253,23 @@ struct question {
 static void reply_look(void *data)
 {
     struct question *q = data;
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 1);
-    sink_kv_str(&m.sink, "name", own_spelling(q->api, q->name));
-    rpc_reply(q->request, &result);
-    bytes_release(&result);
+    sink_kv_str(message_begin_map(&result), "name", own_spelling(q->api, q->name));
+    message_reply(q->request, &result);
     free(q);
 }
 
 static void reply_description(const struct bytes *output, const char *why, void *data)
 {
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
     if (why != NULL) {
         rpc_reply_error(data, ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, why);
         return;
     }
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 1);
-    sink_kv_bin(&m.sink, "description", output->data, output->len);
-    rpc_reply(data, &result);
-    bytes_release(&result);
+    sink_kv_bin(message_begin_map(&result), "description", output->data, output->len);
+    message_reply(data, &result);
 }
 
 void serve_peer_type(const struct request *r)

@@ -3,7 +3,6 @@
 #include "api/witness.h"
 
 #include "base/error.h"
-#include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/peers/peers.h"
 #include "node/server/server.h"
@@ -24,35 +23,29 @@ void serve_own_witness_step(const struct request *r)
 
 static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
 {
-    struct bytes answer = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message answer;
 
     if (code != 0) {
         rpc_reply_error(data, code, message);
         return;
     }
-    msgpack_sink_init(&m, &answer);
-    sink_value(&m.sink, result);
-    rpc_reply(data, &answer);
-    bytes_release(&answer);
+    sink_value(message_begin(&answer), result);
+    message_reply(data, &answer);
 }
 
 static void pass_on(const struct request *r, const struct node *n)
 {
     enum { ANSWER_MS = 5000 };
     struct rpc_conn *conn = peers_get(r->api->config.peers, n->id);
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message params;
 
     if (conn == NULL) {
         rpc_reply_error(r->rpc, n->state == NODE_DOWN ? ERROR_HOST_NODE_NOT_AVAILABLE : ERROR_RETRY,
                         "the node is not connected");
         return;
     }
-    msgpack_sink_init(&m, &params);
-    sink_value(&m.sink, r->params);
-    rpc_call(conn, "peer.witness", &params, WITNESS_STEP_MS + ANSWER_MS, on_answer, r->rpc);
-    bytes_release(&params);
+    sink_value(message_begin(&params), r->params);
+    message_call(conn, "peer.witness", &params, WITNESS_STEP_MS + ANSWER_MS, on_answer, r->rpc);
 }
 
 void serve_witness_step(const struct request *r)

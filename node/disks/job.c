@@ -292,30 +292,28 @@ void disk_job_step(struct disk_job *j, struct disk_site *site, enum disk_step_ac
                    disk_job_fn *next)
 {
     struct disk_user locked = {0};
-    struct bytes order = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message order;
 
     j->site = site;
     j->action = action;
     j->next = next;
     for (unsigned i = 0; locked.lock == 0 && i < j->user_count; i++)
         locked = j->users[i];
-    msgpack_sink_init(&m, &order);
-    sink_map(&m.sink, 9);
-    sink_kv_uint(&m.sink, "action", action);
+    struct sink *s = message_begin_map(&order);
+    sink_kv_uint(s, "action", action);
     /* After each write, udev removes the disk's partitions and labels for a moment. */
-    sink_kv_str(&m.sink, "device", inspects(j) ? j->device : disk_job_text(site->found, "path"));
-    sink_kv_str(&m.sink, "id", disk_job_text(site->found, "id"));
-    sink_kv_uint(&m.sink, "holder", j->holder);
-    sink_kv_uint(&m.sink, "key", j->key);
-    sink_kv_uint(&m.sink, "limit_ms", limit_ms(j));
-    sink_kv_uint(&m.sink, "resource", locked.id);
-    sink_kv_uint(&m.sink, "lock", locked.lock);
-    sink_kv_array(&m.sink, "others", inspects(j) ? j->user_count : 0);
+    sink_kv_str(s, "device", inspects(j) ? j->device : disk_job_text(site->found, "path"));
+    sink_kv_str(s, "id", disk_job_text(site->found, "id"));
+    sink_kv_uint(s, "holder", j->holder);
+    sink_kv_uint(s, "key", j->key);
+    sink_kv_uint(s, "limit_ms", limit_ms(j));
+    sink_kv_uint(s, "resource", locked.id);
+    sink_kv_uint(s, "lock", locked.lock);
+    sink_kv_array(s, "others", inspects(j) ? j->user_count : 0);
     for (unsigned i = 0; inspects(j) && i < j->user_count; i++)
-        sink_str(&m.sink, j->users[i].device);
-    disk_step_run(j->call->request.api, site->node, &order, limit_ms(j), on_stepped, j);
-    bytes_release(&order);
+        sink_str(s, j->users[i].device);
+    disk_step_run(j->call->request.api, site->node, message_bytes(&order), limit_ms(j), on_stepped, j);
+    message_release(&order);
 }
 
 void disk_job_check_step(struct disk_job *j)
@@ -331,15 +329,12 @@ void disk_job_check_step(struct disk_job *j)
 
 void disk_job_reply(struct disk_job *j, void (*write_result)(struct disk_job *j, struct sink *s))
 {
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
     if (j->code != 0) {
         api_refuse(&j->call->request, j->code, j->error);
         return;
     }
-    msgpack_sink_init(&m, &result);
-    write_result(j, &m.sink);
-    rpc_reply(j->call->request.rpc, &result);
-    bytes_release(&result);
+    write_result(j, message_begin(&result));
+    message_reply(j->call->request.rpc, &result);
 }

@@ -182,13 +182,11 @@ static void reply_to_peer(const struct bytes *answer, void *data)
 void disk_step_serve(const struct request *r)
 {
     uint64_t limit_ms = value_number(r->params, "limit_ms");
-    struct bytes order = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message order;
 
-    msgpack_sink_init(&m, &order);
-    sink_value(&m.sink, r->params);
-    disk_step_run(r->api, r->api->config.self, &order,
+    sink_value(message_begin(&order), r->params);
+    disk_step_run(r->api, r->api->config.self, message_bytes(&order),
                   limit_ms < DISK_STEP_MS_MAX ? (unsigned)limit_ms : DISK_STEP_MS_MAX,
                   reply_to_peer, r->rpc);
-    bytes_release(&order);
+    message_release(&order);
 }

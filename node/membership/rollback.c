@@ -18,7 +18,6 @@
 #include "base/memory.h"
 #include "consensus/consensus.h"
 #include "net/housekeeping.h"
-#include "net/msgpack.h"
 #include "net/rpc/rpc.h"
 #include "node/peers/dial_queue.h"
 #include "node/peers/peers.h"
@@ -219,38 +218,31 @@ static void hailed(uint32_t code, const char *message, const struct value *resul
  * died meanwhile sends no answer at all. */
 static void hail(struct other *o, struct rpc_conn *conn)
 {
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink s;
+    struct message params;
 
-    msgpack_sink_init(&s, &params);
-    sink_map(&s.sink, 1);
-    sink_kv_str(&s.sink, "stage", "who");
+    sink_kv_str(message_begin_map(&params), "stage", "who");
     o->hailing = true;
     o->hailed_ms = clock_boot_ms();
-    rpc_call(conn, "peer.mark", &params, o->marks->config.election_ms, hailed, o);
-    bytes_release(&params);
+    message_call(conn, "peer.mark", &params, o->marks->config.election_ms, hailed, o);
 }
 
 static void ask(struct other *o, struct rpc_conn *conn)
 {
     struct rollback *m = o->marks;
-    struct bytes params = BYTES_INIT;
+    struct message params;
     struct consensus_end end;
-    struct msgpack_sink s;
 
     consensus_log_end(m->consensus, &end);
-    msgpack_sink_init(&s, &params);
-    sink_map(&s.sink, 8U + m->config.moves);
-    sink_claim(m, &s.sink, "ask");
-    sink_kv_uint(&s.sink, "term", end.reached);
-    sink_kv_uint(&s.sink, "index", end.index);
-    sink_kv_uint(&s.sink, "conf", m->configuration);
-    sink_kv_uint(&s.sink, "process", m->process);
+    struct sink *s = message_begin_map(&params);
+    sink_claim(m, s, "ask");
+    sink_kv_uint(s, "term", end.reached);
+    sink_kv_uint(s, "index", end.index);
+    sink_kv_uint(s, "conf", m->configuration);
+    sink_kv_uint(s, "process", m->process);
     o->asking = true;
     o->is_silent = false;
     o->spoken_ms = clock_boot_ms();
-    rpc_call(conn, "peer.mark", &params, CALL_MS, asked, o);
-    bytes_release(&params);
+    message_call(conn, "peer.mark", &params, CALL_MS, asked, o);
 }
 
 /* Compare this node's log with what the other node knows of it, whenever a connection is made: a
@@ -290,25 +282,22 @@ static void told(uint32_t code, const char *message, const struct value *result,
 static void tell(struct other *o, struct rpc_conn *conn)
 {
     const struct rollback *m = o->marks;
-    struct bytes params = BYTES_INIT;
+    struct message params;
     struct mark_record known;
-    struct msgpack_sink s;
     bool knows = mark_store_get(m->config.store, o->id, &known);
+    struct sink *s = message_begin_map(&params);
 
-    msgpack_sink_init(&s, &params);
-    sink_map(&s.sink, (knows ? 9U : 6U) + m->config.moves);
     if (knows) {
-        sink_kv_uint(&s.sink, "your_disk", known.disk);
-        sink_kv_uint(&s.sink, "your_count", known.mark.count);
-        sink_kv_uint(&s.sink, "your_token", known.mark.token);
+        sink_kv_uint(s, "your_disk", known.disk);
+        sink_kv_uint(s, "your_count", known.mark.count);
+        sink_kv_uint(s, "your_token", known.mark.token);
     }
-    sink_claim(m, &s.sink, "keep");
-    sink_kv_str(&s.sink, "address", m->config.address);
-    sink_kv_uint(&s.sink, "conf", m->configuration);
+    sink_claim(m, s, "keep");
+    sink_kv_str(s, "address", m->config.address);
+    sink_kv_uint(s, "conf", m->configuration);
     o->telling = true;
     o->spoken_ms = clock_boot_ms();
-    rpc_call(conn, "peer.mark", &params, CALL_MS, told, o);
-    bytes_release(&params);
+    message_call(conn, "peer.mark", &params, CALL_MS, told, o);
 }
 
 static void write_mark(uv_work_t *work)

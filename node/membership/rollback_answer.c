@@ -11,7 +11,6 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
-#include "net/msgpack.h"
 #include "net/rpc/rpc.h"
 #include "node/membership/rollback_private.h"
 #include "node/peers/peers.h"
@@ -99,30 +98,25 @@ static void answer(const struct rollback *m, struct rpc_request *r, bool with_se
 {
     bool has_log = refused == NULL && m->consensus != NULL;
     struct consensus_end end;
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink s;
+    struct message result;
+    struct sink *s = message_begin_map(&result);
 
-    msgpack_sink_init(&s, &result);
-    sink_map(&s.sink, refused != NULL
-                          ? 1
-                          : has_log * 4U + (has_log && with_servers) * 2U + (known != NULL) * 2U);
     if (refused != NULL)
-        sink_kv_str(&s.sink, "refused", refused);
+        sink_kv_str(s, "refused", refused);
     if (has_log) {
         consensus_log_end(m->consensus, &end);
-        sink_kv_uint(&s.sink, "log_term", end.term);
-        sink_kv_uint(&s.sink, "log_index", end.index);
-        sink_kv_uint(&s.sink, "committed_term", end.committed_term);
-        sink_kv_uint(&s.sink, "committed_index", end.committed);
+        sink_kv_uint(s, "log_term", end.term);
+        sink_kv_uint(s, "log_index", end.index);
+        sink_kv_uint(s, "committed_term", end.committed_term);
+        sink_kv_uint(s, "committed_index", end.committed);
     }
     if (known != NULL) {
-        sink_kv_uint(&s.sink, "your_term", known->reach.term);
-        sink_kv_uint(&s.sink, "your_index", known->reach.index);
+        sink_kv_uint(s, "your_term", known->reach.term);
+        sink_kv_uint(s, "your_index", known->reach.index);
     }
     if (has_log && with_servers)
-        sink_servers(m, &s.sink);
-    rpc_reply(r, &result);
-    bytes_release(&result);
+        sink_servers(m, s);
+    message_reply(r, &result);
 }
 
 static void refuse(struct rollback *m, struct rpc_request *r, uint32_t id, const char *why)
@@ -177,14 +171,10 @@ static void met(uint32_t code, const char *message, const struct value *result, 
 
 static void meet(struct question *q, struct rpc_conn *conn)
 {
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink s;
+    struct message params;
 
-    msgpack_sink_init(&s, &params);
-    sink_map(&s.sink, 1);
-    sink_kv_str(&s.sink, "stage", "who");
-    rpc_call(conn, "peer.mark", &params, MEET_CALL_MS, met, q);
-    bytes_release(&params);
+    sink_kv_str(message_begin_map(&params), "stage", "who");
+    message_call(conn, "peer.mark", &params, MEET_CALL_MS, met, q);
 }
 
 /* Answer "ask". Takes `fault`. */
@@ -276,14 +266,10 @@ static void serve_keep(struct rollback *m, struct rpc_request *r, uint32_t id,
 
 static void serve_who(const struct rollback *m, struct rpc_request *r)
 {
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink s;
+    struct message result;
 
-    msgpack_sink_init(&s, &result);
-    sink_map(&s.sink, 1);
-    sink_kv_uint(&s.sink, "process", m->process);
-    rpc_reply(r, &result);
-    bytes_release(&result);
+    sink_kv_uint(message_begin_map(&result), "process", m->process);
+    message_reply(r, &result);
 }
 
 void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,

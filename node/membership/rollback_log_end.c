@@ -1,5 +1,4 @@
 /* Reports to peers how far this node's log reaches, and notes what they send (rollback.h). */
-#include "net/msgpack.h"
 #include "net/rpc/rpc.h"
 #include "node/membership/rollback_private.h"
 #include "node/peers/peers.h"
@@ -46,20 +45,18 @@ void marks_send_reach(struct rollback *m)
 {
     struct other *hearers[OTHERS_MAX];
     unsigned count = marks_choose_hearers(m, hearers);
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink s;
+    struct message params;
+    struct sink *s = message_begin_map(&params);
 
-    msgpack_sink_init(&s, &params);
-    sink_map(&s.sink, 2);
-    sink_kv_uint(&s.sink, "term", m->reach.term);
-    sink_kv_uint(&s.sink, "index", m->reach.index);
+    sink_kv_uint(s, "term", m->reach.term);
+    sink_kv_uint(s, "index", m->reach.index);
     for (unsigned i = 0; i < count; i++) {
         struct rpc_conn *conn = peers_get(m->config.peers, hearers[i]->id);
 
         if (conn == NULL)
             continue;
-        rpc_notify(conn, "peer.reached", &params);
+        rpc_notify(conn, "peer.reached", message_bytes(&params));
         hearers[i]->told = m->reach;
     }
-    bytes_release(&params);
+    message_release(&params);
 }

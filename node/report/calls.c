@@ -1,7 +1,6 @@
 #include "node/report/calls.h"
 
 #include "base/error.h"
-#include "net/msgpack.h"
 #include "node/config/config.h"
 #include "node/peers/peers.h"
 #include "node/report/job.h"
@@ -16,8 +15,7 @@ void serve_own_report(const struct request *r)
 
 static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
 {
-    struct bytes answer = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message answer;
 
     if (code == ERROR_TIMEOUT || code == ERROR_CONNECTION_ABORTED || code == ERROR_NOT_READY) {
         /* The client would take these codes to be about the node that it has called. */
@@ -25,10 +23,8 @@ static void on_answer(uint32_t code, const char *message, const struct value *re
     } else if (code != 0) {
         rpc_reply_error(data, code, message);
     } else {
-        msgpack_sink_init(&m, &answer);
-        sink_value(&m.sink, result);
-        rpc_reply(data, &answer);
-        bytes_release(&answer);
+        sink_value(message_begin(&answer), result);
+        message_reply(data, &answer);
     }
 }
 
@@ -50,25 +46,19 @@ static void forward(const struct request *r, struct rpc_conn *conn)
 {
     static const char *const keys[] = {"id",       "offset",         "since_ms",
                                        "until_ms", "with_arguments", "with_output"};
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
-    uint32_t count = 0;
+    struct message params;
+    struct sink *s = message_begin_map(&params);
 
-    /* COMPAT(level 4): such a node refuses the last two, even if they are nil. */
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
-        count += value_get(r->params, keys[i]) != NULL;
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, count);
+    /* COMPAT(level 4): such a node refuses the last two keys, even if they are nil. */
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         const struct value *v = value_get(r->params, keys[i]);
 
         if (v == NULL)
             continue;
-        sink_str(&m.sink, keys[i]);
-        sink_value(&m.sink, v);
+        sink_str(s, keys[i]);
+        sink_value(s, v);
     }
-    rpc_call(conn, "peer.report", &params, PEER_TIMEOUT_MS, on_answer, r->rpc);
-    bytes_release(&params);
+    message_call(conn, "peer.report", &params, PEER_TIMEOUT_MS, on_answer, r->rpc);
 }
 
 void serve_report(const struct request *r)

@@ -30,32 +30,29 @@ struct report_job {
 
 /* ------------------------------------------------------- the collector's input */
 
+/* An array that is being written. */
 struct list {
-    struct bytes items;
-    struct msgpack_sink m;
-    uint32_t count;
+    struct msgpack_sink *to;
+    size_t begin; /* Offset of its first item. */
 };
 
-static struct sink *list_add(struct list *l)
+static struct list list_begin(struct msgpack_sink *to, const char *key)
 {
-    msgpack_sink_init(&l->m, &l->items);
-    l->count++;
-    return &l->m.sink;
+    sink_kv_array_begin(&to->sink, key);
+    return (struct list){to, to->out->len};
 }
 
-static void list_write(struct list *l, const char *key, struct msgpack_sink *to)
+static bool list_has_space(const struct list *l)
 {
-    sink_kv_array(&to->sink, key, l->count);
-    bytes_append(to->out, l->items.data, l->items.len);
-    bytes_release(&l->items);
+    return l->to->out->len - l->begin < LIST_BYTES_MAX;
 }
 
 static bool list_secret(const struct secret_place *place, void *data)
 {
     struct list *l = data;
 
-    sink_str(list_add(l), place->value);
-    return l->items.len < LIST_BYTES_MAX;
+    sink_str(&l->to->sink, place->value);
+    return list_has_space(l);
 }
 
 /* The key `own` has Holdfast's notes about alerts and the witness, which logs rightly repeat. */
@@ -64,11 +61,11 @@ static bool list_registry(struct list *l, const struct registry_key *key,
 {
     if (key == own)
         return true;
-    for (unsigned i = 0; i < key->value_count && l->items.len < LIST_BYTES_MAX; i++)
-        sink_bin(list_add(l), key->values[i]->data, key->values[i]->len);
+    for (unsigned i = 0; i < key->value_count && list_has_space(l); i++)
+        sink_bin(&l->to->sink, key->values[i]->data, key->values[i]->len);
     for (unsigned i = 0; i < key->subkey_count; i++)
         list_registry(l, key->subkeys[i], own);
-    return l->items.len < LIST_BYTES_MAX;
+    return list_has_space(l);
 }
 
 static void write_input(const struct request *r, struct bytes *out)
@@ -77,14 +74,10 @@ static void write_input(const struct request *r, struct bytes *out)
                                          "with_output"};
     const struct cluster *c = replica_cluster(r->api->config.replica);
     const struct config *file = r->api->config.file;
-    struct list secrets = {0}, registry = {0};
     struct msgpack_sink m;
-    bool has_secrets = secrets_visit(c, list_secret, &secrets);
-    bool has_registry =
-        list_registry(&registry, cluster_registry_key(c, ""), cluster_registry_key(c, "Holdfast"));
 
     msgpack_sink_init(&m, out);
-    sink_map(&m.sink, 11);
+    sink_map_begin(&m.sink);
     for (size_t i = 0; i < sizeof passed / sizeof passed[0]; i++) {
         const struct value *v = value_get(r->params, passed[i]);
 
@@ -94,10 +87,16 @@ static void write_input(const struct request *r, struct bytes *out)
     sink_kv_str(&m.sink, "data", file->data_dir);
     sink_kv_str(&m.sink, "log", file->log);
     sink_kv_str(&m.sink, "socket", file->socket);
-    list_write(&secrets, "secrets", &m);
-    list_write(&registry, "registry", &m);
+    struct list secrets = list_begin(&m, "secrets");
+    bool has_secrets = secrets_visit(c, list_secret, &secrets);
+    sink_end(&m.sink);
+    struct list registry = list_begin(&m, "registry");
+    bool has_registry =
+        list_registry(&registry, cluster_registry_key(c, ""), cluster_registry_key(c, "Holdfast"));
+    sink_end(&m.sink);
     sink_kv_bool(&m.sink, "knows_secrets",
                  has_secrets && has_registry && consensus_has_applied(r->api->consensus));
+    sink_end(&m.sink);
 }
 
 /* -------------------------------------------------------------------- the job */
@@ -174,36 +173,33 @@ static struct report_job *job_start(const struct request *r)
 
 /* A node that was started without a quorum may know the others only from its file. The disk witness
  * has no machine of its own. */
-static void write_nodes(const struct api *a, struct msgpack_sink *m)
+static void write_nodes(const struct api *a, struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
     const struct config *file = a->config.file;
-    struct list names = {0};
 
+    sink_kv_array_begin(s, "nodes");
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
         if (!n->witness || strcmp(n->name, WITNESS_NAME) != 0)
-            sink_str(list_add(&names), n->name);
+            sink_str(s, n->name);
     for (unsigned i = 0; !consensus_has_applied(a->consensus) && i < file->peer_count; i++)
         if (cluster_node_by_name(c, file->peers[i].name) == NULL)
-            sink_str(list_add(&names), file->peers[i].name);
-    list_write(&names, "nodes", m);
+            sink_str(s, file->peers[i].name);
+    sink_end(s);
 }
 
 static void reply_piece(struct report_job *j, struct rpc_request *rpc, size_t offset)
 {
     size_t len = j->output.len - offset < PIECE_BYTES ? j->output.len - offset : PIECE_BYTES;
     bool done = j->collector == NULL && offset + len == j->output.len;
-    struct bytes answer = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message answer;
+    struct sink *s = message_begin_map(&answer);
 
-    msgpack_sink_init(&m, &answer);
-    sink_map(&m.sink, 4);
-    sink_kv_str(&m.sink, "node", j->api->config.file->node);
-    write_nodes(j->api, &m);
-    sink_kv_bin(&m.sink, "data", len > 0 ? j->output.data + offset : (const uint8_t *)"", len);
-    sink_kv_bool(&m.sink, "done", done);
-    rpc_reply(rpc, &answer);
-    bytes_release(&answer);
+    sink_kv_str(s, "node", j->api->config.file->node);
+    write_nodes(j->api, s);
+    sink_kv_bin(s, "data", len > 0 ? j->output.data + offset : (const uint8_t *)"", len);
+    sink_kv_bool(s, "done", done);
+    message_reply(rpc, &answer);
     j->asked_ms = clock_boot_ms();
     uv_timer_start(&j->expiry, on_expiry, REPORT_COLLECT_MS, 0);
     if (done)

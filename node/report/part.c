@@ -5,52 +5,39 @@
 #include "api/report.h"
 #include "base/file.h"
 #include "base/format/json.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "node/report/private.h"
 
 enum { NOTES_BYTES = 1 << 20 }; /* Kept free for the notes about files that no longer fit. */
 
-struct record {
-    struct bytes bytes;
-    struct msgpack_sink m;
-};
-
-static struct sink *record_begin(struct record *r, uint32_t pairs)
+static void record_write(struct collector *c, struct message *record)
 {
-    r->bytes = (struct bytes)BYTES_INIT;
-    msgpack_sink_init(&r->m, &r->bytes);
-    sink_map(&r->m.sink, pairs);
-    return &r->m.sink;
-}
+    const struct bytes *bytes = message_bytes(record);
 
-static void record_write(struct collector *c, struct record *r)
-{
-    if (!file_write_all(STDOUT_FILENO, r->bytes.data, r->bytes.len))
+    if (!file_write_all(STDOUT_FILENO, bytes->data, bytes->len))
         _exit(1); /* The reader is gone. */
-    c->written += r->bytes.len;
-    bytes_release(&r->bytes);
+    c->written += bytes->len;
+    message_release(record);
 }
 
 void part_begin(struct collector *c)
 {
-    struct record r;
-    struct sink *s = record_begin(&r, 3);
-    uint32_t count = 0;
+    struct message r;
+    struct sink *s = message_begin_map(&r);
 
-    for (const struct collected *p = c->peers; p != NULL; p = p->next)
-        count++;
     sink_kv_str(s, "node", c->node);
     sink_kv_bool(s, "selects", true);
-    sink_kv_array(s, "peers", count);
+    sink_kv_array_begin(s, "peers");
     for (const struct collected *p = c->peers; p != NULL; p = p->next)
         sink_str(s, p->name);
+    sink_end(s);
     record_write(c, &r);
 }
 
 void part_note(struct collector *c, const char *reason, const char *subject, const char *text)
 {
-    struct record r;
-    struct sink *s = record_begin(&r, 3);
+    struct message r;
+    struct sink *s = message_begin_map(&r);
 
     sink_kv_str(s, "reason", reason);
     sink_kv_str(s, "subject", subject);
@@ -67,7 +54,7 @@ void part_unreadable(struct collector *c, const char *path, int error)
 static void write_file(struct collector *c, const char *file, struct bytes *clean)
 {
     struct bytes packed = BYTES_INIT;
-    struct record r;
+    struct message r;
 
     packed_write(clean, &packed);
     if (clean->len > REPORT_FILE_BYTES_MAX ||
@@ -75,7 +62,7 @@ static void write_file(struct collector *c, const char *file, struct bytes *clea
         part_note(c, "size-limit", file,
                   "The file is left out, because the node's part is full. Choose a shorter span.");
     } else {
-        struct sink *s = record_begin(&r, 2);
+        struct sink *s = message_begin_map(&r);
 
         sink_kv_str(s, "file", file);
         sink_kv_bin(s, "packed", packed.data, packed.len);
@@ -109,7 +96,7 @@ void part_definition(struct collector *c)
     const struct value *tree;
     const uint8_t *given;
     struct msgpack_sink m;
-    struct record r;
+    struct message r;
     size_t len;
 
     if (value_get_bin(c->request, "definition", &given, &len) &&
@@ -119,7 +106,7 @@ void part_definition(struct collector *c)
         msgpack_sink_init(&m, &plain);
         redactor_tree(&c->redactor, tree, true, &m.sink);
         packed_write(&plain, &packed);
-        sink_kv_bin(record_begin(&r, 1), "definition", packed.data, packed.len);
+        sink_kv_bin(message_begin_map(&r), "definition", packed.data, packed.len);
         record_write(c, &r);
     }
     bytes_release(&plain);
@@ -128,8 +115,8 @@ void part_definition(struct collector *c)
 
 void part_end(struct collector *c)
 {
-    struct record r;
+    struct message r;
 
-    sink_kv_bool(record_begin(&r, 1), "end", true);
+    sink_kv_bool(message_begin_map(&r), "end", true);
     record_write(c, &r);
 }

@@ -2,7 +2,7 @@
  * nodes' views differ just when a report is needed, so each node reports its own. */
 #include "base/error.h"
 #include "net/client/client.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "node/report/private.h"
 
 enum { ANSWER_MS = 10000, PAGE_ITEMS = 1000 };
@@ -26,22 +26,20 @@ static const struct value *ask(struct session *s, const char *method, const char
                                const struct value values[], uint32_t count)
 {
     const struct value *answer = NULL;
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message params;
     const char *message;
 
     if (s->client == NULL)
         return NULL;
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, count + 1);
-    sink_kv_bool(&m.sink, "stale", true);
+    struct sink *out = message_begin_map(&params);
+    sink_kv_bool(out, "stale", true);
     for (uint32_t i = 0; i < count; i++) {
-        sink_str(&m.sink, keys[i]);
-        sink_value(&m.sink, &values[i]);
+        sink_str(out, keys[i]);
+        sink_value(out, &values[i]);
     }
     uint32_t code =
-        client_call(s->client, method, &params, ANSWER_MS, &s->c->arena, &answer, &message);
-    bytes_release(&params);
+        client_call(s->client, method, message_bytes(&params), ANSWER_MS, &s->c->arena, &answer, &message);
+    message_release(&params);
     if (code == ERROR_TIMEOUT || code == RPC_S_CALL_FAILED)
         give_up(s);
     else if (code != 0 && code != ERROR_CLUSTER_INCOMPATIBLE_VERSIONS)

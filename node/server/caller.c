@@ -5,7 +5,6 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "net/msgpack.h"
 #include "net/tls/tls.h"
 #include "node/config/config.h"
 #include "node/replica/replica.h"
@@ -98,18 +97,15 @@ void connection_admit(struct connection *c)
  * the caller is to learn that, and must not take the dismissal for its answer. */
 static bool close_if_quiet(struct connection *c)
 {
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message params;
 
     if (rpc_conn_unanswered(c->rpc) > 0 && clock_boot_ms() < c->dismissal.until_ms)
         return true;
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 3);
-    sink_kv_uint(&m.sink, "code", c->dismissal.code);
-    sink_kv_str(&m.sink, "name", error_name(c->dismissal.code));
-    sink_kv_str(&m.sink, "message", c->dismissal.why);
-    rpc_notify(c->rpc, "closing", &params);
-    bytes_release(&params);
+    struct sink *s = message_begin_map(&params);
+    sink_kv_uint(s, "code", c->dismissal.code);
+    sink_kv_str(s, "name", error_name(c->dismissal.code));
+    sink_kv_str(s, "message", c->dismissal.why);
+    message_notify(c->rpc, "closing", &params);
     rpc_close_after_writes(c->rpc);
     c->dismissal.until_ms = 0;
     return false;

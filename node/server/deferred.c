@@ -1,11 +1,9 @@
 #include "node/server/deferred.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/memory.h"
-#include "net/msgpack.h"
 
 static const char *copy_text(struct arena *a, const char *text)
 {
@@ -29,17 +27,11 @@ static void copy_caller(struct deferred *h, const struct caller *from)
 struct deferred *deferred_new(const struct request *r)
 {
     struct deferred *h = xcalloc(1, sizeof *h);
-    struct bytes copy = BYTES_INIT;
-    struct msgpack_sink m;
 
     h->request =
         (struct request){.api = r->api, .method = r->method, .caller = &h->caller, .rpc = r->rpc};
     copy_caller(h, r->caller);
-    msgpack_sink_init(&m, &copy);
-    sink_value(&m.sink, r->params);
-    uint32_t code = msgpack_read(copy.data, copy.len, &h->arena, &h->request.params);
-    assert(code == 0);
-    bytes_release(&copy);
+    h->request.params = value_copy(&h->arena, r->params);
     return h;
 }
 

@@ -198,13 +198,10 @@ void disk_predict(const struct request *r, disk_prediction_done done, void *data
 
 static void reply_to_peer(const struct guard_prediction *guard, const char *text, void *data)
 {
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
-    msgpack_sink_init(&m, &result);
-    standby_write_prediction(0, guard, text, &m.sink);
-    rpc_reply(data, &result);
-    bytes_release(&result);
+    standby_write_prediction(0, guard, text, message_begin(&result));
+    message_reply(data, &result);
 }
 
 void disk_prediction_serve(const struct request *r)

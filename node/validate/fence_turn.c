@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "consensus/consensus.h"
-#include "net/msgpack.h"
 #include "node/peers/peers.h"
 #include "node/validate/inspection.h"
 #include "node/validate/validate.h"
@@ -36,17 +35,13 @@ static bool queue_update(struct fence_queue *q, uint64_t node, uint64_t number, 
 
 void validate_fence_turn(const struct request *r)
 {
-    struct bytes answer = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message answer;
     bool is_oldest =
         queue_update(&r->api->validator->fence_queue, value_number(r->params, "node"),
                      value_number(r->params, "number"), value_is_true(r->params, "done"));
 
-    msgpack_sink_init(&m, &answer);
-    sink_map(&m.sink, 1);
-    sink_kv_bool(&m.sink, "granted", is_oldest && consensus_is_leader(r->api->consensus));
-    rpc_reply(r->rpc, &answer);
-    bytes_release(&answer);
+    sink_kv_bool(message_begin_map(&answer), "granted", is_oldest && consensus_is_leader(r->api->consensus));
+    message_reply(r->rpc, &answer);
 }
 
 /* -------------------------------------------------------------- an inspection */
@@ -85,8 +80,7 @@ static void on_answer(uint32_t code, const char *message, const struct value *re
 static void ask(struct fence_turn *t)
 {
     const struct api_config *config = t->in->config;
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message params;
 
     t->asked_ms = clock_boot_ms();
     if (t->leader == config->self) {
@@ -96,15 +90,13 @@ static void ask(struct fence_turn *t)
     struct rpc_conn *conn = t->leader != 0 ? peers_get(config->peers, t->leader) : NULL;
     if (conn == NULL)
         return;
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 3);
-    sink_kv_uint(&m.sink, "node", config->self);
-    sink_kv_uint(&m.sink, "number", t->number);
-    sink_kv_bool(&m.sink, "done", t->is_done);
+    struct sink *s = message_begin_map(&params);
+    sink_kv_uint(s, "node", config->self);
+    sink_kv_uint(s, "number", t->number);
+    sink_kv_bool(s, "done", t->is_done);
     t->is_asking = true;
     t->in->holds++;
-    rpc_call(conn, "peer.fence_turn", &params, HELD_MS, on_answer, t);
-    bytes_release(&params);
+    message_call(conn, "peer.fence_turn", &params, HELD_MS, on_answer, t);
 }
 
 struct fence_turn *fence_turn_begin(struct inspection *in)

@@ -420,9 +420,10 @@ int fitness_answer(const struct config *file)
         fitness_check(file, &running, &l);
         bytes_clear(&bytes);
         msgpack_sink_init(&m, &bytes);
-        sink_map(&m.sink, 4);
+        sink_map_begin(&m.sink);
         findings_write(&l, &m.sink);
         agreement_write(file, &m.sink);
+        sink_end(&m.sink);
         is_good = file_write_all(STDOUT_FILENO, bytes.data, bytes.len);
     }
     bytes_release(&bytes);

@@ -7,7 +7,6 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "net/msgpack.h"
 #include "node/config/config.h"
 #include "node/inventory/same_files.h"
 #include "node/inventory/standby.h"
@@ -59,8 +58,7 @@ static void write_answer(struct inspection *in, struct sink *s)
 
 static void finish(struct inspection *in)
 {
-    struct bytes answer = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message answer;
 
     for (unsigned i = 0; i < CHECKS_MAX && in->begun_ms != 0; i++)
         if (in->checks[i] != NULL)
@@ -68,10 +66,9 @@ static void finish(struct inspection *in)
     probes_sweep(&in->validator->probes, false);
     LL_DELETE(in->validator->inspections, in);
     uv_close((uv_handle_t *)&in->timer, on_closed);
-    msgpack_sink_init(&m, &answer);
-    write_answer(in, &m.sink);
-    in->done(&answer, in->data);
-    bytes_release(&answer);
+    write_answer(in, message_begin(&answer));
+    in->done(message_bytes(&answer), in->data);
+    message_release(&answer);
 }
 
 /* A replica that stays behind does not hold up the checks: they may find the cause. */

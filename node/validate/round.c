@@ -131,26 +131,20 @@ static void on_own_answer(const struct bytes *answer, void *data)
 /* `conn` is NULL for this node. */
 static void ask_for_inspection(struct question *q, struct rpc_conn *conn, unsigned limit_ms)
 {
-    struct bytes encoded = BYTES_INIT;
-    const struct value *params = NULL;
+    struct message params;
     struct arena a = {0};
-    struct msgpack_sink m;
+    struct sink *s = message_begin_map(&params);
 
-    msgpack_sink_init(&m, &encoded);
-    sink_map(&m.sink, q->round->probes ? 4 : 3);
     if (q->round->probes) /* COMPAT(level 4): an older node would refuse the parameter. */
-        sink_kv_bool(&m.sink, "probe", true);
-    sink_kv_uint(&m.sink, "index", q->round->index);
-    sink_kv_uint(&m.sink, "limit_ms", limit_ms);
-    sink_kv_bool(&m.sink, "fencing", q->topic == TOPIC_FENCING);
-    if (conn != NULL) {
-        rpc_call(conn, "peer.validate", &encoded, limit_ms + q->round->margin_ms, on_answer, q);
-    } else {
-        msgpack_read(encoded.data, encoded.len, &a, &params);
-        inspection_start(q->round->api->validator, params, on_own_answer, q);
-    }
+        sink_kv_bool(s, "probe", true);
+    sink_kv_uint(s, "index", q->round->index);
+    sink_kv_uint(s, "limit_ms", limit_ms);
+    sink_kv_bool(s, "fencing", q->topic == TOPIC_FENCING);
+    if (conn != NULL)
+        message_call(conn, "peer.validate", &params, limit_ms + q->round->margin_ms, on_answer, q);
+    else
+        inspection_start(q->round->api->validator, message_to_value(&params, &a), on_own_answer, q);
     arena_release(&a);
-    bytes_release(&encoded);
 }
 
 /* Ask `q` if there is a connection. It gets one of `shares` equal parts of the remaining time. */
@@ -210,21 +204,19 @@ static void on_closed(uv_handle_t *timer)
 
 static void finish(struct round *r)
 {
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
     if (r->api->closing) {
         rpc_reply_error(r->rpc, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
     } else if (!rights_refuse_now(r->api, r->rpc, r->method)) {
         const struct view v = api_view(r->api, replica_cluster(r->api->config.replica));
+        struct sink *s = message_begin(&result);
 
-        msgpack_sink_init(&m, &result);
         if (r->probes)
-            verdict_write_probes(&r->all, &v, &m.sink);
+            verdict_write_probes(&r->all, &v, s);
         else
-            verdict_write(&r->all, &v, &m.sink);
-        rpc_reply(r->rpc, &result);
-        bytes_release(&result);
+            verdict_write(&r->all, &v, s);
+        message_reply(r->rpc, &result);
     }
     r->api->validator->rounds--;
     uv_close((uv_handle_t *)&r->timer, on_closed);
