@@ -101,7 +101,6 @@ uint32_t build_token_create(struct building *b)
 struct latest {
     const struct access_entry *first;
     const struct sighting *sighting, *of[ACCESS_ENTRIES_MAX];
-    uint32_t count;
 };
 
 static void note_entry(const struct access_entry *e, void *data)
@@ -109,7 +108,6 @@ static void note_entry(const struct access_entry *e, void *data)
     struct latest *l = data;
     const struct sighting **place = &l->of[e - l->first];
 
-    l->count += *place == NULL;
     if (*place == NULL || (*place)->last_ms < l->sighting->last_ms)
         *place = l->sighting;
 }
@@ -124,7 +122,7 @@ static void write_seen(const struct api *a, struct sink *s)
         l.sighting = a->seen.all[i];
         cluster_each_entry_of(c, &l.sighting->who, note_entry, &l);
     }
-    sink_array(s, l.count);
+    sink_array_begin(s);
     for (const struct access_entry *e = l.first; e != NULL; e = cluster_next_access(c, e)) {
         const struct sighting *last = l.of[e - l.first];
 
@@ -135,6 +133,7 @@ static void write_seen(const struct api *a, struct sink *s)
         sink_kv_str(s, "address", last->who.address);
         sink_kv_uint(s, "ago_ms", now_ms - last->last_ms);
     }
+    sink_end(s);
 }
 
 void serve_seen(const struct request *r)
@@ -204,19 +203,18 @@ static void write_list(const struct api *a, const struct ask_all_answer *answers
     const struct cluster *c = replica_cluster(a->config.replica);
     struct last_seen *seen = xcalloc(ACCESS_ENTRIES_MAX, sizeof *seen);
     const struct access_entry *first = cluster_next_access(c, NULL), *e;
-    uint32_t entries = 0;
 
     for (unsigned i = 0; i < count; i++)
         merge(c, &answers[i], seen);
-    for (e = first; e != NULL; e = cluster_next_access(c, e))
-        entries++;
-    sink_map(s, 4);
+    sink_map_begin(s);
     sink_kv_bool(s, "secured", cluster_is_secured(c));
     sink_kv_uint(s, "index", cluster_access_index(c));
-    sink_kv_array(s, "entries", entries);
+    sink_kv_array_begin(s, "entries");
     for (e = first; e != NULL; e = cluster_next_access(c, e))
         write_entry(e, &seen[e - first], s);
+    sink_end(s);
     ask_all_write_unanswered(answers, count, s);
+    sink_end(s);
     free(seen);
 }
 

@@ -45,11 +45,7 @@ static bool is_unclean(const struct view *v, const struct node *n)
 
 static void write_nodes(const struct view *v, bool with_resources, struct sink *s)
 {
-    uint32_t count = 0;
-
-    for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL;)
-        count += !n->witness;
-    sink_kv_array(s, "nodes", count);
+    sink_kv_array_begin(s, "nodes");
     for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL;) {
         if (n->witness)
             continue;
@@ -60,6 +56,7 @@ static void write_nodes(const struct view *v, bool with_resources, struct sink *
         sink_kv_bool(s, "paused", n->paused);
         sink_kv_bool(s, "unclean", with_resources && is_unclean(v, n));
     }
+    sink_end(s);
 }
 
 static void write_resource(const struct cluster *c, const struct resource *r, struct sink *s)
@@ -81,21 +78,16 @@ static void write_resource(const struct cluster *c, const struct resource *r, st
 
 static void write_resources(const struct cluster *c, struct sink *s)
 {
-    uint32_t count = 0;
-
-    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        count += g->resource_count;
-    sink_kv_array(s, "resources", count);
+    sink_kv_array_begin(s, "resources");
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         for (unsigned i = 0; i < g->resource_count; i++)
             write_resource(c, g->resources[i], s);
+    sink_end(s);
 }
 
-/* Write the conditions of all groups to `s`, unless that is NULL. Returns their number. */
-static uint32_t write_requirements(const struct cluster *c, struct sink *s)
+static void write_requirements(const struct cluster *c, struct sink *s)
 {
-    uint32_t count = 0;
-
+    sink_kv_array_begin(s, "requirements");
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
         const struct strings *list = &g->requirements;
 
@@ -103,9 +95,6 @@ static uint32_t write_requirements(const struct cluster *c, struct sink *s)
              item += strlen(item) + 1) {
             char name[NAME_BYTES_MAX + 1];
 
-            count++;
-            if (s == NULL)
-                continue;
             snprintf(name, sizeof name, "%.*s", (int)attribute_name_length(item), item);
             sink_map(s, 3);
             sink_kv_str(s, "group", g->name);
@@ -113,7 +102,7 @@ static uint32_t write_requirements(const struct cluster *c, struct sink *s)
             sink_kv_uint(s, "delay_ms", g->condition_delay_ms);
         }
     }
-    return count;
+    sink_end(s);
 }
 
 static void write_cluster(const struct view *v, bool with_resources, struct sink *s)
@@ -124,7 +113,6 @@ static void write_cluster(const struct view *v, bool with_resources, struct sink
     if (!with_resources)
         return;
     write_resources(v->cluster, s);
-    sink_kv_array(s, "requirements", write_requirements(v->cluster, NULL));
     write_requirements(v->cluster, s);
 }
 
@@ -143,14 +131,12 @@ static void write_attributes(const struct cluster *c, uint32_t node, const char 
                              struct sink *s)
 {
     const struct attribute *a = NULL;
-    uint32_t count = 0;
 
-    for (unsigned i = 0; (a = cluster_attribute_at(c, node, i)) != NULL; i++)
-        count += is_about(c, node, a, name);
-    sink_kv_map(s, "attributes", count);
+    sink_kv_map_begin(s, "attributes");
     for (unsigned i = 0; (a = cluster_attribute_at(c, node, i)) != NULL; i++)
         if (is_about(c, node, a, name))
             sink_kv_str(s, a->name, a->value);
+    sink_end(s);
 }
 
 /* Get the addresses at which other nodes reach `n`, with commas between them. */

@@ -11,18 +11,16 @@
 static void write_node(const struct cluster *c, const struct node *n, struct sink *s)
 {
     const struct node_keys *keys = cluster_node_keys(c, n->id);
-    unsigned count = 0;
 
-    while (keys != NULL && count < NODE_KEYS_MAX && !key_id_is_none(&keys->keys[count]))
-        count++;
     sink_map(s, 5);
     sink_kv_uint(s, "id", n->id);
     sink_kv_str(s, "name", n->name);
     sink_kv_str(s, "address", n->address);
     sink_kv_str(s, "client_address", n->client_address[0] != '\0' ? n->client_address : NULL);
-    sink_kv_array(s, "keys", count);
-    for (unsigned i = 0; i < count; i++)
+    sink_kv_array_begin(s, "keys");
+    for (unsigned i = 0; keys != NULL && i < NODE_KEYS_MAX && !key_id_is_none(&keys->keys[i]); i++)
         sink_str(s, key_id_text(&keys->keys[i]).text);
+    sink_end(s);
 }
 
 /* Write an initial member that has a key and has never been up. A login needs that key: no voucher
@@ -40,20 +38,13 @@ static void write_founder(const struct node_keys *keys, struct sink *s)
 
 static void write_nodes(const struct cluster *c, struct sink *s)
 {
-    const struct node_keys *k;
-    const struct node *n;
-    uint32_t count = 0;
-
-    for (n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
-        count++;
-    for (k = cluster_next_node_keys(c, NULL); k != NULL; k = cluster_next_node_keys(c, k))
-        count += cluster_node(c, k->node) == NULL;
-    sink_kv_array(s, "nodes", count);
-    for (n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+    sink_kv_array_begin(s, "nodes");
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
         write_node(c, n, s);
-    for (k = cluster_next_node_keys(c, NULL); k != NULL; k = cluster_next_node_keys(c, k))
+    for (const struct node_keys *k = NULL; (k = cluster_next_node_keys(c, k)) != NULL;)
         if (cluster_node(c, k->node) == NULL)
             write_founder(k, s);
+    sink_end(s);
 }
 
 void api_write_caller(const struct api *a, const struct author *who, struct sink *s)

@@ -97,13 +97,11 @@ static void view_invitation(const struct cluster *c, const struct invitation *i,
 uint32_t answer_invitations(const struct query *q, const struct view *v, struct sink *s)
 {
     const struct cluster *c = v->cluster;
-    uint32_t count = 0;
 
     (void)q;
-    for (const struct invitation *i = NULL; (i = cluster_next_invitation(c, i)) != NULL;)
-        count++;
-    sink_array(s, count);
+    sink_array_begin(s);
     for (const struct invitation *i = NULL; (i = cluster_next_invitation(c, i)) != NULL;)
         view_invitation(c, i, s);
+    sink_end(s);
     return 0;
 }

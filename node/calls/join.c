@@ -22,20 +22,14 @@ static void sink_member(struct sink *s, uint32_t id, const char *disk)
     sink_kv_str(s, "disk", disk);
 }
 
-static uint32_t sink_founders(const struct api *a, struct sink *s)
+static void sink_founders(const struct api *a, struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
     struct consensus_server server;
-    uint32_t count = 0;
 
-    for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++) {
-        if (server.id == a->config.self || !founder_is_absent(c, server.id))
-            continue;
-        count++;
-        if (s != NULL)
+    for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
+        if (server.id != a->config.self && founder_is_absent(c, server.id))
             sink_member(s, server.id, JOIN_ANY_DISK);
-    }
-    return count;
 }
 
 /* Write the members from which `self`, the new node, may accept messages. Leave out a node that
@@ -46,17 +40,15 @@ static void sink_members(const struct api *a, const struct node *self, struct si
     const struct cluster *c = replica_cluster(a->config.replica);
     const struct node *own = cluster_node(c, a->config.self);
     bool evicted = own == NULL || own->disk[0] == '\0';
-    uint32_t count = evicted + sink_founders(a, NULL);
 
-    for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
-        count += n != self && n->disk[0] != '\0';
-    sink_kv_array(s, "members", count);
+    sink_kv_array_begin(s, "members");
     if (evicted)
         sink_member(s, a->config.self, a->config.disk);
     sink_founders(a, s);
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
         if (n != self && n->disk[0] != '\0')
             sink_member(s, n->id, n->disk);
+    sink_end(s);
 }
 
 /* Send the new node its id and the members from which it may accept messages. This replica now

@@ -73,14 +73,12 @@ static void write_attention(const struct view *v, bool current, struct sink *s)
     sink_kv_map(s, "attention", ATTENTION_KIND_COUNT);
     for (enum attention_kind kind = 0; kind < ATTENTION_KIND_COUNT; kind++) {
         const struct attention_kind_info *info = attention_kind_info(kind);
-        uint32_t severities = 0;
 
-        for (enum severity i = 0; i <= SEVERITY_NOTICE; i++)
-            severities += i == info->severity || counts[kind][i] != 0;
-        sink_kv_map(s, info->name, severities);
+        sink_kv_map_begin(s, info->name);
         for (enum severity i = 0; i <= SEVERITY_NOTICE; i++)
             if (i == info->severity || counts[kind][i] != 0)
                 sink_kv_uint(s, severity_name(i), counts[kind][i]);
+        sink_end(s);
     }
 }
 
@@ -93,8 +91,6 @@ static void write_datagrams(const struct peers *peers, struct sink *s)
     sink_kv_uint(s, "tcp", counts.tcp);
     sink_kv_uint(s, "rejected", counts.rejected);
 }
-
-enum { OWN_PAIRS = 9 + METRICS_NODE_PAIRS };
 
 static void write_own(const struct api *a, const struct view *v, bool current, struct sink *s)
 {
@@ -119,17 +115,14 @@ static void write_own(const struct api *a, const struct view *v, bool current, s
 
 static void write_nodes(const struct view *v, struct sink *s)
 {
-    const struct node *n = NULL;
-    uint32_t count = 0;
-
-    while ((n = cluster_next_node(v->cluster, n)) != NULL)
-        count++;
-    sink_kv_map(s, "nodes", count);
-    while ((n = cluster_next_node(v->cluster, n)) != NULL)
+    sink_kv_map_begin(s, "nodes");
+    for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL;)
         sink_kv_uint(s, n->name, n->state);
-    sink_kv_map(s, "maintenance", count);
-    while ((n = cluster_next_node(v->cluster, n)) != NULL)
+    sink_end(s);
+    sink_kv_map_begin(s, "maintenance");
+    for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL;)
         sink_kv_uint(s, n->name, badge_is_off_as_planned(n));
+    sink_end(s);
 }
 
 static void write_operations(const struct view *v, struct sink *s)
@@ -174,20 +167,13 @@ static void write_resources(const struct view *v, struct sink *s)
 
 static void write_interfaces(const struct view *v, struct sink *s)
 {
-    const struct node *n = NULL;
-    uint32_t count = 0;
-
-    while ((n = cluster_next_node(v->cluster, n)) != NULL)
-        for (unsigned i = 0; i < n->interface_count; i++)
-            count += interface_carries_cluster(v->cluster, n->interfaces[i]);
-    sink_kv_array(s, "interfaces", count);
-    while ((n = cluster_next_node(v->cluster, n)) != NULL)
+    sink_kv_array_begin(s, "interfaces");
+    for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL;)
         for (unsigned i = 0; i < n->interface_count; i++)
             if (interface_carries_cluster(v->cluster, n->interfaces[i]))
                 view_interface(v, n->interfaces[i], s);
+    sink_end(s);
 }
-
-enum { CLUSTER_PAIRS = 11 + COPY_METRICS_PAIRS };
 
 static void write_cluster(const struct api *a, const struct view *v, struct sink *s)
 {
@@ -226,32 +212,30 @@ static bool is_as_wanted(const struct view *v, const struct group *g)
 static void write_group(const struct api *a, const struct view *v, const struct group *g,
                         struct sink *s)
 {
-    sink_map(s, 4 + METRICS_GROUP_PAIRS);
+    sink_map_begin(s);
     sink_kv_str(s, "name", g->name);
     sink_kv_uint(s, "state_code", g->state);
     sink_kv_bool(s, "as_wanted", is_as_wanted(v, g));
     sink_kv_str(s, "owner", view_node_name(v, g->owner));
     metrics_write_group(a->config.metrics, g->id, s);
+    sink_end(s);
 }
-
-enum { PAGE_PAIRS = 2 };
 
 /* Write the groups whose ids follow `after`. Ids rise in the order of cluster_next_group(). */
 static void write_page(const struct api *a, const struct view *v, uint64_t after, struct sink *s)
 {
-    const struct group *g = cluster_next_group(v->cluster, NULL), *rest;
-    uint32_t count = 0;
+    const struct group *g = cluster_next_group(v->cluster, NULL);
 
     while (g != NULL && g->id <= after)
         g = cluster_next_group(v->cluster, g);
-    for (rest = g; rest != NULL && count < PAGE_OBJECTS_MAX; count++)
-        rest = cluster_next_group(v->cluster, rest);
-    sink_kv_array(s, "groups", count);
-    for (; g != rest; g = cluster_next_group(v->cluster, g)) {
+    sink_kv_array_begin(s, "groups");
+    for (unsigned count = 0; g != NULL && count < PAGE_OBJECTS_MAX; count++) {
         write_group(a, v, g, s);
         after = g->id;
+        g = cluster_next_group(v->cluster, g);
     }
-    sink_kv_uint(s, "next", rest != NULL ? after : 0);
+    sink_end(s);
+    sink_kv_uint(s, "next", g != NULL ? after : 0);
 }
 
 void serve_metrics(const struct request *r)

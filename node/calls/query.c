@@ -74,12 +74,13 @@ uint32_t answer_time(const struct query *q, const struct view *v, struct sink *s
     uint64_t turned_ms = cluster_call_ms(v->cluster) - cluster_now_ms(v->cluster);
     bool known = cluster_level(v->cluster) >= CALL_UNTIL_LEVEL;
 
-    sink_map(s, known ? 3 : 1);
+    sink_map_begin(s);
     sink_kv_uint(s, "now_ms", own_ms > now_ms - turned_ms ? own_ms : now_ms - turned_ms);
     if (known) {
         sink_kv_uint(s, "until_ms", now_ms + CALL_MS_MAX);
         sink_kv_uint(s, "for_ms", CALL_MS_MAX);
     }
+    sink_end(s);
     return 0;
 }
 

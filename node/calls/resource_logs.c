@@ -230,7 +230,7 @@ static void write_told(const struct asked *asked, const struct value *result, st
 {
     static const char *const keys[] = {"node", "text", "next"};
 
-    sink_map(s, 4);
+    sink_map_begin(s);
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         const struct value *v = value_get(result, keys[i]);
 
@@ -241,6 +241,7 @@ static void write_told(const struct asked *asked, const struct value *result, st
             sink_nil(s);
     }
     write_elsewhere(&asked->elsewhere, s);
+    sink_end(s);
 }
 
 static void on_told(uint32_t code, const char *message, const struct value *result, void *data)

@@ -82,20 +82,17 @@ static void write_unlisted(const struct api *a, struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
     uint64_t now_ms = clock_boot_ms();
-    uint32_t count = 0;
 
-    for (unsigned i = 0; i < a->seen.count; i++)
-        count += would_be_refused(c, a->seen.all[i], now_ms);
-    sink_map(s, 3);
+    sink_map_begin(s);
     write_own_discord(a, c, s);
     sink_kv_uint(s, "watched_ms", now_ms - a->seen.complete_ms);
-    sink_kv_array(s, "callers", count);
+    sink_kv_array_begin(s, "callers");
     for (unsigned i = 0; i < a->seen.count; i++) {
         const struct sighting *seen = a->seen.all[i];
 
         if (!would_be_refused(c, seen, now_ms))
             continue;
-        sink_map(s, seen->who.kind == AUTHOR_UNIX ? 6 : 5);
+        sink_map_begin(s);
         sink_kv_str(s, "name", author_name(c, &seen->who).text);
         sink_kv_str(s, "kind", author_kind_name(seen->who.kind));
         sink_kv_str(s, "address", seen->who.address);
@@ -103,7 +100,10 @@ static void write_unlisted(const struct api *a, struct sink *s)
             sink_kv_uint(s, "uid", seen->who.uid);
         sink_kv_uint(s, "calls", seen->calls);
         sink_kv_uint(s, "ago_ms", now_ms - seen->last_ms);
+        sink_end(s);
     }
+    sink_end(s);
+    sink_end(s);
 }
 
 void serve_unlisted(const struct request *r)
@@ -119,11 +119,10 @@ void serve_unlisted(const struct request *r)
 static void write_caller(const struct value *caller, const char *node, struct sink *s)
 {
     static const char *const keys[] = {"name", "kind", "address", "uid", "calls", "ago_ms"};
-    enum { KEYS = sizeof keys / sizeof keys[0] };
 
-    sink_map(s, KEYS + 1);
+    sink_map_begin(s);
     sink_kv_str(s, "node", node);
-    for (unsigned i = 0; i < KEYS; i++) {
+    for (unsigned i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         const struct value *v = value_get(caller, keys[i]);
 
         sink_str(s, keys[i]);
@@ -132,6 +131,7 @@ static void write_caller(const struct value *caller, const char *node, struct si
         else
             sink_nil(s);
     }
+    sink_end(s);
 }
 
 static const struct value *callers_in(const struct ask_all_answer *answer)
@@ -168,14 +168,12 @@ static bool lacks_key(const struct cluster *c, const struct node *n)
 static void write_never_up(const struct api *a, const struct cluster *c, struct sink *s)
 {
     struct consensus_server server;
-    uint32_t count = 0;
 
-    for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
-        count += founder_is_absent(c, server.id);
-    sink_kv_array(s, "never_up", count);
+    sink_kv_array_begin(s, "never_up");
     for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
         if (founder_is_absent(c, server.id))
             sink_str(s, server.address);
+    sink_end(s);
 }
 
 static void write_check(const struct api *a, const struct ask_all_answer *answers, unsigned count,
@@ -183,9 +181,7 @@ static void write_check(const struct api *a, const struct ask_all_answer *answer
 {
     const struct cluster *c = replica_cluster(a->config.replica);
     uint64_t watched_ms = DAY_MS, ms;
-    uint32_t without_key = 0;
     const char *discord = NULL;
-    const struct node *n;
 
     for (unsigned i = 0; i < count && discord == NULL; i++)
         value_get_str(answers[i].result, "discord", DISCORD_BYTES_MAX, &discord);
@@ -193,19 +189,19 @@ static void write_check(const struct api *a, const struct ask_all_answer *answer
         if (answers[i].result != NULL && value_get_uint(answers[i].result, "watched_ms", &ms) &&
             ms < watched_ms)
             watched_ms = ms;
-    for (n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
-        without_key += lacks_key(c, n);
-    sink_map(s, 8);
+    sink_map_begin(s);
     sink_kv_str(s, "discord", discord);
     sink_kv_bool(s, "secured", cluster_is_secured(c));
     write_callers(answers, count, s);
-    sink_kv_array(s, "without_key", without_key);
-    for (n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+    sink_kv_array_begin(s, "without_key");
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
         if (lacks_key(c, n))
             sink_str(s, n->name);
+    sink_end(s);
     write_never_up(a, c, s);
     sink_kv_uint(s, "watched_ms", watched_ms);
     ask_all_write_unanswered(answers, count, s);
+    sink_end(s);
 }
 
 void serve_secure(const struct request *r)

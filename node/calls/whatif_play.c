@@ -134,7 +134,7 @@ static void write_replies(const struct whatif *w, const struct reply *replies, u
         const char *blockers = move_blocker_behind_refusal(c, &replies[i], &a);
         const char *explanation = explanation_of(w, &replies[i], &a);
 
-        sink_map(s, 6U + (w->built[i].warning != NULL) + (explanation != NULL));
+        sink_map_begin(s);
         if (explanation != NULL)
             sink_kv_str(s, "explanation", explanation);
         if (w->built[i].warning != NULL)
@@ -144,6 +144,7 @@ static void write_replies(const struct whatif *w, const struct reply *replies, u
         sink_kv_str(s, "message", blockers != NULL ? blockers : error_text(replies[i].code));
         sink_kv_str(s, "detail", replies[i].detail);
         reason_write(&reason, s);
+        sink_end(s);
     }
     arena_release(&a);
 }
@@ -207,16 +208,11 @@ static bool is_concerned(const struct whatif *w, const struct group *g)
 
 static void write_groups(const struct whatif *w, struct sink *s)
 {
-    const struct cluster *c = w->view.cluster;
-    const struct group *g;
-    uint32_t count = 0;
-
-    for (g = cluster_next_group(c, NULL); g != NULL; g = cluster_next_group(c, g))
-        count += is_concerned(w, g);
-    sink_kv_array(s, "groups", count);
-    for (g = cluster_next_group(c, NULL); g != NULL; g = cluster_next_group(c, g))
+    sink_kv_array_begin(s, "groups");
+    for (const struct group *g = NULL; (g = cluster_next_group(w->view.cluster, g)) != NULL;)
         if (is_concerned(w, g))
             write_group(w, g, group_traces_find(&w->traces, g->id), s);
+    sink_end(s);
 }
 
 /* Note the guards of the disks that run on `n`, before a step takes it down. */
@@ -251,24 +247,36 @@ static void note_disks(struct whatif *w)
 static void write_fencing(const struct whatif *w, struct sink *s)
 {
     const struct prediction *p = &w->prediction;
-    const char *texts[NODES_MAX];
     struct arena a = {0};
-    uint32_t count = 0;
 
+    sink_kv_array_begin(s, "fencing");
     for (unsigned i = 0; i < p->loss_count; i++) {
-        texts[i] = prediction_fencing_text(w->view.cluster, &p->losses[i], &a);
-        count += texts[i] != NULL;
-    }
-    sink_kv_array(s, "fencing", count);
-    for (unsigned i = 0; i < p->loss_count; i++) {
-        if (texts[i] == NULL)
+        const char *text = prediction_fencing_text(w->view.cluster, &p->losses[i], &a);
+
+        if (text == NULL)
             continue;
         sink_map(s, 3);
         sink_kv_str(s, "node", cluster_node_name(w->view.cluster, p->losses[i].node));
         sink_kv_str(s, "by", fencing_step_name(p->losses[i].step));
-        sink_kv_str(s, "text", texts[i]);
+        sink_kv_str(s, "text", text);
     }
+    sink_end(s);
     arena_release(&a);
+}
+
+/* Write the pair `key`, with an array of the `count` encoded values in `items`. */
+static void write_encoded_array(struct msgpack_sink *m, const char *key, const struct bytes *items,
+                                uint32_t count)
+{
+    struct bytes array = BYTES_INIT;
+    struct msgpack_sink header;
+
+    msgpack_sink_init(&header, &array);
+    sink_array(&header.sink, count);
+    bytes_append(&array, items->data, items->len);
+    sink_str(&m->sink, key);
+    msgpack_sink_encoded(m, array.data, array.len);
+    bytes_release(&array);
 }
 
 static void write_answer(struct whatif *w, const struct rehearsal_result *result,
@@ -278,7 +286,7 @@ static void write_answer(struct whatif *w, const struct rehearsal_result *result
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &w->answer);
-    sink_map(&m.sink, 14U + w->witness_moves);
+    sink_map_begin(&m.sink);
     if (w->witness_moves)
         sink_kv_bool(&m.sink, "witness_moves", true);
     sink_kv_uint(&m.sink, "index", index);
@@ -296,12 +304,10 @@ static void write_answer(struct whatif *w, const struct rehearsal_result *result
     write_replies(w, replies, count, &m.sink);
     write_groups(w, &m.sink);
     write_fencing(w, &m.sink);
-    sink_kv_array(&m.sink, "disk_guards", w->disk_guard_count);
-    if (w->disk_guard_count > 0)
-        bytes_append(&w->answer, w->disk_guards.data, w->disk_guards.len);
+    write_encoded_array(&m, "disk_guards", &w->disk_guards, w->disk_guard_count);
     sink_kv_uint(&m.sink, "dropped", w->dropped);
-    sink_kv_array(&m.sink, "changes", w->change_count);
-    bytes_append(&w->answer, w->changes.data, w->changes.len);
+    write_encoded_array(&m, "changes", &w->changes, w->change_count);
+    sink_end(&m.sink);
 }
 
 /* -------------------------------------------------------------------- the steps */

@@ -74,19 +74,16 @@ static void remember_refusal(struct rollback *m, uint32_t id, const char *text)
 static void sink_servers(const struct rollback *m, struct sink *s)
 {
     struct consensus_server server;
-    uint32_t count = 0;
 
-    while (consensus_server_at(m->consensus, count, &server))
-        count++;
     sink_kv_uint(s, "conf", consensus_configuration(m->consensus));
-    sink_kv_array(s, "servers", count);
-    for (uint32_t i = 0; i < count; i++) {
-        (void)consensus_server_at(m->consensus, i, &server);
+    sink_kv_array_begin(s, "servers");
+    for (unsigned i = 0; consensus_server_at(m->consensus, i, &server); i++) {
         sink_map(s, 3);
         sink_kv_uint(s, "id", server.id);
         sink_kv_str(s, "address", raft_address_plain(server.address));
         sink_kv_bool(s, "voter", server.role == CONSENSUS_VOTER);
     }
+    sink_end(s);
 }
 
 /* Answer "ask" or "keep". `refused` is the reason for refusing the other node's directory, or NULL

@@ -379,7 +379,7 @@ void survey_write(struct survey *s, struct sink *sink)
     for (const struct group *g = cluster_next_group(s->state, NULL); g != NULL;
          g = cluster_next_group(s->state, g))
         groups++;
-    sink_map(sink, 14);
+    sink_map_begin(sink);
     sink_kv_str(sink, "name", cluster_name(s->state));
     sink_kv_str(sink, "node", name_of(s, s->config.self, room));
     sink_kv_uint(sink, "epoch",
@@ -398,4 +398,5 @@ void survey_write(struct survey *s, struct sink *sink)
     for (unsigned i = 0; i < s->count; i++)
         write_member(s, &s->members[i], sink);
     write_refusal(s, sink);
+    sink_end(sink);
 }

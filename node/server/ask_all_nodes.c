@@ -222,12 +222,9 @@ void canvass(const struct request *r, const struct ask_all_plan *plan)
 
 void ask_all_write_unanswered(const struct ask_all_answer *answers, unsigned count, struct sink *s)
 {
-    uint32_t missing = 0;
-
-    for (unsigned i = 0; i < count; i++)
-        missing += answers[i].result == NULL;
-    sink_kv_array(s, "unanswered", missing);
+    sink_kv_array_begin(s, "unanswered");
     for (unsigned i = 0; i < count; i++)
         if (answers[i].result == NULL)
             sink_str(s, answers[i].node);
+    sink_end(s);
 }

@@ -33,7 +33,7 @@ static void on_closed(uv_handle_t *timer)
 
 static void write_answer(struct inspection *in, struct sink *s)
 {
-    sink_map(s, 11);
+    sink_map_begin(s);
     sink_kv_array(s, "probes", in->probes.count);
     for (unsigned i = 0; i < in->probes.count; i++) {
         sink_map(s, 2);
@@ -54,6 +54,7 @@ static void write_answer(struct inspection *in, struct sink *s)
 
         standby_write_prediction(guard->resource, &guard->prediction, guard->text, s);
     }
+    sink_end(s);
 }
 
 static void finish(struct inspection *in)

@@ -262,7 +262,7 @@ void verdict_write(struct validation *all, const struct view *v, struct sink *s)
     agreement_judge(all);
     judge_state(all, v);
     unsigned problems = l->counts[SEVERITY_CRITICAL] + l->counts[SEVERITY_WARNING];
-    sink_map(s, 6);
+    sink_map_begin(s);
     sink_kv_bool(s, "ok", problems == 0);
     sink_kv_str(s, "text", summary(l, problems));
     sink_kv_uint(s, "took_ms", clock_boot_ms() - all->begun_ms);
@@ -270,6 +270,7 @@ void verdict_write(struct validation *all, const struct view *v, struct sink *s)
     sink_kv_array(s, "nodes", all->count);
     for (unsigned i = 0; i < all->count; i++)
         write_node(v, &all->nodes[i], reference != NULL ? reference->clock.ahead_ms : 0, s);
+    sink_end(s);
 }
 
 static void write_probe(const struct view *v, const struct lack *probe, struct sink *s)
@@ -297,9 +298,10 @@ void verdict_write_probes(struct validation *all, const struct view *v, struct s
     for (const struct member_facts *m = facts.members; m < facts.members + facts.member_count; m++)
         if (cluster_node(v->cluster, m->id) == NULL)
             add_unasked(&all->findings, v, m->name);
-    sink_map(s, 3);
+    sink_map_begin(s);
     findings_write(&all->findings, s);
     sink_kv_array(s, "probes", all->probes.count);
     for (unsigned i = 0; i < all->probes.count; i++)
         write_probe(v, &all->probes.items[i], s);
+    sink_end(s);
 }
