@@ -122,10 +122,11 @@ const struct value *daemon_read(const char *method, const char *key, const char 
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, key != NULL ? 2 : 1);
+    sink_map_begin(&m.sink);
     sink_kv_bool(&m.sink, "stale", true);
     if (key != NULL)
         sink_kv_str(&m.sink, key, text);
+    sink_end(&m.sink);
     const struct value *result = daemon_call(&request, a).result;
     bytes_release(&params);
     return result;

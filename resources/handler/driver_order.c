@@ -38,7 +38,7 @@ static void encode(const struct handler_context *c, const struct value *properti
     struct sink *s = &m.sink;
 
     msgpack_sink_init(&m, order);
-    sink_map(s, instruction->type != VALUE_NIL ? 24 : 23);
+    sink_map_begin(s);
     sink_kv_str(s, "type", c->type_name);
     sink_kv_str(s, "node", c->node);
     sink_kv_str(s, "group", c->group);
@@ -68,6 +68,7 @@ static void encode(const struct handler_context *c, const struct value *properti
         sink_str(s, "instruction");
         sink_value(s, instruction);
     }
+    sink_end(s);
 }
 
 uint64_t driver_order_start(int fd, const struct handler_context *c, const uint8_t *instructions,
@@ -137,8 +138,9 @@ bool driver_order_act(int fd, uint64_t offset, const struct copy_terms *terms)
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &order);
-    sink_map(&m.sink, 1);
+    sink_map_begin(&m.sink);
     copy_terms_write(terms, &m.sink);
+    sink_end(&m.sink);
     bool written = holds_write_order(fd, offset, &order);
     bytes_release(&order);
     return written;

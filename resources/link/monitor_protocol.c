@@ -45,17 +45,8 @@ void monitor_order_write(const struct monitor_order *order, struct sink *s)
     bool has_disk = order->disk.fencing != DISK_FENCING_NONE || order->disk.must_reserve ||
                     order->disk.key_tag != 0;
     bool has_copy = order->copy.instance != NULL || order->promotes != 0;
-    uint32_t more = order->budget_ms != 0;
 
-    more += has_copy ? 2 : 0;
-    more += has_disk;
-    more += order->suspension.group != 0;
-    more += order->identity != 0;
-    more += order->watchdog_budget_ms != 0;
-    more += order->self_fencing;
-    more += order->state_paths != NULL;
-    more += order->last_run != 0;
-    sink_map(s, 11 + more);
+    sink_map_begin(s);
     sink_kv_uint(s, "id", order->id);
     sink_kv_uint(s, "operation", order->operation);
     sink_kv_uint(s, "token", order->token);
@@ -90,6 +81,7 @@ void monitor_order_write(const struct monitor_order *order, struct sink *s)
         sink_str(s, "state_paths");
         sink_value(s, order->state_paths);
     }
+    sink_end(s);
 }
 
 static bool is_list_of_texts(const struct value *v)
@@ -139,18 +131,7 @@ uint32_t monitor_order_read(const struct value *v, struct bytes *ret_bytes,
 
 void monitor_stop_write(const struct monitor_stop *stop, struct sink *s)
 {
-    uint32_t more = stop->properties != NULL;
-
-    more += stop->destination != NULL;
-    more += stop->destination_host != NULL;
-    more += stop->may_stay;
-    more += stop->insists;
-    more += stop->heeds_locks;
-    more += stop->ignores_locks;
-    more += stop->is_inherited;
-    more += stop->releases;
-    more += stop->lists != NULL;
-    sink_map(s, 4 + more);
+    sink_map_begin(s);
     sink_kv_uint(s, "id", stop->id);
     sink_kv_uint(s, "next", stop->next);
     sink_kv_uint(s, "pending_timeout_ms", stop->pending_timeout_ms);
@@ -175,6 +156,7 @@ void monitor_stop_write(const struct monitor_stop *stop, struct sink *s)
         sink_kv_bool(s, "inherited", true);
     if (stop->releases)
         sink_kv_bool(s, "releases", true);
+    sink_end(s);
 }
 
 uint32_t monitor_stop_read(const struct value *v, struct bytes *ret_bytes, struct monitor_stop *ret)
@@ -219,27 +201,7 @@ static size_t text_room(const char *text)
 
 void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
 {
-    uint32_t more = r->refusal != MONITOR_REFUSES_NOTHING;
-
-    more += r->embedded_failure;
-    more += r->unwatched;
-    more += r->probing;
-    more += r->ailing;
-    more += r->guardian != 0;
-    more += r->ended;
-    more += r->promoted;
-    more += r->listens;
-    more += r->notified != 0;
-    more += r->suspended;
-    more += r->continues;
-    more += r->suspended_ms != 0;
-    more += r->unsuspendable != NULL;
-    more += r->state_lost;
-    more += r->obstacle != NULL;
-    more += r->lock_reason != NULL;
-    more += r->notice != NULL ? 2 : 0;
-    more += r->disk.guard != DISK_GUARD_UNKNOWN ? 3 : 0;
-    sink_map(s, 8 + more);
+    sink_map_begin(s);
     sink_kv_uint(s, "id", r->id);
     sink_kv_uint(s, "operation", r->operation);
     sink_kv_uint(s, "state", (uint64_t)r->state);
@@ -292,6 +254,7 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
         sink_kv_uint(s, "guard_flags", r->disk.flags);
         sink_kv_str(s, "guard_why", r->disk.why);
     }
+    sink_end(s);
 }
 
 /* A guard that this program does not know counts as not reported. */

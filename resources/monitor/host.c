@@ -348,7 +348,7 @@ static void reply_inventory(const struct host *h, struct rpc_request *r)
     const struct entry *e;
 
     msgpack_sink_init(&m, &b);
-    sink_map(&m.sink, h->exposed[0] != '\0' ? 7 : 6);
+    sink_map_begin(&m.sink);
     sink_kv_bool(&m.sink, "after_crash", h->after_crash);
     if (h->exposed[0] != '\0')
         sink_kv_str(&m.sink, "exposed", h->exposed);
@@ -362,6 +362,7 @@ static void reply_inventory(const struct host *h, struct rpc_request *r)
         unit_describe(e->unit, &described);
         monitor_resource_write(&described, &m.sink);
     }
+    sink_end(&m.sink);
     rpc_reply(r, &b);
     bytes_release(&b);
 }

@@ -7,20 +7,17 @@ enum { PROPERTIES_MAX = 256, WORDS_MAX = 64, TEXT_BYTES_MAX = 4096 };
 
 static void write_measure(const struct measure *m, struct sink *s)
 {
-    uint32_t count = 0;
-
-    while (m->words != NULL && m->words[count].word != NULL)
-        count++;
     sink_map(s, 2);
     sink_kv_uint(s, "unit", m->unit);
-    sink_kv_map(s, "words", count);
-    for (uint32_t i = 0; i < count; i++)
-        sink_kv_uint(s, m->words[i].word, m->words[i].number);
+    sink_kv_map_begin(s, "words");
+    for (const struct measure_word *w = m->words; w != NULL && w->word != NULL; w++)
+        sink_kv_uint(s, w->word, w->number);
+    sink_end(s);
 }
 
 static void write_property(const struct type_property *p, struct sink *s)
 {
-    sink_map(s, p->kind == TYPE_DWORD ? 11 : 7);
+    sink_map_begin(s);
     sink_kv_str(s, "name", p->name);
     sink_kv_uint(s, "kind", p->kind);
     sink_kv_bool(s, "required", p->required);
@@ -28,13 +25,14 @@ static void write_property(const struct type_property *p, struct sink *s)
     sink_kv_bool(s, "assignments", p->assignments);
     sink_kv_str(s, "default", p->default_text);
     sink_kv_str(s, "description", p->description);
-    if (p->kind != TYPE_DWORD)
-        return;
-    sink_kv_uint(s, "min", p->min);
-    sink_kv_uint(s, "max", p->max);
-    sink_kv_uint(s, "default_dword", p->default_dword);
-    sink_str(s, "measure");
-    write_measure(&p->measure, s);
+    if (p->kind == TYPE_DWORD) {
+        sink_kv_uint(s, "min", p->min);
+        sink_kv_uint(s, "max", p->max);
+        sink_kv_uint(s, "default_dword", p->default_dword);
+        sink_str(s, "measure");
+        write_measure(&p->measure, s);
+    }
+    sink_end(s);
 }
 
 void type_write(const struct type *t, struct sink *s)
