@@ -10,7 +10,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 
 enum { POLL_MS = 20, PIECE_BYTES = 65536, ANSWER_BYTES_MAX = 64 << 20 };
 
@@ -43,16 +43,17 @@ static bool connect_to_daemon(const struct exchange *x)
 
 static bool send_request(const struct exchange *x)
 {
-    struct bytes frame = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
+    struct sink *s = message_begin(&m);
     size_t sent = 0;
 
-    msgpack_sink_init(&m, &frame);
-    sink_array(&m.sink, 4);
-    sink_uint(&m.sink, 0); /* A request. */
-    sink_uint(&m.sink, 1); /* The request id. */
-    sink_str(&m.sink, x->request->method);
-    bytes_append(&frame, x->request->params->data, x->request->params->len);
+    sink_array(s, 4);
+    sink_uint(s, 0); /* A request. */
+    sink_uint(s, 1); /* The request id. */
+    sink_str(s, x->request->method);
+    msgpack_sink_encoded(&m.msgpack, x->request->params->data, x->request->params->len);
+    struct bytes frame = message_take(&m);
+
     while (sent < frame.len) {
         ssize_t len = send(x->fd, frame.data + sent, frame.len - sent, MSG_NOSIGNAL);
 
@@ -116,18 +117,16 @@ const struct value *daemon_read(const char *method, const char *key, const char 
                                 uint32_t limit_ms, struct arena *a)
 {
     const char *socket = getenv(DAEMON_SOCKET_VARIABLE);
-    struct bytes params = BYTES_INIT;
-    const struct daemon_request request = {socket != NULL ? socket : "", method, &params, limit_ms,
-                                           NULL};
-    struct msgpack_sink m;
+    struct message params;
+    struct sink *s = message_begin_map(&params);
 
-    msgpack_sink_init(&m, &params);
-    sink_map_begin(&m.sink);
-    sink_kv_bool(&m.sink, "stale", true);
+    sink_kv_bool(s, "stale", true);
     if (key != NULL)
-        sink_kv_str(&m.sink, key, text);
-    sink_end(&m.sink);
+        sink_kv_str(s, key, text);
+    const struct daemon_request request = {socket != NULL ? socket : "", method,
+                                           message_bytes(&params), limit_ms, NULL};
     const struct value *result = daemon_call(&request, a).result;
-    bytes_release(&params);
+
+    message_release(&params);
     return result;
 }

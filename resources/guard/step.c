@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "resources/disk/block.h"
 #include "resources/disk/reservation.h"
 #include "resources/disk/transport.h"
@@ -206,8 +206,7 @@ static void write_answer(struct step *s, enum disk_result result, struct sink *t
 
 int disk_step_main(int argc, char **argv)
 {
-    struct bytes answer = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
     struct step s = {0};
 
     if (argc != 2 || strcmp(argv[1], "step") != 0 ||
@@ -219,8 +218,8 @@ int disk_step_main(int argc, char **argv)
     /* The daemon that would kill this process may have crashed. */
     alarm((unsigned)(value_number(s.order, "limit_ms") / 1000) + 1);
     s.action = value_number(s.order, "action");
-    msgpack_sink_init(&m, &answer);
-    write_answer(&s, run(&s), &m.sink);
+    write_answer(&s, run(&s), message_begin(&m));
+    struct bytes answer = message_take(&m);
     bool is_sent = fwrite(answer.data, 1, answer.len, stdout) == answer.len && fflush(stdout) == 0;
     bytes_release(&answer);
     disk_close(&s.disk);

@@ -1,7 +1,7 @@
 #include "resources/handler/driver_order.h"
 
 #include "base/error.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "resources/holds/holds.h"
 #include "resources/schema/disk_order.h"
 
@@ -30,15 +30,13 @@ static bool find_instruction(const struct handler_context *c, const uint8_t *lis
     return ret->type != VALUE_NIL;
 }
 
-/* `properties` may be NULL, and `instruction` nil. */
-static void encode(const struct handler_context *c, const struct value *properties,
-                   const struct value *instruction, struct bytes *order)
+/* `properties` may be NULL, and `instruction` nil. The caller releases the result. */
+static struct bytes encode(const struct handler_context *c, const struct value *properties,
+                           const struct value *instruction)
 {
-    struct msgpack_sink m;
-    struct sink *s = &m.sink;
+    struct message m;
+    struct sink *s = message_begin_map(&m);
 
-    msgpack_sink_init(&m, order);
-    sink_map_begin(s);
     sink_kv_str(s, "type", c->type_name);
     sink_kv_str(s, "node", c->node);
     sink_kv_str(s, "group", c->group);
@@ -68,20 +66,19 @@ static void encode(const struct handler_context *c, const struct value *properti
         sink_str(s, "instruction");
         sink_value(s, instruction);
     }
-    sink_end(s);
+    return message_take(&m);
 }
 
 uint64_t driver_order_start(int fd, const struct handler_context *c, const uint8_t *instructions,
                             size_t len)
 {
-    struct bytes order = BYTES_INIT;
     struct arena a = {0};
     struct value instruction;
-    uint64_t offset;
 
     (void)find_instruction(c, instructions, len, &a, &instruction);
-    encode(c, c->newest, &instruction, &order);
-    offset = holds_append_order(fd, &order);
+    struct bytes order = encode(c, c->newest, &instruction);
+    uint64_t offset = holds_append_order(fd, &order);
+
     if (offset != 0)
         offset = holds_reserve_order(fd, order.len + STOP_MORE_BYTES);
     bytes_release(&order);
@@ -92,11 +89,9 @@ uint64_t driver_order_start(int fd, const struct handler_context *c, const uint8
 static bool write_stop(int fd, uint64_t offset, const struct handler_context *c,
                        const struct value *properties, const struct value *instruction)
 {
-    struct bytes order = BYTES_INIT;
-    bool written;
+    struct bytes order = encode(c, properties, instruction);
+    bool written = holds_write_order(fd, offset, &order);
 
-    encode(c, properties, instruction, &order);
-    written = holds_write_order(fd, offset, &order);
     bytes_release(&order);
     return written;
 }
@@ -134,14 +129,11 @@ uint32_t driver_order_stop(int fd, uint64_t offset, const struct handler_context
 
 bool driver_order_act(int fd, uint64_t offset, const struct copy_terms *terms)
 {
-    struct bytes order = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message order;
 
-    msgpack_sink_init(&m, &order);
-    sink_map_begin(&m.sink);
-    copy_terms_write(terms, &m.sink);
-    sink_end(&m.sink);
-    bool written = holds_write_order(fd, offset, &order);
-    bytes_release(&order);
+    copy_terms_write(terms, message_begin_map(&order));
+    bool written = holds_write_order(fd, offset, message_bytes(&order));
+
+    message_release(&order);
     return written;
 }

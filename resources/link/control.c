@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "resources/link/monitor_link.h"
 #include "resources/link/monitor_protocol.h"
 
@@ -66,9 +66,8 @@ void monitor_control(struct monitor *m, uint64_t id, const struct control *contr
     const struct control_answer refusal = check_admission(m);
     uint64_t now_ms = clock_boot_ms();
     uint64_t left_ms = control->until_ms > now_ms ? control->until_ms - now_ms : 0;
-    struct bytes params = BYTES_INIT;
     struct sent_control *sent;
-    struct msgpack_sink sink;
+    struct message params;
 
     if (refusal.code != 0) {
         done(&refusal, data);
@@ -76,9 +75,7 @@ void monitor_control(struct monitor *m, uint64_t id, const struct control *contr
     }
     sent = xcalloc(1, sizeof *sent);
     *sent = (struct sent_control){done, data};
-    msgpack_sink_init(&sink, &params);
-    monitor_control_write(id, control, &sink.sink);
-    rpc_call(monitor_conn(m), "control", &params, (unsigned)left_ms + MONITOR_CONTROL_GRACE_MS,
-             monitor_on_controlled, sent);
-    bytes_release(&params);
+    monitor_control_write(id, control, message_begin(&params));
+    message_call(monitor_conn(m), "control", &params, (unsigned)left_ms + MONITOR_CONTROL_GRACE_MS,
+                 monitor_on_controlled, sent);
 }

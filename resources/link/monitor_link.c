@@ -16,7 +16,7 @@
 #include "base/memory.h"
 #include "base/os/init_marker.h"
 #include "base/os/reset_mark.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "net/rpc/rpc.h"
 #include "resources/link/monitor_link.h"
 #include "resources/link/monitor_protocol.h"
@@ -254,15 +254,11 @@ static void monitor_on_attached(uint32_t code, const char *message, const struct
 
 static void attach(struct monitor *m)
 {
-    struct bytes b = BYTES_INIT;
-    struct msgpack_sink sink;
+    struct message params;
 
     m->state = LINK_ATTACHING;
-    msgpack_sink_init(&sink, &b);
-    sink_map(&sink.sink, 1);
-    sink_kv_uint(&sink.sink, "version", MONITOR_PROTOCOL_VERSION);
-    rpc_call(m->conn, "attach", &b, ATTACH_MS, monitor_on_attached, m);
-    bytes_release(&b);
+    sink_kv_uint(message_begin_map(&params), "version", MONITOR_PROTOCOL_VERSION);
+    message_call(m->conn, "attach", &params, ATTACH_MS, monitor_on_attached, m);
 }
 
 static void monitor_on_notification(struct rpc_conn *c, const char *method,

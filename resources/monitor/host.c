@@ -16,7 +16,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "net/rpc/rpc.h"
 #include "resources/link/monitor_protocol.h"
 #include "resources/monitor/host_private.h"
@@ -73,15 +73,12 @@ static void host_on_forgotten(struct unit *u, void *data)
 
 static void report(struct host *h, const struct monitor_resource *r)
 {
-    struct bytes b = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
     if (h->daemon == NULL)
         return;
-    msgpack_sink_init(&m, &b);
-    monitor_resource_write(r, &m.sink);
-    rpc_notify(h->daemon, "changed", &b);
-    bytes_release(&b);
+    monitor_resource_write(r, message_begin(&m));
+    message_notify(h->daemon, "changed", &m);
 }
 
 static void follow_suspension(struct host *h, uint64_t id)
@@ -343,28 +340,24 @@ static uint32_t order_shutdown(struct host *h, const struct value *params)
 
 static void reply_inventory(const struct host *h, struct rpc_request *r)
 {
-    struct bytes b = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
+    struct sink *s = message_begin_map(&m);
     const struct entry *e;
 
-    msgpack_sink_init(&m, &b);
-    sink_map_begin(&m.sink);
-    sink_kv_bool(&m.sink, "after_crash", h->after_crash);
+    sink_kv_bool(s, "after_crash", h->after_crash);
     if (h->exposed[0] != '\0')
-        sink_kv_str(&m.sink, "exposed", h->exposed);
-    sink_kv_uint(&m.sink, "version", MONITOR_PROTOCOL_VERSION);
-    sink_kv_uint(&m.sink, "revision", MONITOR_PROTOCOL_REVISION);
-    sink_kv_uint(&m.sink, "incarnation", lease_incarnation(h->lease));
-    sink_kv_uint(&m.sink, "pid", (uint64_t)getpid());
-    sink_kv_array(&m.sink, "resources", HASH_COUNT(h->entries));
+        sink_kv_str(s, "exposed", h->exposed);
+    sink_kv_uint(s, "version", MONITOR_PROTOCOL_VERSION);
+    sink_kv_uint(s, "revision", MONITOR_PROTOCOL_REVISION);
+    sink_kv_uint(s, "incarnation", lease_incarnation(h->lease));
+    sink_kv_uint(s, "pid", (uint64_t)getpid());
+    sink_kv_array(s, "resources", HASH_COUNT(h->entries));
     for (e = h->entries; e != NULL; e = e->hh.next) {
         struct monitor_resource described;
         unit_describe(e->unit, &described);
-        monitor_resource_write(&described, &m.sink);
+        monitor_resource_write(&described, s);
     }
-    sink_end(&m.sink);
-    rpc_reply(r, &b);
-    bytes_release(&b);
+    message_reply(r, &m);
 }
 
 static void attach(struct host *h, struct rpc_conn *c, struct rpc_request *r,

@@ -1,22 +1,19 @@
 /* Takes the daemon's controls, and sends their answers. */
 #include "base/error.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "resources/link/monitor_protocol.h"
 #include "resources/monitor/host_private.h"
 
 static void host_on_controlled(const struct control_answer *answer, void *data)
 {
-    struct bytes b = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
     if (answer->refused) {
         rpc_reply_error(data, answer->code, answer->text);
         return;
     }
-    msgpack_sink_init(&m, &b);
-    control_answer_write(answer, &m.sink);
-    rpc_reply(data, &b);
-    bytes_release(&b);
+    control_answer_write(answer, message_begin(&m));
+    message_reply(data, &m);
 }
 
 void host_control(struct host *h, struct rpc_request *r, const struct value *params)

@@ -1,6 +1,6 @@
 /* Decides what the monitor may run, and stops all of it when the lease has expired. */
 #include "base/error.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "resources/monitor/host_private.h"
 #include "resources/monitor/life.h"
 
@@ -46,9 +46,8 @@ uint32_t host_hold_watchdog(uint32_t budget_ms, uint32_t *ret_flags, char *messa
 
 void host_try_watchdog(struct host *h, struct rpc_request *r)
 {
-    struct bytes b = BYTES_INIT;
     char message[256];
-    struct msgpack_sink m;
+    struct message m;
     unsigned timeout_s;
     uint32_t lasts_ms;
     uint32_t rc = self_fencing_try(&h->fencing, &timeout_s, &lasts_ms, message, sizeof message);
@@ -57,12 +56,11 @@ void host_try_watchdog(struct host *h, struct rpc_request *r)
         rpc_reply_error(r, rc, message);
         return;
     }
-    msgpack_sink_init(&m, &b);
-    sink_map(&m.sink, 2);
-    sink_kv_uint(&m.sink, "timeout_ms", (uint64_t)timeout_s * 1000);
-    sink_kv_uint(&m.sink, "lasts_ms", lasts_ms);
-    rpc_reply(r, &b);
-    bytes_release(&b);
+    struct sink *s = message_begin_map(&m);
+
+    sink_kv_uint(s, "timeout_ms", (uint64_t)timeout_s * 1000);
+    sink_kv_uint(s, "lasts_ms", lasts_ms);
+    message_reply(r, &m);
 }
 
 static bool is_guarded(const struct host *h, const struct unit *u)
