@@ -401,13 +401,6 @@ static const char *text_in(const struct value *order, const char *key)
     return text;
 }
 
-static bool is_set_in(const struct value *order, const char *key)
-{
-    bool flag;
-
-    return value_get_bool(order, key, &flag) && flag;
-}
-
 /* The first order says what the resource is. */
 static bool take_order(struct driver *d, const struct value *order, bool is_first)
 {
@@ -416,10 +409,10 @@ static bool take_order(struct driver *d, const struct value *order, bool is_firs
     d->instruction = value_get(order, "instruction");
     d->destination = text_in(order, "destination");
     d->destination_host = text_in(order, "destination_host");
-    d->must_stop = is_set_in(order, "must_stop");
-    d->heeds_locks = is_set_in(order, "heeds_locks");
-    d->ignores_locks = is_set_in(order, "ignores_locks");
-    d->is_inherited = is_set_in(order, "inherited");
+    d->must_stop = value_is_true(order, "must_stop");
+    d->heeds_locks = value_is_true(order, "heeds_locks");
+    d->ignores_locks = value_is_true(order, "ignores_locks");
+    d->is_inherited = value_is_true(order, "inherited");
     if (!is_first)
         return true;
     d->properties = d->newest;
@@ -491,7 +484,7 @@ static enum driver_outcome stop(struct driver *d, const struct driver_ops *ops, 
     if (!read_order(d, order))
         return driver_fail(ERROR_INVALID_DATA,
                            "the resource's driver cannot read the stop request");
-    bool releases = is_set_in(order_at(d, order, &d->call), "releases");
+    bool releases = value_is_true(order_at(d, order, &d->call), "releases");
     outcome = releases ? release(d, ops) : ops->offline(d);
     if (outcome == DRIVER_STAYS_ONLINE)
         read_order(d, HOLDS_FIRST_ORDER);

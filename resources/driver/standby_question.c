@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/file.h"
 #include "base/os/script_flaw.h"
 #include "net/msgpack.h"
@@ -65,7 +66,7 @@ bool standby_is_system_program(const char *path)
     static const char *const places[] = {"/bin",      "/sbin",          "/usr/bin",
                                          "/usr/sbin", "/usr/local/bin", "/usr/local/sbin"};
 
-    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++)
+    for (size_t i = 0; i < COUNT(places); i++)
         if (path_is_within(path, places[i]))
             return true;
     return false;
@@ -73,7 +74,6 @@ bool standby_is_system_program(const char *path)
 
 bool standby_may_be_provided(const struct value *question, const char *path)
 {
-    const struct value *mounts = value_get_array(question, "mounts");
     bool provided = value_is_true(question, "has_maker");
     struct arena a = {0};
 
@@ -81,9 +81,9 @@ bool standby_may_be_provided(const struct value *question, const char *path)
         return provided;
     path = resolve(path, &a);
     provided = provided && !standby_is_system_program(path);
-    for (uint32_t i = 0; !provided && mounts != NULL && i < mounts->len; i++)
-        provided = mounts->items[i].type == VALUE_STR &&
-                   path_is_within(path, resolve(mounts->items[i].str, &a));
+    VALUE_EACH (mount, value_get(question, "mounts"))
+        if (!provided && mount->type == VALUE_STR)
+            provided = path_is_within(path, resolve(mount->str, &a));
     arena_release(&a);
     return provided;
 }
@@ -138,12 +138,11 @@ const char *standby_lacks_permission(const struct value *question, const char *p
 
 const char *standby_lacks_secret(const struct value *question, struct arena *a)
 {
-    const struct value *files = value_get_array(question, "secret_files");
     const char *lack = NULL;
 
-    for (uint32_t i = 0; lack == NULL && files != NULL && i < files->len; i++)
-        if (files->items[i].type == VALUE_STR)
-            lack = standby_lacks_file(question, "the secret file", files->items[i].str, a);
+    VALUE_EACH (file, value_get(question, "secret_files"))
+        if (lack == NULL && file->type == VALUE_STR)
+            lack = standby_lacks_file(question, "the secret file", file->str, a);
     return lack;
 }
 

@@ -24,14 +24,6 @@ struct leftover {
     unsigned *running;
 };
 
-static const char *text_in(const struct value *order, const char *key)
-{
-    const char *text = "";
-
-    value_get_str(order, key, SIZE_MAX, &text);
-    return text;
-}
-
 /* Have the old processes killed before the clean-up: one of them may be in the middle of a start.
  * Those without the mark of resources/guardian/orphans.h are found only by their cgroup. */
 static void hold_cgroup(int holds, const char *cgroup)
@@ -65,16 +57,16 @@ static void leftover_init(struct leftover *l, const char *path, const char *dir,
     if (holds_read_order(l->driver.holds_fd, HOLDS_FIRST_ORDER, &encoded))
         msgpack_read(encoded.data, encoded.len, a, &order);
     bytes_release(&encoded);
-    hold_cgroup(l->driver.holds_fd, text_in(order, "cgroup"));
+    hold_cgroup(l->driver.holds_fd, value_text(order, "cgroup"));
     /* The old monitor's lease is not known here, and nobody renews it meanwhile. */
     holds_note_lease_end(l->driver.holds_fd, clock_boot_ms());
     *c = (struct handler_context){.dir = dir,
-                                  .node = text_in(order, "node"),
-                                  .group = text_in(order, "group"),
-                                  .resource = text_in(order, "resource"),
+                                  .node = value_text(order, "node"),
+                                  .group = value_text(order, "group"),
+                                  .resource = value_text(order, "resource"),
                                   .id = value_number(order, "id"),
                                   .token = value_number(order, "token"),
-                                  .type = type_find(text_in(order, "type"))};
+                                  .type = type_find(value_text(order, "type"))};
     if (c->type != NULL && c->type->driver != NULL)
         program = driver_program(c->type->driver, a);
     l->plan = (struct guardian_plan){

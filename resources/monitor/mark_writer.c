@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/os/reset_mark.h"
@@ -60,9 +61,9 @@ static void become_writer(const char *dir, int link, int lock_fd)
     static const int ignored[] = {SIGHUP, SIGINT, SIGTERM, SIGPIPE};
     const int keep[] = {link, lock_fd};
 
-    for (size_t i = 0; i < sizeof ignored / sizeof *ignored; i++)
+    for (size_t i = 0; i < COUNT(ignored); i++)
         signal(ignored[i], SIG_IGN);
-    self_close_all_but(keep, sizeof keep / sizeof *keep);
+    self_close_all_but(keep, COUNT(keep));
     self_rename("hf-mark", NULL);
     realtime_follow();
     serve(dir, link);

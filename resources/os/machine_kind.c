@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/file.h"
 
 #define DMI "/sys/class/dmi/id/"
@@ -103,10 +104,10 @@ static bool shows_hypervisor(const char *root)
         "hyper", "nutanix", "cloud",  "amazon", "google",    "parallels", "seabios", "edk ii",
         "ovmf",  "pseries", "crosvm", "acrn",   "openstack", NULL};
 
-    for (size_t i = 0; i < sizeof traces / sizeof traces[0]; i++)
+    for (size_t i = 0; i < COUNT(traces); i++)
         if (exists(root, traces[i]))
             return true;
-    for (size_t i = 0; i < sizeof descriptions / sizeof descriptions[0]; i++)
+    for (size_t i = 0; i < COUNT(descriptions); i++)
         if (mentions(root, descriptions[i], makers))
             return true;
     return smbios_says_virtual(root) ||
