@@ -44,6 +44,7 @@ enum {
     DISK_FLAG_FORGETS = 1 << 2,   /* The target forgets reservations when it restarts. */
     DISK_FLAG_NO_ABORT = 1 << 3,  /* The target cannot abort the commands of a former owner. */
     DISK_FLAG_MULTIPATH = 1 << 4, /* The disk is a multipath map. */
+    DISK_FLAG_UNTESTED = 1 << 5,  /* The watchdog has not passed `fence test --watchdog`. */
 };
 
 enum { DISK_WHY_BYTES_MAX = 495 };

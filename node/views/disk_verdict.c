@@ -4,7 +4,6 @@
 
 #include "groupmgr/alternatives.h"
 #include "node/types/disk_settings.h"
-#include "resources/os/watchdog_list.h"
 
 /* Disks of a group whose waits count for its other disks. Each view of a resource visits them. */
 enum { SIBLINGS_MAX = 32 };

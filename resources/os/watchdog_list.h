@@ -32,9 +32,6 @@ void watchdog_list(const char *root, enum self_fence how, const char *device, bo
  * 0, which means unknown. */
 const char *watchdog_options_flaw(unsigned long options);
 
-/* A further flag of base/disk_guard.h: the watchdog has not passed `fence test --watchdog`. */
-enum { DISK_FLAG_UNTESTED = 1 << 5 };
-
 /* Record in the data directory `dir` whether the watchdog has passed its test, and look that up. A
  * pass counts until the machine has other hardware watchdogs. Both block. False has set errno. */
 bool watchdog_note_test(const char *root, const char *dir, bool passed);

@@ -4,7 +4,6 @@
 
 #include "net/msgpack.h"
 #include "node/views/disk_verdict.h"
-#include "resources/os/watchdog_list.h"
 #include "tests/unit/node/attention_stage.h"
 
 #define KEY "disk-unguarded"
