@@ -152,14 +152,14 @@ struct sent_reports {
     unsigned count;
 };
 
-static void hold(struct executor *x, struct local *l, bool held)
+static void local_set_held(struct executor *x, struct local *l, bool held)
 {
     x->held += held;
     x->held -= l->held;
     l->held = held;
 }
 
-static void owe(struct executor *x, struct local *l, bool owes)
+static void local_set_owes_outcome(struct executor *x, struct local *l, bool owes)
 {
     x->owing += owes;
     x->owing -= l->owes_outcome;
@@ -180,7 +180,7 @@ static void look_at_held_in(struct executor *x, const struct group *g)
 
         if (l == NULL || !l->held)
             continue;
-        hold(x, l, false);
+        local_set_held(x, l, false);
         executor_look_at(x, l->id);
     }
 }
@@ -217,7 +217,7 @@ static void reports_done(uint32_t code, const struct reply *reply, void *data)
             continue;
         if (l->reporting > 0)
             l->reporting--;
-        owe(x, l, false);
+        local_set_owes_outcome(x, l, false);
         l->reported = code == 0 ? reply->index : 0;
         if (code != 0)
             l->embedded_told = TOLD_NOTHING;
@@ -246,7 +246,7 @@ void executor_on_reports_applied(struct executor *x)
     }
 }
 
-static void send_reports(struct executor *x)
+static void executor_send_reports(struct executor *x)
 {
     struct report reports[REPORTS_PER_COMMAND_MAX];
 
@@ -276,7 +276,7 @@ static void on_later(void *data)
 
     if (executor_has_looks(x))
         executor_go_on_looking(x);
-    send_reports(x);
+    executor_send_reports(x);
 }
 
 /* A timer of 1 ms runs in the next turn of the loop. A timer of 0 ms would not do: if another timer
@@ -308,14 +308,14 @@ static bool is_outcome(enum report_event event)
            event == REPORT_ENDED || event == REPORT_STOPPED_BY_DEMOTE;
 }
 
-static bool is_failure(enum report_event event)
+static bool report_is_failure(enum report_event event)
 {
     return is_outcome(event) && event != REPORT_ONLINE && event != REPORT_OFFLINE &&
            event != REPORT_STAYS_ONLINE;
 }
 
 /* Return whether the cluster has answered the last report, and this copy has not applied it. */
-static bool awaits_own_report(const struct executor *x, const struct local *l)
+static bool local_awaits_own_report(const struct executor *x, const struct local *l)
 {
     return l->reported > cluster_index(executor_state(x));
 }
@@ -333,20 +333,20 @@ static struct queued_report *enqueue(struct executor *x, struct local *l, enum r
 
 /* Queue a report. Returns false if it must wait for an earlier report; the resource is looked at
  * again after that. */
-static bool report(struct executor *x, struct local *l, enum report_event event, uint32_t code,
-                   const char *text, uint64_t operation)
+static bool local_report(struct executor *x, struct local *l, enum report_event event,
+                         uint32_t code, const char *text, uint64_t operation)
 {
     /* A node whose disk hangs never applies its last report, but must still report a failure. */
-    bool is_urgent = is_failure(event) && event != l->told;
+    bool is_urgent = report_is_failure(event) && event != l->told;
 
-    if (x->incarnation == 0 || (awaits_own_report(x, l) && !is_urgent))
+    if (x->incarnation == 0 || (local_awaits_own_report(x, l) && !is_urgent))
         return false;
     bool says_it_runs = event == REPORT_ONLINE || event == REPORT_STAYS_ONLINE;
 
     if (is_outcome(event) && !says_it_runs && executor_awaits_copy(x, l->id))
         return false;
     if (is_outcome(event))
-        owe(x, l, true);
+        local_set_owes_outcome(x, l, true);
     if (l->reporting > 0)
         return false;
     l->told = event;
@@ -354,7 +354,7 @@ static bool report(struct executor *x, struct local *l, enum report_event event,
      * that start was interrupted, a refused stop is the first report that the copy runs. */
     bool has_facts = says_it_runs && (l->listens || l->promoted);
     if (x->queued + (has_facts ? 2 : 0) >= REPORTS_PER_COMMAND_MAX)
-        send_reports(x);
+        executor_send_reports(x);
     if (has_facts && l->listens)
         enqueue(x, l, REPORT_LISTENS, operation);
     if (has_facts && l->promoted)
@@ -368,13 +368,13 @@ static bool report(struct executor *x, struct local *l, enum report_event event,
 bool executor_report(struct executor *x, struct local *l, enum report_event event, const char *text,
                      uint64_t operation)
 {
-    return report(x, l, event, 0, text, operation);
+    return local_report(x, l, event, 0, text, operation);
 }
 
 bool executor_report_code(struct executor *x, struct local *l, enum report_event event,
                           uint32_t code, uint64_t operation)
 {
-    return report(x, l, event, code, NULL, operation);
+    return local_report(x, l, event, code, NULL, operation);
 }
 
 /* ------------------------------------------------- wanted against real, by state */
@@ -436,8 +436,8 @@ static void refuse_for_provider(struct executor *x, struct local *l, const struc
                   provider != NULL ? provider->name : "a resource");
 
     l->startable_told = false;
-    if (report(x, l, REPORT_CANNOT_ONLINE_ANYWHERE, ERROR_CLUSTER_RESOURCE_PROVIDER_FAILED, text,
-               r->operation))
+    if (local_report(x, l, REPORT_CANNOT_ONLINE_ANYWHERE, ERROR_CLUSTER_RESOURCE_PROVIDER_FAILED,
+                     text, r->operation))
         l->refused = r->operation;
     free(text);
 }
@@ -451,7 +451,7 @@ static void report_repair(struct executor *x, const struct resource *r)
     struct local *l = local_get(x, r->id);
 
     if (!l->startable_told && executor_ailing_provider(x, r) == NULL)
-        l->startable_told = report(x, l, REPORT_STARTABLE, 0, NULL, r->operation);
+        l->startable_told = local_report(x, l, REPORT_STARTABLE, 0, NULL, r->operation);
 }
 
 /* Tell the cluster that a copy which might have continued without a lease does not run. */
@@ -459,7 +459,7 @@ static void report_end_of_continuation(struct executor *x, const struct resource
 {
     if (r->continues && (r->state == RESOURCE_OFFLINE || r->state == RESOURCE_FAILED) &&
         !local_may_run(local_get(x, r->id)))
-        report(x, local_get(x, r->id), REPORT_OFFLINE, 0, NULL, r->operation);
+        local_report(x, local_get(x, r->id), REPORT_OFFLINE, 0, NULL, r->operation);
 }
 
 static void on_stuck_poll(void *data)
@@ -502,7 +502,7 @@ static void order_or_hold(struct executor *x, struct local *l, const struct reso
         return;
     }
     /* After its maintenance the provider is soon either found or Failed. */
-    hold(x, l, ailing != NULL || (provider_is_ending(x, r) && !copy_is_stuck(x, r)));
+    local_set_held(x, l, ailing != NULL || (provider_is_ending(x, r) && !copy_is_stuck(x, r)));
     if (l->held || resource_is_held(r) || executor_copy_is_ending(x, r))
         l->idle = !local_may_run(l);
     else
@@ -529,7 +529,7 @@ static void report_notice(struct executor *x, struct local *l, const struct reso
                                           l->own_notice) < (int)sizeof both)
         text = both;
     if (l->notice_warns != r->notice_warns || strcmp(text, r->notice != NULL ? r->notice : "") != 0)
-        report(x, l, REPORT_NOTICE, l->notice_warns, *text ? text : NULL, r->operation);
+        local_report(x, l, REPORT_NOTICE, l->notice_warns, *text ? text : NULL, r->operation);
 }
 
 void executor_set_notice(struct executor *x, uint64_t resource, const char *text)
@@ -594,45 +594,47 @@ static void report_guard(struct executor *x, const struct resource *r)
         now = (struct disk_report){DISK_GUARD_WAIT, 0, OLD_MONITOR("DiskFencing")};
     if (now.guard != DISK_GUARD_UNKNOWN && now.guard != DISK_GUARD_NONE &&
         (now.guard != r->disk.guard || now.flags != (r->disk.flags & ~(uint32_t)DISK_TEST_FAILED)))
-        report(x, l, REPORT_DISK_GUARD, now.guard | now.flags << REPORT_GUARD_BITS, now.why,
-               r->operation);
+        local_report(x, l, REPORT_DISK_GUARD, now.guard | now.flags << REPORT_GUARD_BITS, now.why,
+                     r->operation);
 }
 
 static void while_online_pending(struct executor *x, struct local *l, const struct resource *r)
 {
     /* The cluster must hear of a lost state, also if the resource has ended since: a restart would
      * hide the loss. This is like a report that was delayed; that of the end follows it. */
-    bool is_told = awaits_own_report(x, l) && (l->told == REPORT_ONLINE || is_failure(l->told));
+    bool is_told =
+        local_awaits_own_report(x, l) && (l->told == REPORT_ONLINE || report_is_failure(l->told));
 
     if (l->state_lost == r->operation && !is_told &&
         (l->operation != r->operation || l->state != MONITOR_ONLINE)) {
-        report(x, l, REPORT_ONLINE, ERROR_RESOURCE_FAILED,
-               "the resource started without resuming its saved state", r->operation);
+        local_report(x, l, REPORT_ONLINE, ERROR_RESOURCE_FAILED,
+                     "the resource started without resuming its saved state", r->operation);
         return;
     }
     /* Do not start a life again that ended with its monitor. A report that the life has failed may
      * be on its way. That report tells the cluster that nothing of the resource runs. */
     if (l->lost >= r->operation ||
         (x->lost_by_former >= r->operation && l->operation != r->operation)) {
-        report(x, l, REPORT_FAILED, ERROR_RESOURCE_NOT_ONLINE, "its monitor exited", r->operation);
+        local_report(x, l, REPORT_FAILED, ERROR_RESOURCE_NOT_ONLINE, "its monitor exited",
+                     r->operation);
         return;
     }
     if (l->operation != r->operation) {
         if (monitor_lack(x, r) != NULL)
-            report(x, l, REPORT_CANNOT_ONLINE_HERE, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
-                   monitor_lack(x, r), r->operation);
+            local_report(x, l, REPORT_CANNOT_ONLINE_HERE, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
+                         monitor_lack(x, r), r->operation);
         else if (cluster_is_released(executor_state(x))) /* As when an offline is undone. */
-            report(x, l, REPORT_CANNOT_ONLINE_ANYWHERE, ERROR_INVALID_STATE,
-                   "nothing starts while the services are released", r->operation);
+            local_report(x, l, REPORT_CANNOT_ONLINE_ANYWHERE, ERROR_INVALID_STATE,
+                         "nothing starts while the services are released", r->operation);
         else if (l->ordered != r->operation || !l->ordered_online)
             order_or_hold(x, l, r);
         return;
     }
     report_notice(x, l, r); /* First, so that a caller that waits for the start sees it. */
     if (l->state == MONITOR_ONLINE)
-        report(x, l, REPORT_ONLINE, online_code(l, r), l->text, r->operation);
+        local_report(x, l, REPORT_ONLINE, online_code(l, r), l->text, r->operation);
     else if (!local_runs(l))
-        report(x, l, end_event(x, l), l->code, l->text, r->operation);
+        local_report(x, l, end_event(x, l), l->code, l->text, r->operation);
     else if (r->fail_requested)
         monitor_fail(x->monitor, r->id, r->operation);
 }
@@ -641,12 +643,12 @@ static void while_online_pending(struct executor *x, struct local *l, const stru
 static void report_stopped(struct executor *x, struct local *l, const struct resource *r)
 {
     if (l->idle || resource_is_forced_offline(r))
-        report(x, l, REPORT_OFFLINE, 0, l->text, r->operation);
+        local_report(x, l, REPORT_OFFLINE, 0, l->text, r->operation);
     else if (r->terminate)
-        report(x, l, REPORT_OFFLINE, ERROR_PROCESS_ABORTED,
-               "the resource was terminated before its graceful stop finished", r->operation);
+        local_report(x, l, REPORT_OFFLINE, ERROR_PROCESS_ABORTED,
+                     "the resource was terminated before its graceful stop finished", r->operation);
     else
-        report(x, l, REPORT_OFFLINE, l->code, l->text, r->operation);
+        local_report(x, l, REPORT_OFFLINE, l->code, l->text, r->operation);
 }
 
 /* Return whether the resource has ended with its monitor, and the state does not know that yet. */
@@ -667,7 +669,7 @@ static void after_stay(struct executor *x, struct local *l, const struct resourc
     if (overrides_lock || (!resource_may_stay(r) && monitor_takes_insistence(x->monitor)))
         executor_order_offline(x, l, r);
     else
-        report(x, l, REPORT_STAYS_ONLINE, l->code, l->text, r->operation);
+        local_report(x, l, REPORT_STAYS_ONLINE, l->code, l->text, r->operation);
 }
 
 static void while_offline_pending(struct executor *x, struct local *l, const struct resource *r)
@@ -680,9 +682,9 @@ static void while_offline_pending(struct executor *x, struct local *l, const str
         return;
     }
     if (has_ended_with_monitor(x, l) && !r->terminate) {
-        report(x, l, REPORT_OFFLINE, ERROR_PROCESS_ABORTED,
-               "the resource was killed during its graceful stop, because its monitor exited",
-               r->operation);
+        local_report(x, l, REPORT_OFFLINE, ERROR_PROCESS_ABORTED,
+                     "the resource was killed during its graceful stop, because its monitor exited",
+                     r->operation);
         return;
     }
     if (l->operation != r->operation) {
@@ -693,7 +695,7 @@ static void while_offline_pending(struct executor *x, struct local *l, const str
     if (l->state == MONITOR_OFFLINE)
         report_stopped(x, l, r);
     else if (l->state == MONITOR_FAILED)
-        report(x, l, REPORT_FAILED, l->code, l->text, r->operation);
+        local_report(x, l, REPORT_FAILED, l->code, l->text, r->operation);
     else if (l->state == MONITOR_ONLINE && knows_outcomes(x))
         after_stay(x, l, r);
     else if (r->fail_requested)
@@ -712,8 +714,8 @@ static void report_embedded(struct executor *x, struct local *l, const struct re
     if (l->state != MONITOR_ONLINE || failed == r->embedded_failure ||
         l->embedded_told == (failed ? TOLD_FAILED : TOLD_WELL))
         return;
-    if (report(x, l, failed ? REPORT_EMBEDDED_FAILURE : REPORT_EMBEDDED_RECOVERED,
-               failed ? ERROR_RESOURCE_FAILED : 0, l->text, r->operation))
+    if (local_report(x, l, failed ? REPORT_EMBEDDED_FAILURE : REPORT_EMBEDDED_RECOVERED,
+                     failed ? ERROR_RESOURCE_FAILED : 0, l->text, r->operation))
         l->embedded_told = failed ? TOLD_FAILED : TOLD_WELL;
 }
 
@@ -739,8 +741,8 @@ static bool lock_differs(const struct executor *x, const struct local *l, const 
 static void report_lock(struct executor *x, struct local *l, const struct resource *r)
 {
     if (l->operation == r->operation && local_runs(l) && lock_differs(x, l, r))
-        report(x, l, l->lock != NULL ? REPORT_LOCKED : REPORT_UNLOCKED, 0,
-               knows_lock_reasons(x) ? l->lock : NULL, r->operation);
+        local_report(x, l, l->lock != NULL ? REPORT_LOCKED : REPORT_UNLOCKED, 0,
+                     knows_lock_reasons(x) ? l->lock : NULL, r->operation);
 }
 
 /* Get the code for the end of `r`. The cluster starts again what a lost lease has stopped, even in
@@ -764,15 +766,15 @@ static void while_online(struct executor *x, struct local *l, const struct resou
     if (l->ended && l->operation == r->operation) {
         bool is_demoted = r->original != NULL && resource_promotion(r) != NULL;
 
-        report(x, l, is_demoted ? REPORT_STOPPED_BY_DEMOTE : end_event(x, l), 0, l->text,
-               r->operation);
+        local_report(x, l, is_demoted ? REPORT_STOPPED_BY_DEMOTE : end_event(x, l), 0, l->text,
+                     r->operation);
         return;
     }
     if (!local_runs(l)) {
         bool ours = l->operation == r->operation;
-        report(x, l, ours ? end_event(x, l) : REPORT_FAILED,
-               ours ? end_code(l, r) : ERROR_RESOURCE_NOT_ONLINE,
-               ours ? l->text : "its monitor exited", r->operation);
+        local_report(x, l, ours ? end_event(x, l) : REPORT_FAILED,
+                     ours ? end_code(l, r) : ERROR_RESOURCE_NOT_ONLINE,
+                     ours ? l->text : "its monitor exited", r->operation);
         return;
     }
     executor_free_failed_disk(x, l, r);
@@ -783,14 +785,15 @@ static void while_online(struct executor *x, struct local *l, const struct resou
     /* A timer begins no run until the cluster has its lock, and this replica the end of the last.
      */
     if (resource_is_timer(r))
-        owe(x, l, lock_differs(x, l, r) && (l->lock == NULL || !awaits_own_report(x, l)));
+        local_set_owes_outcome(
+            x, l, lock_differs(x, l, r) && (l->lock == NULL || !local_awaits_own_report(x, l)));
     if (r->fail_requested)
         monitor_fail(x->monitor, r->id, r->operation);
     else if (lock_differs(x, l, r))
         report_lock(x, l, r);
     else if (r->owes_probe && l->state == MONITOR_ONLINE && !l->unwatched && !l->probing &&
              !l->ailing && (l->promoted || !copy_is_promoted(r)))
-        report(x, l, is_stray ? REPORT_FOUND_PROMOTED : REPORT_PROBED, 0, NULL, r->operation);
+        local_report(x, l, is_stray ? REPORT_FOUND_PROMOTED : REPORT_PROBED, 0, NULL, r->operation);
     else
         report_embedded(x, l, r);
     report_notice(x, l, r);
@@ -805,7 +808,7 @@ static void report_obstacle(struct executor *x, const struct resource *r)
         r->state == RESOURCE_FAILED)
         return;
     if (strcmp(l->obstacle != NULL ? l->obstacle : "", r->obstacle != NULL ? r->obstacle : "") != 0)
-        report(x, l, REPORT_OBSTACLE, 0, l->obstacle, r->operation);
+        local_report(x, l, REPORT_OBSTACLE, 0, l->obstacle, r->operation);
 }
 
 /* End resource `id` if a former daemon died while it took the resource offline without the cluster
@@ -914,7 +917,7 @@ void executor_look_at(struct executor *x, uint64_t id)
 
 /* ---------------------------------------------------- what the monitor reports */
 
-static void forget_all(struct executor *x)
+static void executor_free_locals(struct executor *x)
 {
     struct local *l, *next;
 
@@ -928,7 +931,7 @@ static bool is_wind_down(uint64_t life)
 }
 
 /* Forget what the monitor had, but remember which lives ended because their monitor died. */
-static void forget_states(struct executor *x, bool lost)
+static void executor_forget_states(struct executor *x, bool lost)
 {
     struct local *l, *next;
 
@@ -945,8 +948,8 @@ static void forget_states(struct executor *x, bool lost)
             continue;
         }
         x->ailing -= l->ailing;
-        hold(x, l, false);
-        owe(x, l, false);
+        local_set_held(x, l, false);
+        local_set_owes_outcome(x, l, false);
         local_set_obstacle(x, l, NULL);
         executor_note_suspension(x, l, NULL);
         free(l->lock);
@@ -963,7 +966,7 @@ void executor_on_ready(struct executor *x, struct monitor *m,
 {
     x->monitor = m;
     x->last_end_ms = clock_boot_ms(); /* A monitor is ready once it has ended all leftovers. */
-    forget_states(x, false);
+    executor_forget_states(x, false);
     for (unsigned i = 0; i < count; i++)
         local_set(x, &resources[i]);
     if (x->winding_down)
@@ -1005,7 +1008,7 @@ void executor_on_changed(struct executor *x, const struct monitor_resource *reso
 void executor_on_gone(struct executor *x)
 {
     x->monitor = NULL;
-    forget_states(x, true);
+    executor_forget_states(x, true);
 }
 
 /* The monitor is gone, but what it ran may run on: nothing is reported any more, and the executor
@@ -1049,7 +1052,7 @@ void executor_set_lost(struct executor *x, uint64_t life)
 
 void executor_set_incarnation(struct executor *x, uint64_t incarnation)
 {
-    send_reports(x); /* The queued reports belong to the former incarnation. */
+    executor_send_reports(x); /* The queued reports belong to the former incarnation. */
     x->incarnation = incarnation;
     if (incarnation != 0)
         executor_look_at_all(x);
@@ -1195,7 +1198,7 @@ void executor_free(struct executor *x)
 {
     struct sent_reports *s, *next;
 
-    forget_all(x);
+    executor_free_locals(x);
     LL_FOREACH_SAFE(x->unapplied, s, next)
     free(s);
     for (unsigned i = 0; i < x->queued; i++)
