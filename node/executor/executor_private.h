@@ -1,6 +1,7 @@
-/* Shared by the files of the executor only: executor.c (compares what is wanted with what is, and
- * reports), queue.c (which resources are looked at, and when), controls.c and
- * monitor_commands.c (orders to the monitor, winding down). */
+/* Shared by the files of the executor only: executor.c (its life cycle, and the monitor's
+ * callbacks), locals.c (what runs here), queue.c (which resources are reconciled, and when),
+ * reconcile.c (compares the desired with the actual state), reports.c (reports to the leader),
+ * controls.c and monitor_commands.c (orders to the monitor, winding down). */
 #ifndef HOLDFAST_NODE_EXECUTOR_EXECUTOR_PRIVATE_H
 #define HOLDFAST_NODE_EXECUTOR_EXECUTOR_PRIVATE_H
 
@@ -85,6 +86,14 @@ struct queued_report {
     char *text; /* Owned copy behind report.text. */
 };
 
+struct sent_reports {
+    struct executor *executor;
+    uint64_t index; /* Index in the log at which the reports were applied. */
+    struct sent_reports *next;
+    uint64_t ids[REPORTS_PER_COMMAND_MAX];
+    unsigned count;
+};
+
 /* A resource to look at, or a group with all its resources. */
 struct look {
     uint64_t id;
@@ -146,7 +155,26 @@ static inline bool local_runs(const struct local *l)
     return l->state != MONITOR_OFFLINE && l->state != MONITOR_FAILED;
 }
 
+/* Return whether the resource runs, or an order to start it is on its way. */
+static inline bool local_may_run(const struct local *l)
+{
+    return local_runs(l) || (l->ordered_online && l->ordered > l->operation);
+}
+
+static inline bool is_wind_down(uint64_t life)
+{
+    return (life & WIND_DOWN_LIFE) != 0;
+}
+
 struct local *executor_local(const struct executor *x, uint64_t id); /* NULL if there is none. */
+struct local *local_get(struct executor *x, uint64_t id); /* Creates it if there is none. */
+void local_free(struct executor *x, struct local *l);
+void local_set(struct executor *x, const struct monitor_resource *m);
+void local_set_held(struct executor *x, struct local *l, bool held);
+void local_set_owes_outcome(struct executor *x, struct local *l, bool owes);
+void executor_free_locals(struct executor *x);
+/* Forget what the monitor had, but remember which lives ended because their monitor died. */
+void executor_forget_states(struct executor *x, bool lost);
 
 /* Get a resource that `r` needs, directly or not, and that has failed in maintenance; else NULL. */
 const struct resource *executor_ailing_provider(struct executor *x, const struct resource *r);
@@ -161,6 +189,14 @@ void executor_fail_dependent_groups(struct executor *x, const struct group *g, c
 void executor_free_failed_disk(struct executor *x, const struct local *l,
                                const struct resource *disk);
 
+void executor_send_reports(struct executor *x);
+bool report_is_failure(enum report_event event);
+/* Return whether the cluster has answered the last report, and this copy has not applied it. */
+bool local_awaits_own_report(const struct executor *x, const struct local *l);
+/* Queue a report. Returns false if it must wait for an earlier report; the resource is looked at
+ * again after that. */
+bool local_report(struct executor *x, struct local *l, enum report_event event, uint32_t code,
+                  const char *text, uint64_t operation);
 /* Queue a report without a code. Returns false if it must wait; another look follows then. */
 bool executor_report(struct executor *x, struct local *l, enum report_event event, const char *text,
                      uint64_t operation);

@@ -1,0 +1,166 @@
+/* The executor's record of each resource on this node, kept current from the monitor's reports. */
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/memory.h"
+#include "node/executor/executor_private.h"
+
+struct local *executor_local(const struct executor *x, uint64_t id)
+{
+    struct local *l;
+
+    /* Check the slot's counter first, which is faster. Most often there is no such local: a lost
+     * node may have had 65,536 resources that were never here. */
+    if (x->in_slot[id % LOCAL_SLOTS] == 0)
+        return NULL;
+    HASH_FIND(hh, x->locals, &id, sizeof id, l);
+    return l;
+}
+
+struct local *local_get(struct executor *x, uint64_t id)
+{
+    struct local *l = executor_local(x, id);
+
+    if (l != NULL)
+        return l;
+    l = xcalloc(1, sizeof *l);
+    l->id = id;
+    l->state = MONITOR_OFFLINE;
+    l->idle = x->lost_by_former == 0; /* Otherwise it may have run under the monitor that died. */
+    HASH_ADD(hh, x->locals, id, sizeof l->id, l);
+    x->in_slot[id % LOCAL_SLOTS]++;
+    return l;
+}
+
+static void local_set_obstacle(struct executor *x, struct local *l, const char *obstacle)
+{
+    x->obstacles += obstacle != NULL;
+    x->obstacles -= l->obstacle != NULL;
+    free(l->obstacle);
+    l->obstacle = xstrdup(obstacle);
+}
+
+void local_free(struct executor *x, struct local *l)
+{
+    x->ailing -= l->ailing;
+    x->held -= l->held;
+    x->owing -= l->owes_outcome;
+    HASH_DEL(x->locals, l);
+    x->in_slot[l->id % LOCAL_SLOTS]--;
+    local_set_obstacle(x, l, NULL);
+    executor_note_suspension(x, l, NULL);
+    free(l->lock);
+    free(l->notice);
+    free(l->guard_why);
+    free(l->text);
+    free(l);
+}
+
+void local_set(struct executor *x, const struct monitor_resource *m)
+{
+    bool is_new = executor_local(x, m->id) == NULL;
+    struct local *l = local_get(x, m->id);
+
+    if (is_new) /* A former daemon has started it. */
+        l->idle = false;
+    if (local_runs(l)) /* The last such report is that of its end. */
+        x->last_end_ms = clock_boot_ms();
+    if (l->operation != m->operation)
+        l->embedded_told = TOLD_NOTHING;
+    l->operation = m->operation;
+    if (m->operation == 0) /* The monitor has forgotten the resource, and its orders. */
+        l->ordered = 0;
+    if (is_new || l->state != m->state)
+        l->since_ms = clock_boot_ms();
+    l->state = m->state;
+    free(l->lock);
+    l->lock = m->locked ? xstrdup(m->lock_reason != NULL ? m->lock_reason : "") : NULL;
+    l->code = m->code;
+    if (m->state_lost)
+        l->state_lost = m->operation;
+    l->refusal = m->refusal;
+    l->embedded_failure = m->embedded_failure;
+    l->unwatched = m->unwatched;
+    l->probing = m->probing;
+    x->ailing += m->ailing;
+    x->ailing -= l->ailing;
+    l->ailing = m->ailing;
+    if (m->state == MONITOR_ONLINE)
+        l->ailed = m->ailing ? m->operation : 0;
+    l->ended = m->ended;
+    l->pid = m->pid;
+    l->guardian = m->guardian;
+    l->promoted = m->promoted;
+    l->listens = m->listens;
+    l->notified = m->notified;
+    if (!m->listens) /* The monitor drops a notification then. */
+        l->notifying = 0;
+    local_set_obstacle(x, l, m->obstacle);
+    executor_note_suspension(x, l, m);
+    free(l->text);
+    l->text = xstrdup(m->text);
+    free(l->notice);
+    l->notice = xstrdup(m->notice);
+    l->notice_warns = m->notice_warns;
+    l->guard = m->disk.guard;
+    l->guard_flags = m->disk.flags;
+    free(l->guard_why);
+    l->guard_why = m->disk.guard != DISK_GUARD_UNKNOWN ? xstrdup(m->disk.why) : NULL;
+}
+
+void local_set_held(struct executor *x, struct local *l, bool held)
+{
+    x->held += held;
+    x->held -= l->held;
+    l->held = held;
+}
+
+void local_set_owes_outcome(struct executor *x, struct local *l, bool owes)
+{
+    x->owing += owes;
+    x->owing -= l->owes_outcome;
+    l->owes_outcome = owes;
+}
+
+bool executor_owes_outcome(const struct executor *x)
+{
+    return x->owing > 0;
+}
+
+void executor_free_locals(struct executor *x)
+{
+    struct local *l, *next;
+
+    HASH_ITER(hh, x->locals, l, next)
+    local_free(x, l);
+}
+
+void executor_forget_states(struct executor *x, bool lost)
+{
+    struct local *l, *next;
+
+    HASH_ITER(hh, x->locals, l, next)
+    {
+        if (lost && !is_wind_down(l->operation) && l->operation > l->lost)
+            l->lost = l->operation;
+        if (lost && l->ordered_online && !is_wind_down(l->ordered) && l->ordered > l->lost)
+            l->lost = l->ordered;
+        if (l->lost > x->lost)
+            x->lost = l->lost;
+        if (l->lost == 0) {
+            local_free(x, l);
+            continue;
+        }
+        x->ailing -= l->ailing;
+        local_set_held(x, l, false);
+        local_set_owes_outcome(x, l, false);
+        local_set_obstacle(x, l, NULL);
+        executor_note_suspension(x, l, NULL);
+        free(l->lock);
+        free(l->notice);
+        free(l->guard_why);
+        free(l->text);
+        *l = (struct local){
+            .id = l->id, .state = MONITOR_OFFLINE, .lost = l->lost, .idle = l->idle, .hh = l->hh};
+    }
+}

@@ -1,0 +1,211 @@
+/* Queues the executor's reports, sends them to the leader in batches, and follows their answers. */
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "base/memory.h"
+#include "groupmgr/group_dependencies.h"
+#include "node/executor/executor_private.h"
+#include "node/relay/relay.h"
+
+/* Look again at the resources in `g` whose start waits for a provider to end. The
+ * state may give no other reason to look at them. */
+static void look_at_held_in(struct executor *x, const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        struct local *l = executor_local(x, g->resources[i]->id);
+
+        if (l == NULL || !l->held)
+            continue;
+        local_set_held(x, l, false);
+        executor_look_at(x, l->id);
+    }
+}
+
+static void look_at_held(struct executor *x, const struct resource *ended)
+{
+    struct group_walk w = {.from = ended != NULL ? ended->group : NULL};
+
+    for (const struct group *g = w.from; x->held > 0 && g != NULL; g = group_next_dependent(&w))
+        look_at_held_in(x, g);
+}
+
+static void reports_look(struct executor *x, const struct sent_reports *s)
+{
+    for (unsigned i = 0; i < s->count; i++) {
+        executor_look_at(x, s->ids[i]);
+        look_at_held(x, cluster_resource(executor_state(x), s->ids[i]));
+    }
+    executor_act_later(x);
+}
+
+/* The reports were applied, refused or lost: look at what the state wants now. A forwarded report
+ * is answered before this copy has applied it, so look again once it has. Only a failure is
+ * reported in between: a copy whose disk hangs never gets that far. */
+static void reports_done(uint32_t code, const struct reply *reply, void *data)
+{
+    struct sent_reports *s = data;
+    struct executor *x = s->executor;
+    bool applied = code == 0 && cluster_index(executor_state(x)) >= reply->index;
+
+    for (unsigned i = 0; i < s->count; i++) {
+        struct local *l = executor_local(x, s->ids[i]);
+        if (l == NULL)
+            continue;
+        if (l->reporting > 0)
+            l->reporting--;
+        local_set_owes_outcome(x, l, false);
+        l->reported = code == 0 ? reply->index : 0;
+        if (code != 0)
+            l->embedded_told = TOLD_NOTHING;
+    }
+    if (code == 0 && !applied) {
+        s->index = reply->index;
+        LL_APPEND2(x->unapplied, s, next);
+        reports_look(x, s);
+        return;
+    }
+    if (code != ERROR_CLUSTER_NODE_SHUTTING_DOWN)
+        reports_look(x, s);
+    free(s);
+}
+
+/* Look at the resources whose reports this copy has applied by now. Do not look at all resources:
+ * this runs after each command, and thousands may be starting. */
+void executor_on_reports_applied(struct executor *x)
+{
+    struct sent_reports *s;
+
+    while ((s = x->unapplied) != NULL && cluster_index(executor_state(x)) >= s->index) {
+        LL_DELETE2(x->unapplied, s, next);
+        reports_look(x, s);
+        free(s);
+    }
+}
+
+void executor_send_reports(struct executor *x)
+{
+    struct report reports[REPORTS_PER_COMMAND_MAX];
+
+    if (x->queued == 0)
+        return;
+    struct sent_reports *sent = xcalloc(1, sizeof *sent);
+    sent->executor = x;
+    sent->count = x->queued;
+    for (unsigned i = 0; i < x->queued; i++) {
+        reports[i] = x->queue[i].report;
+        reports[i].text = x->queue[i].text;
+        sent->ids[i] = reports[i].resource;
+    }
+    struct command cmd = {.kind = COMMAND_REPORT,
+                          .report = {.node = x->self,
+                                     .incarnation = x->incarnation,
+                                     .reports = {reports, x->queued}}};
+    relay_change(x->relay, &cmd, REPORT_TIMEOUT_MS, reports_done, sent);
+    for (unsigned i = 0; i < x->queued; i++)
+        free(x->queue[i].text);
+    x->queued = 0;
+}
+
+static void on_later(void *data)
+{
+    struct executor *x = data;
+
+    if (executor_has_looks(x))
+        executor_go_on_looking(x);
+    executor_send_reports(x);
+}
+
+/* A timer of 1 ms runs in the next turn of the loop. A timer of 0 ms would not do: if another timer
+ * starts it, libuv before 1.48 runs it in the same turn. */
+enum { NEXT_TURN_MS = 1 };
+
+/* Send reports and go on with looks at the end of this turn of the loop. The monitor reports each
+ * resource separately, but reports all resources of a group within one turn. One command with all
+ * these reports costs the nodes little more than a command with a single report. */
+void executor_act_later(struct executor *x)
+{
+    if (x->closing || loop_timer_is_pending(&x->later))
+        return;
+    if (executor_has_looks(x)) {
+        /* After a long command the timer would be due already. */
+        uv_update_time(x->later.handle.loop);
+        loop_timer_start(&x->later, on_later, NEXT_TURN_MS, 0);
+    } else if (x->queued > 0) {
+        loop_timer_start(&x->later, on_later, 0, 0);
+    }
+}
+
+/* Return whether an operation or a failover waits for such a report. */
+static bool is_outcome(enum report_event event)
+{
+    return event == REPORT_ONLINE || event == REPORT_OFFLINE || event == REPORT_FAILED ||
+           event == REPORT_CANNOT_ONLINE_HERE || event == REPORT_CANNOT_ONLINE_ANYWHERE ||
+           event == REPORT_EMBEDDED_FAILURE || event == REPORT_STAYS_ONLINE ||
+           event == REPORT_ENDED || event == REPORT_STOPPED_BY_DEMOTE;
+}
+
+bool report_is_failure(enum report_event event)
+{
+    return is_outcome(event) && event != REPORT_ONLINE && event != REPORT_OFFLINE &&
+           event != REPORT_STAYS_ONLINE;
+}
+
+bool local_awaits_own_report(const struct executor *x, const struct local *l)
+{
+    return l->reported > cluster_index(executor_state(x));
+}
+
+static struct queued_report *enqueue(struct executor *x, struct local *l, enum report_event event,
+                                     uint64_t operation)
+{
+    struct queued_report *q = &x->queue[x->queued++];
+
+    l->reporting++;
+    *q = (struct queued_report){
+        .report = {.resource = l->id, .operation = operation, .event = event}};
+    return q;
+}
+
+bool local_report(struct executor *x, struct local *l, enum report_event event, uint32_t code,
+                  const char *text, uint64_t operation)
+{
+    /* A node whose disk hangs never applies its last report, but must still report a failure. */
+    bool is_urgent = report_is_failure(event) && event != l->told;
+
+    if (x->incarnation == 0 || (local_awaits_own_report(x, l) && !is_urgent))
+        return false;
+    bool says_it_runs = event == REPORT_ONLINE || event == REPORT_STAYS_ONLINE;
+
+    if (is_outcome(event) && !says_it_runs && executor_awaits_copy(x, l->id))
+        return false;
+    if (is_outcome(event))
+        local_set_owes_outcome(x, l, true);
+    if (l->reporting > 0)
+        return false;
+    l->told = event;
+    /* The facts about a copy go into the command of its start, so that none is lost alone. If
+     * that start was interrupted, a refused stop is the first report that the copy runs. */
+    bool has_facts = says_it_runs && (l->listens || l->promoted);
+    if (x->queued + (has_facts ? 2 : 0) >= REPORTS_PER_COMMAND_MAX)
+        executor_send_reports(x);
+    if (has_facts && l->listens)
+        enqueue(x, l, REPORT_LISTENS, operation);
+    if (has_facts && l->promoted)
+        enqueue(x, l, REPORT_FOUND_PROMOTED, operation);
+    struct queued_report *q = enqueue(x, l, event, operation);
+    q->text = text != NULL && text[0] != '\0' ? xstrdup(text) : NULL;
+    q->report.code = code;
+    return true;
+}
+
+bool executor_report(struct executor *x, struct local *l, enum report_event event, const char *text,
+                     uint64_t operation)
+{
+    return local_report(x, l, event, 0, text, operation);
+}
+
+bool executor_report_code(struct executor *x, struct local *l, enum report_event event,
+                          uint32_t code, uint64_t operation)
+{
+    return local_report(x, l, event, code, NULL, operation);
+}
