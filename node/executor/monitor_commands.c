@@ -27,12 +27,9 @@ static void write_properties(const struct executor *x, const struct resource *r,
 {
     struct msgpack_sink m;
     struct sink *s = &m.sink;
-    uint32_t sent = 0;
 
-    for (unsigned i = 0; i < r->property_count; i++)
-        sent += !is_withheld(x, r, &r->properties[i]);
     msgpack_sink_init(&m, out);
-    sink_map(s, sent);
+    sink_map_begin(s);
     for (unsigned i = 0; i < r->property_count; i++) {
         const struct property *p = &r->properties[i];
         if (is_withheld(x, r, p))
@@ -42,14 +39,13 @@ static void write_properties(const struct executor *x, const struct resource *r,
         } else if (p->type == PROPERTY_SZ) {
             sink_kv_str(s, p->name, p->text);
         } else {
-            uint32_t count = 0;
-            for (size_t at = 0; at < p->text_len; at += strlen(p->text + at) + 1)
-                count++;
-            sink_kv_array(s, p->name, count);
+            sink_kv_array_begin(s, p->name);
             for (size_t at = 0; at < p->text_len; at += strlen(p->text + at) + 1)
                 sink_str(s, p->text + at);
+            sink_end(s);
         }
     }
+    sink_end(s);
 }
 
 /* Note that the monitor gets the present StopTimeout of `r`, and the other properties for its stop.

@@ -58,14 +58,12 @@ static const char *mount_point(const struct resource *r)
 static void write_mounts(const struct resource *r, struct sink *s)
 {
     const struct group *g = r->group;
-    unsigned count = 0;
 
-    for (unsigned i = 0; i < g->resource_count; i++)
-        count += g->resources[i] != r && mount_point(g->resources[i]) != NULL;
-    sink_kv_array(s, "mounts", count);
+    sink_kv_array_begin(s, "mounts");
     for (unsigned i = 0; i < g->resource_count; i++)
         if (g->resources[i] != r && mount_point(g->resources[i]) != NULL)
             sink_str(s, mount_point(g->resources[i]));
+    sink_end(s);
 }
 
 static bool is_maker(const struct resource *r)
@@ -103,18 +101,16 @@ static bool reserves_disk(const struct resource *r)
 static void write_disks(const struct resource *r, struct sink *s)
 {
     const struct resource *seen[PROVIDERS_SEEN_MAX] = {r};
-    unsigned count = 1, disks = 0;
+    unsigned count = 1;
 
-    for (unsigned next = 0; next < count; next++) {
-        for (unsigned i = 0; i < seen[next]->provider_count && count < PROVIDERS_SEEN_MAX; i++) {
+    for (unsigned next = 0; next < count; next++)
+        for (unsigned i = 0; i < seen[next]->provider_count && count < PROVIDERS_SEEN_MAX; i++)
             seen[count++] = seen[next]->providers[i];
-            disks += reserves_disk(seen[next]->providers[i]);
-        }
-    }
-    sink_kv_array(s, "disks", disks);
+    sink_kv_array_begin(s, "disks");
     for (unsigned i = 1; i < count; i++)
         if (reserves_disk(seen[i]))
             sink_str(s, resource_private_text(seen[i], "Device"));
+    sink_end(s);
 }
 
 struct secret_files {
@@ -139,17 +135,15 @@ static void write_properties(const struct cluster *c, const struct resource *r, 
     const struct type *t = secrets_type_of(c, r, a);
     const struct value all = properties_map(NULL, r, a);
     struct secret_files files = {.a = a};
-    unsigned count = 0;
 
-    for (uint32_t i = 0; i < all.len; i++)
-        count += with_secrets || !property_is_secret(t, all.pairs[i].key.str);
-    sink_kv_map(s, "properties", count);
+    sink_kv_map_begin(s, "properties");
     for (uint32_t i = 0; i < all.len; i++) {
         if (!with_secrets && property_is_secret(t, all.pairs[i].key.str))
             continue;
         sink_value(s, &all.pairs[i].key);
         sink_value(s, &all.pairs[i].value);
     }
+    sink_end(s);
     secrets_visit_resource(c, r, note_secret_file, &files);
     sink_kv_array(s, "secret_files", files.count);
     for (unsigned i = 0; i < files.count; i++)
@@ -163,8 +157,6 @@ static bool group_has_type(const struct group *g, const char *type, const char *
             return true;
     return false;
 }
-
-enum { THOROUGH_PAIRS = 8 };
 
 static void write_thorough(const struct resource *r, uint32_t self, struct arena *a, struct sink *s)
 {
@@ -195,7 +187,7 @@ static void write_question(const struct cluster *c, const struct resource *r,
     bool is_thorough = depth == STANDBY_THOROUGH || depth == STANDBY_PROBE;
     struct arena a = {0};
 
-    sink_map(s, is_thorough ? 14 + THOROUGH_PAIRS : 14);
+    sink_map_begin(s);
     sink_kv_bool(s, "probe", depth == STANDBY_PROBE);
     sink_kv_bool(s, "released", cluster_is_released(c));
     sink_kv_uint(s, "budget_ms", r->terminate_budget_ms);
@@ -212,6 +204,7 @@ static void write_question(const struct cluster *c, const struct resource *r,
     write_properties(c, r, is_thorough && strncmp(r->type, "ocf:", 4) == 0, &a, s);
     if (is_thorough)
         write_thorough(r, self, &a, s);
+    sink_end(s);
     arena_release(&a);
 }
 
@@ -222,7 +215,7 @@ void standby_write_question(const struct cluster *c, const struct resource *r, s
 
 static void write_for_node(const struct config *file, const struct value *question, struct sink *s)
 {
-    sink_map(s, 4 + question->len);
+    sink_map_begin(s);
     sink_kv_str(s, "node", file->node);
     sink_kv_str(s, "dir", file->data_dir);
     sink_kv_str(s, "self_fence", file->self_fence);
@@ -231,6 +224,7 @@ static void write_for_node(const struct config *file, const struct value *questi
         sink_value(s, &question->pairs[i].key);
         sink_value(s, &question->pairs[i].value);
     }
+    sink_end(s);
 }
 
 /* ---------------------------------------------------------------- the program */

@@ -49,13 +49,14 @@ static void call(struct holder *h)
         return;
     }
     msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, h->changes != NULL ? 4 : 2);
+    sink_map_begin(&m.sink);
     sink_kv_uint(&m.sink, "resource", h->ip->resource);
     sink_kv_uint(&m.sink, "offset", h->changes != NULL ? h->sent : h->received.len);
     if (h->changes != NULL) {
         write_piece(&m.sink, "changes", h->changes, h->sent);
         sink_kv_uint(&m.sink, "digest", h->wanted->digest);
     }
+    sink_end(&m.sink);
     rpc_call(conn, "peer.connections", &params, CALL_MS, on_answer, h);
     bytes_release(&params);
 }

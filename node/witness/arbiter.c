@@ -86,7 +86,7 @@ static void poll_daemon(struct polled *p, const char *uuid, const char *trouble,
     if (p->is_gone)
         return;
     msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 3U + is_challenged + may_yield);
+    sink_map_begin(&m.sink);
     if (is_challenged) /* COMPAT(level 4): the daemon of a former release refuses these two. */
         sink_kv_bool(&m.sink, "challenged", true);
     if (may_yield)
@@ -94,6 +94,7 @@ static void poll_daemon(struct polled *p, const char *uuid, const char *trouble,
     sink_kv_bool(&m.sink, "challenges", challenges);
     sink_kv_str(&m.sink, "uuid", uuid);
     sink_kv_str(&m.sink, "trouble", trouble[0] != '\0' ? trouble : NULL);
+    sink_end(&m.sink);
     if (client_call(p->client, "witness.poll", &params, POLL_MS, &p->arena, &p->answer, &message) !=
         0) {
         client_close(p->client);

@@ -195,7 +195,7 @@ void witness_host_poll(struct witness_host *h, struct rpc_request *r, const stru
     bool is_contested = h->challenges || value_is_true(params, "challenged");
     unsigned rank = is_contested ? neighbour_watch_rank(h->config.neighbours) : 0;
     h->may_yield = value_is_true(params, "may_yield") && rank < NEIGHBOUR_RANK_MAX;
-    sink_map(&m.sink, 10 + is_contested);
+    sink_map_begin(&m.sink);
     if (is_contested)
         sink_kv_uint(&m.sink, "rank", rank);
     sink_kv_uint(&m.sink, "node", h->config.self);
@@ -209,6 +209,7 @@ void witness_host_poll(struct witness_host *h, struct rpc_request *r, const stru
     sink_kv_bool(&m.sink, "no_member", is_sure && witness == NULL);
     sink_kv_bool(&m.sink, "spare", is_sure && find_partner(h) != NULL);
     sink_kv_bool(&m.sink, "hand_over", is_sure && decide_hand_over(h));
+    sink_end(&m.sink);
     rpc_reply(r, &answer);
     bytes_release(&answer);
 }

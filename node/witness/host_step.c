@@ -8,11 +8,10 @@
 #include "node/witness/private.h"
 #include "resources/os/subprocess.h"
 
-/* Write the devices that resources name, as pairs of resource and device. `s` NULL: only count. */
-static uint32_t sink_devices(const struct cluster *c, struct sink *s)
+/* Write the devices that resources name, as pairs of resource and device. */
+static void sink_devices(const struct cluster *c, struct sink *s)
 {
-    uint32_t count = 0;
-
+    sink_kv_map_begin(s, "devices");
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         for (unsigned i = 0; i < g->resource_count; i++) {
             const struct resource *r = g->resources[i];
@@ -20,14 +19,11 @@ static uint32_t sink_devices(const struct cluster *c, struct sink *s)
             for (unsigned k = 0; k < r->property_count; k++) {
                 const struct property *p = &r->properties[k];
 
-                if (p->type != PROPERTY_SZ || !name_equal(p->name, "Device"))
-                    continue;
-                count++;
-                if (s != NULL)
+                if (p->type == PROPERTY_SZ && name_equal(p->name, "Device"))
                     sink_kv_str(s, r->name, p->text);
             }
         }
-    return count;
+    sink_end(s);
 }
 
 /* A witness's UUID begins like the identity of a member's data directory. So the cluster recognizes
@@ -55,15 +51,15 @@ static void write_input(struct witness_host *h, const struct value *params)
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &h->input);
-    sink_map(&m.sink, 6);
+    sink_map_begin(&m.sink);
     sink_str(&m.sink, "params");
     sink_value(&m.sink, params);
     sink_kv_uint(&m.sink, "node", h->config.self);
     sink_kv_uint(&m.sink, "level", cluster_level(c));
     sink_prefixes(c, &m.sink);
     sink_kv_str(&m.sink, "in_use", witness_setting_of(c, &setting) ? setting.disk : "");
-    sink_kv_map(&m.sink, "devices", sink_devices(c, NULL));
     sink_devices(c, &m.sink);
+    sink_end(&m.sink);
 }
 
 static void on_printed(bool is_error, const char *text, size_t len, void *data)
