@@ -9,7 +9,7 @@
 #include "groupmgr/next_stop.h"
 #include "groupmgr/state_paths.h"
 #include "net/address.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "node/executor/executor_private.h"
 #include "node/executor/stop_timeouts.h"
 
@@ -23,13 +23,11 @@ static bool is_withheld(const struct executor *x, const struct resource *r,
     return known != NULL && known->level >= DISK_FENCING_LEVEL;
 }
 
-static void write_properties(const struct executor *x, const struct resource *r, struct bytes *out)
+static const struct bytes *write_properties(const struct executor *x, const struct resource *r,
+                                            struct message *m)
 {
-    struct msgpack_sink m;
-    struct sink *s = &m.sink;
+    struct sink *s = message_begin_map(m);
 
-    msgpack_sink_init(&m, out);
-    sink_map_begin(s);
     for (unsigned i = 0; i < r->property_count; i++) {
         const struct property *p = &r->properties[i];
         if (is_withheld(x, r, p))
@@ -45,7 +43,7 @@ static void write_properties(const struct executor *x, const struct resource *r,
             sink_end(s);
         }
     }
-    sink_end(s);
+    return message_bytes(m);
 }
 
 /* Note that the monitor gets the present StopTimeout of `r`, and the other properties for its stop.
@@ -66,15 +64,14 @@ static bool note_stop_timeout(struct local *l, const struct resource *r)
 
 void executor_tell_stop_timeout(struct executor *x, struct local *l, const struct resource *r)
 {
-    struct bytes properties = BYTES_INIT;
+    struct message properties;
     bool is_live = cluster_level(executor_state(x)) >= LIVE_CHECKS_LEVEL;
 
     if (!note_stop_timeout(l, r))
         return;
-    write_properties(x, r, &properties);
-    monitor_configure(x->monitor, r->id, &properties, r->looks_alive_ms,
+    monitor_configure(x->monitor, r->id, write_properties(x, r, &properties), r->looks_alive_ms,
                       is_live ? r->is_alive_ms : 0);
-    bytes_release(&properties);
+    message_release(&properties);
 }
 
 void executor_tell_instructions(struct executor *x, struct local *l, const struct resource *r)
@@ -110,9 +107,8 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
     struct value paths[STATE_PATHS_MAX];
     const struct value state_paths = state_paths_of(r, paths);
     struct arena a = {0};
-    struct bytes properties = BYTES_INIT;
+    struct message properties;
 
-    write_properties(x, r, &properties);
     struct monitor_order order = {
         .id = r->id,
         .operation = r->operation,
@@ -125,7 +121,7 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
         .is_alive_ms = r->is_alive_ms,
         .budget_ms = r->budget_ms,
         .self_fencing = r->fenced_by_self,
-        .properties = &properties,
+        .properties = write_properties(x, r, &properties),
         .state_paths = state_paths.len > 0 ? &state_paths : NULL,
         .last_run = resource_last_run(r),
         .instructions = runs ? op->instructions : NULL,
@@ -148,23 +144,22 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
     (void)note_stop_timeout(l, r);
     monitor_online(x->monitor, &order);
     arena_release(&a);
-    bytes_release(&properties);
+    message_release(&properties);
 }
 
 /* Order the monitor to take `r` offline. `stop` has what the resource itself does not give. */
 static void order_stop(struct executor *x, struct local *l, const struct resource *r,
                        struct monitor_stop stop)
 {
-    struct bytes properties = BYTES_INIT;
+    struct message properties;
 
-    write_properties(x, r, &properties);
     stop.id = r->id;
     stop.pending_timeout_ms = r->pending_timeout_ms;
-    stop.properties = &properties;
+    stop.properties = write_properties(x, r, &properties);
     stop.releases = cluster_is_released(executor_state(x));
     l->ordered = stop.next;
     monitor_offline(x->monitor, &stop);
-    bytes_release(&properties);
+    message_release(&properties);
 }
 
 /* Get the node that `g` is moving to; NULL: it does not move, or that node is gone. */

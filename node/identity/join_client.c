@@ -13,7 +13,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "net/client/enroll.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "net/tls/check_own_certificate.h"
 #include "node/host/notify.h"
 #include "node/host/small_file.h"
@@ -52,34 +52,30 @@ static char *tls_misfit(const struct asking *k, const struct tls_peer *member)
 }
 
 /* `member` is the other end of a client's connection; NULL on a plain one. */
-static void write_request(const struct asking *k, const struct tls_peer *member, struct bytes *out)
+static void write_request(const struct asking *k, const struct tls_peer *member, struct sink *s)
 {
     const struct config *c = k->config;
     const struct config_peer *self = config_self(c);
     char *unfit = member != NULL ? tls_misfit(k, member) : NULL;
-    struct msgpack_sink m;
 
-    msgpack_sink_init(&m, out);
-    sink_map_begin(&m.sink);
     if (unfit != NULL)
-        sink_kv_str(&m.sink, "unfit", unfit);
+        sink_kv_str(s, "unfit", unfit);
     free(unfit);
     if (member != NULL) {
         char *mark = small_file_read(c->data_dir, "rejoin");
 
-        proof_sink_pairs(&k->credential, member, &m.sink);
-        sink_kv_bool(&m.sink, "replace", mark != NULL);
+        proof_sink_pairs(&k->credential, member, s);
+        sink_kv_bool(s, "replace", mark != NULL);
         free(mark);
     }
-    sink_kv_str(&m.sink, "cluster", c->cluster_given);
-    sink_kv_str(&m.sink, "name", c->node);
-    sink_kv_str(&m.sink, "address", self->address);
-    sink_kv_str(&m.sink, "disk", k->disk);
-    sink_kv_bool(&m.sink, "witness", self->witness);
-    sink_kv_uint(&m.sink, "lease_ms", c->timing.lease_ms);
-    sink_kv_uint(&m.sink, "level", c->functional_level);
-    sink_kv_uint(&m.sink, "level_min", LEVEL_MIN);
-    sink_end(&m.sink);
+    sink_kv_str(s, "cluster", c->cluster_given);
+    sink_kv_str(s, "name", c->node);
+    sink_kv_str(s, "address", self->address);
+    sink_kv_str(s, "disk", k->disk);
+    sink_kv_bool(s, "witness", self->witness);
+    sink_kv_uint(s, "lease_ms", c->timing.lease_ms);
+    sink_kv_uint(s, "level", c->functional_level);
+    sink_kv_uint(s, "level_min", LEVEL_MIN);
 }
 
 static bool read_answer(const struct value *v, struct joined *ret)
@@ -122,7 +118,6 @@ static uint32_t take_answer(struct asking *k, const char *seed, const struct val
 static uint32_t ask(struct asking *k, const char *seed, struct joined *ret)
 {
     bool enrolls = k->credential.kind != PROOF_NONE;
-    struct bytes request = BYTES_INIT;
     struct arena a = {0};
     struct address address;
     struct client *client = NULL;
@@ -136,8 +131,11 @@ static uint32_t ask(struct asking *k, const char *seed, struct joined *ret)
         enrolls ? enroll_connect(&address, keyring_own(k->keyring), &k->credential, &client, &text)
                 : client_open(&address, CONNECT_MS, &client, &text);
     if (code == 0) {
-        write_request(k, enrolls ? client_tls(client) : NULL, &request);
-        code = client_call(client, "peer.join", &request, CALL_MS, &a, &result, &message);
+        struct message m;
+
+        write_request(k, enrolls ? client_tls(client) : NULL, message_begin_map(&m));
+        code = client_call(client, "peer.join", message_bytes(&m), CALL_MS, &a, &result, &message);
+        message_release(&m);
     }
     if (code == 0)
         code = take_answer(k, seed, result, ret);
@@ -148,7 +146,6 @@ static uint32_t ask(struct asking *k, const char *seed, struct joined *ret)
                  message != NULL && message[0] != '\0' ? ": " : "", message != NULL ? message : "");
     client_close(client);
     free(text);
-    bytes_release(&request);
     arena_release(&a);
     return code;
 }

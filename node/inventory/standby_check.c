@@ -13,7 +13,7 @@
 #include "groupmgr/claim.h"
 #include "groupmgr/management.h"
 #include "groupmgr/sets.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "node/config/config.h"
 #include "node/executor/stop_timeouts.h"
 #include "node/inventory/standby_private.h"
@@ -298,19 +298,16 @@ struct standby_check *standby_check_start(const struct standby_config *config,
                                           const struct resource *r, enum standby_depth depth,
                                           standby_check_done done, void *data)
 {
-    struct bytes encoded = BYTES_INIT;
-    const struct value *question;
-    struct arena a = {0};
-    struct msgpack_sink m;
-
-    msgpack_sink_init(&m, &encoded);
-    write_question(replica_cluster(config->replica), r, depth, config->self, &m.sink);
     const struct value empty = {.type = VALUE_MAP}; /* Its check fails. */
-    if (msgpack_read(encoded.data, encoded.len, &a, &question) != 0)
-        question = &empty;
-    struct standby_check *k = standby_check_ask(config, question, done, data);
+    struct arena a = {0};
+    struct message m;
+
+    write_question(replica_cluster(config->replica), r, depth, config->self, message_begin(&m));
+    const struct value *question = message_to_value(&m, &a);
+    struct standby_check *k =
+        standby_check_ask(config, question != NULL ? question : &empty, done, data);
+
     arena_release(&a);
-    bytes_release(&encoded);
     return k;
 }
 

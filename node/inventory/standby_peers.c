@@ -1,6 +1,6 @@
 /* The exchange of lacks. A node repeats its list while that is not empty, and the others forget a
  * list that is not repeated. So lost messages and restarts need no handling. */
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "net/rpc/rpc.h"
 #include "node/inventory/standby_private.h"
 #include "node/peers/peers.h"
@@ -98,18 +98,16 @@ static unsigned write_own(const struct standby *s, struct sink *out)
 static void notify_all(struct standby *s, uint64_t now_ms)
 {
     const struct cluster *c = replica_cluster(s->config.replica);
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
-    msgpack_sink_init(&m, &params);
-    s->send_at_ms = write_own(s, &m.sink) > 0 ? now_ms + REPEAT_MS : 0;
+    s->send_at_ms = write_own(s, message_begin(&m)) > 0 ? now_ms + REPEAT_MS : 0;
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
         struct rpc_conn *conn = n->id != s->config.self ? peers_get(s->config.peers, n->id) : NULL;
 
         if (conn != NULL)
-            rpc_notify(conn, "peer.lacks", &params);
+            rpc_notify(conn, "peer.lacks", message_bytes(&m));
     }
-    bytes_release(&params);
+    message_release(&m);
 }
 
 void standby_exchange(struct standby *s, bool changed)

@@ -3,7 +3,7 @@
 #include <sys/param.h>
 
 #include "base/error.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "net/rpc/rpc.h"
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
@@ -41,24 +41,21 @@ static void on_answer(uint32_t code, const char *message, const struct value *re
 static void call(struct holder *h)
 {
     struct rpc_conn *conn = peers_get(h->ip->resets->config.peers, h->node);
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
     if (conn == NULL) {
         end_transfer(h);
         return;
     }
-    msgpack_sink_init(&m, &params);
-    sink_map_begin(&m.sink);
-    sink_kv_uint(&m.sink, "resource", h->ip->resource);
-    sink_kv_uint(&m.sink, "offset", h->changes != NULL ? h->sent : h->received.len);
+    struct sink *out = message_begin_map(&m);
+
+    sink_kv_uint(out, "resource", h->ip->resource);
+    sink_kv_uint(out, "offset", h->changes != NULL ? h->sent : h->received.len);
     if (h->changes != NULL) {
-        write_piece(&m.sink, "changes", h->changes, h->sent);
-        sink_kv_uint(&m.sink, "digest", h->wanted->digest);
+        write_piece(out, "changes", h->changes, h->sent);
+        sink_kv_uint(out, "digest", h->wanted->digest);
     }
-    sink_end(&m.sink);
-    rpc_call(conn, "peer.connections", &params, CALL_MS, on_answer, h);
-    bytes_release(&params);
+    message_call(conn, "peer.connections", &m, CALL_MS, on_answer, h);
 }
 
 /* This and on_read() return whether another call follows. */
@@ -173,8 +170,7 @@ static void take_changes(struct floating_ip *ip, const struct value *params, con
 void resets_serve(struct resets *s, struct rpc_request *rpc, const struct value *params)
 {
     struct floating_ip *ip = floating_ip_find(s, value_number(params, "resource"));
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
     const uint8_t *piece;
     size_t len;
 
@@ -183,14 +179,13 @@ void resets_serve(struct resets *s, struct rpc_request *rpc, const struct value 
         rpc_reply_error(rpc, ip == NULL ? ERROR_RESOURCE_NOT_FOUND : ERROR_BUSY, NULL);
         return;
     }
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 1);
+    struct sink *out = message_begin_map(&m);
+
     if (value_get_bin(params, "changes", &piece, &len)) {
         take_changes(ip, params, piece, len);
-        sink_kv_uint(&m.sink, "digest", ip->list->digest);
+        sink_kv_uint(out, "digest", ip->list->digest);
     } else {
-        write_piece(&m.sink, "list", ip->list, value_number(params, "offset"));
+        write_piece(out, "list", ip->list, value_number(params, "offset"));
     }
-    rpc_reply(rpc, &result);
-    bytes_release(&result);
+    message_reply(rpc, &m);
 }

@@ -13,7 +13,7 @@
 #include "base/os/stop_marker.h"
 #include "base/version.h"
 #include "net/client/client.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "node/host/loop_priority.h"
 #include "node/host/peers_file.h"
 #include "node/host/small_file.h"
@@ -76,8 +76,7 @@ static void set_trouble(struct arbiter *a, const char *why)
 static void poll_daemon(struct polled *p, const char *uuid, const char *trouble, bool challenges,
                         bool is_challenged, bool may_yield)
 {
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
     const char *message;
 
     arena_release(&p->arena);
@@ -85,23 +84,22 @@ static void poll_daemon(struct polled *p, const char *uuid, const char *trouble,
     p->is_gone = p->client == NULL && client_open(&p->socket, POLL_MS, &p->client, NULL) != 0;
     if (p->is_gone)
         return;
-    msgpack_sink_init(&m, &params);
-    sink_map_begin(&m.sink);
+    struct sink *s = message_begin_map(&m);
+
     if (is_challenged) /* COMPAT(level 4): the daemon of a former release refuses these two. */
-        sink_kv_bool(&m.sink, "challenged", true);
+        sink_kv_bool(s, "challenged", true);
     if (may_yield)
-        sink_kv_bool(&m.sink, "may_yield", true);
-    sink_kv_bool(&m.sink, "challenges", challenges);
-    sink_kv_str(&m.sink, "uuid", uuid);
-    sink_kv_str(&m.sink, "trouble", trouble[0] != '\0' ? trouble : NULL);
-    sink_end(&m.sink);
-    if (client_call(p->client, "witness.poll", &params, POLL_MS, &p->arena, &p->answer, &message) !=
-        0) {
+        sink_kv_bool(s, "may_yield", true);
+    sink_kv_bool(s, "challenges", challenges);
+    sink_kv_str(s, "uuid", uuid);
+    sink_kv_str(s, "trouble", trouble[0] != '\0' ? trouble : NULL);
+    if (client_call(p->client, "witness.poll", message_bytes(&m), POLL_MS, &p->arena, &p->answer,
+                    &message) != 0) {
         client_close(p->client);
         p->client = NULL;
         p->answer = NULL;
     }
-    bytes_release(&params);
+    message_release(&m);
 }
 
 static bool daemon_says(const struct arbiter *a, const char *what)

@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "base/version.h"
 #include "net/housekeeping.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "net/rpc/rpc.h"
 #include "node/config/config.h"
 #include "node/host/small_file.h"
@@ -178,8 +178,8 @@ void witness_host_poll(struct witness_host *h, struct rpc_request *r, const stru
     char text[WITNESS_TEXT_BYTES], version[VERSION_BYTES_MAX + 1];
     const char *trouble = NULL, *uuid = "", *setting = setting_text(h, text);
     bool is_sure = quorum && setting != NULL;
-    struct bytes answer = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
+    struct sink *s = message_begin_map(&m);
 
     value_get_str(params, "trouble", SELF_REPORT_TEXT_BYTES_MAX, &trouble);
     value_get_str(params, "uuid", WITNESS_UUID_DIGITS, &uuid);
@@ -191,27 +191,22 @@ void witness_host_poll(struct witness_host *h, struct rpc_request *r, const stru
     if (h->config.config->witness_host != 0)
         quorum &= is_fit(h);
     program_version(version);
-    msgpack_sink_init(&m, &answer);
     bool is_contested = h->challenges || value_is_true(params, "challenged");
     unsigned rank = is_contested ? neighbour_watch_rank(h->config.neighbours) : 0;
     h->may_yield = value_is_true(params, "may_yield") && rank < NEIGHBOUR_RANK_MAX;
-    sink_map_begin(&m.sink);
     if (is_contested)
-        sink_kv_uint(&m.sink, "rank", rank);
-    sink_kv_uint(&m.sink, "node", h->config.self);
-    sink_kv_uint(&m.sink, "level", cluster_level(state_of(h)));
-    sink_kv_str(&m.sink, "version", version);
-    sink_kv_bool(&m.sink, "quorum", quorum);
-    sink_kv_bool(&m.sink, "stopping", h->stopping_ms != 0);
-    sink_kv_str(&m.sink, "setting", setting);
-    sink_kv_bool(&m.sink, "missing",
-                 is_sure && (find_host(h) == NULL || witness->log != LOG_CURRENT));
-    sink_kv_bool(&m.sink, "no_member", is_sure && witness == NULL);
-    sink_kv_bool(&m.sink, "spare", is_sure && find_partner(h) != NULL);
-    sink_kv_bool(&m.sink, "hand_over", is_sure && decide_hand_over(h));
-    sink_end(&m.sink);
-    rpc_reply(r, &answer);
-    bytes_release(&answer);
+        sink_kv_uint(s, "rank", rank);
+    sink_kv_uint(s, "node", h->config.self);
+    sink_kv_uint(s, "level", cluster_level(state_of(h)));
+    sink_kv_str(s, "version", version);
+    sink_kv_bool(s, "quorum", quorum);
+    sink_kv_bool(s, "stopping", h->stopping_ms != 0);
+    sink_kv_str(s, "setting", setting);
+    sink_kv_bool(s, "missing", is_sure && (find_host(h) == NULL || witness->log != LOG_CURRENT));
+    sink_kv_bool(s, "no_member", is_sure && witness == NULL);
+    sink_kv_bool(s, "spare", is_sure && find_partner(h) != NULL);
+    sink_kv_bool(s, "hand_over", is_sure && decide_hand_over(h));
+    message_reply(r, &m);
 }
 
 static void on_child_closed(uv_handle_t *handle)

@@ -1,7 +1,7 @@
 /* Runs a step of steps.h in a process of its own, since the disk may hang. */
 #include "base/error.h"
 #include "base/text.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "net/rpc/rpc.h"
 #include "node/config/config.h"
 #include "node/replica/replica.h"
@@ -94,15 +94,12 @@ static void on_done(int end, void *data)
 
 static void reply_status(const struct witness_host *h, struct rpc_request *r)
 {
-    struct bytes answer = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
+    struct sink *s = message_begin_map(&m);
 
-    msgpack_sink_init(&m, &answer);
-    sink_map(&m.sink, 2);
-    sink_kv_str(&m.sink, "uuid", h->has_file ? h->uuid : "");
-    sink_kv_bool(&m.sink, "busy", h->step != NULL);
-    rpc_reply(r, &answer);
-    bytes_release(&answer);
+    sink_kv_str(s, "uuid", h->has_file ? h->uuid : "");
+    sink_kv_bool(s, "busy", h->step != NULL);
+    message_reply(r, &m);
 }
 
 void witness_host_step(struct witness_host *h, struct rpc_request *r, const struct value *params)

@@ -12,7 +12,7 @@
 #include "base/format/scan.h"
 #include "net/auth/join_token.h"
 #include "net/client/client.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "net/rpc/rpc.h"
 #include "net/tls/check_own_certificate.h"
 #include "node/host/small_file.h"
@@ -349,25 +349,25 @@ static bool run_step(struct step *s)
 int witness_step_run(const struct config *config)
 {
     struct step s = {.config = config, .volume = VOLUME_INIT};
-    struct bytes input = BYTES_INIT, output = BYTES_INIT;
-    struct msgpack_sink m;
+    struct bytes input = BYTES_INIT;
+    struct message m;
+    struct sink *out = message_begin_map(&m);
 
     if (file_load_fd(STDIN_FILENO, INPUT_BYTES_MAX, &input) &&
         msgpack_read(input.data, input.len, &s.arena, &s.input) == 0)
         s.params = value_get(s.input, "params");
     bool done = run_step(&s);
     volume_close(&s.volume);
-    msgpack_sink_init(&m, &output);
-    sink_map(&m.sink, 6);
-    sink_kv_str(&m.sink, "fault", done ? NULL : s.volume.why);
-    sink_kv_str(&m.sink, "disk", s.volume.disk.id);
-    sink_kv_str(&m.sink, "uuid", s.uuid);
-    sink_kv_str(&m.sink, "key", s.key);
-    sink_kv_str(&m.sink, "address", s.address);
-    sink_kv_bool(&m.sink, "forgets", s.forgets);
-    done = file_write_all(STDOUT_FILENO, output.data, output.len);
+    sink_kv_str(out, "fault", done ? NULL : s.volume.why);
+    sink_kv_str(out, "disk", s.volume.disk.id);
+    sink_kv_str(out, "uuid", s.uuid);
+    sink_kv_str(out, "key", s.key);
+    sink_kv_str(out, "address", s.address);
+    sink_kv_bool(out, "forgets", s.forgets);
+    const struct bytes *output = message_bytes(&m);
+    done = file_write_all(STDOUT_FILENO, output->data, output->len);
     bytes_release(&input);
-    bytes_release(&output);
+    message_release(&m);
     arena_release(&s.arena);
     return done ? 0 : 1;
 }
