@@ -1,0 +1,73 @@
+/* Asks other nodes, and waits for their connections and answers.
+ *
+ * An inquiry polls: its owner asks the nodes that are connected by now, and decides whether to go
+ * on. Polling also stops after peers_close(), when the daemon shuts down.
+ *
+ * Invariant: done() runs exactly once, never inside inquiry_start(), and neither poll() nor
+ * answered() runs after it. A late answer, a lost connection and a shutdown are harmless.
+ *
+ * Why: the timer, each open question and each inquiry_hold() count as a reference, and only the
+ * callback that drops the last one lets the owner free the inquiry. Only the timer stops polling,
+ * once, and it keeps its reference until libuv has closed it. rpc_call() answers each question
+ * exactly once: with an error if it times out or loses its connection. peers_close() closes all
+ * connections, so a shutdown waits for no node. Loop thread. */
+#ifndef HOLDFAST_NODE_PEERS_INQUIRY_H
+#define HOLDFAST_NODE_PEERS_INQUIRY_H
+
+#include "net/rpc/rpc.h"
+#include "node/peers/peers.h"
+
+/* The arguments of rpc_done, and the node that was asked. Borrowed during answered(). */
+struct inquiry_answer {
+    uint32_t node, code;
+    const char *message;
+    const struct value *result; /* NULL unless `code` is 0. */
+};
+
+struct inquiry_plan {
+    unsigned poll_ms;
+    /* Called from the loop at once, and then every `poll_ms` until it returns false. */
+    bool (*poll)(void *data);
+    void (*answered)(const struct inquiry_answer *answer, void *data);
+    /* Without release(), done() waits for all answers and holds, and may free the inquiry.
+     * With release(), done() is called as soon as polling stops, and later answers are dropped.
+     * release() follows when none is left to come, and may free the inquiry. */
+    void (*done)(void *data);
+    void (*release)(void *data);
+};
+
+/* The owner embeds this struct. Its members are private. */
+struct inquiry {
+    uv_timer_t timer;
+    const struct inquiry_plan *plan;
+    struct peers *peers;
+    void *data;
+    uint64_t started_ms;
+    struct inquiry_question *questions; /* Owned; includes those that were answered. */
+    unsigned references;
+    bool is_polling;
+};
+
+/* `plan` and `peers` are borrowed until the last callback. */
+void inquiry_start(struct inquiry *q, const struct inquiry_plan *plan, struct peers *peers,
+                   void *data);
+uint64_t inquiry_elapsed_ms(const struct inquiry *q);
+/* From poll(): return whether a question is open, or a hold is not dropped yet. */
+bool inquiry_is_waiting(const struct inquiry *q);
+/* Poll in the next loop iteration, unless polling has stopped. */
+void inquiry_poll_soon(struct inquiry *q);
+
+/* From poll(): call `method` on another node, as rpc_call() does. Returns false if there is no
+ * connection yet; peers_get() then dials. */
+bool inquiry_ask(struct inquiry *q, uint32_t node, const char *method, const struct bytes *params,
+                 unsigned timeout_ms);
+/* Like inquiry_ask(), but if the node was asked already, send nothing and return true. */
+bool inquiry_ask_once(struct inquiry *q, uint32_t node, const char *method,
+                      const struct bytes *params, unsigned timeout_ms);
+
+/* Keep the inquiry and its owner alive for a callback of work on this node. Allowed while polling.
+ * inquiry_drop() may free both. */
+void inquiry_hold(struct inquiry *q);
+void inquiry_drop(struct inquiry *q);
+
+#endif
