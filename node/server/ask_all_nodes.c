@@ -4,24 +4,16 @@
 #include <string.h>
 #include <utlist.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "net/msgpack.h"
-#include "node/peers/peers.h"
+#include "node/peers/inquiry.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/server/limits.h"
 #include "node/server/rights.h"
 #include "node/server/server.h"
 
-enum { DIAL_MS = 900, DIAL_LOOK_MS = 10, ANSWER_MS = 1000 };
-
-struct question {
-    struct node_poll *canvass;
-    uint32_t node;
-    bool to_ask;
-};
+enum { DIAL_MS = 900, POLL_MS = 10, ANSWER_MS = 1000 };
 
 /* A call of a client. */
 struct asker {
@@ -38,11 +30,9 @@ struct node_poll {
     const struct ask_all_plan *plan;
     struct asker *askers; /* Askers without an answer yet. The last one frees the poll. */
     struct node_poll *next;
-    uv_timer_t timer; /* Runs while connections are made. */
-    uint64_t dial_until_ms;
-    unsigned waiting; /* Answers still to come, and 1 for the timer. */
+    struct inquiry inquiry;
     unsigned count;
-    struct question questions[NODES_MAX];
+    uint32_t to_ask[NODES_MAX]; /* The node of each answer; 0: it is this node, or is down. */
     struct ask_all_answer answers[NODES_MAX];
     struct arena arena;
 };
@@ -56,18 +46,15 @@ static struct node_poll *find(struct node_poll *c, const struct ask_all_plan *pl
     return c;
 }
 
-static void answer(void *data)
+static void answer_caller(void *data)
 {
     struct asker *k = data;
     struct node_poll *c = k->canvass;
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message result;
 
     if (!rights_refuse_now(c->api, k->request, k->method)) {
-        msgpack_sink_init(&m, &result);
-        c->plan->write_answer(c->api, c->answers, c->count, &m.sink);
-        rpc_reply(k->request, &result);
-        bytes_release(&result);
+        c->plan->write_answer(c->api, c->answers, c->count, message_begin(&result));
+        message_reply(k->request, &result);
     }
     DL_DELETE(c->askers, k);
     free(k);
@@ -77,103 +64,62 @@ static void answer(void *data)
     free(c);
 }
 
-static void one_less(struct node_poll *c)
+static void on_inquiry_done(void *data)
 {
+    struct node_poll *c = data;
     struct node_poll *following = find(c->next, c->plan);
 
-    if (--c->waiting > 0)
-        return;
     LL_DELETE(c->api->canvasses, c);
     for (struct asker *k = c->askers, *next; k != NULL; k = next) {
         next = k->next;
-        limits_defer(k->request, answer, k);
+        limits_defer(k->request, answer_caller, k);
     }
     if (following != NULL)
         begin(following);
 }
 
-/* Keep `encoded` as the answer to `q`, and release it. */
-static void keep(struct question *q, struct bytes *encoded)
+static void on_answer(const struct inquiry_answer *answer, void *data)
 {
-    struct node_poll *c = q->canvass;
-    const struct value *result;
+    struct node_poll *c = data;
 
-    if (msgpack_read(encoded->data, encoded->len, &c->arena, &result) == 0)
-        c->answers[q - c->questions].result = result;
-    bytes_release(encoded);
+    for (unsigned i = 0; i < c->count; i++)
+        if (c->to_ask[i] == answer->node)
+            c->answers[i].result = value_copy(&c->arena, answer->result);
 }
 
-static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+/* Ask the nodes that are connected. Returns whether to wait for another connection. */
+static bool ask_connected_nodes(void *data)
 {
-    struct question *q = data;
-    struct bytes encoded = BYTES_INIT;
-    struct msgpack_sink m;
-
-    (void)message;
-    if (code == 0) {
-        msgpack_sink_init(&m, &encoded);
-        sink_value(&m.sink, result);
-        keep(q, &encoded);
-    }
-    one_less(q->canvass);
-}
-
-/* Ask the nodes that are connected. Returns whether a connection is still being made. */
-static bool ask(struct node_poll *c)
-{
-    struct peers *peers = c->api->config.peers;
+    struct node_poll *c = data;
     bool dialling = false;
 
-    for (struct question *q = c->questions; q < c->questions + c->count; q++) {
-        struct rpc_conn *conn = q->to_ask ? peers_get(peers, q->node) : NULL;
-
-        if (conn != NULL) {
-            q->to_ask = false;
-            c->waiting++;
-            rpc_call(conn, c->plan->method, NULL, ANSWER_MS, on_answer, q);
-        }
-        dialling = dialling || (q->to_ask && peers_is_dialling(peers, q->node));
-    }
-    return dialling;
-}
-
-static void on_timer_closed(uv_handle_t *handle)
-{
-    one_less(handle->data);
-}
-
-static void on_timer(uv_timer_t *timer)
-{
-    struct node_poll *c = timer->data;
-
-    if (c->api->closing || !ask(c) || clock_boot_ms() >= c->dial_until_ms)
-        uv_close((uv_handle_t *)timer, on_timer_closed);
+    for (const uint32_t *id = c->to_ask; id < c->to_ask + c->count; id++)
+        if (*id != 0 && !inquiry_ask_once(&c->inquiry, *id, c->plan->method, NULL, ANSWER_MS))
+            dialling |= peers_is_dialling(c->api->config.peers, *id);
+    return dialling && inquiry_elapsed_ms(&c->inquiry) < DIAL_MS;
 }
 
 static void begin(struct node_poll *c)
 {
+    static const struct inquiry_plan inquiry = {.poll_ms = POLL_MS,
+                                                .poll = ask_connected_nodes,
+                                                .answered = on_answer,
+                                                .done = on_inquiry_done};
     const struct api *a = c->api;
     const struct cluster *state = replica_cluster(a->config.replica);
 
-    for (const struct node *n = cluster_next_node(state, NULL); n != NULL;
-         n = cluster_next_node(state, n)) {
-        struct question *q = &c->questions[c->count];
-        struct bytes encoded = BYTES_INIT;
-        struct msgpack_sink m;
+    for (const struct node *n = NULL; (n = cluster_next_node(state, n)) != NULL; c->count++) {
+        struct message own;
 
-        *q = (struct question){c, n->id, n->id != a->config.self && n->state != NODE_DOWN};
-        c->answers[c->count++].node = arena_strndup(&c->arena, n->name, strlen(n->name));
-        if (n->id != a->config.self)
-            continue;
-        msgpack_sink_init(&m, &encoded);
-        c->plan->write_own(a, &m.sink);
-        keep(q, &encoded);
+        c->answers[c->count].node = arena_strndup(&c->arena, n->name, strlen(n->name));
+        if (n->id == a->config.self) {
+            c->plan->write_own(a, message_begin(&own));
+            c->answers[c->count].result = message_to_value(&own, &c->arena);
+        } else if (n->state != NODE_DOWN) {
+            c->to_ask[c->count] = n->id;
+        }
     }
-    c->waiting = 1;
-    c->dial_until_ms = clock_boot_ms() + DIAL_MS;
-    uv_timer_init(a->config.loop, &c->timer);
-    c->timer.data = c;
-    uv_timer_start(&c->timer, on_timer, 0, DIAL_LOOK_MS);
+    inquiry_start(&c->inquiry, &inquiry, a->config.peers, c);
 }
 
 /* Let `k` take part in the next poll that begins. */
