@@ -9,30 +9,25 @@
 #include "base/text.h"
 #include "net/msgpack.h"
 #include "node/inventory/standby.h"
-#include "node/peers/peers.h"
+#include "node/peers/inquiry.h"
 #include "node/relay/relay.h"
 #include "node/server/server.h"
 #include "node/types/disk_settings.h"
 #include "node/types/resource_draft.h"
 #include "node/views/disk_verdict.h"
 
-enum { PATIENCE_MS = 2000, STEP_MS = 10 };
+enum { PATIENCE_MS = 2000, POLL_MS = 10 };
 
-/* Invariant: no answer calls `done`, and the last of the timer and the questions frees this.
- * So a late answer is harmless. No pointer into the state outlives a loop iteration. */
+/* No pointer into the state outlives a loop iteration. */
 struct prediction {
     const struct request *request; /* Valid until `done`. */
-    uv_timer_t timer;
+    struct inquiry inquiry;
     uint64_t until_ms, resource;
     enum disk_fencing setting;
-    unsigned holds, unanswered;
     struct bytes params;
-    struct asked {
-        struct prediction *prediction;
-        uint32_t node;
-        bool sent;
-    } nodes[NODES_MAX];
-    unsigned node_count;
+    uint32_t self, nodes[NODES_MAX];
+    unsigned node_count, unanswered;
+    bool has_asked_self;
     struct lacks answers;
     disk_prediction_done done;
     void *data;
@@ -52,63 +47,70 @@ bool disk_prediction_is_due(const struct cluster *c, const struct command *cmd)
     return r != NULL && disk_type_uses_storage(r->type);
 }
 
-static void drop(struct prediction *p)
+static void prediction_free(void *data)
 {
-    if (--p->holds > 0)
-        return;
+    struct prediction *p = data;
+
     lacks_release(&p->answers);
     bytes_release(&p->params);
     free(p);
 }
 
-static void on_closed(uv_handle_t *timer)
+static void add_answer(struct prediction *p, uint32_t node, const struct guard_prediction *guard,
+                       const char *text)
 {
-    drop(timer->data);
-}
-
-static void on_predicted(const struct guard_prediction *guard, const char *text, void *data)
-{
-    struct asked *n = data;
-    struct prediction *p = n->prediction;
-
-    lacks_add(&p->answers, n->node, p->resource, text)->prediction =
+    lacks_add(&p->answers, node, p->resource, text)->prediction =
         (struct guard_prediction){p->setting, guard->guard, guard->flags};
     p->unanswered--;
-    drop(p);
 }
 
-static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_own_answer(const struct guard_prediction *guard, const char *text, void *data)
+{
+    struct prediction *p = data;
+
+    add_answer(p, p->self, guard, text);
+    inquiry_drop(&p->inquiry);
+}
+
+static void on_peer_answer(const struct inquiry_answer *answer, void *data)
 {
     const char *text;
-    const struct guard_prediction guard = standby_read_prediction(code == 0 ? result : NULL, &text);
+    const struct guard_prediction guard = standby_read_prediction(answer->result, &text);
 
-    (void)message;
-    on_predicted(&guard, text, data);
+    add_answer(data, answer->node, &guard, text);
 }
 
-/* Ask `n`, unless there is no connection to it yet. */
-static void ask(struct prediction *p, struct asked *n)
+static void ask_self(struct prediction *p)
 {
-    const struct api_config *config = &p->request->api->config;
-    struct rpc_conn *conn = n->node != config->self ? peers_get(config->peers, n->node) : NULL;
     const struct value *params = NULL;
     struct arena a = {0};
 
-    if (conn == NULL && n->node != config->self)
-        return;
-    n->sent = true;
-    p->holds++;
-    if (conn != NULL) {
-        rpc_call(conn, "peer.predict_guard", &p->params, PATIENCE_MS, on_answer, n);
-        return;
-    }
+    p->has_asked_self = true;
+    inquiry_hold(&p->inquiry);
     msgpack_read(p->params.data, p->params.len, &a, &params);
-    standby_predict(config->standby, value_get_map(params, "question"), on_predicted, n);
+    standby_predict(p->request->api->config.standby, value_get_map(params, "question"),
+                    on_own_answer, p);
     arena_release(&a);
 }
 
-static void finish(struct prediction *p)
+static bool ask_owners(void *data)
 {
+    struct prediction *p = data;
+
+    if (p->unanswered == 0 || clock_boot_ms() >= p->until_ms)
+        return false;
+    for (const uint32_t *id = p->nodes; id < p->nodes + p->node_count; id++) {
+        if (*id != p->self)
+            inquiry_ask_once(&p->inquiry, *id, "peer.predict_guard", &p->params, PATIENCE_MS);
+        else if (!p->has_asked_self)
+            ask_self(p);
+    }
+    return true;
+}
+
+static void report_prediction(void *data)
+{
+    struct prediction *p = data;
     const struct cluster *c = replica_cluster(p->request->api->config.replica);
     struct arena a = {0};
     const struct resource *r = resource_draft(c, p->request->params, &a);
@@ -122,20 +124,6 @@ static void finish(struct prediction *p)
     p->done(r != NULL ? 0 : ERROR_RESOURCE_NOT_FOUND, view.len > 0 ? &view : NULL, p->data);
     bytes_release(&view);
     arena_release(&a);
-}
-
-static void on_timer(uv_timer_t *timer)
-{
-    struct prediction *p = timer->data;
-
-    if (p->unanswered == 0 || p->request->api->closing || clock_boot_ms() >= p->until_ms) {
-        finish(p);
-        uv_close((uv_handle_t *)timer, on_closed);
-        return;
-    }
-    for (unsigned i = 0; i < p->node_count; i++)
-        if (!p->nodes[i].sent)
-            ask(p, &p->nodes[i]);
 }
 
 static void prepare_questions(struct prediction *p, const struct cluster *c,
@@ -153,12 +141,17 @@ static void prepare_questions(struct prediction *p, const struct cluster *c,
     disk_hosts_find(c, NULL, r->group, &hosts);
     for (unsigned i = 0; i < hosts.count; i++)
         if (hosts.nodes[i]->state != NODE_DOWN)
-            p->nodes[p->node_count++] = (struct asked){p, hosts.nodes[i]->id, false};
+            p->nodes[p->node_count++] = hosts.nodes[i]->id;
     p->unanswered = p->node_count;
 }
 
 static void on_caught_up(uint32_t code, void *data)
 {
+    static const struct inquiry_plan plan = {.poll_ms = POLL_MS,
+                                             .poll = ask_owners,
+                                             .answered = on_peer_answer,
+                                             .done = report_prediction,
+                                             .release = prediction_free};
     struct prediction *p = data;
     const struct api_config *config = &p->request->api->config;
     const struct cluster *c = replica_cluster(config->replica);
@@ -166,16 +159,14 @@ static void on_caught_up(uint32_t code, void *data)
 
     if (code != 0 || p->request->api->closing) {
         p->done(code != 0 ? code : ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL, p->data);
-        drop(p);
+        prediction_free(p);
         return;
     }
     const struct resource *r = resource_draft(c, p->request->params, &a);
     if (r != NULL && disk_needs_prediction(c, r))
         prepare_questions(p, c, r);
     arena_release(&a);
-    uv_timer_init(config->loop, &p->timer);
-    p->timer.data = p;
-    uv_timer_start(&p->timer, on_timer, 0, STEP_MS);
+    inquiry_start(&p->inquiry, &plan, config->peers, p);
 }
 
 void disk_predict(const struct request *r, disk_prediction_done done, void *data)
@@ -189,7 +180,7 @@ void disk_predict(const struct request *r, disk_prediction_done done, void *data
     struct prediction *p = xcalloc(1, sizeof *p);
     limit_ms = limit_ms < PATIENCE_MS ? limit_ms : PATIENCE_MS;
     p->request = r;
-    p->holds = 1;
+    p->self = r->api->config.self;
     p->until_ms = clock_boot_ms() + limit_ms;
     p->done = done;
     p->data = data;
