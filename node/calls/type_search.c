@@ -8,18 +8,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "node/calls/handlers.h"
 #include "node/inventory/installed_types.h"
 #include "node/inventory/type_report.h"
-#include "node/peers/peers.h"
+#include "node/peers/inquiry.h"
 #include "node/replica/replica.h"
 #include "node/server/server.h"
 #include "node/types/type_names.h"
 
-enum { STEP_MS = 20, DIAL_MS = 1000, LOOK_MS = 4000, DESCRIBE_TRIES = 3 };
+enum { POLL_MS = 20, DIAL_MS = 1000, LOOK_MS = 4000, DESCRIBE_TRIES = 3 };
 
 struct asked {
     struct search *search;
@@ -29,41 +28,24 @@ struct asked {
 
 struct search {
     struct api *api;
-    uv_timer_t timer;
-    unsigned holds; /* The timer, and each question under way. */
-    bool over, is_known;
+    struct inquiry inquiry;
+    bool is_known;
     char name[NAME_BYTES_MAX + 1];
     struct asked nodes[NODES_MAX + 1]; /* This node is the first. */
-    unsigned node_count, tries;
-    uint64_t dial_until_ms, look_until_ms, until_ms;
+    unsigned node_count, tries, limit_ms;
     struct bytes description;
     char why[NAME_BYTES_MAX + 320];
     type_search_done done;
     void *data;
 };
 
-static void search_drop(struct search *s)
+static void search_free(void *data)
 {
-    if (--s->holds > 0)
-        return;
+    struct search *s = data;
+
     s->api->type_searches--;
     bytes_release(&s->description);
     free(s);
-}
-
-static void on_timer_closed(uv_handle_t *timer)
-{
-    search_drop(timer->data);
-}
-
-static void on_timer(uv_timer_t *timer);
-
-/* Note the end of a question, and go on in the next loop iteration. */
-static void answered(struct search *s)
-{
-    if (!s->over)
-        uv_timer_start(&s->timer, on_timer, 0, STEP_MS);
-    search_drop(s);
 }
 
 static void note_look(struct asked *n, const char *spelling)
@@ -74,7 +56,7 @@ static void note_look(struct asked *n, const char *spelling)
     if (n->state == HAS_IT && !s->is_known)
         snprintf(s->name, sizeof s->name, "%s", spelling);
     s->is_known |= n->state == HAS_IT;
-    answered(s);
+    inquiry_poll_soon(&s->inquiry);
 }
 
 static void note_description(struct asked *n, struct blob description, const char *why)
@@ -90,7 +72,7 @@ static void note_description(struct asked *n, struct blob description, const cha
         snprintf(s->why, sizeof s->why, "on %s, %.300s", node != NULL ? node->name : "this node",
                  why != NULL ? why : "the type's metadata cannot be read");
     arena_release(&a);
-    answered(s);
+    inquiry_poll_soon(&s->inquiry);
 }
 
 static const char *own_spelling(const struct api *a, const char *name)
@@ -103,32 +85,49 @@ static void on_own_look(void *data)
     struct asked *n = data;
 
     note_look(n, own_spelling(n->search->api, n->search->name));
+    inquiry_drop(&n->search->inquiry);
 }
 
 static void on_own_description(const struct bytes *output, const char *why, void *data)
 {
-    note_description(
-        data, why == NULL ? (struct blob){output->data, output->len} : (struct blob){0}, why);
+    struct asked *n = data;
+
+    note_description(n, why == NULL ? (struct blob){output->data, output->len} : (struct blob){0},
+                     why);
+    inquiry_drop(&n->search->inquiry);
 }
 
-static void on_peer_answer(uint32_t code, const char *message, const struct value *result,
-                           void *data)
+static void on_peer_answer(const struct inquiry_answer *answer, void *data)
 {
-    struct asked *n = data;
-    const char *spelling = NULL;
+    struct asked *n = ((struct search *)data)->nodes;
+    const char *spelling = NULL, *message = answer->message;
     struct blob description = {0};
 
-    if (code == 0) {
-        value_get_str(result, "name", NAME_BYTES_MAX, &spelling);
-        value_get_bin(result, "description", &description.data, &description.len);
-    }
+    while (n->id != answer->node)
+        n++;
+    value_get_str(answer->result, "name", NAME_BYTES_MAX, &spelling);
+    value_get_bin(answer->result, "description", &description.data, &description.len);
     if (n->state == LOOKS)
         note_look(n, spelling);
-    else if (code == 0)
+    else if (answer->code == 0)
         note_description(n, description, NULL);
     else
-        note_description(n, description,
-                         message != NULL && message[0] != '\0' ? message : error_text(code));
+        note_description(
+            n, description,
+            message != NULL && message[0] != '\0' ? message : error_text(answer->code));
+}
+
+static bool ask_peer(struct search *s, uint32_t id, bool describe)
+{
+    struct message params;
+    struct sink *out = message_begin_map(&params);
+
+    sink_kv_str(out, "name", s->name);
+    sink_kv_bool(out, "describe", describe);
+    bool is_sent = inquiry_ask(&s->inquiry, id, "peer.type", message_bytes(&params),
+                               describe ? CALL_TIMEOUT_MS : LOOK_MS);
+    message_release(&params);
+    return is_sent;
 }
 
 /* Ask a node to scan, or to describe. Returns false if there is no connection to it yet. */
@@ -136,37 +135,34 @@ static bool ask(struct asked *n, bool describe)
 {
     struct search *s = n->search;
     const struct api_config *config = &s->api->config;
-    struct rpc_conn *conn = n->id != config->self ? peers_get(config->peers, n->id) : NULL;
-    struct message params;
 
-    if (n->id != config->self && conn == NULL)
+    if (n->id != config->self && !ask_peer(s, n->id, describe))
         return false;
     n->state = describe ? DESCRIBES : LOOKS;
-    s->holds++;
-    if (conn == NULL && describe) {
+    if (n->id != config->self)
+        return true;
+    inquiry_hold(&s->inquiry);
+    if (describe)
         installed_describe(type_report_installed(config->catalog), s->name, on_own_description, n);
-    } else if (conn == NULL) {
+    else
         type_report_refresh(config->catalog, on_own_look, n);
-    } else {
-        struct sink *out = message_begin_map(&params);
-        sink_kv_str(out, "name", s->name);
-        sink_kv_bool(out, "describe", describe);
-        message_call(conn, "peer.type", &params, describe ? CALL_TIMEOUT_MS : LOOK_MS, on_peer_answer,
-                 n);
-    }
     return true;
 }
 
 /* Ask what can be asked now. Returns whether there is anything left to wait for. */
-static bool go_on(struct search *s, uint64_t now_ms)
+static bool advance_search(void *data)
 {
+    struct search *s = data;
+    uint64_t elapsed_ms = inquiry_elapsed_ms(&s->inquiry);
     bool waits = false;
 
+    if (s->description.len > 0 || elapsed_ms >= s->limit_ms)
+        return false;
     for (struct asked *n = s->nodes; n < s->nodes + s->node_count; n++) {
-        if (n->state == TO_LOOK && !ask(n, false) && now_ms >= s->dial_until_ms)
+        if (n->state == TO_LOOK && !ask(n, false) && elapsed_ms >= DIAL_MS)
             n->state = OUT;
         waits |= n->state == TO_LOOK || n->state == DESCRIBES ||
-                 (n->state == LOOKS && now_ms < s->look_until_ms);
+                 (n->state == LOOKS && elapsed_ms < LOOK_MS);
     }
     if (waits)
         return true;
@@ -177,21 +173,16 @@ static bool go_on(struct search *s, uint64_t now_ms)
             s->tries++;
             return true;
         }
-        waits |= now_ms < s->dial_until_ms;
+        waits |= elapsed_ms < DIAL_MS;
     }
     return waits;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void report_result(void *data)
 {
-    struct search *s = timer->data;
-    uint64_t now_ms = clock_boot_ms();
-    bool is_late = now_ms >= s->until_ms;
+    const struct search *s = data;
+    bool is_late = inquiry_elapsed_ms(&s->inquiry) >= s->limit_ms;
 
-    if (!s->api->closing && s->description.len == 0 && !is_late && go_on(s, now_ms))
-        return;
-    s->over = true;
-    uv_close((uv_handle_t *)&s->timer, on_timer_closed);
     s->done(&(struct type_found){.name = s->is_known ? s->name : NULL,
                                  .description = {s->description.data, s->description.len},
                                  .why = s->why[0] != '\0' ? s->why
@@ -221,25 +212,24 @@ static void choose_nodes(struct search *s, const struct cluster *c)
 void type_search(struct api *a, const char *name, unsigned limit_ms, type_search_done done,
                  void *data)
 {
+    static const struct inquiry_plan plan = {.poll_ms = POLL_MS,
+                                             .poll = advance_search,
+                                             .answered = on_peer_answer,
+                                             .done = report_result,
+                                             .release = search_free};
     const struct cluster *c = replica_cluster(a->config.replica);
     const char *spelling = type_spelling(c, name);
     struct search *s = xcalloc(1, sizeof *s);
-    uint64_t now_ms = clock_boot_ms();
 
     a->type_searches++;
     s->api = a;
-    s->holds = 1;
     s->is_known = spelling != NULL;
     snprintf(s->name, sizeof s->name, "%s", spelling != NULL ? spelling : name);
-    s->dial_until_ms = now_ms + DIAL_MS;
-    s->look_until_ms = now_ms + LOOK_MS;
-    s->until_ms = now_ms + limit_ms;
+    s->limit_ms = limit_ms;
     s->done = done;
     s->data = data;
     choose_nodes(s, c);
-    uv_timer_init(a->config.loop, &s->timer);
-    s->timer.data = s;
-    uv_timer_start(&s->timer, on_timer, 0, STEP_MS);
+    inquiry_start(&s->inquiry, &plan, a->config.peers, s);
 }
 
 /* ---------------------------------------------------------- for another node */
