@@ -8,9 +8,8 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "net/rpc/rpc.h"
 #include "node/peers/datagrams.h"
-#include "node/peers/peers.h"
+#include "node/peers/inquiry.h"
 #include "node/replica/past.h"
 
 enum {
@@ -21,11 +20,10 @@ enum {
 };
 
 struct survey_member {
-    struct survey *survey;
     uint32_t id;
     bool is_server; /* In raft's configuration, with this role: */
     enum consensus_role role;
-    bool asked, reached;
+    bool reached;
     bool waiting;             /* rollback_is_waiting() on that member: it elects no leader. */
     struct consensus_end end; /* End of its log, if reached. */
     uint32_t leader;          /* The leader that it follows; 0: none. */
@@ -33,16 +31,14 @@ struct survey_member {
 
 struct survey {
     uv_work_t work; /* First: it is cast to the survey. */
-    uv_timer_t timer;
+    struct inquiry inquiry;
     struct survey_config config;
     survey_done done;
     void *data;
     struct survey_member members[MEMBERS_MAX];
     unsigned count;
-    unsigned out; /* Number of questions without an answer yet. */
     uint64_t until_ms;
-    bool read; /* The log was read, with the results below. */
-    uint32_t code;
+    uint32_t code; /* Of reading the log, whose results follow. */
     char *why;
     struct cluster *state; /* At the end of the log. */
     struct consensus_end end;
@@ -53,34 +49,37 @@ struct survey {
 
 /* ------------------------------------------------------------------- gathering */
 
-static void on_timer_closed(uv_handle_t *handle)
+static struct survey_member *member_of(struct survey *s, uint32_t id)
 {
-    struct survey *s = handle->data;
-    bool closing = *s->config.closing;
-
-    s->done(s, closing ? ERROR_CLUSTER_NODE_SHUTTING_DOWN : s->code, s->why, s->data);
+    for (unsigned i = 0; i < s->count; i++)
+        if (s->members[i].id == id)
+            return &s->members[i];
+    assert(s->count < MEMBERS_MAX);
+    s->members[s->count] = (struct survey_member){.id = id};
+    return &s->members[s->count++];
 }
 
-static void finish(struct survey *s)
+static void finish(void *data)
 {
-    if (!*s->config.closing) {
+    struct survey *s = data;
+    bool closing = *s->config.closing;
+
+    if (!closing) {
         s->leader = consensus_leader(s->config.consensus);
         consensus_log_end(s->config.consensus, &s->end);
     }
-    uv_close((uv_handle_t *)&s->timer, on_timer_closed);
+    s->done(s, closing ? ERROR_CLUSTER_NODE_SHUTTING_DOWN : s->code, s->why, s->data);
 }
 
-static void answered(uint32_t code, const char *message, const struct value *result, void *data)
+static void answered(const struct inquiry_answer *answer, void *data)
 {
-    struct survey_member *m = data;
+    struct survey_member *m = member_of(data, answer->node);
 
-    (void)message;
-    m->survey->out--;
-    m->reached = code == 0 && value_get_uint(result, "term", &m->end.term) &&
-                 value_get_uint(result, "index", &m->end.index) &&
-                 value_get_u32(result, "leader", &m->leader);
+    m->reached = value_get_uint(answer->result, "term", &m->end.term) &&
+                 value_get_uint(answer->result, "index", &m->end.index) &&
+                 value_get_u32(answer->result, "leader", &m->leader);
     /* COMPAT(level 2): older programs do not send it. */
-    value_get_bool(result, "waiting", &m->waiting);
+    value_get_bool(answer->result, "waiting", &m->waiting);
 }
 
 /* Ask all members that are connected. Returns true if every member has answered. A connection that
@@ -91,17 +90,10 @@ static bool ask(struct survey *s)
 
     for (unsigned i = 0; i < s->count; i++) {
         struct survey_member *m = &s->members[i];
-        struct rpc_conn *conn = NULL;
 
         if (m->id == s->config.self)
             continue;
-        if (!m->asked)
-            conn = peers_get(s->config.peers, m->id);
-        if (conn != NULL) {
-            m->asked = true;
-            s->out++;
-            rpc_call(conn, "peer.log", NULL, ANSWER_MS, answered, m);
-        }
+        inquiry_ask_once(&s->inquiry, m->id, "peer.log", NULL, ANSWER_MS);
         if (!m->reached)
             datagrams_send(peers_datagrams(s->config.peers), m->id, DATAGRAM_PROBE, NULL, 0);
         all &= m->reached;
@@ -109,15 +101,12 @@ static bool ask(struct survey *s)
     return all;
 }
 
-static void on_timer(uv_timer_t *timer)
+static bool poll_members(void *data)
 {
-    struct survey *s = timer->data;
-    bool over = *s->config.closing || uv_now(s->config.loop) >= s->until_ms;
+    struct survey *s = data;
+    bool over = uv_now(s->config.loop) >= s->until_ms || ask(s);
 
-    if (!over)
-        over = ask(s);
-    if (over && s->out == 0 && s->read)
-        finish(s);
+    return !over || inquiry_is_waiting(&s->inquiry);
 }
 
 static void on_work(uv_work_t *work)
@@ -134,21 +123,13 @@ static void on_work_done(uv_work_t *work, int status)
 
     if (status != 0)
         s->code = ERROR_OPERATION_ABORTED;
-    s->read = true;
-}
-
-static struct survey_member *member_of(struct survey *s, uint32_t id)
-{
-    for (unsigned i = 0; i < s->count; i++)
-        if (s->members[i].id == id)
-            return &s->members[i];
-    assert(s->count < MEMBERS_MAX);
-    s->members[s->count] = (struct survey_member){.survey = s, .id = id};
-    return &s->members[s->count++];
+    inquiry_drop(&s->inquiry);
 }
 
 void survey_begin(const struct survey_config *config, survey_done done, void *data)
 {
+    static const struct inquiry_plan plan = {
+        .poll_ms = STEP_MS, .poll = poll_members, .answered = answered, .done = finish};
     struct survey *s = xcalloc(1, sizeof *s);
     struct consensus_server server;
 
@@ -164,13 +145,11 @@ void survey_begin(const struct survey_config *config, survey_done done, void *da
         m->role = server.role;
     }
     s->until_ms = uv_now(config->loop) + PATIENCE_MS;
-    uv_timer_init(config->loop, &s->timer);
-    s->timer.data = s;
-    uv_timer_start(&s->timer, on_timer, 0, STEP_MS);
-    if (uv_queue_work(config->loop, &s->work, on_work, on_work_done) != 0) {
+    inquiry_start(&s->inquiry, &plan, config->peers, s);
+    if (uv_queue_work(config->loop, &s->work, on_work, on_work_done) == 0)
+        inquiry_hold(&s->inquiry);
+    else
         s->code = ERROR_NOT_ENOUGH_MEMORY;
-        s->read = true;
-    }
 }
 
 void survey_free(struct survey *s)
