@@ -2,12 +2,11 @@
 
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "base/memory.h"
 #include "groupmgr/disk_fencing.h"
 #include "net/msgpack.h"
 #include "node/disks/disks.h"
-#include "node/peers/peers.h"
+#include "node/peers/inquiry.h"
 #include "node/relay/relay.h"
 #include "node/server/server.h"
 #include "resources/handler/driver_program.h"
@@ -16,29 +15,32 @@
 
 enum { POLL_MS = 10 };
 
-/* Only the timer calls `done`, since a process that waits for a disk may never exit. The last of
- * the timer and the work frees this. */
+/* `done` does not wait for the process, since a process that waits for a disk may never exit. */
 struct step {
     struct api *api;
     uint32_t node;
-    uv_timer_t timer;
-    uint64_t until_ms;
-    unsigned limit_ms, holds;
-    bool is_sent, is_over;
+    struct inquiry inquiry;
+    unsigned limit_ms;
+    bool has_begun_here, is_over;
     struct subprocess *process;
     struct bytes order, answer;
     disk_step_done done;
     void *data;
 };
 
-static void drop(struct step *s)
+static void step_free(void *data)
 {
-    s->is_over = true;
-    if (--s->holds > 0)
-        return;
+    struct step *s = data;
+
     bytes_release(&s->order);
     bytes_release(&s->answer);
     free(s);
+}
+
+static void finish_here(struct step *s)
+{
+    s->is_over = true;
+    inquiry_drop(&s->inquiry);
 }
 
 static void refuse(struct step *s, const char *why)
@@ -49,7 +51,7 @@ static void refuse(struct step *s, const char *why)
     sink_map(&m.sink, 2);
     sink_kv_uint(&m.sink, "result", DISK_STEP_FAILED);
     sink_kv_str(&m.sink, "error", why);
-    drop(s);
+    finish_here(s);
 }
 
 static void on_printed(bool is_error, const char *text, size_t len, void *data)
@@ -67,7 +69,7 @@ static void on_exited(int end, void *data)
     s->process = NULL;
     if (end != 0)
         s->answer.len = 0;
-    drop(s);
+    finish_here(s);
 }
 
 static bool lock_stands(const struct step *s, struct arena *a)
@@ -105,73 +107,59 @@ static void on_caught_up(uint32_t code, void *data)
     arena_release(&a);
 }
 
-static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_answer(const struct inquiry_answer *answer, void *data)
 {
     struct step *s = data;
     struct msgpack_sink m;
 
-    (void)message;
     msgpack_sink_init(&m, &s->answer);
-    if (code == 0)
-        sink_value(&m.sink, result);
-    drop(s);
+    if (answer->code == 0)
+        sink_value(&m.sink, answer->result);
+    s->is_over = true;
 }
 
-/* Send the order, unless there is no connection yet. */
-static void send_order(struct step *s)
+/* Send the order once its node is connected. Returns whether to wait for the answer. */
+static bool poll_step(void *data)
 {
-    const struct api_config *config = &s->api->config;
-    struct rpc_conn *conn = s->node != config->self ? peers_get(config->peers, s->node) : NULL;
+    struct step *s = data;
 
-    if (conn == NULL && s->node != config->self)
-        return;
-    s->is_sent = true;
-    s->holds++;
-    if (conn != NULL)
-        rpc_call(conn, "peer.disk_step", &s->order, s->limit_ms, on_answer, s);
-    else
-        relay_read(config->relay, s->limit_ms, on_caught_up, s);
-}
-
-static void on_closed(uv_handle_t *timer)
-{
-    drop(timer->data);
-}
-
-static void on_timer(uv_timer_t *timer)
-{
-    struct step *s = timer->data;
-
-    if (!s->is_over && !s->api->closing && clock_boot_ms() < s->until_ms) {
-        if (!s->is_sent)
-            send_order(s);
-        return;
+    if (s->is_over || inquiry_elapsed_ms(&s->inquiry) >= s->limit_ms)
+        return false;
+    if (s->node != s->api->config.self) {
+        inquiry_ask_once(&s->inquiry, s->node, "peer.disk_step", &s->order, s->limit_ms);
+    } else if (!s->has_begun_here) {
+        s->has_begun_here = true;
+        inquiry_hold(&s->inquiry);
+        relay_read(s->api->config.relay, s->limit_ms, on_caught_up, s);
     }
+    return true;
+}
+
+static void report_answer(void *data)
+{
+    struct step *s = data;
+
     if (s->process != NULL) {
         s->answer.len = 0;
         subprocess_kill(s->process);
     }
     s->is_over = true;
     s->done(&s->answer, s->data);
-    uv_close((uv_handle_t *)timer, on_closed);
 }
 
 void disk_step_run(struct api *api, uint32_t node, const struct bytes *order, unsigned limit_ms,
                    disk_step_done done, void *data)
 {
+    static const struct inquiry_plan plan = {.poll_ms = POLL_MS,
+                                             .poll = poll_step,
+                                             .answered = on_answer,
+                                             .done = report_answer,
+                                             .release = step_free};
     struct step *s = xmalloc(sizeof *s);
 
-    *s = (struct step){.api = api,
-                       .node = node,
-                       .until_ms = clock_boot_ms() + limit_ms,
-                       .limit_ms = limit_ms,
-                       .holds = 1,
-                       .done = done,
-                       .data = data};
+    *s = (struct step){.api = api, .node = node, .limit_ms = limit_ms, .done = done, .data = data};
     bytes_append(&s->order, order->data, order->len);
-    uv_timer_init(api->config.loop, &s->timer);
-    s->timer.data = s;
-    uv_timer_start(&s->timer, on_timer, 0, POLL_MS);
+    inquiry_start(&s->inquiry, &plan, api->config.peers, s);
 }
 
 static void reply_to_peer(const struct bytes *answer, void *data)
