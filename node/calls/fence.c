@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/format/reason.h"
 #include "base/memory.h"
@@ -19,27 +18,24 @@
 #include "node/disks/disks.h"
 #include "node/fencing/agents.h"
 #include "node/fencing/fence.h"
-#include "node/peers/peers.h"
+#include "node/peers/inquiry.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/server/deferred.h"
 #include "node/server/rights.h"
 #include "node/server/server.h"
 
-enum { PEER_MS = 16000, DIAL_MS = 2000, DIAL_LOOK_MS = 20, NAMES_BYTES = 200 };
+enum { PEER_MS = 16000, DIAL_MS = 2000, POLL_MS = 20, NAMES_BYTES = 200 };
 
 struct agent_search {
     struct api *api;
     struct deferred *call; /* For the change after the search. */
     char *agent;
     bool force;
-    uint64_t dial_until_ms;
-    uint32_t asked[NODES_MAX];
-    unsigned asked_count, waiting;
+    struct inquiry inquiry;
     bool found;              /* A node can use the agent. */
     char unfit[300];         /* Why a node that has the agent cannot use it; "": there is none. */
     char names[NAMES_BYTES]; /* Nodes that do not have the agent. */
-    uv_timer_t timer;        /* Runs while connections are made. */
 };
 
 static bool names_program(const char *agent)
@@ -106,8 +102,9 @@ static void note(struct agent_search *s, uint32_t id, uint32_t code, const char 
         add_name(s, id);
 }
 
-static void decide(struct agent_search *s)
+static void decide(void *data)
 {
+    struct agent_search *s = data;
     char why[600];
 
     if (s->found || (s->force && s->unfit[0] == '\0')) {
@@ -124,85 +121,34 @@ static void decide(struct agent_search *s)
 
 /* ----------------------------------------------------------------- other nodes */
 
-struct question {
-    struct agent_search *search;
-    uint32_t node;
-};
-
-static void on_told(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_peer_answer(const struct inquiry_answer *answer, void *data)
 {
-    struct question *q = data;
-    struct agent_search *s = q->search;
-
-    (void)result;
-    note(s, q->node, code, message);
-    free(q);
-    if (--s->waiting == 0)
-        decide(s);
+    note(data, answer->node, answer->code, answer->message);
 }
 
-static bool was_asked(const struct agent_search *s, uint32_t id)
+/* Ask all other nodes that are connected. Returns whether to wait for another connection. */
+static bool ask_other_nodes(void *data)
 {
-    for (unsigned i = 0; i < s->asked_count; i++)
-        if (s->asked[i] == id)
-            return true;
-    return false;
-}
-
-static void ask(struct agent_search *s, struct rpc_conn *conn, uint32_t id)
-{
-    struct question *q = xcalloc(1, sizeof *q);
-    struct message params;
-
-    *q = (struct question){s, id};
-    s->asked[s->asked_count++] = id;
-    s->waiting++;
-    sink_kv_str(message_begin_map(&params), "agent", s->agent);
-    message_call(conn, "peer.agent", &params, PEER_MS, on_told, q);
-}
-
-/* Ask all other nodes that are connected. Returns whether a connection to another node is still
- * being made. */
-static bool ask_others(struct agent_search *s)
-{
+    struct agent_search *s = data;
     const struct cluster *c = replica_cluster(s->api->config.replica);
-    struct peers *peers = s->api->config.peers;
+    struct message params;
     bool dialling = false;
 
-    for (const struct node *n = cluster_next_node(c, NULL); n != NULL;
-         n = cluster_next_node(c, n)) {
-        struct rpc_conn *conn;
-
-        if (n->id == s->api->config.self || n->state == NODE_DOWN || was_asked(s, n->id))
-            continue;
-        conn = peers_get(peers, n->id);
-        if (conn != NULL)
-            ask(s, conn, n->id);
-        else
-            dialling |= peers_is_dialling(peers, n->id);
-    }
+    if (inquiry_elapsed_ms(&s->inquiry) >= DIAL_MS)
+        return false;
+    sink_kv_str(message_begin_map(&params), "agent", s->agent);
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
+        if (n->id != s->api->config.self && n->state != NODE_DOWN &&
+            !inquiry_ask_once(&s->inquiry, n->id, "peer.agent", message_bytes(&params), PEER_MS))
+            dialling |= peers_is_dialling(s->api->config.peers, n->id);
+    message_release(&params);
     return dialling;
-}
-
-static void on_timer_closed(uv_handle_t *handle)
-{
-    struct agent_search *s = handle->data;
-
-    if (--s->waiting == 0)
-        decide(s);
-}
-
-static void on_timer(uv_timer_t *timer)
-{
-    struct agent_search *s = timer->data;
-
-    if (!s->api->closing && clock_boot_ms() < s->dial_until_ms && ask_others(s))
-        return;
-    uv_close((uv_handle_t *)timer, on_timer_closed);
 }
 
 static void on_checked_here(uint32_t code, const char *why, void *data)
 {
+    static const struct inquiry_plan plan = {
+        .poll_ms = POLL_MS, .poll = ask_other_nodes, .answered = on_peer_answer, .done = decide};
     struct agent_search *s = data;
 
     /* If this node has no agents at all, accept the name: this node cannot know whether it is
@@ -214,11 +160,7 @@ static void on_checked_here(uint32_t code, const char *why, void *data)
         refuse(s, code, why);
     } else {
         note(s, s->api->config.self, code, why);
-        s->waiting = 1; /* The timer counts as an answer. */
-        s->dial_until_ms = clock_boot_ms() + DIAL_MS;
-        uv_timer_init(s->api->config.loop, &s->timer);
-        s->timer.data = s;
-        uv_timer_start(&s->timer, on_timer, 0, DIAL_LOOK_MS);
+        inquiry_start(&s->inquiry, &plan, s->api->config.peers, s);
     }
 }
 
