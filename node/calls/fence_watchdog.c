@@ -32,7 +32,7 @@
 #include "node/config/config.h"
 #include "node/executor/executor.h"
 #include "node/fencing/fence.h"
-#include "node/peers/peers.h"
+#include "node/peers/inquiry.h"
 #include "node/replica/replica.h"
 #include "node/server/server.h"
 #include "resources/os/watchdog_list.h"
@@ -41,7 +41,7 @@ enum {
     BEGIN_MS = 10000,
     SIGN_MS = 1000,
     DIAL_MS = 2000, /* Time to connect to the other voters. */
-    DIAL_LOOK_MS = 50,
+    POLL_MS = 50,
 };
 
 /* --------------------------------------------------------------- of this node */
@@ -50,12 +50,8 @@ enum {
 struct asked {
     struct api *api;
     struct rpc_request *request;
-    uv_timer_t timer; /* Runs while not all voters are connected. */
-    uint64_t dial_until_ms;
-    uint32_t voters[NODES_MAX]; /* Voters that were asked. */
-    unsigned voter_count;       /* Number of them. */
-    unsigned stay;              /* Voters that said that they are not about to be reset. */
-    unsigned waiting;           /* Answers still to come, and 1 for the timer. */
+    struct inquiry inquiry;
+    unsigned stay; /* Voters that said that they are not about to be reset. */
 };
 
 static bool is_about_to_reset(const struct api *a)
@@ -125,8 +121,9 @@ static const char *running_here(const struct api *a)
     return NULL;
 }
 
-static void go_on(struct asked *asked)
+static void go_on(void *data)
 {
+    struct asked *asked = data;
     const struct api *a = asked->api;
     struct consensus_server server;
     unsigned voters = 0;
@@ -141,71 +138,35 @@ static void go_on(struct asked *asked)
                "reset. Wait for them, or reset this node anyway with --force");
 }
 
-static void on_sign(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_sign(const struct inquiry_answer *answer, void *data)
 {
     struct asked *asked = data;
 
-    (void)message;
     /* A node whose version does not know the call cannot be under test. */
-    asked->stay +=
-        code == ERROR_INVALID_FUNCTION || (code == 0 && !value_is_true(result, "resets"));
-    if (--asked->waiting == 0)
-        go_on(asked);
+    asked->stay += answer->code == ERROR_INVALID_FUNCTION ||
+                   (answer->code == 0 && !value_is_true(answer->result, "resets"));
 }
 
-static bool was_asked(const struct asked *asked, uint32_t id)
+/* Ask all voters that are connected. Returns whether to wait for another connection. */
+static bool ask_voters(void *data)
 {
-    for (unsigned i = 0; i < asked->voter_count; i++)
-        if (asked->voters[i] == id)
-            return true;
-    return false;
-}
-
-/* Ask all voters that are connected. Returns whether one is not connected yet. */
-static bool ask_voters(struct asked *asked)
-{
+    struct asked *asked = data;
     const struct api *a = asked->api;
     struct consensus_server server;
-    struct bytes none = BYTES_INIT;
     bool missing = false;
 
     assert(a->resets_until_ms == UINT64_MAX); /* The note is made before any voter is asked. */
-    for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++) {
-        struct rpc_conn *conn;
-
-        if (server.role != CONSENSUS_VOTER || server.id == a->config.self ||
-            was_asked(asked, server.id))
-            continue;
-        conn = peers_get(a->config.peers, server.id);
-        missing |= conn == NULL;
-        if (conn == NULL || asked->voter_count == NODES_MAX)
-            continue;
-        asked->voters[asked->voter_count++] = server.id;
-        asked->waiting++;
-        rpc_call(conn, "peer.watchdog", &none, SIGN_MS, on_sign, asked);
-    }
-    return missing;
-}
-
-static void on_timer_closed(uv_handle_t *handle)
-{
-    struct asked *asked = handle->data;
-
-    if (--asked->waiting == 0)
-        go_on(asked);
-}
-
-static void on_timer(uv_timer_t *timer)
-{
-    struct asked *asked = timer->data;
-
-    if (!asked->api->closing && ask_voters(asked) && clock_boot_ms() < asked->dial_until_ms)
-        return;
-    uv_close((uv_handle_t *)timer, on_timer_closed);
+    for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
+        if (server.role == CONSENSUS_VOTER && server.id != a->config.self)
+            missing |=
+                !inquiry_ask_once(&asked->inquiry, server.id, "peer.watchdog", NULL, SIGN_MS);
+    return missing && inquiry_elapsed_ms(&asked->inquiry) < DIAL_MS;
 }
 
 static void begin(struct api *a, struct rpc_request *r, bool force)
 {
+    static const struct inquiry_plan plan = {
+        .poll_ms = POLL_MS, .poll = ask_voters, .answered = on_sign, .done = go_on};
     const char *running = force ? NULL : running_here(a);
     char text[NAME_BYTES_MAX + 100];
     struct asked *asked;
@@ -230,15 +191,10 @@ static void begin(struct api *a, struct rpc_request *r, bool force)
     asked->api = a;
     asked->request = r;
     a->resets_until_ms = UINT64_MAX; /* The note stays until the test is refused or has begun. */
-    if (force || consensus_role(a->consensus) != CONSENSUS_VOTER) {
+    if (force || consensus_role(a->consensus) != CONSENSUS_VOTER)
         executor_try_watchdog(a->config.executor, on_begun, asked);
-        return;
-    }
-    asked->waiting = 1; /* The timer counts as an answer. */
-    asked->dial_until_ms = clock_boot_ms() + DIAL_MS;
-    uv_timer_init(a->config.loop, &asked->timer);
-    asked->timer.data = asked;
-    uv_timer_start(&asked->timer, on_timer, 0, DIAL_LOOK_MS);
+    else
+        inquiry_start(&asked->inquiry, &plan, a->config.peers, asked);
 }
 
 struct verdict {
