@@ -74,7 +74,6 @@ uint32_t build_access_remove(struct building *b)
 uint32_t build_token_create(struct building *b)
 {
     enum access role = ACCESS_READ;
-    const char *digest = "";
     uint32_t code = build_named(b);
 
     if (code != 0)
@@ -84,8 +83,7 @@ uint32_t build_token_create(struct building *b)
         snprintf(b->fault, sizeof b->fault, "`access` must be read, operate or full");
         return ERROR_INVALID_PARAMETER;
     }
-    value_get_str(b->params, "digest", SIZE_MAX, &digest);
-    if (!key_id_parse(digest, &b->cmd.access.digest)) {
+    if (!key_id_parse(value_text(b->params, "digest"), &b->cmd.access.digest)) {
         snprintf(b->fault, sizeof b->fault, "`digest` must be sha256: and 64 hexadecimal digits");
         return ERROR_INVALID_PARAMETER;
     }
@@ -155,18 +153,16 @@ struct last_seen {
 static void merge(const struct cluster *c, const struct ask_all_answer *answer,
                   struct last_seen *ret)
 {
-    const struct value *list = answer->result;
-
-    for (uint32_t i = 0; list != NULL && list->type == VALUE_ARRAY && i < list->len; i++) {
+    VALUE_EACH (item, answer->result) {
         struct last_seen seen = {.node = answer->node};
         const struct access_entry *e;
         const char *name;
 
-        if (!value_get_str(&list->items[i], "name", NAME_BYTES_MAX, &name) ||
-            !value_get_uint(&list->items[i], "ago_ms", &seen.ago_ms) ||
+        if (!value_get_str(item, "name", NAME_BYTES_MAX, &name) ||
+            !value_get_uint(item, "ago_ms", &seen.ago_ms) ||
             (e = cluster_access_entry(c, name)) == NULL)
             continue;
-        value_get_str(&list->items[i], "address", NAME_BYTES_MAX, &seen.address);
+        value_get_str(item, "address", NAME_BYTES_MAX, &seen.address);
         struct last_seen *place = &ret[e - cluster_next_access(c, NULL)];
         if (place->node == NULL || seen.ago_ms < place->ago_ms)
             *place = seen;

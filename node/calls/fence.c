@@ -177,7 +177,7 @@ void serve_fence_create(const struct request *r)
     s->api = r->api;
     s->call = deferred_new(r);
     s->agent = xstrdup(agent);
-    value_get_bool(r->params, "force", &s->force);
+    s->force = value_is_true(r->params, "force");
     fence_agents_check(fence_agents_of(s->api->config.fence), s->agent, on_checked_here, s);
 }
 

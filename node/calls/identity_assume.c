@@ -49,10 +49,7 @@ static const char *take_account(const struct value *params, struct arena *a, str
 
 static const char *take_key(const struct value *params, struct arena *a, struct author *who)
 {
-    const char *key = "";
-
-    value_get_str(params, "key", SIZE_MAX, &key);
-    if (!key_id_parse(key, &who->key) || key_id_is_none(&who->key))
+    if (!key_id_parse(value_text(params, "key"), &who->key) || key_id_is_none(&who->key))
         return "a token or a certificate needs `key`: sha256: and 64 hexadecimal digits";
     if (who->role != ACCESS_NONE)
         return "`role` is not allowed with a token or certificate: the access list decides";

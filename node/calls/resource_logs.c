@@ -12,6 +12,7 @@
 #include <string.h>
 #include <utlist.h>
 
+#include "base/array.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
@@ -231,7 +232,7 @@ static void write_told(const struct asked *asked, const struct value *result, st
     static const char *const keys[] = {"node", "text", "next"};
 
     sink_map_begin(s);
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+    for (size_t i = 0; i < COUNT(keys); i++) {
         const struct value *v = value_get(result, keys[i]);
 
         sink_str(s, keys[i]);

@@ -5,6 +5,7 @@
  *                     and nil or a sentence about a member that it would refuse */
 #include <stdio.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "net/tls/tls.h"
@@ -122,7 +123,7 @@ static void write_caller(const struct value *caller, const char *node, struct si
 
     sink_map_begin(s);
     sink_kv_str(s, "node", node);
-    for (unsigned i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+    for (unsigned i = 0; i < COUNT(keys); i++) {
         const struct value *v = value_get(caller, keys[i]);
 
         sink_str(s, keys[i]);

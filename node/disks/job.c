@@ -39,14 +39,6 @@ const struct cluster *disk_job_cluster(const struct disk_job *j)
     return replica_cluster(j->call->request.api->config.replica);
 }
 
-const char *disk_job_text(const struct value *map, const char *key)
-{
-    const char *text = "";
-
-    value_get_str(map, key, SIZE_MAX, &text);
-    return text;
-}
-
 void disk_job_fail(struct disk_job *j, uint32_t code, const char *format, ...)
 {
     char text[READ_FAILURE_BYTES];
@@ -302,8 +294,8 @@ void disk_job_step(struct disk_job *j, struct disk_site *site, enum disk_step_ac
     struct sink *s = message_begin_map(&order);
     sink_kv_uint(s, "action", action);
     /* After each write, udev removes the disk's partitions and labels for a moment. */
-    sink_kv_str(s, "device", inspects(j) ? j->device : disk_job_text(site->found, "path"));
-    sink_kv_str(s, "id", disk_job_text(site->found, "id"));
+    sink_kv_str(s, "device", inspects(j) ? j->device : value_text(site->found, "path"));
+    sink_kv_str(s, "id", value_text(site->found, "id"));
     sink_kv_uint(s, "holder", j->holder);
     sink_kv_uint(s, "key", j->key);
     sink_kv_uint(s, "limit_ms", limit_ms(j));
@@ -318,13 +310,13 @@ void disk_job_step(struct disk_job *j, struct disk_site *site, enum disk_step_ac
 
 void disk_job_check_step(struct disk_job *j)
 {
-    const char *use = disk_job_text(j->answer, "use");
+    const char *use = value_text(j->answer, "use");
 
     if (use[0] != '\0')
         disk_job_fail(j, ERROR_BUSY, "on %s, %s. Stop that use first", j->site->name, use);
     if (j->result != DISK_STEP_DONE)
         disk_job_fail(j, j->result == DISK_STEP_FAILED ? ERROR_IO_DEVICE : ERROR_NOT_SUPPORTED,
-                      "on %s, %s", j->site->name, disk_job_text(j->answer, "error"));
+                      "on %s, %s", j->site->name, value_text(j->answer, "error"));
 }
 
 void disk_job_reply(struct disk_job *j, void (*write_result)(struct disk_job *j, struct sink *s))

@@ -86,7 +86,4 @@ void disk_job_finish(struct disk_job *j);
 /* Answer the call with the failure, or else with what `write_result` writes. */
 void disk_job_reply(struct disk_job *j, void (*write_result)(struct disk_job *j, struct sink *s));
 
-/* Get a string of a map; "" if it is missing. */
-const char *disk_job_text(const struct value *map, const char *key);
-
 #endif

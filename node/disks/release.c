@@ -16,16 +16,13 @@
 
 static const struct value *keys_of(const struct disk_job *j)
 {
-    static const struct value none = {.type = VALUE_ARRAY};
-    const struct value *keys = value_get_array(j->sites[0].found, "keys");
-
-    return keys != NULL ? keys : &none;
+    return value_get(j->sites[0].found, "keys");
 }
 
 static bool has_tag(const struct disk_job *j, uint16_t tag)
 {
-    for (uint32_t i = 0; i < keys_of(j)->len; i++)
-        if (disk_key_tag(keys_of(j)->items[i].uint) == tag)
+    VALUE_EACH (key, keys_of(j))
+        if (disk_key_tag(key->uint) == tag)
             return true;
     return false;
 }
@@ -73,13 +70,13 @@ static void check_keys(struct disk_job *j)
     struct witness_setting witness;
 
     if (witness_setting_of(disk_job_cluster(j), &witness) &&
-        strcmp(witness.disk, disk_job_text(j->answer, "id")) == 0)
+        strcmp(witness.disk, value_text(j->answer, "id")) == 0)
         disk_job_fail(j, ERROR_BUSY,
                       "%s is this cluster's witness disk. Run `holdfast cluster witness --remove` "
                       "first",
                       j->device);
-    for (uint32_t i = 0; i < keys_of(j)->len; i++) {
-        uint64_t key = keys_of(j)->items[i].uint;
+    VALUE_EACH (item, keys_of(j)) {
+        uint64_t key = item->uint;
 
         if (!is_own_tag(j, disk_key_tag(key)) && !value_is_true(j->call->request.params, "force"))
             disk_job_fail(j, ERROR_BUSY,
@@ -184,12 +181,13 @@ static void write_result(struct disk_job *j, struct sink *s)
 {
     sink_map(s, 5);
     sink_kv_str(s, "node", j->site->name);
-    sink_kv_str(s, "device", disk_job_text(j->site->found, "path"));
-    sink_kv_str(s, "wwid", disk_job_text(j->site->found, "id"));
+    sink_kv_str(s, "device", value_text(j->site->found, "path"));
+    sink_kv_str(s, "wwid", value_text(j->site->found, "id"));
     sink_kv_bool(s, "supported", j->result != DISK_STEP_UNSUPPORTED);
-    sink_kv_array(s, "keys", keys_of(j)->len);
-    for (uint32_t i = 0; i < keys_of(j)->len; i++)
-        sink_str(s, arena_printf(j->arena, "0x%016" PRIx64, keys_of(j)->items[i].uint));
+    sink_kv_array_begin(s, "keys");
+    VALUE_EACH (key, keys_of(j))
+        sink_str(s, arena_printf(j->arena, "0x%016" PRIx64, key->uint));
+    sink_end(s);
 }
 
 static void report(struct disk_job *j)
@@ -201,9 +199,9 @@ static void begin(struct disk_job *j)
 {
     const struct request *call = &j->call->request;
     const struct cluster *c = disk_job_cluster(j);
-    const char *name = disk_job_text(call->params, "name");
-    const char *device = disk_job_text(call->params, "device");
-    const char *node = disk_job_text(call->params, "node");
+    const char *name = value_text(call->params, "name");
+    const char *device = value_text(call->params, "device");
+    const char *node = value_text(call->params, "node");
     const struct resource *r = cluster_resource_by_name(c, name);
     const struct node *n =
         node[0] != '\0' ? cluster_node_by_name(c, node) : cluster_node(c, call->api->config.self);

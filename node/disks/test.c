@@ -15,14 +15,14 @@
 static void write_result(struct disk_job *j, struct sink *s)
 {
     sink_map(s, 4);
-    sink_kv_str(s, "wwid", disk_job_text(j->sites[0].found, "id"));
+    sink_kv_str(s, "wwid", value_text(j->sites[0].found, "id"));
     sink_kv_bool(s, "persists", !j->test.forgets);
     sink_kv_bool(s, "aborts", !j->test.cannot_abort);
     sink_kv_array(s, "nodes", j->site_count);
     for (unsigned i = 0; i < j->site_count; i++) {
         sink_map(s, 2);
         sink_kv_str(s, "node", j->sites[i].name);
-        sink_kv_str(s, "device", disk_job_text(j->sites[i].found, "path"));
+        sink_kv_str(s, "device", value_text(j->sites[i].found, "path"));
     }
 }
 
@@ -112,9 +112,8 @@ static void on_proved(struct disk_job *j)
 
 static void check_inspection(struct disk_job *j)
 {
-    const char *first = disk_job_text(j->sites[0].found, "id"),
-               *id = disk_job_text(j->answer, "id");
-    const struct value *keys = value_get_array(j->answer, "keys");
+    const char *first = value_text(j->sites[0].found, "id"),
+               *id = value_text(j->answer, "id");
 
     for (unsigned i = 0; i < j->user_count; i++)
         if (j->users[i].place == DISK_PLACE_HERE)
@@ -125,13 +124,13 @@ static void check_inspection(struct disk_job *j)
                       "%s is the disk \"%s\" on %s, but \"%s\" on %s. Set Device to a path in "
                       "/dev/disk/by-id",
                       j->device, first, j->sites[0].name, id, j->site->name);
-    for (uint32_t i = 0; keys != NULL && i < keys->len; i++)
-        if (disk_key_tag(keys->items[i].uint) != j->tag)
+    VALUE_EACH (key, value_get(j->answer, "keys"))
+        if (disk_key_tag(key->uint) != j->tag)
             disk_job_fail(j, ERROR_BUSY,
                           "%s has the key 0x%016" PRIx64 " of another group, cluster or program. "
                           "If nothing else uses the disk any more, run "
                           "`holdfast disk release %s --node %s --force`",
-                          j->device, keys->items[i].uint, shell_path(j->device).text,
+                          j->device, key->uint, shell_path(j->device).text,
                           shell_word(j->site->name).text);
 }
 
@@ -184,7 +183,7 @@ static void choose_sites(struct disk_job *j, const struct resource *r)
 
 static void begin(struct disk_job *j)
 {
-    const char *name = disk_job_text(j->call->request.params, "name");
+    const char *name = value_text(j->call->request.params, "name");
     const struct resource *r = cluster_resource_by_name(disk_job_cluster(j), name);
 
     if (r == NULL) {

@@ -139,15 +139,14 @@ static void look_at_answer(struct other *o, const struct value *result)
     if (servers == NULL || !value_get_uint(result, "conf", &index) || index == 0 ||
         !begin_configuration(m, index, &(struct reach){o->log_term, o->log_index}))
         return;
-    for (uint32_t i = 0; i < servers->len; i++) {
+    VALUE_EACH (server, servers) {
         const char *address;
         uint32_t id;
-        bool voter = false;
-        if (!value_get_u32(&servers->items[i], "id", &id) ||
-            !value_get_str(&servers->items[i], "address", TEXT_BYTES_MAX, &address))
+
+        if (!value_get_u32(server, "id", &id) ||
+            !value_get_str(server, "address", TEXT_BYTES_MAX, &address))
             continue;
-        value_get_bool(&servers->items[i], "voter", &voter);
-        add_server(m, id, voter);
+        add_server(m, id, value_is_true(server, "voter"));
         if (peers_address(m->config.peers, id) == NULL)
             peers_learn_address(m->config.peers, id, address);
     }

@@ -1,5 +1,6 @@
 #include "node/report/calls.h"
 
+#include "base/array.h"
 #include "base/error.h"
 #include "node/config/config.h"
 #include "node/peers/peers.h"
@@ -50,7 +51,7 @@ static void forward(const struct request *r, struct rpc_conn *conn)
     struct sink *s = message_begin_map(&params);
 
     /* COMPAT(level 4): such a node refuses the last two keys, even if they are nil. */
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+    for (size_t i = 0; i < COUNT(keys); i++) {
         const struct value *v = value_get(r->params, keys[i]);
 
         if (v == NULL)

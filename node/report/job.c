@@ -4,6 +4,7 @@
 
 #include "api/report.h"
 #include "api/witness.h"
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
@@ -78,7 +79,7 @@ static void write_input(const struct request *r, struct bytes *out)
 
     msgpack_sink_init(&m, out);
     sink_map_begin(&m.sink);
-    for (size_t i = 0; i < sizeof passed / sizeof passed[0]; i++) {
+    for (size_t i = 0; i < COUNT(passed); i++) {
         const struct value *v = value_get(r->params, passed[i]);
 
         sink_str(&m.sink, passed[i]);

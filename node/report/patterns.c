@@ -1,3 +1,4 @@
+#include "base/array.h"
 #include "node/report/patterns.h"
 
 #include <ctype.h>
@@ -50,7 +51,7 @@ bool patterns_name_is_secret(const char *name, size_t len)
     word[len + 1] = '_';
     if (strcmp(word, "_key_") == 0 || strcmp(word, "_joinsecret_") == 0) /* Holdfast's own. */
         return false;
-    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++)
+    for (size_t i = 0; i < COUNT(parts); i++)
         if (strstr(word, parts[i]) != NULL)
             return true;
     return false;
@@ -126,7 +127,7 @@ static size_t paired_value(struct secret_marks *m, const char *at)
     static const char *const links[] = {"\" value=\"", ", <<\"", ",<<\""};
     size_t name = name_len(at);
 
-    for (size_t i = 0; i < sizeof links / sizeof links[0]; i++) {
+    for (size_t i = 0; i < COUNT(links); i++) {
         if (!begins(at + name, links[i]) || !patterns_name_is_secret(at, name))
             continue;
         const char *value = at + name + strlen(links[i]);
@@ -223,7 +224,7 @@ void patterns_mark(struct secret_marks *m)
     static rule_fn *const rules[] = {named_value,   paired_value, url,         token,
                                      password_hash, pem_key,      encoded_key, digest};
 
-    for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++)
+    for (size_t i = 0; i < COUNT(rules); i++)
         for (size_t at = 0, len; at<m->len; at += len> 0 ? len : 1)
             len = rules[i](m, m->text + at);
 }

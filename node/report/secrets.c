@@ -1,6 +1,7 @@
 /* Gathers the secrets that this node can know, for the redactor. */
 #include <errno.h>
 
+#include "base/array.h"
 #include "base/proplist_text.h"
 #include "base/text.h"
 #include "node/report/patterns.h"
@@ -75,7 +76,7 @@ static void take_arguments(struct collector *c, const char *text)
     static const char *const separators[] = {"", "\"'", " \t\n\"'", " \t\n\"'=,;",
                                              " \t\n\"'=,;:/@%()"};
 
-    for (size_t i = 0; i < sizeof separators / sizeof separators[0]; i++) {
+    for (size_t i = 0; i < COUNT(separators); i++) {
         for (const char *at = text; *at != '\0'; at += strspn(at, separators[i])) {
             size_t len = strcspn(at, separators[i]);
             bool is_in_path = at > text && at[-1] == '/' && at[len] != '@';
@@ -125,8 +126,8 @@ static void take_names(struct collector *c, const struct value *v)
 
     if (value_get_str(v, "name", SIZE_MAX, &name))
         bytes_append(&c->names, name, strlen(name) + 1);
-    for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
-        take_names(c, &v->items[i]);
+    VALUE_EACH (item, v)
+        take_names(c, item);
     if (value_get_array(v, "nodes") != NULL)
         take_names(c, value_get_array(v, "nodes"));
 }
@@ -141,8 +142,8 @@ static void take_answer(struct collector *c, const struct value *v)
     if (value_get_str(v, "name", SIZE_MAX, &name) && value_get_str(v, "value", SIZE_MAX, &value) &&
         patterns_name_is_secret(name, strlen(name)))
         redactor_add(&c->redactor, value, strlen(value));
-    for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
-        take_answer(c, &v->items[i]);
+    VALUE_EACH (item, v)
+        take_answer(c, item);
     for (uint32_t i = 0; v->type == VALUE_MAP && i < v->len; i++)
         take_answer(c, &v->pairs[i].value);
 }
@@ -163,16 +164,13 @@ static void take_registry_data(struct collector *c, const uint8_t *data, size_t 
 
 static void take_request(struct collector *c)
 {
-    const struct value *set = value_get_array(c->request, "secrets");
-    const struct value *registry = value_get_array(c->request, "registry");
-
     /* A file that cannot be read is no risk: a service that once got it has left fingerprints. */
-    for (uint32_t i = 0; set != NULL && i < set->len; i++)
-        if (set->items[i].type == VALUE_STR)
-            secrets_read(&c->redactor.added, "", set->items[i].str);
-    for (uint32_t i = 0; registry != NULL && i < registry->len; i++)
-        if (registry->items[i].type == VALUE_BIN)
-            take_registry_data(c, registry->items[i].bin, registry->items[i].len);
+    VALUE_EACH (secret, value_get(c->request, "secrets"))
+        if (secret->type == VALUE_STR)
+            secrets_read(&c->redactor.added, "", secret->str);
+    VALUE_EACH (data, value_get(c->request, "registry"))
+        if (data->type == VALUE_BIN)
+            take_registry_data(c, data->bin, data->len);
     if (c->withholds_services ||
         (value_is_true(c->request, "knows_secrets") && !c->lacks_properties))
         return;

@@ -1,5 +1,6 @@
 /* Reads this node's own replica through the daemon's socket, as any client with --stale does. The
  * nodes' views differ just when a report is needed, so each node reports its own. */
+#include "base/array.h"
 #include "base/error.h"
 #include "net/client/client.h"
 #include "net/message.h"
@@ -139,7 +140,7 @@ void collect_state(struct collector *c)
         give_up(&s);
         return;
     }
-    for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++) {
+    for (size_t i = 0; i < COUNT(methods); i++) {
         const struct value *answer = ask(&s, methods[i], NULL, NULL, 0);
 
         if (answer != NULL)

@@ -76,8 +76,6 @@ static void give_up(struct question *q, uint32_t code)
 static void read_inspection(struct validation *all, struct node_result *n,
                             const struct value *answer)
 {
-    const struct value *guards = value_get_array(answer, "guards");
-    const struct value *probes = value_get_array(answer, "probes");
     const char *text;
 
     findings_read(&all->findings, answer);
@@ -87,13 +85,13 @@ static void read_inspection(struct validation *all, struct node_result *n,
     n->paths += value_number(answer, "paths");
     n->resources += value_number(answer, "resources");
     n->fence_devices += value_number(answer, "fence_devices");
-    for (uint32_t i = 0; probes != NULL && i < probes->len; i++)
-        if (value_get_str(&probes->items[i], "text", SIZE_MAX, &text))
-            lacks_add(&all->probes, n->id, value_number(&probes->items[i], "resource"), text);
-    for (uint32_t i = 0; guards != NULL && i < guards->len; i++) {
-        const struct guard_prediction guard = standby_read_prediction(&guards->items[i], &text);
+    VALUE_EACH (probe, value_get(answer, "probes"))
+        if (value_get_str(probe, "text", SIZE_MAX, &text))
+            lacks_add(&all->probes, n->id, value_number(probe, "resource"), text);
+    VALUE_EACH (item, value_get(answer, "guards")) {
+        const struct guard_prediction guard = standby_read_prediction(item, &text);
 
-        lacks_add(&all->guards, n->id, value_number(&guards->items[i], "resource"), text)
+        lacks_add(&all->guards, n->id, value_number(item, "resource"), text)
             ->prediction = guard;
     }
 }
