@@ -17,7 +17,7 @@ void outcomes_note_dependent(struct cluster *c, const struct resource_record *r,
 void outcomes_note_dropped_part(struct cluster *c, const struct group_record *member,
                                 enum cause cause);
 
-/* ------------------------------------- for call_outcome.c and stop_proof.c */
+/* ------------------------------------------- for call_*.c and stop_proof.c */
 
 static inline bool asks_offline(const struct outcome *o)
 {
@@ -55,5 +55,25 @@ struct outcome_record *outcome_next_watching(const struct cluster *c, const stru
 /* Return whether `o` is a drain of the node that `g` is or was drained from. An earlier call may
  * have begun that move. */
 bool drain_has_moved(const struct outcome *o, const struct group *g);
+
+/* Apply the event at `position` of the present command to the open outcomes that it concerns. */
+void outcomes_follow_event(struct cluster *c, unsigned position);
+
+/* Give `o` its result. A fault that nothing fixes comes before any other result, except that of a
+ * lost owner. */
+void outcome_decide(struct cluster *c, struct outcome_record *record, enum outcome_result result,
+                    uint32_t code);
+/* COMPAT(level 4): a set has no operation, so its call is decided by its members alone. */
+void outcome_decide_for_set(struct cluster *c, struct outcome_record *o);
+
+/* Return whether the group's owner is the call's target, if it has one, and not its source. */
+bool outcome_has_right_owner(const struct outcome *o);
+/* Return whether the cluster is about to start or stop something of `g` that matters to `o`. */
+bool outcome_awaits_group(const struct outcome *o, const struct group_record *g);
+bool outcome_awaits_group_or_set(const struct outcome *o, const struct group_record *g);
+/* Return whether the set now, or the group at the point `at`, has the state that `o` requested. */
+bool outcome_set_is_as_requested(const struct outcome *o, const struct group *set);
+bool outcome_group_is_as_requested(const struct outcome *o, const struct group_record *g,
+                                   const struct group_moment *at);
 
 #endif

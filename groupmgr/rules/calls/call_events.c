@@ -1,0 +1,110 @@
+/* Records what the events of a command mean for the open outcomes of calls. */
+#include "groupmgr/rules/calls/call_watch.h"
+
+static void follow_resource(struct outcome_record *o, const struct resource *r,
+                            const struct event *e)
+{
+    if (o->phase == CALL_WAITS)
+        return;
+    if (e->cause == CAUSE_WAS_STOPPING && resource_stops_for_call(o, r, e->node))
+        outcome_keep_fault(o, FAULT_STOP, r, e->node, e->code, e->text);
+    if (e->from == e->to || is_drain(&o->outcome))
+        return;
+    /* Only below KEPT_INSTRUCTIONS_LEVEL does the call's stop get the cause of a failover. */
+    if (o->instructed && o->stopping && r->id == o->outcome.resource &&
+        e->to == RESOURCE_OFFLINE_PENDING && e->cause == CAUSE_FAILOVER)
+        outcome_keep_fault(o, FAULT_STOP, r, e->node, ERROR_OPERATION_ABORTED,
+                           "a failover of its group stopped it without the instruction");
+    if (o->forced && r->id == o->outcome.resource && e->cause == CAUSE_REPORTED)
+        o->terminated |= e->to == RESOURCE_OFFLINE;
+    else if (e->to == RESOURCE_FAILED)
+        outcome_keep_fault(o, FAULT_FAILED, r, e->node, e->code, e->text);
+    else if (e->cause == CAUSE_STAYED_ONLINE && e->to == RESOURCE_ONLINE && e->code != 0)
+        outcome_keep_fault(o, FAULT_STAYED, r, e->node, e->code, e->text);
+    else if (e->cause == CAUSE_ENDED_ITSELF && !asks_offline(&o->outcome))
+        outcome_keep_fault(o, FAULT_ENDED, r, e->node, 0, e->text);
+    else if (cause_ends_lives(e->cause) && !o->lost && !o->lost_part) {
+        o->lost = true;
+        o->lost_part = o->phase == CALL_RUNS && o->outcome.group != r->group->id;
+        o->outcome.cause = e->cause;
+        o->outcome.owner = e->node;
+    }
+}
+
+/* An operation's id is the index of its command. So an operation that a timer begins just before a
+ * call has the call's id, too. Return whether `e` says that the call has replaced such a one.
+ * COMPAT(level 4): the call is taken for cancelled. */
+static bool ends_namesake(const struct cluster *c, const struct event *e)
+{
+    return c->level >= PROVED_STOPS_LEVEL && e->index == e->operation && e->code == ERROR_CANCELLED;
+}
+
+static void follow_group(const struct cluster *c, struct outcome_record *o, const struct event *e)
+{
+    if (e->operation != o->outcome.id || is_drain(&o->outcome) || ends_namesake(c, e))
+        return;
+    o->last.code = e->code;
+    o->last.node = e->node;
+    o->last.cause = e->cause;
+    o->last.gives_way = event_gives_way(e);
+    o->last.has_moved |= e->cause == CAUSE_REQUESTED_MOVE;
+}
+
+/* Note where the call's operation, or a recovery after it, has finished. A drain or a queued move
+ * may begin to stop the group within the same command. */
+static void follow_rest(struct outcome_record *o, const struct event *e, unsigned position)
+{
+    if (e->from == GROUP_PENDING && e->to != GROUP_PENDING &&
+        (e->operation == o->outcome.id || (o->phase == CALL_SETTLES && o->rest.owner == 0)))
+        o->rest = (struct group_moment){position, (enum group_state)e->to, e->node};
+}
+
+/* A drain is aborted if its node is lost while it still has groups. */
+static void follow_drained_node(struct outcome_record *o, const struct event *e)
+{
+    if (e->id != o->outcome.source || o->phase != CALL_RUNS)
+        return;
+    if (e->cause == CAUSE_DRAIN_COMPLETED || e->cause == CAUSE_DRAIN_FAILED) {
+        o->phase = CALL_SETTLES;
+        o->outcome.cause = e->cause;
+    } else if (cause_ends_lives(e->cause) || e->cause == CAUSE_RESUMED) {
+        o->lost = true;
+        o->outcome.cause = e->cause;
+    }
+}
+
+void outcomes_follow_event(struct cluster *c, unsigned position)
+{
+    const struct event *e = cluster_change(c, position);
+    const struct resource *r = e->object == OBJECT_RESOURCE ? cluster_resource(c, e->id) : NULL;
+    const struct group *g = e->object == OBJECT_GROUP ? cluster_group(c, e->id) : NULL;
+    struct outcome_record *o;
+
+    if (r != NULL)
+        g = r->group;
+    if (g == NULL && (e->object == OBJECT_GROUP || e->object == OBJECT_NODE)) {
+        /* The group was deleted, or the event is one of a node. */
+        for (o = outcomes_of_group(c, e->object == OBJECT_GROUP ? e->id : 0); o != NULL;
+             o = o->next_of_group) {
+            outcome_note(c, o);
+            if (is_drain(&o->outcome))
+                follow_drained_node(o, e);
+            else
+                follow_group(c, o, e);
+        }
+    }
+    /* A drain may have waited for this group until it was deleted or moved on. */
+    if (e->object == OBJECT_GROUP)
+        for (o = outcomes_of_group(c, 0); o != NULL; o = o->next_of_group)
+            outcome_note(c, o);
+    for (o = g != NULL ? outcome_next_watching(c, g, NULL) : NULL; o != NULL;
+         o = outcome_next_watching(c, g, o)) {
+        outcome_note(c, o);
+        if (r != NULL) {
+            follow_resource(o, r, e);
+        } else if (g->id == o->outcome.group) {
+            follow_group(c, o, e);
+            follow_rest(o, e, position);
+        }
+    }
+}

@@ -1,0 +1,125 @@
+/* Checks whether a group has reached the state that a call has requested, or may still reach it. */
+#include "groupmgr/alternatives.h"
+#include "groupmgr/rules/calls/call_watch.h"
+#include "groupmgr/rules/providers.h"
+#include "groupmgr/rules/sets/set_operation.h"
+#include "groupmgr/set_state.h"
+#include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/predicates.h"
+
+bool outcome_has_right_owner(const struct outcome *o)
+{
+    return (o->target == 0 || o->owner == o->target) && o->owner != o->source;
+}
+
+bool outcome_awaits_group(const struct outcome *o, const struct group_record *g)
+{
+    if (!group_rests(g))
+        return true;
+    if (is_drain(o) && group_is_queued_for_provider(g))
+        return group_providers_are_coming(&g->group);
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        const struct resource *r = g->group.resources[i];
+
+        if ((r->restart_at_ms != 0 || (resource_record(r)->plan & PLAN_START) != 0) &&
+            outcome_is_about(o, r))
+            return true;
+    }
+    return false;
+}
+
+/* Return whether the call `o` for a set must wait for this member. */
+static bool member_is_awaited(const struct outcome *o, const struct group_record *m)
+{
+    if (outcome_awaits_group(o, m))
+        return true;
+    if (!asks_online(o))
+        return asks_offline(o) && group_has_unconfirmed(m);
+    if (!m->group.operation.queued || !group_possible_on(m, m->owner))
+        return m->group.start_at_ms != 0;
+    return member_start_is_awaited(m);
+}
+
+bool outcome_awaits_group_or_set(const struct outcome *o, const struct group_record *g)
+{
+    for (unsigned i = 0; i < g->group.member_count; i++)
+        if (member_is_awaited(o, group_record(g->group.members[i])))
+            return true;
+    return outcome_awaits_group(o, g);
+}
+
+/* Return whether `o` is an online that has rightly not started `r`: cluster_stop.h, unused.h. */
+static bool is_left_out(const struct outcome *o, const struct resource *r)
+{
+    if (resource_is_unused(r))
+        return true;
+    return asks_online(o) && (o->resource == 0 || !resource_is_desired(r)) &&
+           resource_is_left_offline(r);
+}
+
+bool outcome_set_is_as_requested(const struct outcome *o, const struct group *set)
+{
+    enum resource_state asked = asks_offline(o) ? RESOURCE_OFFLINE : RESOURCE_ONLINE;
+    unsigned reached = 0, restarted = 0;
+
+    for (unsigned i = 0; i < set->member_count; i++) {
+        const struct group *m = set->members[i];
+        bool all = asks_offline(o) || m->state != GROUP_OFFLINE, touched = false;
+
+        for (unsigned k = 0; k < m->resource_count; k++) {
+            const struct resource *r = m->resources[k];
+
+            all &= r->original->id > o->id || !outcome_is_about(o, r) || r->state == asked ||
+                   is_left_out(o, r);
+            touched |= r->operation >= o->id && m->spare == CAUSE_NONE;
+        }
+        reached += all;
+        restarted += touched;
+    }
+    if (asks_offline(o))
+        return reached == set->member_count;
+    return reached > 0 && reached >= (asks_online(o) ? set_census(set).expected : restarted);
+}
+
+static enum resource_state state_at(const struct resource *r, const struct group_moment *at)
+{
+    const struct cluster *c = group_record(r->group)->cluster;
+
+    for (unsigned i = at->position; r->why.index == c->index && i < cluster_change_count(c); i++) {
+        const struct event *e = cluster_change(c, i);
+
+        if (e->object == OBJECT_RESOURCE && e->id == r->id)
+            return (enum resource_state)e->from;
+    }
+    return r->state;
+}
+
+bool outcome_group_is_as_requested(const struct outcome *o, const struct group_record *g,
+                                   const struct group_moment *at)
+{
+    enum resource_state asked = asks_offline(o) ? RESOURCE_OFFLINE : RESOURCE_ONLINE;
+
+    if (group_is_set(&g->group))
+        return outcome_set_is_as_requested(o, &g->group);
+    if (!outcome_has_right_owner(o))
+        return false;
+    if (at->state == (asks_offline(o) ? GROUP_OFFLINE : GROUP_ONLINE))
+        return true;
+    if (o->call == COMMAND_GROUP_MOVE) {
+        const struct resource *faulty = cluster_resource_by_name(g->cluster, o->fault.resource);
+
+        return at->state != GROUP_FAILED && (faulty == NULL || state_at(faulty, at) == asked);
+    }
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        const struct resource *r = g->group.resources[i];
+
+        /* A resource that was created after the call is not started by it. */
+        if (resource_definition(r)->id < o->id && outcome_is_about(o, r) &&
+            state_at(r, at) != asked && !is_left_out(o, r))
+            return false;
+    }
+    const struct resource *named = cluster_resource(g->cluster, o->resource);
+
+    return asks_offline(o) || at->state != GROUP_OFFLINE ||
+           (named != NULL && resource_is_unused(named));
+}
