@@ -10,7 +10,7 @@
 
 #include <assert.h>
 
-#ifdef CHECK_INVARIANTS
+#if defined(CHECK_INVARIANTS) || defined(__clang_analyzer__)
 #define INVARIANT(condition) assert(condition)
 #else
 #define INVARIANT(condition) ((void)(0 && (condition)))
