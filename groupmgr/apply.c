@@ -84,7 +84,7 @@ static void timer_due(struct cluster *c, struct timer *t)
         locks_expire(c, t->record);
         break;
     default:
-        assert(false); /* No other kind is ever set. */
+        INVARIANT(false); /* No other kind is ever set. */
     }
 }
 
@@ -130,7 +130,7 @@ static void settle_touched(struct cluster *c)
     while (c->touched != NULL) {
         struct group_record *g = c->touched;
 
-        assert(g->touched);
+        INVARIANT(g->touched);
         c->touched = g->next_touched;
         if (c->touched == NULL)
             c->touched_last = NULL;

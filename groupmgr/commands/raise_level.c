@@ -58,7 +58,7 @@ void level_enter(struct cluster *c, uint32_t level)
     bool gains_backoff = c->level < BACKOFF_LEVEL && level >= BACKOFF_LEVEL;
     struct group_record *g;
 
-    assert(level > c->level);
+    INVARIANT(level > c->level);
     if (c->level < CALL_UNTIL_LEVEL && level >= CALL_UNTIL_LEVEL)
         sessions_refresh(c);
     if (c->level < KEPT_OUTCOMES_LEVEL && level >= KEPT_OUTCOMES_LEVEL)

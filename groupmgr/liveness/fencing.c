@@ -44,7 +44,7 @@ static void fencing_enter(struct cluster *c, struct node_record *n, enum fencing
     };
     struct fencing *f = &n->node.fencing;
 
-    assert((next_of[f->state] & 1u << next) != 0);
+    INVARIANT((next_of[f->state] & 1u << next) != 0);
     f->state = next;
     f->attempt = 0;
     f->why = why_now(c, cause);
@@ -55,7 +55,7 @@ static void fencing_enter(struct cluster *c, struct node_record *n, enum fencing
 
 void fencing_forget(struct node_record *n)
 {
-    assert(!node_is_being_fenced(n));
+    INVARIANT(!node_is_being_fenced(n));
     n->node.fencing = (struct fencing){0};
 }
 
@@ -71,7 +71,7 @@ void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause
 {
     bool under_way = node_is_being_fenced(n);
 
-    assert(node_is_up(n));
+    INVARIANT(node_is_up(n));
     if (cause == CAUSE_NODE_STOPPED) {
         /* The node itself confirms that it runs nothing, which is as good as fencing. */
         continuation_end_on(c, n);

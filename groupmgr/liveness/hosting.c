@@ -28,7 +28,7 @@ void node_for_groups(struct cluster *c, struct node_record *n,
 
 void node_leave(struct cluster *c, struct node_record *n, enum cause cause)
 {
-    assert(node_is_up(n));
+    INVARIANT(node_is_up(n));
     n->node.leaving = false;
     /* If the node is paused and drained, keep its drain state: its groups come back when it is
      * resumed, even if it restarts several times first. */
@@ -79,7 +79,7 @@ void node_die(struct cluster *c, struct node_record *n, enum cause cause)
 
 void node_stops_hosting(struct cluster *c, struct node_record *n)
 {
-    assert(!node_can_host(n));
+    INVARIANT(!node_can_host(n));
     if (!n->node.paused)
         drained_forget(c, n);
     quarantine_review(c);

@@ -58,7 +58,7 @@ static void ask_for_probe(struct resource *r)
 
 void cluster_maintenance_probe(struct cluster *c)
 {
-    assert(c->maintenance.on);
+    INVARIANT(c->maintenance.on);
     c->maintenance.on = false;
     timer_set_in(c, &c->probes, PROBES_MS_MAX);
     for_resources(c, ask_for_probe);

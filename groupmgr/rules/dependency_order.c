@@ -47,7 +47,7 @@ void plan_stop_all(struct cluster *c, struct group_record *g, enum cause cause)
 
 void plan_start_wanted(struct cluster *c, struct group_record *g, enum cause cause)
 {
-    assert(node_is_up(g->owner));
+    INVARIANT(node_is_up(g->owner));
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
         bool start = resource_is_wanted(r) && r->resource.state != RESOURCE_ONLINE;

@@ -85,7 +85,7 @@ void operation_target(struct cluster *c, struct group_record *g, struct node_rec
 {
     struct decision named;
 
-    assert(operation_runs(&g->group.operation));
+    INVARIANT(operation_runs(&g->group.operation));
     g->group.operation.target = target->node.id;
     if (target == g->owner) {
         placement_forget(c, g);
@@ -212,7 +212,7 @@ void group_give(struct cluster *c, struct group_record *g, struct node_record *o
     char text[NAME_BYTES_MAX + 16];
     uint32_t from = c->level >= CAUSE_NODE_LEVEL && g->owner != owner ? g->group.owner : 0;
 
-    assert(!group_runs(g) && !group_may_still_run(g));
+    INVARIANT(!group_runs(g) && !group_may_still_run(g));
     snprintf(text, sizeof text, "owner was %s", g->owner->node.name);
     group_book(g, owner);
     timer_set(c, &g->rescue, 0); /* The group no longer waits for its old owner. */
@@ -347,7 +347,7 @@ bool transfer_return(struct cluster *c, struct group_record *g)
         placement_target_code(c, g, source, &q) != 0)
         return false;
     op->code = operation_failure(g);
-    assert(op->code != 0);
+    INVARIANT(op->code != 0);
     if (op->cause == CAUSE_DRAIN)
         g->group.drain_failed = true;
     op->returning = true;

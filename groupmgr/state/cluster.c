@@ -151,7 +151,7 @@ const struct group *cluster_next_group(const struct cluster *c, const struct gro
 {
     const struct group_record *g = after == NULL ? c->groups : group_record(after)->next;
 
-    assert(after == NULL || group_record(after)->cluster == c);
+    INVARIANT(after == NULL || group_record(after)->cluster == c);
     return PUBLIC(g, group);
 }
 

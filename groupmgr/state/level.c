@@ -140,7 +140,7 @@ void level_note(struct node_record *n, const struct level_range *known)
 {
     n->node.level_min = said_or_first(known->min);
     n->node.level_max = said_or_first(known->max);
-    assert(n->node.level_min <= n->node.level_max);
+    INVARIANT(n->node.level_min <= n->node.level_max);
 }
 
 uint32_t cluster_level(const struct cluster *c)

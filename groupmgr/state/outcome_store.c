@@ -315,7 +315,7 @@ void outcomes_make_local(struct cluster *c)
 {
     struct outcome_store *store = c->outcomes;
 
-    assert(store->local_count == 0 && store->sum == 0);
+    INVARIANT(store->local_count == 0 && store->sum == 0);
     for (struct outcome_record *o = store->by_id; o != NULL; o = o->by_id.next) {
         o->local = true;
         store->local_count++;

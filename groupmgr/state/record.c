@@ -116,6 +116,7 @@ void node_remove(struct cluster *c, struct node_record *n)
 {
     unsigned at = 0;
 
+    /* node_depart() has just given the groups away, and taken the node out of all lists. */
     assert(n->group_count == 0 && n->preferring.count == 0 && n->drained.count == 0);
     account_forget_node(c, n);
     networks_forget_node(c, n);
@@ -207,8 +208,9 @@ void group_set_add(struct group_list *set, struct group_record *g)
 {
     unsigned at = group_set_place(set, g);
 
-    assert(at == set->count || set->groups[at] != g);
-    group_list_insert(set, at, g);
+    INVARIANT(!group_set_has(set, g));
+    if (at == set->count || set->groups[at] != g)
+        group_list_insert(set, at, g);
 }
 
 void group_set_remove(struct group_list *set, struct group_record *g)
@@ -240,7 +242,7 @@ void group_unindex(struct cluster *c, struct group_record *g)
 {
     struct node_record *from = find_node(c, g->group.drained_from);
 
-    assert(from != NULL || g->group.drained_from == 0);
+    INVARIANT(from != NULL || g->group.drained_from == 0);
     for (unsigned i = 0; i < g->group.preferred_count; i++)
         group_set_remove(&find_node(c, g->group.preferred[i])->preferring, g);
     if (from != NULL)
@@ -266,7 +268,7 @@ void group_set_drained_from(struct cluster *c, struct group_record *g, uint32_t 
 {
     struct node_record *last = find_node(c, g->group.drained_from), *next = find_node(c, n);
 
-    assert(next != NULL || n == 0);
+    INVARIANT(next != NULL || n == 0);
     if (last != NULL)
         group_set_remove(&last->drained, g);
     g->group.drained_from = n;
@@ -317,7 +319,7 @@ struct group_record *group_insert(struct cluster *c, uint64_t id, const char *na
 {
     struct group_record *g = xcalloc(1, sizeof *g);
 
-    assert(find_group(c, id) == NULL && find_group_called(c, name) == NULL);
+    INVARIANT(find_group(c, id) == NULL && find_group_called(c, name) == NULL);
     g->cluster = c;
     g->group.id = id;
     g->group.name = xstrdup(name);
@@ -354,7 +356,7 @@ void group_rename(struct cluster *c, struct group_record *g, const char *name)
     free(g->folded_name);
     g->group.name = xstrdup(name);
     g->folded_name = name_fold(name);
-    assert(find_group_called(c, name) == NULL);
+    INVARIANT(find_group_called(c, name) == NULL);
     HASH_ADD_KEYPTR(by_name, c->groups_by_name, g->folded_name, strlen(g->folded_name), g);
     digest_touch(c, &g->tracked);
 }
@@ -382,9 +384,25 @@ static void group_free(struct cluster *c, struct group_record *g)
     free(g);
 }
 
+/* Take `g` off the list of groups that are to be settled. */
+static void group_untouch(struct cluster *c, struct group_record *g)
+{
+    struct group_record **link = &c->touched, *before = NULL;
+
+    if (!g->touched)
+        return;
+    for (; *link != g; link = &before->next_touched)
+        before = *link;
+    *link = g->next_touched;
+    if (c->touched_last == g)
+        c->touched_last = before;
+    g->touched = false;
+}
+
 void group_remove(struct cluster *c, struct group_record *g)
 {
-    assert(g->group.resource_count == 0 && !g->touched);
+    assert(g->group.resource_count == 0); /* Each caller has just checked or emptied the group. */
+    group_untouch(c, g);
     group_unlink(c, g);
     operation_clear(g);
     group_unindex(c, g);
@@ -418,7 +436,7 @@ struct resource_record *resource_insert(struct cluster *c, uint64_t id, const ch
     struct resource_record *r = xcalloc(1, sizeof *r);
     struct group *group = &g->group;
 
-    assert(find_resource(c, id) == NULL && find_resource_called(c, name) == NULL);
+    INVARIANT(find_resource(c, id) == NULL && find_resource_called(c, name) == NULL);
     r->resource.id = id;
     r->resource.name = xstrdup(name);
     r->resource.type = xstrdup("");
@@ -451,7 +469,7 @@ void resource_rename(struct cluster *c, struct resource_record *r, const char *n
     free(r->folded_name);
     r->resource.name = xstrdup(name);
     r->folded_name = name_fold(name);
-    assert(find_resource_called(c, name) == NULL);
+    INVARIANT(find_resource_called(c, name) == NULL);
     HASH_ADD_KEYPTR(by_name, c->resources_by_name, r->folded_name, strlen(r->folded_name), r);
     digest_touch(c, &r->tracked);
 }
@@ -547,6 +565,7 @@ void resource_remove(struct cluster *c, struct resource_record *r)
         dependency_remove(r, resource_record(r->resource.providers[0]));
     timer_set(c, &r->restart, 0);
     timer_set(c, &r->retry, 0);
+    timer_set(c, &r->unlock, 0);
     refusals_clear(c, r);
     if (stepping_original(&r->resource) != NULL) /* Its step may have waited for `r`. */
         role_wake(stepping_original(&r->resource));

@@ -7,10 +7,9 @@
 #ifndef HOLDFAST_GROUPMGR_RECORDS_H
 #define HOLDFAST_GROUPMGR_RECORDS_H
 
-#include <assert.h>
-
 #include "base/error.h"
 #include "base/guid.h"
+#include "base/invariant.h"
 #include "base/memory.h"
 #include "groupmgr/groupmgr.h"
 #include "groupmgr/management.h"

@@ -9,14 +9,14 @@ uint32_t refuse(struct reply *reply, uint32_t code, const char *format, ...)
 {
     va_list args;
 
-    assert(code != 0);
+    INVARIANT(code != 0);
     va_start(args, format);
     vsnprintf(reply->detail, sizeof reply->detail, format, args);
     va_end(args);
     /* A long name may have been cut inside a character: the detail must stay valid UTF-8. */
     for (size_t len = strlen(reply->detail); !utf8_is_valid(reply->detail, len);)
         reply->detail[--len] = '\0';
-    return code;
+    return code != 0 ? code : ERROR_INTERNAL_ERROR; /* After 0, a handler would go on. */
 }
 
 const char *refusal_plural_s(const struct cluster *c, unsigned count)

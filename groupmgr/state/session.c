@@ -32,7 +32,7 @@ static bool is_past(const struct cluster *c, const struct session *s)
 {
     uint64_t idle_ms = cluster_call_ms(c) - s->used_ms;
 
-    assert(s->used_ms <= cluster_call_ms(c));
+    INVARIANT(s->used_ms <= cluster_call_ms(c));
     if (c->level < CALL_UNTIL_LEVEL)
         return idle_ms >= SESSION_IDLE_MS_MIN;
     return idle_ms > (s->brief ? CALL_MS_MAX : SESSION_IDLE_MS_MIN);
@@ -104,8 +104,8 @@ struct session *session_insert(struct cluster *c, uint64_t client)
 {
     struct session *s = xcalloc(1, sizeof *s);
 
-    assert(session_find(c, client) == NULL);
-    assert(c->session_count < SESSIONS_MAX + SESSIONS_OF_NODES);
+    INVARIANT(session_find(c, client) == NULL);
+    INVARIANT(c->session_count < SESSIONS_MAX + SESSIONS_OF_NODES);
     s->client = client;
     s->tracked.kind = TRACKED_SESSION;
     DL_APPEND(c->sessions, s);
@@ -134,6 +134,6 @@ void session_use(struct cluster *c, struct session *s)
 
 uint64_t cluster_call_ms(const struct cluster *c)
 {
-    assert(c->turned_ms <= UINT64_MAX - c->now_ms);
+    INVARIANT(c->turned_ms <= UINT64_MAX - c->now_ms);
     return c->now_ms + c->turned_ms;
 }

@@ -11,8 +11,7 @@ static bool due_before(const struct timer *a, const struct timer *b)
         return *a->at_ms < *b->at_ms;
     if (a->kind != b->kind)
         return a->kind < b->kind;
-    assert(a == b || a->id != b->id); /* Equal ids would make the order depend on
-                                       * the heap's history. */
+    INVARIANT(a == b || a->id != b->id); /* Else the order would depend on the heap's history. */
     return a->id < b->id;
 }
 
@@ -110,7 +109,7 @@ void timer_set(struct cluster *c, struct timer *t, uint64_t at_ms)
      * without reading `*t->at_ms`. */
     if (at_ms == 0 && t->slot == 0)
         return;
-    assert((*t->at_ms != 0) == (t->slot != 0));
+    INVARIANT((*t->at_ms != 0) == (t->slot != 0));
     if (c->effort.cut_off && at_ms != 0 && at_ms <= c->now_ms &&
         c->now_ms < UINT64_MAX - CUT_OFF_MS)
         at_ms = c->now_ms + CUT_OFF_MS;

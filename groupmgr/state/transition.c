@@ -58,7 +58,7 @@ void node_enter(struct cluster *c, struct node_record *n, enum node_state next, 
                       .to = next,
                       .cause = cause};
 
-    assert(next != NODE_JOINING);
+    INVARIANT(next != NODE_JOINING);
     if (n->node.state != next)
         n->node.since_ms = c->now_ms;
     n->node.state = next;
@@ -256,7 +256,7 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
     struct resource *res = &r->resource;
     enum resource_state from = res->state;
 
-    assert(resource_may_enter(r, next, cause));
+    INVARIANT(resource_may_enter(r, next, cause));
     retry_delay_follow(c, r);
     lingering_follow(c, res, cause);
     handover_follow(c, r, next);
@@ -316,7 +316,7 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
 void resource_enter(struct cluster *c, struct resource_record *r, enum resource_state next,
                     enum cause cause)
 {
-    assert(next != RESOURCE_FAILED);
+    INVARIANT(next != RESOURCE_FAILED);
     resource_move(c, r, next, cause, 0, NULL);
 }
 
@@ -343,7 +343,7 @@ void resource_enter_failed(struct cluster *c, struct resource_record *r, enum ca
 void resource_enter_outcome(struct cluster *c, struct resource_record *r, enum cause cause,
                             uint32_t code, const char *text)
 {
-    assert(cause == CAUSE_STAYED_ONLINE || cause == CAUSE_ENDED_ITSELF);
+    INVARIANT(cause == CAUSE_STAYED_ONLINE || cause == CAUSE_ENDED_ITSELF);
     resource_move(c, r, cause == CAUSE_STAYED_ONLINE ? RESOURCE_ONLINE : RESOURCE_OFFLINE, cause,
                   code, text);
 }
@@ -414,7 +414,7 @@ void group_note_owner(struct cluster *c, struct group_record *g, enum cause caus
     struct event e = group_event(g, g->group.state, cause);
     char *copy = xstrdup(text);
 
-    assert(g->group.placement.chosen == g->group.owner);
+    INVARIANT(g->group.placement.chosen == g->group.owner);
     digest_touch(c, &g->tracked);
     e.text = copy;
     e.candidates = g->group.placement.candidates;
@@ -461,7 +461,7 @@ void group_note_operation(struct cluster *c, struct group_record *g, const struc
 {
     struct event e = group_event(g, g->group.state, cause);
 
-    assert(op->kind != OPERATION_NONE && op->id != 0);
+    INVARIANT(op->kind != OPERATION_NONE && op->id != 0);
     digest_touch(c, &g->tracked);
     e.operation = op->id;
     if (cause == op->wait || cause == CAUSE_OPERATION_ENDED)
@@ -499,7 +499,7 @@ void group_update_state(struct cluster *c, struct group_record *g)
         e.by = g->ended_index == c->index && e.code == 0 ? g->ended_by : NULL;
     }
     event_record(c, &e);
-    assert(id == 0 || g->shown_operation == 0 || g->shown_operation == id);
+    INVARIANT(id == 0 || g->shown_operation == 0 || g->shown_operation == id);
     g->shown_operation = id;
     g->ended_code = 0;
 }
@@ -513,9 +513,10 @@ bool operation_runs(const struct operation *op)
 
 void operation_clear(struct group_record *g)
 {
-    if (g->group.operation.queued)
+    INVARIANT((g->waiter.state != WAITER_NONE) ==
+              (g->group.operation.queued && g->group.copies == 0));
+    if (g->waiter.state != WAITER_NONE)
         queue_unlink(g);
-    assert(g->waiter.state == WAITER_NONE);
     g->ended_by = g->group.operation.by;
     g->ended_index = g->cluster->index;
     free(g->group.operation.instructions);

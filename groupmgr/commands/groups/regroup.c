@@ -146,7 +146,7 @@ static void list_enter(struct group *g, struct resource *r)
  * old node. */
 static void member_land(struct cluster *c, struct resource_record *r)
 {
-    assert(!resource_runs(r));
+    INVARIANT(!resource_runs(r));
     timer_set(c, &r->restart, 0);
     timer_set(c, &r->retry, 0);
     r->resource.restarts = 0;

@@ -243,7 +243,7 @@ void node_depart(struct cluster *c, struct node_record *n, struct node_record *l
 {
     uint32_t id = n->node.id;
 
-    assert(!node_is_up(n));
+    INVARIANT(!node_is_up(n));
     groups_inherit(c, n, last, cause);
     node_forget(c, id);
     departed_add(c, id, false);

@@ -82,7 +82,7 @@ static uint32_t node_up_check(const struct cluster *c, const struct command *cmd
 
 static void node_begin(struct cluster *c, struct node_record *n, const struct command *cmd)
 {
-    assert(!node_is_up(n));
+    INVARIANT(!node_is_up(n));
     if (n->node.changed_index == 0 || strcmp(n->node.name, cmd->name) != 0)
         changed_node(c, n);
     node_rename(c, n, cmd->name);

@@ -61,7 +61,7 @@ uint32_t vacate_check(const struct cluster *c, const struct node_record *n, stru
 
 void node_empty(struct cluster *c, struct node_record *n, const char *text)
 {
-    assert(!node_is_up(n) && c->level >= REPLACE_LEVEL);
+    INVARIANT(!node_is_up(n) && c->level >= REPLACE_LEVEL);
     if (node_is_vacant(c, n))
         return;
     free(n->node.disk);
@@ -158,7 +158,7 @@ void node_replace(struct cluster *c, struct node_record *n, uint32_t next)
     struct group_record *g;
     unsigned at = 0;
 
-    assert(next > c->node_id_max && !node_is_up(n) && !node_is_being_fenced(n));
+    INVARIANT(next > c->node_id_max && !node_is_up(n) && !node_is_being_fenced(n));
     refusals_forget(c, n); /* An empty node may host what the old one refused. */
     node_types_set(c, n, NULL);
     registry_renumber_node(c, old, next);

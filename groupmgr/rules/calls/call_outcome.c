@@ -22,7 +22,7 @@ void outcome_decide(struct cluster *c, struct outcome_record *record, enum outco
         free(o->fault.text);
         o->fault = (struct outcome_fault){0};
     }
-    assert((code == 0) == (result == OUTCOME_DONE));
+    INVARIANT((code == 0) == (result == OUTCOME_DONE));
     o->result = result;
     o->code = code;
     o->decided_ms = c->now_ms;

@@ -29,7 +29,7 @@ void queue_put(struct cluster *c, struct group_record *g, enum cause wait)
 {
     struct operation *op = &g->group.operation;
 
-    assert(operation_runs(op) && wait != CAUSE_NONE);
+    INVARIANT(operation_runs(op) && wait != CAUSE_NONE);
     op->queued = true;
     op->wait = wait;
     queue_link(c, g);
@@ -42,7 +42,7 @@ void queue_put_next(struct cluster *c, struct group_record *g)
 {
     struct operation *next = &g->group.next;
 
-    assert(operation_runs(&g->group.operation) && next->kind != OPERATION_NONE);
+    INVARIANT(operation_runs(&g->group.operation) && next->kind != OPERATION_NONE);
     next->queued = true;
     next->wait = CAUSE_WAITS_FOR_PENDING;
     group_note_operation(c, g, next, next->wait, 0);
@@ -50,7 +50,7 @@ void queue_put_next(struct cluster *c, struct group_record *g)
 
 void queue_promote(struct cluster *c, struct group_record *g)
 {
-    assert(g->group.operation.kind == OPERATION_NONE && g->group.next.queued);
+    INVARIANT(g->group.operation.kind == OPERATION_NONE && g->group.next.queued);
     g->group.operation = g->group.next;
     memset(&g->group.next, 0, sizeof g->group.next);
     queue_link(c, g);
@@ -60,7 +60,7 @@ void queue_promote(struct cluster *c, struct group_record *g)
 
 void queue_set_aside(struct group_record *g)
 {
-    assert(g->group.operation.queued && g->group.next.kind == OPERATION_NONE);
+    INVARIANT(g->group.operation.queued && g->group.next.kind == OPERATION_NONE);
     queue_unlink(g);
     g->group.next = g->group.operation;
     g->group.next.wait = CAUSE_WAITS_FOR_PENDING;

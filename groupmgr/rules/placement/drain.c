@@ -48,7 +48,7 @@ bool group_relocate(struct cluster *c, struct group_record *g, const struct deci
 {
     bool parked = group_is_parked(g);
 
-    assert(d->host != g->owner && group_rests(g));
+    INVARIANT(d->host != g->owner && group_rests(g));
     if (!parked && !group_is_idle(g)) {
         transfer_begin(c, g, OPERATION_MOVE, d, cause);
         return true;
@@ -117,7 +117,7 @@ void drains_review(struct cluster *c)
 static void drain_enter(struct cluster *c, struct node_record *n, enum drain_status next,
                         enum cause cause)
 {
-    assert(n->node.paused || n->node.leaving);
+    INVARIANT(n->node.paused || n->node.leaving);
     n->node.drain = next;
     node_note(c, n, cause, NULL);
 }
@@ -153,7 +153,7 @@ void drain_begin(struct cluster *c, struct node_record *n, uint32_t flags,
 
 void drain_end(struct cluster *c, struct node_record *n)
 {
-    assert(!n->node.leaving);
+    INVARIANT(!n->node.leaving);
     n->node.drain = DRAIN_NOT_INITIATED;
     n->node.drain_flags = 0;
     n->node.drain_target = 0;
@@ -247,7 +247,7 @@ static bool drain_move_group(struct cluster *c, struct node_record *n, struct gr
     struct question elsewhere = {.not_this = n};
     struct decision d;
 
-    assert(g->owner == n);
+    INVARIANT(g->owner == n);
     if (!group_rests(g) || (!n->node.leaving && group_running_job(&g->group) != NULL))
         return true; /* Moving already, or still pending. */
     if (g->group.drain_failed)
@@ -433,7 +433,7 @@ static void wake_drained_node(struct cluster *c, struct group_record *g)
 
     if (from == NULL)
         return;
-    assert(group_set_has(&from->drained, g));
+    INVARIANT(group_set_has(&from->drained, g));
     if (from->node.drain == DRAIN_IN_PROGRESS && !is_drain_move(g, from))
         drain_wake(from);
     if (is_return_over(g, from))

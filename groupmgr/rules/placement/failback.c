@@ -70,7 +70,7 @@ void failback_forget(struct cluster *c, struct group_record *g)
 
 void failback_replan(struct cluster *c, struct group_record *g)
 {
-    assert(group_set_has(&c->wishes, g) == (g->group.failback_at_ms != 0));
+    INVARIANT(group_set_has(&c->wishes, g) == (g->group.failback_at_ms != 0));
     if (g->group.failback_at_ms != 0)
         wish_plan(c, g);
 }

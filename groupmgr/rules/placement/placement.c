@@ -99,7 +99,7 @@ static void judge_exclusion(struct judging *j, struct judged *one)
         return;
     }
     one->rule = state_rule(one->n);
-    assert((one->rule == PLACEMENT_CHOSEN) == node_can_host(one->n));
+    INVARIANT((one->rule == PLACEMENT_CHOSEN) == node_can_host(one->n));
     if (one->rule == PLACEMENT_PAUSED && j->q->back && one->n == j->q->target)
         one->rule = PLACEMENT_CHOSEN;
     /* While the owner may still run the group, no node may take it, or the group would run twice.

@@ -202,7 +202,7 @@ static void sacrifice_choose(const struct cluster *c, const struct group_record 
 
 void preempt_victim(struct cluster *c, struct group_record *v)
 {
-    assert(v->group.operation.kind == OPERATION_NONE && !group_has_pending(v));
+    INVARIANT(v->group.operation.kind == OPERATION_NONE && !group_has_pending(v));
     v->group.preempted = true;
     group_note_interruption(c, v);
     timer_set(c, &v->start, 0);

@@ -22,7 +22,7 @@ void start_wait(struct cluster *c, struct group_record *g, enum cause cause)
     const struct operation *op = &g->group.operation;
     bool lacks = need_lacking(g, g->owner) < g->need_count;
 
-    assert(!operation_runs(op));
+    INVARIANT(!operation_runs(op));
     if (op->queued && op->kind == OPERATION_ONLINE)
         return;
     operation_drop(c, g, CAUSE_WAITS_FOR_CAPACITY,
@@ -98,7 +98,7 @@ void group_start(struct cluster *c, struct group_record *g, enum operation_kind 
 {
     enum cause refusal = start_refusal(&g->group);
 
-    assert(node_is_up(g->owner));
+    INVARIANT(node_is_up(g->owner));
     group_touch(c, g, cause);
     if (!group_is_incomplete(g))
         return;
@@ -121,7 +121,7 @@ void start_due(struct cluster *c, struct group_record *g)
     bool was_delayed = g->group.group_start_delay_ms > 0 || c->level < TURNS_LEVEL;
     enum cause cause = was_delayed ? CAUSE_START_DELAY : CAUSE_PERSISTENT_STATE;
 
-    assert(node_is_up(g->owner));
+    INVARIANT(node_is_up(g->owner));
     if (!group_rests(g)) {
         timer_set_in(c, &g->start, BUSY_RETRY_MS);
         return;

@@ -34,7 +34,7 @@ void cold_start_hold(struct cluster *c, struct group_record *g)
     enum cause held = CAUSE_NONE;
     bool would_start = g->group.spare != CAUSE_NONE ? group_is_desired(g) : group_is_incomplete(g);
 
-    assert(!group_runs(g));
+    INVARIANT(!group_runs(g));
     if (would_start && c->settings.ignore_persistent_state == 1)
         held = CAUSE_IGNORE_PERSISTENT_STATE;
     else if (would_start && g->group.cold_start == 1)

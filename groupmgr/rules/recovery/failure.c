@@ -49,7 +49,7 @@ static bool restart_take(struct cluster *c, struct resource *r)
 
 static uint32_t failovers_max(const struct cluster *c, const struct group *g)
 {
-    assert(hosts_count(c) > 0); /* The group's owner is one. */
+    INVARIANT(hosts_count(c) > 0); /* The group's owner is one. */
     return g->failover_threshold == UINT32_MAX ? hosts_count(c) - 1 : g->failover_threshold;
 }
 
@@ -121,7 +121,7 @@ void counters_reset(struct cluster *c, struct group_record *g, bool by_client)
 
 void dependents_cycle(struct cluster *c, struct resource_record *r)
 {
-    assert(!resource_supports(r));
+    INVARIANT(!resource_supports(r));
     for (unsigned i = 0; i < r->dependent_count; i++) {
         struct resource_record *d = r->dependents[i];
 
@@ -207,7 +207,7 @@ static enum cause fail_over(struct cluster *c, struct group_record *g, bool is_c
     if (d.host == NULL)
         return CAUSE_NO_OTHER_NODE;
     taken = !is_counted || failover_take(c, &g->group);
-    assert(taken);
+    INVARIANT(taken);
     failover_begin(c, g, &d);
     return CAUSE_FAILOVER;
 }
@@ -445,7 +445,7 @@ void resource_fails(struct cluster *c, struct resource_record *r, enum cause cau
     bool was_to_stop = (r->plan & PLAN_STOP) != 0;
     bool early = resource_is_retried_early(r);
 
-    assert(was_to_stop || r->resource.state != RESOURCE_OFFLINE_PENDING);
+    INVARIANT(was_to_stop || r->resource.state != RESOURCE_OFFLINE_PENDING);
     retry_note_failure(c, r, cause);
     if (cause == CAUSE_CANNOT_ONLINE_HERE)
         refusal_add(c, r, r->resource.group->owner);
@@ -603,7 +603,7 @@ static void start_elsewhere(struct cluster *c, struct resource_record *r)
 void restart_due(struct cluster *c, struct resource_record *r)
 {
     if (r->resource.state != RESOURCE_FAILED) {
-        assert(c->level < RETRY_FAILED_LEVEL); /* The group of `r` has changed its owner. */
+        INVARIANT(c->level < RETRY_FAILED_LEVEL); /* The group of `r` has changed its owner. */
         return;
     }
     if (maintenance_holds(c, r) || recovery_is_deferred(c, r))

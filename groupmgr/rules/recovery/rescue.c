@@ -42,7 +42,7 @@ void group_lose_lives(struct cluster *c, struct group_record *g, enum cause caus
     }
     /* Update the account now: placing the next group asks how much capacity is left. */
     account_update(c, g);
-    assert(g->share.at == NULL); /* The group runs nowhere, and takes no capacity. */
+    INVARIANT(g->share.at == NULL); /* The group runs nowhere, and takes no capacity. */
 }
 
 void group_outlive_owner(struct cluster *c, struct group_record *g, enum cause cause)
@@ -101,7 +101,7 @@ static void group_lose_owner_and_settle(struct cluster *c, struct group_record *
 {
     bool listed = g->touched;
 
-    assert(turn_ms > 0);
+    INVARIANT(turn_ms > 0);
     g->touched = true; /* Keeps group_touch() from listing it. */
     group_lose_owner(c, g, cause, turn_ms);
     group_settle(c, g);
@@ -184,7 +184,7 @@ void rescue_due(struct cluster *c, struct group_record *g)
 {
     enum cause cause = CAUSE_RESILIENCY_ENDED;
 
-    assert(!node_is_up(g->owner));
+    INVARIANT(!node_is_up(g->owner));
     if (g->group.turn_ms != GROUP_TURN_ONLY)
         group_note(c, g, cause, NULL);
     else
@@ -266,8 +266,8 @@ void group_rescue(struct cluster *c, struct group_record *g, enum cause cause)
     struct question q = {.not_this = g->owner};
     struct decision d;
 
-    assert(!group_runs(g) && !node_can_host(g->owner));
-    assert(cause != CAUSE_WAITS_FOR_NODE); /* This cause marks parked groups. */
+    INVARIANT(!group_runs(g) && !node_can_host(g->owner));
+    INVARIANT(cause != CAUSE_WAITS_FOR_NODE); /* This cause marks parked groups. */
     timer_set(c, &g->rescue, 0);
     if (g->group.set != NULL) { /* A member stays, and starts when it gets a seat again. */
         if (node_is_up(g->owner))
@@ -282,7 +282,7 @@ void group_rescue(struct cluster *c, struct group_record *g, enum cause cause)
     if (group_may_still_run(g)) {
         /* The group is placed again once none of its resources can still be running on its old
          * owner. */
-        assert(d.host == NULL);
+        INVARIANT(d.host == NULL);
         placement_nowhere(c, g, &d);
         return;
     }

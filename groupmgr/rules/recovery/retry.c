@@ -179,7 +179,7 @@ void retry_plan(struct cluster *c, struct resource_record *r)
     uint64_t delay_ms =
         longer(backs_off ? RETRY_PERIOD_MS_FORMER : res->retry_period_ms, res->restart_period_ms);
 
-    assert(res->state == RESOURCE_FAILED && r->plan == PLAN_NONE && res->restart_at_ms == 0);
+    INVARIANT(res->state == RESOURCE_FAILED && r->plan == PLAN_NONE && res->restart_at_ms == 0);
     if (res->retry_period_ms == PERIOD_ENDLESS)
         return;
     res->retry_early = false;

@@ -55,7 +55,7 @@ void ending_begin(struct cluster *c, struct group_record *g)
     const struct resource *longest = longest_budget(g);
     char text[NAME_BYTES_MAX + 32];
 
-    assert(g->group.ending_ms == 0 && !node_is_up(g->owner));
+    INVARIANT(g->group.ending_ms == 0 && !node_is_up(g->owner));
     if (longest == NULL)
         return;
     if (c->level >= ENDING_SHOWN_LEVEL)

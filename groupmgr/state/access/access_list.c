@@ -109,7 +109,7 @@ struct access_entry *entry_insert(struct cluster *c, const char *name)
     struct access_lists *a = &c->access;
     unsigned at = entry_position(a, name);
 
-    assert(a->entry_count < ACCESS_ENTRIES_MAX && entry_find(c, name) == NULL);
+    INVARIANT(a->entry_count < ACCESS_ENTRIES_MAX && entry_find(c, name) == NULL);
     a->entries = xrealloc(a->entries, (a->entry_count + 1) * sizeof *a->entries);
     memmove(&a->entries[at + 1], &a->entries[at], (a->entry_count++ - at) * sizeof *a->entries);
     a->entries[at] = (struct access_entry){.name = xstrdup(name)};
@@ -225,7 +225,7 @@ void invitation_insert(struct cluster *c, const struct invitation *i)
     struct access_lists *a = &c->access;
     struct invitation copy = *i;
 
-    assert(a->invitation_count < INVITATIONS_MAX);
+    INVARIANT(a->invitation_count < INVITATIONS_MAX);
     copy.name = xstrdup(i->name);
     copy.by = author_copy(&i->by);
     copy.by_name = xstrdup(i->by_name);
@@ -290,7 +290,7 @@ uint64_t access_index_now(const struct cluster *c)
 
 void access_changed(struct cluster *c)
 {
-    assert(c->level >= ACCESS_LEVEL);
+    INVARIANT(c->level >= ACCESS_LEVEL);
     c->access.index = access_index_now(c);
     c->access.digested = false;
     invitations_review(c);

@@ -12,7 +12,7 @@ void departed_add(struct cluster *c, uint32_t id, bool removed)
 {
     unsigned at = c->departed_count;
 
-    assert(id != 0 && departed_find(c, id) == NULL);
+    INVARIANT(id != 0 && departed_find(c, id) == NULL);
     c->departed = xrealloc(c->departed, (at + 1) * sizeof *c->departed);
     for (; at > 0 && c->departed[at - 1].id > id; at--)
         c->departed[at] = c->departed[at - 1];
@@ -22,7 +22,7 @@ void departed_add(struct cluster *c, uint32_t id, bool removed)
 
 void node_id_note(struct cluster *c, uint32_t id)
 {
-    assert(id != 0 && departed_find(c, id) == NULL);
+    INVARIANT(id != 0 && departed_find(c, id) == NULL);
     if (id > c->node_id_max)
         c->node_id_max = id;
 }

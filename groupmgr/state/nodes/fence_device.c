@@ -74,7 +74,7 @@ struct fence_device *fence_device_insert(struct cluster *c, const char *name)
 {
     struct fence_device *d = xcalloc(1, sizeof *d);
 
-    assert(fence_device_find(c, name) == NULL);
+    INVARIANT(fence_device_find(c, name) == NULL);
     d->name = xstrdup(name);
     c->fence_devices =
         xrealloc(c->fence_devices, (c->fence_device_count + 1) * sizeof *c->fence_devices);
@@ -189,7 +189,7 @@ void fence_levels_store(struct strings *levels, const char *text, size_t len)
 {
     char *copy = xmalloc(len + 1);
 
-    assert(len == 0 || text[len - 1] == '\0');
+    INVARIANT(len == 0 || text[len - 1] == '\0');
     if (len > 0)
         memcpy(copy, text, len);
     copy[len] = '\0';

@@ -126,7 +126,7 @@ struct net_interface *interface_insert(struct network *in, struct node_record *n
 {
     struct net_interface *i = xcalloc(1, sizeof *i);
 
-    assert(n->node.interface_count < NODE_INTERFACES_MAX);
+    assert(n->node.interface_count < NODE_INTERFACES_MAX); /* Longer lists are refused. */
     *i = (struct net_interface){
         .id = id, .ordinal = ordinal, .node = n->node.id, .network = in, .facts = *facts};
     i->name = interface_name(&n->node, i);

@@ -90,11 +90,11 @@ static void share_book(const struct group_record *g, bool add)
     }
     if (share->at != NULL) {
         share->at->giving_way += share->gives_way ? by : 0;
-        assert(share->at->giving_way <= GROUPS_MAX);
+        INVARIANT(share->at->giving_way <= GROUPS_MAX);
     }
     if (share->toward != NULL) {
         share->toward->arriving += by;
-        assert(share->toward->arriving <= GROUPS_MAX);
+        INVARIANT(share->toward->arriving <= GROUPS_MAX);
     }
 }
 
@@ -237,6 +237,7 @@ void account_forget_node(struct cluster *c, struct node_record *n)
     if (n->arriving > 0)
         DL_FOREACH(c->groups, g) account_update(c, g);
     victims_renew(c);
+    /* The node owns no group, and node_depart() has redirected each move to it. */
     assert(n->arriving == 0 && n->giving_way == 0 && n->victims.count == 0);
     offers_set(c, n, &none);
 }

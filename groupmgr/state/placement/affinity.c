@@ -29,7 +29,7 @@ static void class_drop(struct affinity_class **table, struct affinity_class *cla
     if (--class->users > 0)
         return;
     for (unsigned i = 0; i < NODES_MAX; i++)
-        assert(class->counts[i] == 0);
+        INVARIANT(class->counts[i] == 0);
     HASH_DELETE(by_name, *table, class);
     free(class->name);
     free(class);
@@ -82,7 +82,7 @@ void class_list_count(const struct class_list *list, const struct node_record *n
     for (unsigned i = 0; i < list->count; i++) {
         list->items[i]->counts[n->slot] = (uint16_t)(list->items[i]->counts[n->slot] + by);
         list->items[i]->tops[n->slot] = 0;
-        assert(list->items[i]->counts[n->slot] <= GROUPS_MAX);
+        INVARIANT(list->items[i]->counts[n->slot] <= GROUPS_MAX);
     }
 }
 
@@ -92,7 +92,7 @@ unsigned class_list_others(const struct class_list *list, const struct group_rec
     unsigned itself = g->share.at == n || g->share.toward == n, others = 0;
 
     for (unsigned i = 0; i < list->count; i++) {
-        assert(list->items[i]->counts[n->slot] >= itself);
+        INVARIANT(list->items[i]->counts[n->slot] >= itself);
         others += list->items[i]->counts[n->slot] - itself;
     }
     return others;

@@ -47,7 +47,7 @@ static struct agenda_place place_now(const struct cluster *c, const struct group
     struct agenda_place place = {.priority = g->group.priority};
     struct node_record *from = find_node(c, g->group.drained_from), *wished;
 
-    assert(g->owner != NULL);
+    INVARIANT(g->owner != NULL);
     if (g->group.set != NULL || g->group.copies != 0) /* Sets and members never move. */
         return place;
     if (!group_rests(g)) {
@@ -117,7 +117,7 @@ static void count(struct node_record *n, size_t offset, unsigned by)
         return;
     groups = (unsigned *)((char *)&n->agenda + offset);
     *groups += by;
-    assert(*groups <= GROUPS_MAX); /* Fails also if the count fell below 0. */
+    INVARIANT(*groups <= GROUPS_MAX); /* Fails also if the count fell below 0. */
 }
 
 static void counts_book(const struct agenda_place *place, unsigned by)
@@ -233,7 +233,7 @@ struct agenda_walk agenda_walk(const struct node_record *n, enum agenda_kind a, 
 
 void agenda_skip(struct agenda_walk *w, enum agenda_kind kind)
 {
-    assert(kind == w->kinds[0] || kind == w->kinds[1]);
+    INVARIANT(kind == w->kinds[0] || kind == w->kinds[1]);
     w->at[kind == w->kinds[1]] = w->n->agenda.lists[kind].count;
 }
 

@@ -76,7 +76,7 @@ void needs_set(struct cluster *c, struct group_record *g, const struct strings *
     struct need *last = g->needs;
     unsigned last_count = g->need_count;
 
-    assert(g->share.at == NULL && g->share.toward == NULL);
+    INVARIANT(g->share.at == NULL && g->share.toward == NULL);
     g->need_count = quantities_read(c, list, &g->needs);
     for (unsigned i = 0; i < last_count; i++)
         quantity_drop(c, last[i].quantity);
@@ -113,7 +113,7 @@ void needs_book(const struct group_record *g, struct node_record *n, bool add)
 
         if (offer == NULL)
             continue;
-        assert(add || offer->used >= g->needs[i].amount);
+        INVARIANT(add || offer->used >= g->needs[i].amount);
         offer->used += add ? g->needs[i].amount : -g->needs[i].amount;
         if (g->share.gives_way && g->share.at == n)
             offer->leaving += add ? g->needs[i].amount : -g->needs[i].amount;
@@ -180,7 +180,7 @@ static inline unsigned first_lacking(const struct need *needs, unsigned count,
         if (offer == NULL || amount == 0)
             continue;
         others = offer->used - (counts ? amount : 0);
-        assert(others <= offer->used);
+        INVARIANT(others <= offer->used);
         if (others + amount > offer->amount || (!counts && n->giving_way > 0))
             return i;
     }

@@ -53,7 +53,7 @@ void placement_forget(struct cluster *c, struct group_record *g)
 {
     if (g->planned.chosen == 0)
         return;
-    assert(g->planned.chosen != g->group.owner || g->group.placement.chosen == g->group.owner);
+    INVARIANT(g->planned.chosen != g->group.owner || g->group.placement.chosen == g->group.owner);
     free(g->planned.candidates);
     memset(&g->planned, 0, sizeof g->planned);
     digest_touch(c, &g->tracked);
@@ -61,7 +61,7 @@ void placement_forget(struct cluster *c, struct group_record *g)
 
 void placement_plan(struct cluster *c, struct group_record *g, const struct decision *d)
 {
-    assert(d->host != NULL);
+    INVARIANT(d->host != NULL);
     placement_take(&g->planned, d);
     digest_touch(c, &g->tracked);
 }
@@ -70,7 +70,7 @@ void placement_nowhere(struct cluster *c, struct group_record *g, const struct d
 {
     bool is_new = g->group.nowhere.why.index == 0;
 
-    assert(d->host == NULL);
+    INVARIANT(d->host == NULL);
     if (!is_new && !placement_differs(&g->group.nowhere, d))
         return;
     placement_take(&g->group.nowhere, d);

@@ -16,7 +16,7 @@ static void promise_book(struct cluster *c, const struct group_record *g, bool a
 
 void promise_make(struct cluster *c, struct group_record *g, struct node_record *n)
 {
-    assert(g->promised_on == NULL);
+    assert(g->promised_on == NULL); /* The only caller has just called promise_end(). */
     g->promised_on = n;
     c->promising |= node_bit(n);
     group_list_insert(&c->promised, c->promised.count, g);

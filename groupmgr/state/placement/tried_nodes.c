@@ -23,7 +23,7 @@ void tried_remove(struct cluster *c, struct group_record *g, uint32_t node)
             group->tried[kept++] = group->tried[i];
         else if (i < group->tried_outdated)
             group->tried_outdated--;
-    assert(kept + 1 >= group->tried_count); /* The list has each node once. */
+    INVARIANT(kept + 1 >= group->tried_count); /* The list has each node once. */
     group->tried_count = kept;
     digest_touch(c, &g->tracked);
 }

@@ -22,7 +22,7 @@ static void sums_add(struct offer *offer, uint32_t priority, uint64_t amount)
 {
     unsigned block = priority / BLOCK;
 
-    assert(block < BLOCKS);
+    assert(block < BLOCKS); /* No property stores a higher priority. */
     if (offer->of_victims == NULL)
         offer->of_victims = xcalloc(1, sizeof *offer->of_victims);
     struct priority_sums *sums = offer->of_victims;
@@ -39,7 +39,7 @@ uint64_t victims_use_below(const struct offer *offer, uint32_t priority)
     const struct priority_sums *sums = offer->of_victims;
     unsigned block = priority / BLOCK;
 
-    assert(block < BLOCKS);
+    assert(block < BLOCKS); /* No property stores a higher priority. */
     if (sums == NULL)
         return 0;
     return sums->before[block] +
@@ -138,7 +138,7 @@ uint32_t victims_lowest_priority(const struct cluster *c)
 {
     uint32_t lowest = UINT32_MAX;
 
-    assert(c->noted_victims == NULL);
+    INVARIANT(c->noted_victims == NULL);
     for (unsigned i = 0; i < c->node_count; i++) {
         const struct group_list *list = &c->nodes[i]->victims;
 

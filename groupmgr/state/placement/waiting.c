@@ -133,7 +133,7 @@ void sleepers_add(struct cluster *c, struct sleeper *fresh, unsigned count)
     for (unsigned i = 0; i < count; i++) {
         struct sleeper *former = sleeper_find(q, &fresh[i].rank);
 
-        assert(former == NULL || former->group == NULL);
+        INVARIANT(former == NULL || former->group == NULL);
         fresh[i].group->waiter.rank = fresh[i].rank;
         waiter_enter(q, fresh[i].group, WAITER_ASLEEP);
         if (fresh[i].preempts_below > q->preempts_below)
@@ -146,13 +146,13 @@ void sleepers_add(struct cluster *c, struct sleeper *fresh, unsigned count)
 
 void waiter_stay_awake(struct cluster *c, struct group_record *g)
 {
-    assert(g->waiter.state == WAITER_CHANGED);
+    INVARIANT(g->waiter.state == WAITER_CHANGED);
     waiter_enter(&c->queue, g, WAITER_RESTLESS);
 }
 
 void queue_link(struct cluster *c, struct group_record *g)
 {
-    assert(g->waiter.state == WAITER_NONE && g->group.operation.queued);
+    INVARIANT(g->waiter.state == WAITER_NONE && g->group.operation.queued);
     if (g->group.copies == 0) /* The members of a set wait in its place. */
         waiter_enter(&c->queue, g, WAITER_CHANGED);
 }
@@ -161,7 +161,7 @@ void queue_unlink(struct group_record *g)
 {
     if (g->group.copies != 0)
         return;
-    assert(g->waiter.state != WAITER_NONE);
+    INVARIANT(g->waiter.state != WAITER_NONE);
     waiter_enter(&g->cluster->queue, g, WAITER_NONE);
 }
 

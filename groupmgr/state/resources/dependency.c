@@ -63,7 +63,7 @@ static bool survives(const struct cluster *c, const struct resource_record *r)
  * order of the dependents makes no difference. */
 void mark_lost_dependents(struct cluster *c, struct resource_record *r)
 {
-    assert(r->visit != c->visit);
+    INVARIANT(r->visit != c->visit);
     r->visit = c->visit;
     for (unsigned i = 0; i < r->dependent_count; i++) {
         struct resource_record *d = r->dependents[i];

@@ -54,7 +54,7 @@ static void dependency_store(struct cluster *c, struct group_record *g, struct g
     struct group_record *provider = group_record(d.group);
     struct group_dependency *stored = group_dependency_on(group, d.group);
 
-    assert(group->set == NULL && d.group->set == NULL);
+    INVARIANT(group->set == NULL && d.group->set == NULL);
     if (stored == NULL) {
         group->providers = xrealloc(group->providers, (group->provider_count + 1) * sizeof d);
         stored = &group->providers[group->provider_count++];

@@ -115,7 +115,7 @@ void member_follow_names(struct cluster *c, struct group_record *member)
 
 void set_adopt(struct cluster *c, struct group_record *set)
 {
-    assert(set->owner == NULL && group_is_set(&set->group));
+    INVARIANT(set->owner == NULL && group_is_set(&set->group));
     agenda_forget_group(c, set);
     DL_DELETE(c->groups, set);
     DL_APPEND(c->sets, set);
@@ -214,27 +214,12 @@ bool member_insert(struct cluster *c, struct group_record *set, struct node_reco
     return true;
 }
 
-/* Take `g` off the list of groups that are to be settled. */
-static void group_untouch(struct cluster *c, struct group_record *g)
-{
-    struct group_record **link = &c->touched, *before = NULL;
-
-    if (!g->touched)
-        return;
-    for (; *link != g; link = &before->next_touched)
-        before = *link;
-    *link = g->next_touched;
-    if (c->touched_last == g)
-        c->touched_last = before;
-    g->touched = false;
-}
-
 void member_remove(struct cluster *c, struct group_record *member)
 {
     struct group *g = &member->group, *set = g->set;
     unsigned kept = 0;
 
-    assert(!group_runs(member));
+    INVARIANT(!group_runs(member));
     while (g->resource_count > 0) {
         struct resource_record *r = resource_record(g->resources[g->resource_count - 1]);
 
@@ -252,7 +237,6 @@ void member_remove(struct cluster *c, struct group_record *member)
     set->member_count = kept;
     member->owner->member_count--;
     member->owner->seats -= g->spare == CAUSE_NONE;
-    group_untouch(c, member);
     group_remove(c, member);
 }
 

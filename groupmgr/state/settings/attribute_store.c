@@ -170,7 +170,7 @@ void attribute_put(struct cluster *c, struct node_record *n, const struct attrib
     copy.value = xstrdup(a->value);
     if (store_search(store, copy.name, copy.lifetime, &at))
         store_remove(store, at);
-    assert(store->count < ATTRIBUTES_MAX);
+    INVARIANT(store->count < ATTRIBUTES_MAX);
     store->items = xrealloc(store->items, (store->count + 1) * sizeof copy);
     memmove(&store->items[at + 1], &store->items[at], (store->count - at) * sizeof copy);
     store->items[at] = copy;

@@ -70,7 +70,7 @@ static void list_set(struct strings *list, const char *text, size_t len)
 {
     char *copy = string_copy(text, len);
 
-    assert(len == 0 || text[len - 1] == '\0');
+    INVARIANT(len == 0 || text[len - 1] == '\0');
     string_free(list->text);
     list->text = copy;
     list->len = len;
@@ -204,12 +204,13 @@ void common_set(const struct common *common, void *of, const struct property *p)
 
     switch (common->property.type) {
     case PROPERTY_DWORD:
-        if (!number_of(p, &number) || !number_is_in_range(&common->property, number))
-            assert(false); /* common_check() would have refused it. */
-        *number_member(common, of) = number;
+        if (number_of(p, &number) && number_is_in_range(&common->property, number))
+            *number_member(common, of) = number;
+        else
+            INVARIANT(false); /* common_check() would have refused it. */
         break;
     case PROPERTY_SZ:
-        assert(p->type == PROPERTY_SZ);
+        INVARIANT(p->type == PROPERTY_SZ);
         string_set(text_member(common, of), p->text);
         break;
     case PROPERTY_MULTI_SZ:

@@ -190,7 +190,7 @@ static const struct shelf *shelf_of(enum object_kind object)
 
     while (at + 1 < SHELF_COUNT && shelves[at].object != object)
         at++;
-    assert(shelves[at].object == object);
+    INVARIANT(shelves[at].object == object);
     return &shelves[at];
 }
 

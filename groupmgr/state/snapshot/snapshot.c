@@ -232,7 +232,7 @@ static void group_fields(const void *object, struct field_writer *w)
 
 void group_write(const struct group_record *g, struct sink *s)
 {
-    assert(g->owner != NULL && g->group.owner == g->owner->node.id);
+    INVARIANT(g->owner != NULL && g->group.owner == g->owner->node.id);
     fields_write(g, group_fields, s);
 }
 
@@ -386,7 +386,7 @@ static void cluster_fields(const void *object, struct field_writer *w)
     const struct group_record *g;
     const struct session *session;
 
-    assert(c->touched == NULL);
+    INVARIANT(c->touched == NULL);
     field_uint(w, "v", SNAPSHOT_VERSION);
     field_str(w, "name", c->name);
     field_uint(w, "index", c->index);
