@@ -34,6 +34,7 @@
 #include "groupmgr/state/access/authorship.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
+#include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/placement/promise.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/predicates.h"
@@ -234,6 +235,12 @@ static void answer_dependents(const struct cluster *c, struct reply *reply)
                dependent->name);
 }
 
+static bool is_refusal(uint32_t code)
+{
+    return code != 0 && code != ERROR_IO_PENDING && code != ERROR_CLUSTER_GROUP_QUEUED &&
+           code != ERROR_RESOURCE_PROPERTIES_STORED;
+}
+
 static void dispatch(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     unsigned first_event = cluster_change_count(c);
@@ -258,6 +265,7 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
         reply->code = apply_with_sets(c, cmd, handlers[cmd->kind], reply);
     else
         reply->code = refuse(reply, ERROR_INVALID_PARAMETER, "command %u", (unsigned)cmd->kind);
+    INVARIANT(!is_refusal(reply->code) || cluster_change_count(c) == first_event);
     bool settled = settle_all(c);
     if (cluster_maintenance_follow(c))
         settled &= settle_all(c);
@@ -340,4 +348,7 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
         digests_catch_up(c);
     else
         digests_keep_up(c, dirty_before);
+    INVARIANT(c->by == NULL && c->turn_ms == 0 && !c->effort.cut_off);
+    INVARIANT(!c->review_due && !c->unconfirmed_due);
+    INVARIANT(c->promised.count == 0 && c->outcomes->noted == NULL);
 }

@@ -267,6 +267,7 @@ void node_keys_enter(struct cluster *c, const struct node_keys *keys)
     bool two = !key_id_is_none(&keys->keys[1]);
     char number[sizeof "node 4294967295"];
 
+    INVARIANT(!node_is_gone(c, keys->node) && entry_with_key(c, &keys->keys[0]) == NULL);
     if (had != NULL && memcmp(had->keys, keys->keys, sizeof had->keys) == 0)
         return;
     node_keys_set(c, keys);

@@ -194,6 +194,7 @@ static uint32_t use_check(const struct cluster *c, const struct invitation *i, b
 
 static void invitation_use(struct cluster *c, struct invitation *i, const struct key_id *key)
 {
+    INVARIANT(is_used(i) ? key_id_equal(&i->used_by, key) : !is_expired(c, i));
     i->used_by = *key;
     c->access.digested = false;
 }

@@ -58,6 +58,7 @@ void level_enter(struct cluster *c, uint32_t level)
     bool gains_backoff = c->level < BACKOFF_LEVEL && level >= BACKOFF_LEVEL;
     struct group_record *g;
 
+    INVARIANT(c->node_count == 0 || level <= cluster_level_possible(c));
     INVARIANT(level > c->level);
     if (c->level < CALL_UNTIL_LEVEL && level >= CALL_UNTIL_LEVEL)
         sessions_refresh(c);

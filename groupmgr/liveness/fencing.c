@@ -61,6 +61,7 @@ void fencing_forget(struct node_record *n)
 
 void fencing_begin(struct cluster *c, struct node_record *n, bool power_on)
 {
+    INVARIANT(n->node.fence_levels.len > 0);
     fencing_enter(c, n, FENCING_UNDER_WAY, CAUSE_FENCING_BEGUN, power_on ? "reboot" : "off");
     n->node.fencing.power_on = power_on;
     n->node.fencing.level = 0;
@@ -90,6 +91,7 @@ void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause
 
 void fencing_confirm(struct cluster *c, struct node_record *n, enum cause cause, const char *text)
 {
+    INVARIANT(!node_is_up(n) || node_is_being_fenced(n));
     fencing_enter(c, n, FENCING_CONFIRMED, cause, text);
     endings_forget(c, n);
     continuation_end_on(c, n);
@@ -104,6 +106,7 @@ void fencing_confirm(struct cluster *c, struct node_record *n, enum cause cause,
 
 void fencing_fail(struct cluster *c, struct node_record *n, const char *text)
 {
+    INVARIANT(node_is_being_fenced(n));
     fencing_enter(c, n, FENCING_FAILED, CAUSE_FENCING_FAILED, text);
     n->node.fencing.power_on = false;
     if (node_is_up(n))

@@ -40,6 +40,7 @@ static void cover(struct resource *r)
 
 void cluster_maintenance_begin(struct cluster *c)
 {
+    INVARIANT(c->level >= MAINTENANCE_LEVEL && !c->maintenance.on);
     timer_set(c, &c->probes, 0);
     c->maintenance = (struct maintenance){.on = true, .since_ms = c->now_ms, .by = c->by};
     for_resources(c, cover);
@@ -58,7 +59,7 @@ static void ask_for_probe(struct resource *r)
 
 void cluster_maintenance_probe(struct cluster *c)
 {
-    INVARIANT(c->maintenance.on);
+    INVARIANT(c->maintenance.on && c->management == MANAGEMENT_MANAGED);
     c->maintenance.on = false;
     timer_set_in(c, &c->probes, PROBES_MS_MAX);
     for_resources(c, ask_for_probe);
@@ -136,6 +137,7 @@ void cluster_maintenance_end(struct cluster *c)
     const struct resource *late = first_unprobed(c);
     char text[NAME_BYTES_MAX + 64];
 
+    INVARIANT(!c->maintenance.on && c->management == MANAGEMENT_MANAGED);
     if (late != NULL)
         snprintf(text, sizeof text, "the check of %s has not finished in time", late->name);
     timer_set(c, &c->probes, 0);

@@ -193,6 +193,7 @@ static void start(struct cluster *c, struct resource_record *r)
 {
     const struct resource *res = &r->resource;
 
+    INVARIANT(res->group->spare == CAUSE_NONE && !r->is_unused);
     if (resource_disk_is_locked(res))
         resource_fails(
             c, r, CAUSE_CANNOT_ONLINE_ANYWHERE, ERROR_INVALID_STATE,

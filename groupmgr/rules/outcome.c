@@ -291,6 +291,7 @@ void resource_stays(struct cluster *c, struct resource_record *r, uint32_t code,
     bool is_beside = stops_beside_operation(r);
     bool undone = !is_beside && (g->group.operation.cancelled || g->group.operation.stayed);
 
+    INVARIANT(c->level >= OUTCOMES_LEVEL && r->resource.state == RESOURCE_OFFLINE_PENDING);
     mark_unprovided(c, g);
     if (!resource_may_stay(&r->resource) ||
         !resource_is_provided(r, undone ? resource_supports : will_support)) {
@@ -300,6 +301,7 @@ void resource_stays(struct cluster *c, struct resource_record *r, uint32_t code,
         resource_note(c, r, CAUSE_MUST_NOT_STAY);
         return;
     }
+    INVARIANT(!r->resource.terminate && !g->owner->node.leaving);
     resource_enter_outcome(c, r, CAUSE_STAYED_ONLINE, code, text);
     plan_set(c, r, PLAN_NONE, CAUSE_NONE);
     if (is_refused_by_lock(c, code))
@@ -333,6 +335,7 @@ void resource_ends(struct cluster *c, struct resource_record *r, const char *tex
 {
     const struct group *g = r->resource.group;
 
+    INVARIANT(c->level >= OUTCOMES_LEVEL && resource_runs(r));
     if ((r->plan & PLAN_STOP) != 0) { /* A stop was planned anyway: go on with the plan. */
         outcomes_note_missed_stop(c, r, MISS_EXITED);
         resource_enter_outcome(c, r, CAUSE_ENDED_ITSELF, 0, text);

@@ -101,6 +101,7 @@ void operation_instruct(struct cluster *c, struct group_record *g, const struct 
 {
     struct operation *op = &g->group.operation;
 
+    INVARIANT(op->instructions == NULL && cmd->operate.instructions.len <= INSTRUCTIONS_BYTES_MAX);
     op->flags = cmd->operate.flags;
     if (cmd->operate.instructions.len > 0) {
         op->instructions = xmalloc(cmd->operate.instructions.len);
@@ -151,6 +152,7 @@ void operation_end(struct cluster *c, struct group_record *g)
     enum cause cause =
         g->group.operation.id == c->index ? g->group.operation.cause : CAUSE_OPERATION_ENDED;
 
+    INVARIANT(g->group.operation.kind != OPERATION_NONE);
     if (g->group.operation.stayed)
         cause = CAUSE_STAYED_ONLINE;
     g->ended_code = operation_failure(g);
@@ -212,6 +214,8 @@ void group_give(struct cluster *c, struct group_record *g, struct node_record *o
     char text[NAME_BYTES_MAX + 16];
     uint32_t from = c->level >= CAUSE_NODE_LEVEL && g->owner != owner ? g->group.owner : 0;
 
+    INVARIANT(g->group.set == NULL && !group_is_set(&g->group));
+    INVARIANT(!owner->node.witness || c->level < ABLE_NODES_LEVEL);
     INVARIANT(!group_runs(g) && !group_may_still_run(g));
     snprintf(text, sizeof text, "owner was %s", g->owner->node.name);
     group_book(g, owner);
@@ -305,6 +309,8 @@ static struct node_record *transfer_host(struct cluster *c, struct group_record 
 
 void transfer_arrive(struct cluster *c, struct group_record *g)
 {
+    INVARIANT(operation_is_leaving(g) && !group_has_pending(g));
+
     struct node_record *host = transfer_host(c, g);
     enum cause cause = g->group.operation.cause;
 

@@ -219,6 +219,8 @@ struct outcome_record *outcome_insert(struct cluster *c, const struct outcome *o
     struct outcome_record *record = xcalloc(1, sizeof *record);
     struct open_calls *calls = open_calls_find(store, o->group);
 
+    INVARIANT(cluster_outcome(c, o->id) == NULL);
+    INVARIANT(store->open == NULL || store->open->prev->outcome.id < o->id);
     record->outcome = *o;
     HASH_ADD(by_id, store->by_id, outcome.id, sizeof o->id, record);
     DL_APPEND(store->open, record);
@@ -289,6 +291,7 @@ void outcome_update(struct cluster *c, struct outcome_record *o)
         all_free(store, &store->decided_local);
     }
     decided_append(store, o);
+    INVARIANT(store->decided_count <= OUTCOMES_KEPT);
 }
 
 void outcomes_renew_proof(struct cluster *c)

@@ -13,6 +13,7 @@
 #include "groupmgr/state/placement/affinity.h"
 #include "groupmgr/state/placement/capacity.h"
 #include "groupmgr/state/placement/refused_nodes.h"
+#include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/group_graph.h"
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/resources/role.h"
@@ -58,6 +59,7 @@ struct node_record *node_insert(struct cluster *c, uint32_t id, const char *name
     struct node_record *n = xcalloc(1, sizeof *n);
     unsigned at = c->node_count;
 
+    INVARIANT(id != 0 && find_node_by_name(c, name) == NULL);
     assert(c->node_count < NODES_MAX && find_node(c, id) == NULL);
     n->node.id = id;
     n->node.name = xstrdup(name);
@@ -319,6 +321,7 @@ struct group_record *group_insert(struct cluster *c, uint64_t id, const char *na
 {
     struct group_record *g = xcalloc(1, sizeof *g);
 
+    INVARIANT(c->group_count < GROUPS_MAX);
     INVARIANT(find_group(c, id) == NULL && find_group_called(c, name) == NULL);
     g->cluster = c;
     g->group.id = id;
@@ -436,6 +439,8 @@ struct resource_record *resource_insert(struct cluster *c, uint64_t id, const ch
     struct resource_record *r = xcalloc(1, sizeof *r);
     struct group *group = &g->group;
 
+    INVARIANT(c->resource_count < RESOURCES_MAX);
+    INVARIANT(group->resource_count == 0 || group->resources[group->resource_count - 1]->id < id);
     INVARIANT(find_resource(c, id) == NULL && find_resource_called(c, name) == NULL);
     r->resource.id = id;
     r->resource.name = xstrdup(name);
@@ -560,6 +565,7 @@ void resource_remove(struct cluster *c, struct resource_record *r)
     struct group *g = r->resource.group;
     unsigned at = 0;
 
+    INVARIANT(!resource_runs(r));
     assert(r->dependent_count == 0);
     while (r->resource.provider_count > 0)
         dependency_remove(r, resource_record(r->resource.providers[0]));

@@ -117,6 +117,7 @@ struct session *session_insert(struct cluster *c, uint64_t client)
 
 void session_remove(struct cluster *c, struct session *s)
 {
+    INVARIANT(is_past(c, s));
     digest_forget(c, &s->tracked);
     HASH_DELETE(by_client, c->sessions_by_client, s);
     DL_DELETE(c->sessions, s);

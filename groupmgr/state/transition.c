@@ -58,6 +58,7 @@ void node_enter(struct cluster *c, struct node_record *n, enum node_state next, 
                       .to = next,
                       .cause = cause};
 
+    INVARIANT(next == NODE_DOWN ? !n->node.leaving : (next == NODE_PAUSED) == n->node.paused);
     INVARIANT(next != NODE_JOINING);
     if (n->node.state != next)
         n->node.since_ms = c->now_ms;
@@ -323,6 +324,7 @@ void resource_enter(struct cluster *c, struct resource_record *r, enum resource_
 void resource_enter_reported(struct cluster *c, struct resource_record *r, enum resource_state next,
                              uint32_t code, const char *text)
 {
+    INVARIANT(resource_is_pending(r) && (next == RESOURCE_ONLINE || next == RESOURCE_OFFLINE));
     resource_move(c, r, next, CAUSE_REPORTED, code, text);
 }
 

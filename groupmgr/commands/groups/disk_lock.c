@@ -80,6 +80,7 @@ static void result_store(struct cluster *c, struct resource_record *r, uint32_t 
                            d->tested_ms != 0 ? "the disk test passed" : "the disk test failed");
     }
     if ((flags & DISK_LOCK_RELEASED) != 0 && d->reserved != NULL) {
+        INVARIANT(d->lost_count == 0 && !resource_uses_disk(&r->resource));
         free(d->reserved);
         d->reserved = NULL;
         resource_note_text(c, r, CAUSE_DISK_FENCING, "the reservation was released");

@@ -243,6 +243,7 @@ void node_depart(struct cluster *c, struct node_record *n, struct node_record *l
 {
     uint32_t id = n->node.id;
 
+    INVARIANT(last == NULL || (last != n && !node_is_up(last)));
     INVARIANT(!node_is_up(n));
     groups_inherit(c, n, last, cause);
     node_forget(c, id);

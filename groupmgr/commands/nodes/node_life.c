@@ -126,6 +126,7 @@ uint32_t apply_node_up(struct cluster *c, const struct command *cmd, struct repl
     }
     node_begin(c, n, cmd);
     level_note(n, &cmd->node_up.levels);
+    INVARIANT(n->node.level_min <= c->level && c->level <= n->node.level_max);
     life_note(c, n, &cmd->node_up.life, cmd->node_up.client_address);
     lapse_tell(c, n, cmd);
 

@@ -158,6 +158,7 @@ void node_replace(struct cluster *c, struct node_record *n, uint32_t next)
     struct group_record *g;
     unsigned at = 0;
 
+    INVARIANT(node_is_vacant(c, n) && cluster_node_keys(c, old) == NULL);
     INVARIANT(next > c->node_id_max && !node_is_up(n) && !node_is_being_fenced(n));
     refusals_forget(c, n); /* An empty node may host what the old one refused. */
     node_types_set(c, n, NULL);

@@ -13,6 +13,7 @@ void outcome_decide(struct cluster *c, struct outcome_record *record, enum outco
 {
     struct outcome *o = &record->outcome;
 
+    INVARIANT(o->result == OUTCOME_OPEN && result != OUTCOME_OPEN);
     if (o->fault.kind >= FAULT_STOP && !record->lost) {
         result = OUTCOME_FAILED;
         code = o->fault.code;
@@ -368,6 +369,7 @@ void outcomes_follow(struct cluster *c, unsigned first)
     struct outcome_store *store = c->outcomes;
     bool all = false, proofs = store->proof_ms != 0 && store->proof_ms <= cluster_call_ms(c);
 
+    INVARIANT(c->touched == NULL);
     for (unsigned i = first; store->open != NULL && i < cluster_change_count(c); i++) {
         const struct event *e = cluster_change(c, i);
 

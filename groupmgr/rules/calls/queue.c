@@ -85,6 +85,7 @@ static bool queue_begin(struct cluster *c, struct group_record *g, const struct 
     const struct authorship *asked = g->group.asked;
     enum cause cause = waited.cause;
 
+    INVARIANT(!c->effort.cut_off && !group_has_pending(g));
     queue_unlink(g);
     memset(op, 0, sizeof *op);
     g->shown_operation = 0;

@@ -143,6 +143,7 @@ static void drain_failures_forget(struct cluster *c, struct node_record *n)
 void drain_begin(struct cluster *c, struct node_record *n, uint32_t flags,
                  const struct node_record *target)
 {
+    INVARIANT(node_is_up(n) && target != n);
     n->node.drain_flags = flags;
     n->node.drain_target = target != NULL ? target->node.id : 0;
     n->node.drain_why = why_now(c, CAUSE_DRAIN);
@@ -247,7 +248,7 @@ static bool drain_move_group(struct cluster *c, struct node_record *n, struct gr
     struct question elsewhere = {.not_this = n};
     struct decision d;
 
-    INVARIANT(g->owner == n);
+    INVARIANT(g->owner == n && g->group.set == NULL);
     if (!group_rests(g) || (!n->node.leaving && group_running_job(&g->group) != NULL))
         return true; /* Moving already, or still pending. */
     if (g->group.drain_failed)

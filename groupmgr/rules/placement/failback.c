@@ -172,6 +172,7 @@ static bool failback_group(struct cluster *c, struct node_record *n, struct grou
     struct question q = {.not_this = g->owner, .target = n};
     struct decision d;
 
+    INVARIANT(node_can_host(n) && !c->effort.cut_off);
     if (g->group.drained_from == n->node.id)
         q.why = &n->node.why; /* The node was resumed. */
     if (!group_rests(g) || group_is_locked(g) || !placement_exists(c, g, &q))

@@ -302,6 +302,15 @@ static void judge_losers(struct judging *j, const struct judged *best)
     }
 }
 
+/* Return whether `n` passes the exclusions that no preference may override. */
+static bool decision_is_allowed(const struct group_record *g, const struct question *q,
+                                const struct node_record *n)
+{
+    return n != q->not_this && (q->target == NULL || n == q->target) &&
+           (node_can_host(n) || q->back) && (g->group.set == NULL || n == g->owner) &&
+           (g->owner == NULL || !group_may_still_run(g));
+}
+
 struct node_record *placement_choose(struct cluster *c, const struct group_record *g,
                                      const struct question *q, struct decision *ret)
 {
@@ -320,6 +329,7 @@ struct node_record *placement_choose(struct cluster *c, const struct group_recor
                                                 .value = j.nodes[i].value,
                                                 .best = j.nodes[i].best};
     c->placement_steps += j.steps;
+    INVARIANT(ret->host == NULL || decision_is_allowed(g, q, ret->host));
     return ret->host;
 }
 

@@ -202,6 +202,7 @@ static void sacrifice_choose(const struct cluster *c, const struct group_record 
 
 void preempt_victim(struct cluster *c, struct group_record *v)
 {
+    INVARIANT(!c->effort.cut_off);
     INVARIANT(v->group.operation.kind == OPERATION_NONE && !group_has_pending(v));
     v->group.preempted = true;
     group_note_interruption(c, v);
@@ -235,6 +236,7 @@ static bool preempt(struct cluster *c, struct group_record *g, unsigned promises
     for (unsigned i = 0; i < best.victims.count; i++)
         preempt_victim(c, best.victims.groups[i]);
     group_list_release(&best.victims);
+    INVARIANT(c->promised.count < PROMISES_MAX);
     if (promises)
         promise_make(c, g, best.n);
     return true;

@@ -49,6 +49,7 @@ void cold_start_begin(struct cluster *c)
 {
     struct group_record *g;
 
+    INVARIANT(hosts_up(c) > 0);
     c->cold_start_index = hosts_up(c) > 1 ? c->index : 0;
     DL_FOREACH(c->groups, g)
     {
@@ -69,6 +70,7 @@ bool group_awaits_hold(const struct cluster *c, const struct group_record *g)
 
 void cold_start_note_lease(struct cluster *c, const struct node_record *n)
 {
+    INVARIANT(node_is_up(n));
     if (n->node.witness || n->node.life.lease_ms == 0)
         return;
     c->leased_ms = c->now_ms;

@@ -170,6 +170,7 @@ static void failover_begin(struct cluster *c, struct group_record *g, const stru
     struct operation *op = &g->group.operation;
     const struct operation call = *op;
 
+    INVARIANT(d->host != g->owner);
     g->retry_moves -= g->retry_moves > 0;
     if (c->level < KEPT_INSTRUCTIONS_LEVEL || call.resource == 0 || call.instructions_len == 0) {
         transfer_begin(c, g, OPERATION_FAILOVER, d, CAUSE_FAILOVER);
@@ -445,6 +446,8 @@ void resource_fails(struct cluster *c, struct resource_record *r, enum cause cau
     bool was_to_stop = (r->plan & PLAN_STOP) != 0;
     bool early = resource_is_retried_early(r);
 
+    INVARIANT(cause == CAUSE_FAILED || cause == CAUSE_CANNOT_ONLINE_HERE ||
+              cause == CAUSE_CANNOT_ONLINE_ANYWHERE);
     INVARIANT(was_to_stop || r->resource.state != RESOURCE_OFFLINE_PENDING);
     retry_note_failure(c, r, cause);
     if (cause == CAUSE_CANNOT_ONLINE_HERE)
@@ -640,6 +643,8 @@ static void retry_early(struct cluster *c, struct resource_record *r)
 {
     struct group_record *g = group_record(r->resource.group);
 
+    INVARIANT(!r->resource.maintenance && !cluster_in_maintenance(c));
+    INVARIANT(r->resource.retry_period_ms != PERIOD_ENDLESS);
     if (r->resource.restart_action == 0)
         return;
     retry_begin_round(c, r);

@@ -18,6 +18,7 @@ static void lost_add(struct cluster *c, struct resource_record *r, uint32_t node
 {
     struct disk_state *d = &r->resource.disk;
 
+    INVARIANT(d->reserved != NULL && !node_is_up(find_node(c, node)));
     d->lost = xrealloc(d->lost, (d->lost_count + 1) * sizeof *d->lost);
     d->lost[d->lost_count++] = node;
     digest_touch(c, &r->tracked);

@@ -20,6 +20,7 @@
 
 void group_lose_lives(struct cluster *c, struct group_record *g, enum cause cause)
 {
+    INVARIANT(!node_is_up(g->owner) && (cause_ends_lives(cause) || cause == CAUSE_EVICTED));
     operation_drop(c, g, cause, ERROR_OPERATION_ABORTED);
     timer_set(c, &g->start, 0);
     group_touch(c, g, cause);
@@ -43,6 +44,7 @@ void group_lose_lives(struct cluster *c, struct group_record *g, enum cause caus
     /* Update the account now: placing the next group asks how much capacity is left. */
     account_update(c, g);
     INVARIANT(g->share.at == NULL); /* The group runs nowhere, and takes no capacity. */
+    INVARIANT(!group_runs(g));
 }
 
 void group_outlive_owner(struct cluster *c, struct group_record *g, enum cause cause)
@@ -137,6 +139,7 @@ void groups_lose_owner(struct cluster *c, struct node_record *n, enum cause caus
     struct group_record **groups = node_groups_by_priority(n, &count);
     uint64_t turn_ms = 0;
 
+    INVARIANT(!node_is_up(n));
     if (cause == CAUSE_NODE_LEASE_EXPIRED)
         disks_lose_tester(c, n);
     for (unsigned i = 0; i < count; i++) {
@@ -157,6 +160,7 @@ void groups_go_on(struct cluster *c, struct node_record *n, enum cause cause)
     struct group_record **groups = node_groups_by_priority(n, &count);
     uint64_t turn_ms = 0;
 
+    INVARIANT(n->node.fencing.state == FENCING_CONFIRMED && !node_is_up(n));
     for (unsigned i = 0; i < count; i++) {
         turn_ms = placing_delay_ms(c, groups, i, turn_ms);
         if (turn_ms > 0)
@@ -172,6 +176,7 @@ void groups_restore(struct cluster *c, struct node_record *n)
     unsigned count;
     struct group_record **groups = node_groups_by_priority(n, &count);
 
+    INVARIANT(node_can_host(n));
     for (unsigned i = 0; i < count; i++) {
         c->turn_ms = placing_delay_ms(c, groups, i, c->turn_ms);
         group_restore(c, groups[i]);

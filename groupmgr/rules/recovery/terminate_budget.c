@@ -99,6 +99,7 @@ void endings_forget(struct cluster *c, struct node_record *n)
 {
     disks_forget_node(c, n);
     endings_end(c, n, UINT32_MAX);
+    INVARIANT(node_next_ending_ms(c, &n->node) == 0);
 }
 
 bool ending_confirm(struct cluster *c, struct node_record *n, const struct command *cmd)

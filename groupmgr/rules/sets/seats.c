@@ -79,6 +79,7 @@ void spare_set(struct cluster *c, struct group_record *member, enum cause spare)
     member->group.spare = spare;
     member->owner->seats += has_seat(member);
     digest_touch(c, &member->tracked);
+    INVARIANT(member->owner->seats <= member->owner->member_count);
 }
 
 /* Get why `m` has no seat. With CAUSE_ENOUGH_COPIES it would take one. */
@@ -106,6 +107,7 @@ static void spare_stop(struct cluster *c, struct group_record *m)
 {
     enum cause cause = m->group.spare;
 
+    INVARIANT(!has_seat(m));
     timer_set(c, &m->start, 0);
     if (is_being_stopped(m))
         return;
@@ -271,6 +273,8 @@ static struct group_record *choose_to_start(const struct group_record *set)
 
 static void seat_give(struct cluster *c, struct group_record *m, bool start)
 {
+    INVARIANT(!has_seat(m) && !group_runs(m));
+    INVARIANT(seat_is_free(group_record(m->group.set)));
     spare_set(c, m, CAUSE_NONE);
     counters_reset(c, m, !start);
     if (start) {

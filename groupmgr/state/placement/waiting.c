@@ -134,6 +134,7 @@ void sleepers_add(struct cluster *c, struct sleeper *fresh, unsigned count)
         struct sleeper *former = sleeper_find(q, &fresh[i].rank);
 
         INVARIANT(former == NULL || former->group == NULL);
+        INVARIANT(fresh[i].group->waiter.state == WAITER_CHANGED);
         fresh[i].group->waiter.rank = fresh[i].rank;
         waiter_enter(q, fresh[i].group, WAITER_ASLEEP);
         if (fresh[i].preempts_below > q->preempts_below)

@@ -155,6 +155,7 @@ void disk_start(struct cluster *c, struct resource_record *r)
     struct resource *res = &r->resource;
     struct disk_state *d = &res->disk;
 
+    INVARIANT(!resource_disk_is_locked(res));
     if (res->group->disk_tag == 0 || !resource_has_disk(res))
         return;
     if (res->group->token <= d->lock) /* The key of a test may be on the disk. */
@@ -164,6 +165,8 @@ void disk_start(struct cluster *c, struct resource_record *r)
     d->presumed = resource_next_guard(res);
     if (d->presumed == DISK_GUARD_UNKNOWN)
         d->presumed = DISK_GUARD_WAIT;
+    INVARIANT(d->lost_count == 0 || d->presumed == DISK_GUARD_RESERVATION ||
+              d->presumed == DISK_GUARD_UNNEEDED);
     d->tag = tag_for_start(c, res);
     d->watchdog_ms = watchdog_budget_ms(res);
     if (d->presumed == DISK_GUARD_WATCHDOG)

@@ -95,6 +95,7 @@ void group_depend(struct cluster *c, struct group_record *g, struct group_record
 {
     const struct group_dependency *d = group_dependency_on(&g->group, &provider->group);
 
+    INVARIANT(kind == GROUP_DEPENDENCY_NONE || !group_leads_to(&provider->group, &g->group));
     dependency_change(c, g,
                       (struct group_dependency){&provider->group, kind, d != NULL && d->implied});
 }

@@ -75,6 +75,10 @@ static struct resource_lock *lock_append(struct resource *r)
 struct resource_lock *lock_insert(struct cluster *c, struct resource_record *r,
                                   enum lock_holder holder, const char *reason)
 {
+    INVARIANT(resource_runs(r) && locks_count(&r->resource, holder) < LOCKS_PER_HOLDER_MAX);
+    INVARIANT(holder != LOCK_BY_DRIVER || resource_driver_lock(&r->resource) == NULL);
+    INVARIANT(holder == LOCK_BY_DRIVER || (c->level >= LOCKS_LEVEL && (r->plan & PLAN_STOP) == 0));
+
     struct resource_lock *lock = lock_append(&r->resource);
 
     lock->holder = holder;
@@ -93,6 +97,7 @@ struct resource_lock *lock_insert(struct cluster *c, struct resource_record *r,
 void lock_extend(struct cluster *c, struct resource_record *r, struct resource_lock *lock,
                  uint32_t ms)
 {
+    INVARIANT(lock->holder != LOCK_BY_DRIVER && ms <= LOCK_MS_MAX);
     lock->until_ms = c->now_ms < UINT64_MAX - 1 - ms ? c->now_ms + ms : UINT64_MAX - 1;
     locks_changed(c, r);
 }

@@ -137,6 +137,8 @@ static void commons_copy(enum object_kind object, void *to, const void *from)
 
 void copy_insert(struct cluster *c, struct group_record *member, struct resource *original)
 {
+    INVARIANT(original == member->group.set->resources[member->group.resource_count]);
+
     uint64_t id = COPY_ID_MIN + c->copy_ids++;
     struct resource_record *r =
         resource_insert(c, id, name_on(original->name, member->owner, id).text, member);
@@ -176,6 +178,7 @@ static void dependencies_copy(struct resource *copy)
 
 static void member_link(struct group_record *member, struct group *set)
 {
+    INVARIANT(group_member_on(set, member->group.owner) == NULL);
     member->group.set = set;
     set->members[set->member_count++] = &member->group;
     member->owner->member_count++;

@@ -277,6 +277,7 @@ void key_attach(struct key_record *parent, struct key_record *k)
     struct registry_key *p = &parent->key;
     unsigned at = row_place(p->subkeys, p->subkey_count, k->key.name);
 
+    INVARIANT(key_find(parent, k->key.name) == NULL);
     assert(k->parent == NULL);
     p->subkeys = row_open(p->subkeys, p->subkey_count++, at);
     p->subkeys[at] = &k->key;
@@ -299,6 +300,7 @@ void value_attach(struct key_record *k, struct value_record *v)
 {
     unsigned at = row_place(k->key.values, k->key.value_count, v->value.name);
 
+    INVARIANT(value_find(k, v->value.name) == NULL);
     k->key.values = row_open(k->key.values, k->key.value_count++, at);
     k->key.values[at] = &v->value;
     book(k, totals_of_value(v));
