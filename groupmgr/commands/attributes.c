@@ -13,13 +13,6 @@
 #include "groupmgr/state/settings/attribute_store.h"
 #include "groupmgr/state/transition.h"
 
-/* Run the rules that read the attribute `name` of `n`. NULL: any attribute may have changed. */
-static void attribute_changed(struct cluster *c, struct node_record *n, const char *name)
-{
-    elections_note_attribute(c, name);
-    (void)c, (void)n, (void)name;
-}
-
 void attributes_follow_settings(struct cluster *c, struct node_record *n,
                                 const struct property_list *properties)
 {
@@ -27,7 +20,7 @@ void attributes_follow_settings(struct cluster *c, struct node_record *n,
         if (!name_equal(properties->items[i].name, "Attributes"))
             continue;
         attributes_uncover_configured(n);
-        attribute_changed(c, n, NULL);
+        elections_note_attribute(c, NULL);
         return;
     }
 }
@@ -138,6 +131,6 @@ uint32_t apply_attribute_write(struct cluster *c, const struct command *cmd, str
     if (cmd->attribute.writer == 0)
         node_note(c, n, CAUSE_CONFIGURED, cmd->name);
     requirements_compare(c, n, was_met);
-    attribute_changed(c, n, cmd->name);
+    elections_note_attribute(c, cmd->name);
     return 0;
 }

@@ -1,5 +1,6 @@
 #include "groupmgr/state/level.h"
 
+#include "base/array.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
 
@@ -28,7 +29,7 @@ static const struct {
 
 uint32_t property_level(enum object_kind object, const char *name)
 {
-    for (size_t i = 0; i < sizeof later / sizeof later[0]; i++)
+    for (size_t i = 0; i < COUNT(later); i++)
         if (later[i].object == object && name_equal(later[i].property, name))
             return later[i].since;
     return LEVEL_MIN;

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "groupmgr/disk_fencing.h"
 #include "groupmgr/locks.h"
 #include "groupmgr/state/digest.h"
@@ -88,7 +89,7 @@ static bool runs_a_server(const struct resource *r)
     static const char *const types[] = {"Generic Application", "Generic Service", "Virtual Machine",
                                         "Docker Container", "Podman Container"};
 
-    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++)
+    for (size_t i = 0; i < COUNT(types); i++)
         if (name_equal(r->type, types[i]))
             return true;
     return resource_guards_role(r);

@@ -1,5 +1,6 @@
 #include "groupmgr/rules/sets/seats.h"
 
+#include "base/array.h"
 #include "groupmgr/double_run.h"
 #include "groupmgr/locks.h"
 #include "groupmgr/rules/dependency_order.h"
@@ -489,7 +490,7 @@ static uint64_t premises(const struct cluster *c)
                           c->level >= SET_OPERATION_LEVEL};
     uint64_t number = c->node_changes;
 
-    for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++)
+    for (size_t i = 0; i < COUNT(flags); i++)
         number = 2 * number + flags[i];
     return number;
 }

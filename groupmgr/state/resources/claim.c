@@ -1,4 +1,5 @@
 #include "groupmgr/claim.h"
+#include "base/array.h"
 
 #include <arpa/inet.h>
 #include <string.h>
@@ -22,7 +23,7 @@ static const struct naming {
 
 static const struct naming *naming_of(const char *type)
 {
-    for (size_t i = 0; i < sizeof namings / sizeof namings[0]; i++)
+    for (size_t i = 0; i < COUNT(namings); i++)
         if (strcmp(namings[i].type, type) == 0)
             return &namings[i];
     return NULL;
@@ -70,8 +71,8 @@ static void disk_spell(struct claim *claim)
     };
     const char *text = claim->name;
 
-    for (unsigned i = 0; i < sizeof tags / sizeof tags[0]; i++) {
-        for (unsigned k = 0; k < sizeof tags[i] / sizeof tags[i][0]; k++) {
+    for (unsigned i = 0; i < COUNT(tags); i++) {
+        for (unsigned k = 0; k < COUNT(tags[i]); k++) {
             if (tags[i][k] == NULL || !begins_with(text, tags[i][k]))
                 continue;
             claim->scheme = i + 1;
@@ -153,7 +154,7 @@ static bool disk_is_shareable(const char *type, const struct property_list *prop
     static const char *const kinds[] = {"gfs",  "gfs2", "ocfs2", "vxfs",      "cvfs", "lustre",
                                         "ceph", "nfs",  "nfs4",  "glusterfs", "none", "tmpfs"};
 
-    for (size_t i = 0; begins_with(type, "ocf:") && i < sizeof kinds / sizeof kinds[0]; i++)
+    for (size_t i = 0; begins_with(type, "ocf:") && i < COUNT(kinds); i++)
         if (strcmp(text_of(properties, "fstype"), kinds[i]) == 0)
             return true;
     return strcmp(type, "Physical Disk") != 0 &&

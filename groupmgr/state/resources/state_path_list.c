@@ -20,14 +20,6 @@ static bool has_list(const struct cluster *c, const struct resource *r)
     return c->level >= STATE_PATHS_LEVEL && strcmp(r->type, "Virtual Machine") == 0;
 }
 
-static const char *present_path(const struct resource *r)
-{
-    for (unsigned i = 0; i < r->property_count; i++)
-        if (r->properties[i].type == PROPERTY_SZ && name_equal(r->properties[i].name, "StatePath"))
-            return r->properties[i].text;
-    return "";
-}
-
 static void append(struct resource_record *r, const char *path)
 {
     r->state_paths = xrealloc(r->state_paths, (r->state_path_count + 1) * sizeof *r->state_paths);
@@ -43,7 +35,7 @@ void state_paths_add(const struct cluster *c, struct resource_record *r)
 
     if (!has_list(c, &r->resource))
         return;
-    path = present_path(&r->resource);
+    path = resource_private_text(&r->resource, "StatePath");
     for (unsigned i = 0; i < r->state_path_count; i++)
         if (strcmp(r->state_paths[i], path) == 0)
             return;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/guid.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/nodes/network.h"
@@ -143,7 +144,6 @@ static const struct shelf {
     {"Networks", OBJECT_NETWORK, GUID_NETWORK},
     {"NetworkInterfaces", OBJECT_INTERFACE, GUID_INTERFACE},
 };
-enum { SHELF_COUNT = sizeof shelves / sizeof shelves[0] };
 
 static struct guid_text key_name_of(const struct shelf *shelf, uint64_t id)
 {
@@ -178,7 +178,7 @@ static bool names_an_object(const struct cluster *c, const struct shelf *shelf, 
 
 bool registry_may_hold(const struct cluster *c, const struct key_record *parent, const char *name)
 {
-    for (unsigned i = 0; parent->parent == c->registry.root && i < SHELF_COUNT; i++)
+    for (unsigned i = 0; parent->parent == c->registry.root && i < COUNT(shelves); i++)
         if (name_equal(parent->key.name, shelves[i].name))
             return names_an_object(c, &shelves[i], name);
     return true;
@@ -188,7 +188,7 @@ static const struct shelf *shelf_of(enum object_kind object)
 {
     unsigned at = 0;
 
-    while (at + 1 < SHELF_COUNT && shelves[at].object != object)
+    while (at + 1 < COUNT(shelves) && shelves[at].object != object)
         at++;
     INVARIANT(shelves[at].object == object);
     return &shelves[at];
@@ -254,7 +254,7 @@ const char *registry_fault(const struct cluster *c)
     MUST(c->registry.number > 0 || (root->below.entries == 0 && root->key.written_ms == 0));
     MUST(root->below.entries <= REGISTRY_ENTRIES_MAX);
     MUST(root->below.bytes <= REGISTRY_BYTES_MAX + RENUMBERING_BYTES);
-    for (unsigned i = 0; i < SHELF_COUNT; i++) {
+    for (unsigned i = 0; i < COUNT(shelves); i++) {
         const struct key_record *k = key_find(root, shelves[i].name);
 
         for (unsigned j = 0; k != NULL && j < k->key.subkey_count; j++)
