@@ -42,19 +42,18 @@ bool stop_record_read(struct routine *r, struct value *ret)
 
 static void write_step(struct sink *s, const char *verb, const char *name, struct value number)
 {
-    bool has_data = number.type == VALUE_UINT;
-
-    sink_map(s, has_data ? 5 : name != NULL ? 3 : 2);
+    sink_map_begin(s);
     sink_kv_str(s, "do", verb);
     sink_kv_str(s, "key", CLUSTER_STOP_KEY);
     if (name != NULL)
         sink_kv_str(s, "value", name);
-    if (has_data) {
+    if (number.type == VALUE_UINT) {
         uint64_t data = htole64(number.uint);
 
         sink_kv_uint(s, "type", TYPE_QWORD);
         sink_kv_bin(s, "data", &data, sizeof data);
     }
+    sink_end(s);
 }
 
 /* Begin a write. The caller adds `count` steps to the sink that is returned. */

@@ -114,13 +114,12 @@ int params_group_move(struct cli *cli, struct call *call, const char *to)
 static void add_preferred(struct cli *cli, struct call *call)
 {
     const char *text = cli->options[OPTION_PREFERRED];
-    const char **names;
-    uint32_t count = 0;
     struct sink *s;
 
     if (text == NULL)
         return;
-    names = arena_alloc(&cli->arena, (strlen(text) + 1) * sizeof *names);
+    s = call_value(call, "preferred");
+    sink_array_begin(s);
     for (const char *at = text; *at != '\0';) {
         size_t len = strcspn(at, ","), blanks = strspn(at, " ");
         size_t used = len;
@@ -128,13 +127,10 @@ static void add_preferred(struct cli *cli, struct call *call)
         while (used > blanks && at[used - 1] == ' ')
             used--;
         if (used > blanks)
-            names[count++] = arena_strndup(&cli->arena, at + blanks, used - blanks);
+            sink_str(s, arena_strndup(&cli->arena, at + blanks, used - blanks));
         at += at[len] == ',' ? len + 1 : len;
     }
-    s = call_value(call, "preferred");
-    sink_array(s, count);
-    for (uint32_t i = 0; i < count; i++)
-        sink_str(s, names[i]);
+    sink_end(s);
 }
 
 int params_group_set(struct cli *cli, struct call *call)

@@ -251,18 +251,13 @@ static void write_list(struct sink *s, const struct setting *all, unsigned count
 
 static void write_lines(struct cli *cli, struct sink *s, const char *text)
 {
-    uint32_t count = 0;
-
-    for (const char *at = text; *at != '\0'; at++)
-        count += *at != '\n' && (at == text || at[-1] == '\n');
-    sink_array(s, count);
-    for (size_t len; count > 0; text += len + 1) {
+    sink_array_begin(s);
+    for (size_t len; *text != '\0'; text += len + (text[len] == '\n')) {
         len = strcspn(text, "\n");
-        if (len == 0)
-            continue;
-        sink_str(s, arena_strndup(&cli->arena, text, len));
-        count--;
+        if (len > 0)
+            sink_str(s, arena_strndup(&cli->arena, text, len));
     }
+    sink_end(s);
 }
 
 int settings_read(struct cli *cli, struct setting **ret)
@@ -281,7 +276,7 @@ int cli_add_properties(struct cli *cli, struct call *call)
 
 int settings_add(struct cli *cli, struct call *call, struct setting *all)
 {
-    unsigned count = cli->rest_count, names = 0;
+    unsigned count = cli->rest_count;
     int status = secret_items_complete(cli, call, &all, &count);
     struct sink *s;
 
@@ -293,10 +288,9 @@ int settings_add(struct cli *cli, struct call *call, struct setting *all)
             return cli_usage(
                 cli, "`%s` is given %u times, which makes a list of strings: remove :sz or :dword",
                 all[i].name, n);
-        names += n > 0;
     }
     s = call_value(call, "properties");
-    sink_map(s, names);
+    sink_map_begin(s);
     for (unsigned i = 0; i < count; i++) {
         unsigned n = occurrences(all, count, i);
         if (n == 0)
@@ -311,6 +305,7 @@ int settings_add(struct cli *cli, struct call *call, struct setting *all)
         else
             sink_str(s, all[i].text);
     }
+    sink_end(s);
     return CLI_DONE;
 }
 

@@ -153,10 +153,10 @@ int run_registry_get(struct cli *cli)
 
 /* ---------------------------------------------------------------- writing */
 
-/* Begin a step about the KEY and NAME of the command line; `more` pairs follow. */
-static void step_begin(const struct cli *cli, const char *verb, uint32_t more, struct sink *s)
+/* Begin a step about the KEY and NAME of the command line. The caller calls sink_end(). */
+static void step_begin(const struct cli *cli, const char *verb, struct sink *s)
 {
-    sink_map(s, 3 + more);
+    sink_map_begin(s);
     sink_kv_str(s, "do", verb);
     sink_kv_str(s, "key", cli->rest[0]);
     sink_kv_str(s, "value", cli->rest_count > 1 ? cli->rest[1] : NULL);
@@ -220,9 +220,10 @@ int run_registry_set(struct cli *cli)
     call_init(&call, "registry.write", true);
     struct sink *s = call_value(&call, "steps");
     sink_array(s, 1);
-    step_begin(cli, "set", 2, s);
+    step_begin(cli, "set", s);
     sink_kv_uint(s, "type", type);
     sink_kv_bin(s, "data", data.data, data.len);
+    sink_end(s);
     bytes_release(&data);
     return write_steps(cli, &call, "set");
 }
@@ -241,7 +242,9 @@ int run_registry_delete(struct cli *cli)
     call.explain = explain_missing;
     struct sink *s = call_value(&call, "steps");
     sink_array(s, 2);
-    step_begin(cli, of_value ? "exists" : "key-exists", 0, s);
-    step_begin(cli, of_value ? "delete" : "delete-key", 0, s);
+    step_begin(cli, of_value ? "exists" : "key-exists", s);
+    sink_end(s);
+    step_begin(cli, of_value ? "delete" : "delete-key", s);
+    sink_end(s);
     return write_steps(cli, &call, "deleted");
 }
