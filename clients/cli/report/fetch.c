@@ -13,7 +13,7 @@
 #include "base/text.h"
 #include "clients/cli/report/private.h"
 #include "clients/definition/remote.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 
 enum {
     POLL_MS = 50,
@@ -70,18 +70,16 @@ static void export_definition(struct bug_report *r)
 {
     struct remote remote = {
         .call = on_call, .refuse = on_refusal, .data = r, .arena = &r->cli->arena, .stale = true};
-    struct bytes plain = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message plain;
     struct value tree;
 
     if (!remote_export(&remote, NULL, 0, &tree, NULL))
         return;
-    msgpack_sink_init(&m, &plain);
-    sink_value(&m.sink, &tree);
-    packed_write(&plain, &r->definition);
+    sink_value(message_begin(&plain), &tree);
+    packed_write(message_bytes(&plain), &r->definition);
     if (r->definition.len > DEFINITION_BYTES_MAX)
         bytes_clear(&r->definition);
-    bytes_release(&plain);
+    message_release(&plain);
 }
 
 /* ---------------------------------------------------------------- the cluster */
@@ -222,19 +220,18 @@ uint32_t fetch_cluster(struct bug_report *r)
 
 static bool write_request(const struct bug_report *r, int fd)
 {
-    struct bytes request = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
+    struct sink *s = message_begin_map(&m);
 
-    msgpack_sink_init(&m, &request);
-    sink_map(&m.sink, r->definition.len > 0 ? 5 : 4);
-    sink_kv_bool(&m.sink, "with_arguments", cli_has(r->cli, OPTION_WITH_ARGUMENTS));
-    sink_kv_bool(&m.sink, "with_output", cli_has(r->cli, OPTION_WITH_OUTPUT));
-    sink_kv_uint(&m.sink, "since_ms", r->since_ms);
-    sink_kv_uint(&m.sink, "until_ms", r->until_ms != 0 ? r->until_ms : UINT64_MAX);
+    sink_kv_bool(s, "with_arguments", cli_has(r->cli, OPTION_WITH_ARGUMENTS));
+    sink_kv_bool(s, "with_output", cli_has(r->cli, OPTION_WITH_OUTPUT));
+    sink_kv_uint(s, "since_ms", r->since_ms);
+    sink_kv_uint(s, "until_ms", r->until_ms != 0 ? r->until_ms : UINT64_MAX);
     if (r->definition.len > 0)
-        sink_kv_bin(&m.sink, "definition", r->definition.data, r->definition.len);
-    bool written = file_write_all(fd, request.data, request.len) && lseek(fd, 0, SEEK_SET) == 0;
-    bytes_release(&request);
+        sink_kv_bin(s, "definition", r->definition.data, r->definition.len);
+    const struct bytes *request = message_bytes(&m);
+    bool written = file_write_all(fd, request->data, request->len) && lseek(fd, 0, SEEK_SET) == 0;
+    message_release(&m);
     return written;
 }
 

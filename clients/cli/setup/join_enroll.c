@@ -100,14 +100,7 @@ int join_preview(struct join *j)
     if (j->settings == NULL && value_is_true(answer, "needs_tls") && lacks_tls(j))
         return CLI_FAILED;
     if (j->settings == NULL) { /* These outlive `answers`. */
-        struct bytes copy = BYTES_INIT;
-        struct msgpack_sink m;
-
-        msgpack_sink_init(&m, &copy);
-        sink_value(&m.sink, answer);
-        if (msgpack_read(copy.data, copy.len, &j->cli->arena, &answer) == 0)
-            j->settings = value_get(answer, "settings");
-        bytes_release(&copy);
+        j->settings = value_copy(&j->cli->arena, value_get(answer, "settings"));
         j->name = arena_printf(&j->cli->arena, "%s", name);
         j->about = arena_printf(&j->cli->arena, "node %s", name);
     }

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "net/msgpack.h"
 
 enum { READ_BYTES = 1 << 16 };
 
@@ -40,11 +39,14 @@ bool asker_start(struct asker *a, struct cli *cli, void (*ask)(struct cli *, int
 }
 
 /* A message is its length, and then its bytes. */
-void asker_send(int fd, const struct bytes *message)
+void asker_send(int fd, struct message *m)
 {
+    const struct bytes *message = message_bytes(m);
+
     if (!file_write_all(fd, &message->len, sizeof message->len) ||
         !file_write_all(fd, message->data, message->len))
         _exit(0); /* The parent is gone. */
+    message_release(m);
 }
 
 /* Decode the first message, if it is whole. */

@@ -6,8 +6,8 @@
 
 #include <sys/types.h>
 
-#include "base/bytes.h"
 #include "clients/cli/cli.h"
+#include "net/message.h"
 
 struct asker {
     pid_t pid; /* 0: it does not run. */
@@ -21,8 +21,8 @@ struct asker {
  * is killed. `ask` sends with asker_send() on `fd`. Returns false if no process can be made. */
 bool asker_start(struct asker *a, struct cli *cli, void (*ask)(struct cli *, int fd, const void *),
                  const void *data);
-/* In the child: send one encoded value. */
-void asker_send(int fd, const struct bytes *message);
+/* In the child: send `m`, and release it. */
+void asker_send(int fd, struct message *m);
 /* Read what has come. Returns whether `news` has been replaced; the former one is then gone. If the
  * child has exited, `pid` becomes 0. */
 bool asker_read(struct asker *a);

@@ -62,22 +62,16 @@ bool feed_seek_majority(struct cli *cli)
 
 static void publish(struct feed *f, const char *lost)
 {
-    struct bytes message = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
+    struct sink *s = message_begin_map(&m);
 
-    msgpack_sink_init(&m, &message);
-    sink_map(&m.sink, 5);
-    sink_str(&m.sink, "answer");
-    if (f->answer != NULL)
-        sink_value(&m.sink, f->answer);
-    else
-        sink_nil(&m.sink);
-    sink_kv_str(&m.sink, "lost", lost);
-    sink_kv_uint(&m.sink, "age_ms", clock_boot_ms() - f->answered_ms);
-    sink_kv_bool(&m.sink, "changed", f->changed);
-    sink_kv_uint(&m.sink, "address", f->cli->asked);
-    asker_send(f->fd, &message);
-    bytes_release(&message);
+    sink_str(s, "answer");
+    sink_value(s, f->answer != NULL ? f->answer : &TREE_NIL);
+    sink_kv_str(s, "lost", lost);
+    sink_kv_uint(s, "age_ms", clock_boot_ms() - f->answered_ms);
+    sink_kv_bool(s, "changed", f->changed);
+    sink_kv_uint(s, "address", f->cli->asked);
+    asker_send(f->fd, &m);
 }
 
 /* Make a stale read on this very connection. cli_call() would go on with another one, which follows
@@ -214,8 +208,7 @@ void feed_follow(struct cli *cli, int fd, const void *method)
 void feed_why(struct cli *cli, int fd, const void *question)
 {
     const struct why_question *q = question;
-    struct bytes message = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
     char *text = NULL;
     size_t len;
     FILE *to = open_memstream(&text, &len);
@@ -232,9 +225,7 @@ void feed_why(struct cli *cli, int fd, const void *question)
     asking.options[OPTION_STALE] = "";
     why_print(&asking, q->kind, q->name);
     fclose(to);
-    msgpack_sink_init(&m, &message);
-    sink_str(&m.sink, text);
-    asker_send(fd, &message);
-    bytes_release(&message);
+    sink_str(message_begin(&m), text);
+    asker_send(fd, &m);
     free(text);
 }
