@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/file.h"
+#include "base/os/process.h"
 #include "base/text.h"
 #include "clients/cli/report/private.h"
 #include "clients/definition/remote.h"
@@ -253,18 +254,20 @@ static int await_collector(pid_t pid, uint64_t deadline_ms)
 uint32_t fetch_local(struct bug_report *r, const char *holdfastd, const char *config)
 {
     int input = memfd_create("request", MFD_CLOEXEC), output = memfd_create("part", MFD_CLOEXEC);
-    pid_t pid = input >= 0 && output >= 0 && write_request(r, input) ? fork() : -1;
+    const char *const argv[] = {holdfastd, "--report", "--config", config, NULL};
+    const struct process_plan plan = {.path = holdfastd,
+                                      .arguments = argv,
+                                      .input = input,
+                                      .output = output,
+                                      .keeps_stderr = true};
     struct bytes part = BYTES_INIT;
-
-    if (pid == 0) {
-        dup2(input, STDIN_FILENO);
-        dup2(output, STDOUT_FILENO);
-        execlp(holdfastd, holdfastd, "--report", "--config", config, (char *)NULL);
-        _exit(EX_UNAVAILABLE);
-    }
-    int status = pid > 0 ? await_collector(pid, r->deadline_ms) : -1;
+    pid_t pid = 0;
+    bool started =
+        input >= 0 && output >= 0 && write_request(r, input) && process_spawn(&plan, &pid) == 0;
+    int status = started ? await_collector(pid, r->deadline_ms) : -1;
     uint32_t code = status == EX_NOPERM ? ERROR_ACCESS_DENIED : ERROR_GEN_FAILURE;
-    if (pid > 0 && lseek(output, 0, SEEK_SET) == 0)
+
+    if (started && lseek(output, 0, SEEK_SET) == 0)
         file_load_fd(output, REPORT_PART_BYTES_MAX, &part);
     if (part.len > 0) {
         contents_add_part(r, NULL, &part, false);

@@ -26,42 +26,30 @@ enum { SEEDS_BYTES_MAX = 185 }; /* A line of the file has at most 198 bytes. */
 
 /* ----------------------------------------------------------------- programs */
 
-/* Start a program whose output goes to a pipe. After exec, only the duplicated ends stay open. */
-static pid_t spawn(char *const argv[], int *ret_fd)
-{
-    int ends[2];
-
-    if (pipe2(ends, O_CLOEXEC) != 0)
-        return -1;
-    pid_t pid = fork();
-    if (pid == 0) {
-        dup2(ends[1], STDOUT_FILENO);
-        dup2(ends[1], STDERR_FILENO);
-        execvp(argv[0], argv);
-        _exit(127);
-    }
-    close(ends[1]);
-    *ret_fd = ends[0];
-    if (pid < 0)
-        close(ends[0]);
-    return pid;
-}
-
 int join_run(struct arena *a, char *const argv[], const char **ret_output)
 {
     struct bytes output = BYTES_INIT;
-    int fd, status;
-    pid_t pid = spawn(argv, &fd);
+    int ends[2], status;
+    pid_t pid;
 
     *ret_output = "";
-    if (pid < 0)
+    if (pipe2(ends, O_CLOEXEC) != 0)
         return -1;
-    file_load_fd(fd, SIZE_MAX, &output);
-    close(fd);
+    /* The program shares standard input, so that systemctl can ask for a password. */
+    const struct process_plan plan = {.path = argv[0],
+                                      .arguments = (const char *const *)argv,
+                                      .input = STDIN_FILENO,
+                                      .output = ends[1]};
+    int error = process_spawn(&plan, &pid);
+    close(ends[1]);
+    file_load_fd(ends[0], SIZE_MAX, &output);
+    close(ends[0]);
     while (output.len > 0 && output.data[output.len - 1] == '\n')
         output.len--;
     *ret_output = arena_strndup(a, (const char *)output.data, output.len);
     bytes_release(&output);
+    if (error != 0)
+        return -1;
     while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
         continue;
     return WIFEXITED(status) && WEXITSTATUS(status) != 127 ? WEXITSTATUS(status) : -1;

@@ -13,6 +13,7 @@
 #include "base/format/config_text.h"
 #include "base/format/reason.h"
 #include "base/format/shell_quote.h"
+#include "base/os/process.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/setup/join.h"
 #include "clients/common/request.h"
@@ -68,23 +69,23 @@ static const char *log_of(const struct join *j)
     return j->log != NULL ? j->log : arena_printf(&j->cli->arena, "%s/log", j->data);
 }
 
-/* Start holdfastd in a session of its own, so that it outlives this terminal. */
-static pid_t start_program(const struct join *j)
+/* Start holdfastd in a session of its own, so that it outlives this terminal. Returns 0 or an
+ * errno. */
+static int start_program(struct join *j)
 {
-    const char *log = log_of(j);
-    pid_t pid = fork();
+    const char *const argv[] = {j->holdfastd, "--config", j->config, NULL};
+    int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    int log = open(log_of(j), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
+    const struct process_plan plan = {.path = j->holdfastd,
+                                      .arguments = argv,
+                                      .input = null,
+                                      .output = log >= 0 ? log : null,
+                                      .own_session = true};
+    int error = process_spawn(&plan, &j->child);
 
-    if (pid != 0)
-        return pid;
-    int null = open("/dev/null", O_RDONLY);
-    int out = open(log, O_WRONLY | O_CREAT | O_APPEND, 0640);
-    setsid();
-    dup2(null, STDIN_FILENO);
-    dup2(out >= 0 ? out : null, STDOUT_FILENO);
-    dup2(out >= 0 ? out : null, STDERR_FILENO);
-    closefrom(STDERR_FILENO + 1);
-    execlp(j->holdfastd, j->holdfastd, "--config", j->config, (char *)NULL);
-    _exit(127);
+    close(null);
+    close(log);
+    return error;
 }
 
 const char *join_last_words(struct join *j)
@@ -140,9 +141,25 @@ static bool former_has_ended(struct join *j)
     return true;
 }
 
-bool join_has_ended(struct join *j)
+static void report_exit(struct join *j, int exit_status)
 {
     struct arena *a = &j->cli->arena;
+    const char *words = join_last_words(j);
+
+    if (words[0] != '\0')
+        words = arena_printf(a, "holdfastd exited: %s", words);
+    else if (j->systemd)
+        words = "the unit holdfastd has failed";
+    else
+        words = arena_printf(a, "holdfastd exited with status %d", exit_status);
+    cli_report(j->cli, j->about, ERROR_GEN_FAILURE, words,
+               arena_printf(a, "%s; docs/how-to/troubleshooting.md explains the exit statuses",
+                            j->systemd ? "journalctl -u holdfastd"
+                                       : arena_printf(a, "read the end of %s", log_of(j))));
+}
+
+bool join_has_ended(struct join *j)
+{
     int status = 0;
 
     if (j->running)
@@ -150,18 +167,7 @@ bool join_has_ended(struct join *j)
     if (j->systemd ? !unit_has_failed(j)
                    : j->child <= 0 || waitpid(j->child, &status, WNOHANG) != j->child)
         return false;
-    const char *words = join_last_words(j);
-    if (words[0] != '\0')
-        words = arena_printf(a, "holdfastd exited: %s", words);
-    else if (j->systemd)
-        words = "the unit holdfastd has failed";
-    else
-        words = arena_printf(a, "holdfastd exited with status %d",
-                             WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
-    cli_report(j->cli, j->about, ERROR_GEN_FAILURE, words,
-               arena_printf(a, "%s; docs/how-to/troubleshooting.md explains the exit statuses",
-                            j->systemd ? "journalctl -u holdfastd"
-                                       : arena_printf(a, "read the end of %s", log_of(j))));
+    report_exit(j, WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
     j->child = 0;
     return true;
 }
@@ -180,11 +186,13 @@ int join_start(struct join *j)
     if (join_make_folder(j) != CLI_DONE)
         return CLI_FAILED;
     j->log_from = stat(log_of(j), &log) == 0 ? log.st_size : 0;
-    j->child = start_program(j);
-    if (j->child < 0) {
-        cli_report(j->cli, j->about, error_from_errno(errno), "cannot start holdfastd", NULL);
+    int error = start_program(j);
+    if (error == EAGAIN || error == ENOMEM)
+        cli_report(j->cli, j->about, error_from_errno(error), "cannot start holdfastd", NULL);
+    else if (error != 0) /* The program cannot be executed, for which a shell has status 127. */
+        report_exit(j, 127);
+    if (error != 0)
         return CLI_FAILED;
-    }
     while (!join_is_running(j) && clock_boot_ms() < until_ms) {
         if (join_has_ended(j))
             return CLI_FAILED;
