@@ -90,15 +90,14 @@ enum { NODES_NAMED_MAX = 5 };
 /* Get the nodes whose copies have the state of `object`, of which no copy runs. */
 static const char *text_nodes_in_state(struct arena *a, const struct value *object)
 {
-    const struct value members = tree_array_at(object, "members");
     const char *state = tree_text_at(object, "state");
     struct value nodes = TREE_ARRAY;
 
     if (value_is_str(value_get(object, "state"), "Offline"))
         return "all nodes";
-    for (uint32_t i = 0; i < members.len; i++)
-        if (value_is_str(value_get(&members.items[i], "state"), state))
-            tree_append(a, &nodes, tree_or_nil(value_get(&members.items[i], "owner")));
+    VALUE_EACH (member, value_get(object, "members"))
+        if (value_is_str(value_get(member, "state"), state))
+            tree_append(a, &nodes, tree_or_nil(value_get(member, "owner")));
     return nodes.len > 0 && nodes.len <= NODES_NAMED_MAX ? text_value(a, &nodes) : "some nodes";
 }
 
@@ -157,13 +156,10 @@ const struct value *outcome_stayed(const struct value *object)
         return has_stayed_online(object) ? object : NULL;
     if (!value_is_str(value_get(object, "cause"), "stayed-online"))
         return NULL;
-    for (uint32_t i = 0; i < resources->len; i++) {
-        const struct value *r = &resources->items[i];
-
+    VALUE_EACH (r, resources)
         if (has_stayed_online(r) &&
             (found == NULL || value_number(r, "operation") > value_number(found, "operation")))
             found = r;
-    }
     return found;
 }
 
@@ -185,11 +181,9 @@ bool state_is_pending(const char *state)
 
 bool old_is_at_rest(struct arena *a, const struct value *group)
 {
-    const struct value *resources = value_get_array(group, "resources");
-
-    for (uint32_t i = 0; resources != NULL && i < resources->len; i++)
-        if (state_is_pending(text_field(a, &resources->items[i], "state")) &&
-            !value_is_true(&resources->items[i], "waits_turn"))
+    VALUE_EACH (resource, value_get(group, "resources"))
+        if (state_is_pending(text_field(a, resource, "state")) &&
+            !value_is_true(resource, "waits_turn"))
             return false;
     return !state_is_pending(text_field(a, group, "state"));
 }
@@ -210,10 +204,9 @@ const struct value *cluster_management_mode(const struct value *answer)
 
 unsigned count_at_cluster_start(const struct value *group, const char *word)
 {
-    struct value resources = tree_array_at(group, "resources");
     unsigned count = 0;
 
-    for (uint32_t i = 0; i < resources.len; i++)
-        count += value_is_str(value_get(&resources.items[i], "at_cluster_start"), word);
+    VALUE_EACH (resource, value_get(group, "resources"))
+        count += value_is_str(value_get(resource, "at_cluster_start"), word);
     return count;
 }

@@ -114,9 +114,9 @@ struct value tree_find(const struct value *map, const char *name)
 
 const struct value *tree_find_named(const struct value *list, const char *name)
 {
-    for (uint32_t i = 0; list != NULL && list->type == VALUE_ARRAY && i < list->len; i++)
-        if (name_equal(tree_text_at(&list->items[i], "name"), name))
-            return &list->items[i];
+    VALUE_EACH (item, list)
+        if (name_equal(tree_text_at(item, "name"), name))
+            return item;
     return NULL;
 }
 

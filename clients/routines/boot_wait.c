@@ -18,7 +18,7 @@ static bool may_be_booting(const struct value *nodes, const struct value *node)
 {
     bool was_stopped = value_is_str(value_get(node, "cause"), "node-stopped");
 
-    for (const struct value *n = nodes->items; n < nodes->items + nodes->len; n++) {
+    VALUE_EACH (n, nodes) {
         uint64_t up_ms = value_number(n, "since_ms");
 
         if (!is_down(n) && !value_is_true(n, "witness") &&
@@ -51,14 +51,11 @@ static const char *find_awaited(struct routine *r, struct arena *a, const struct
                    : NULL;
     if (*first == NULL)
         *first = nodes;
-    for (uint32_t i = 0; i < nodes->len; i++) {
-        const struct value *n = &nodes->items[i];
-
+    VALUE_EACH (n, nodes)
         if (!value_is_true(n, "witness") &&
             (is_down(n) ? may_be_booting(nodes, n)
                         : !is_alive(n, tree_find_named(*first, tree_text_at(n, "name")))))
             return arena_printf(a, "node %s", text_field(a, n, "name"));
-    }
     return NULL;
 }
 

@@ -121,8 +121,8 @@ static void compare_with_cib(struct plan *p, const struct value *r)
     const char *name = tree_text_at(r, "name");
     struct value nodes = tree_find_sorted(&p->running, name);
 
-    for (uint32_t i = 0; i < nodes.len && nodes.type == VALUE_ARRAY; i++) {
-        const char *node = text_value(p->a, &nodes.items[i]);
+    VALUE_EACH (item, &nodes) {
+        const char *node = text_value(p->a, item);
         struct value probe = hand_over_find_probe(p->h, name, node);
 
         if (!is_found(p, r, node) && field_is(r, "state", "Offline") &&
@@ -177,16 +177,14 @@ static void locate_on(struct plan *p, const struct scheduled_group *g, const str
 
 static void locate(struct plan *p, const struct scheduled_group *g)
 {
-    for (uint32_t i = 0; i < g->resources.len; i++)
-        placement_of(p, g)->is_managed |= is_managed(&g->resources.items[i]);
-    for (uint32_t i = 0; i < g->resources.len; i++) {
-        const struct value *r = &g->resources.items[i];
-
+    VALUE_EACH (resource, &g->resources)
+        placement_of(p, g)->is_managed |= is_managed(resource);
+    VALUE_EACH (r, &g->resources) {
         tree_put(p->a, &p->known, tree_text_at(r, "name"), tree_bool(true));
         if (g->set == NULL)
             compare_with_cib(p, r);
-        for (uint32_t k = 0; k < p->nodes.len; k++) {
-            const char *node = tree_text_at(&p->nodes.items[k], "name");
+        VALUE_EACH (item, &p->nodes) {
+            const char *node = tree_text_at(item, "name");
 
             if (g->set == NULL)
                 check_probe(p, g, r, node);
@@ -227,35 +225,29 @@ static bool awaits_adoption(const struct plan *p, const struct scheduled_group *
 /* Return whether an online of the whole group starts nothing that should stay stopped. */
 static bool is_wanted_whole(const struct plan *p, const struct scheduled_group *g)
 {
-    for (uint32_t i = 0; i < g->resources.len; i++) {
-        const struct value *r = &g->resources.items[i];
-
+    VALUE_EACH (r, &g->resources)
         if (!is_wanted(p, g, r) && !awaits_adoption(p, g, r) && !is_managed(r))
             return false;
-    }
     return true;
 }
 
 static const struct value *found_promotion(const struct plan *p, const struct scheduled_group *g)
 {
-    for (uint32_t i = 0; i < g->resources.len; i++)
-        if (promoted_name(&g->resources.items[i])[0] != '\0' &&
-            awaits_adoption(p, g, &g->resources.items[i]))
-            return &g->resources.items[i];
+    VALUE_EACH (resource, &g->resources)
+        if (promoted_name(resource)[0] != '\0' && awaits_adoption(p, g, resource))
+            return resource;
     return NULL;
 }
 
 /* A group can only be moved to where its same-node providers are. */
 static void add_move(struct plan *p, const struct scheduled_group *g, const char *node)
 {
-    struct value providers = tree_array_at(g->view, "providers");
     struct whereabouts *at = placement_of(p, g);
 
     if (is_set(g) || g->set != NULL || at->is_moved || at->is_managed)
         return;
     at->is_moved = true;
-    for (uint32_t i = 0; i < providers.len; i++) {
-        const struct value *need = &providers.items[i];
+    VALUE_EACH (need, value_get(g->view, "providers")) {
         const struct scheduled_group *provider = schedule_group(p->s, tree_text_at(need, "name"));
 
         if (provider != NULL && field_is(need, "kind", "same-node"))
@@ -285,10 +277,9 @@ static void add_onlines(struct plan *p, const struct scheduled_group *g)
                          "Group %s has a promotion, so its primary would be demoted unless all "
                          "its resources may start. Move the stopped ones to another group.",
                          g->name);
-    for (uint32_t i = 0; i < g->resources.len; i++)
-        if (awaits_adoption(p, g, &g->resources.items[i]))
-            add_step(p, &p->h->steps, "resource.online",
-                     tree_text_at(&g->resources.items[i], "name"));
+    VALUE_EACH (resource, &g->resources)
+        if (awaits_adoption(p, g, resource))
+            add_step(p, &p->h->steps, "resource.online", tree_text_at(resource, "name"));
 }
 
 /* Only a node with a score may get the promotion. Scores go with their node's daemon. */
@@ -304,10 +295,8 @@ static bool add_score(struct plan *p, const struct value *promotion, const char 
     call_str(&call, "name", name);
     if (!r->program->read(r, &call, &answer))
         return false;
-    struct value scores = tree_array_at(answer, "attributes");
-    for (uint32_t i = 0; i < scores.len; i++)
-        if (value_is_true(&scores.items[i], "in_effect") &&
-            tree_text_at(&scores.items[i], "value")[0] != '-')
+    VALUE_EACH (score, value_get(answer, "attributes"))
+        if (value_is_true(score, "in_effect") && tree_text_at(score, "value")[0] != '-')
             return true;
     struct value *step = add_step(p, &p->h->steps, "attribute.set", name);
     tree_put(p->a, step, "value", tree_text("1"));
@@ -318,9 +307,8 @@ static bool add_score(struct plan *p, const struct value *promotion, const char 
 
 static bool has_primary(const struct plan *p, const struct scheduled_group *member)
 {
-    for (uint32_t i = 0; i < member->resources.len; i++)
-        if (probe_is(p, definition_name(&member->resources.items[i]),
-                     tree_text_at(member->view, "owner"), "promoted"))
+    VALUE_EACH (resource, &member->resources)
+        if (probe_is(p, definition_name(resource), tree_text_at(member->view, "owner"), "promoted"))
             return true;
     return false;
 }
@@ -348,11 +336,11 @@ static void add_set(struct plan *p, const struct scheduled_group *set)
 
 static void add_waits(struct plan *p, const struct scheduled_group *g)
 {
-    for (uint32_t i = 0; i < g->resources.len; i++) {
-        if (!awaits_adoption(p, g, &g->resources.items[i]))
+    VALUE_EACH (resource, &g->resources) {
+        if (!awaits_adoption(p, g, resource))
             continue;
-        add_step(p, &p->h->steps, "wait", tree_text_at(&g->resources.items[i], "name"));
-        routine_note(&p->s->routine, "  %s runs on %s", definition_name(&g->resources.items[i]),
+        add_step(p, &p->h->steps, "wait", tree_text_at(resource, "name"));
+        routine_note(&p->s->routine, "  %s runs on %s", definition_name(resource),
                      placement_of(p, g)->node);
         p->h->adopted++;
     }
@@ -379,10 +367,9 @@ static bool add_steps(struct plan *p)
     tree_append(p->a, &p->h->steps, enter);
     for (const struct scheduled_group *g = first; g < end; g++) {
         depth_max = g->depth > depth_max ? g->depth : depth_max;
-        for (uint32_t i = 0; i < g->resources.len; i++)
-            has_begun |=
-                is_managed(&g->resources.items[i]) &&
-                tree_find_sorted(&p->running, definition_name(&g->resources.items[i])).len > 0;
+        VALUE_EACH (resource, &g->resources)
+            has_begun |= is_managed(resource) &&
+                         tree_find_sorted(&p->running, definition_name(resource)).len > 0;
         if (found_promotion(p, g) != NULL &&
             !add_score(p, found_promotion(p, g), placement_of(p, g)->node))
             return false;
@@ -422,11 +409,8 @@ static bool needs_start(const struct plan *p, const struct scheduled_group *g,
 static bool needs_stopped(const struct plan *p, const struct scheduled_group *g,
                           const struct value *r)
 {
-    struct value providers = tree_array_at(r, "providers");
-
-    for (uint32_t i = 0; i < providers.len; i++) {
-        const struct value *below =
-            tree_find_named(&g->resources, text_value(p->a, &providers.items[i]));
+    VALUE_EACH (provider, value_get(r, "providers")) {
+        const struct value *below = tree_find_named(&g->resources, text_value(p->a, provider));
 
         if (!awaits_adoption(p, g, below) && !is_managed(below) &&
             (!is_wanted(p, g, below) || needs_stopped(p, g, below)))
@@ -478,8 +462,8 @@ static void check_attributes(struct plan *p, const char *names)
          g++) {
         const struct value *found = found_promotion(p, g);
 
-        for (uint32_t i = 0; i < g->resources.len; i++)
-            has_promotion |= promoted_name(&g->resources.items[i])[0] != '\0';
+        VALUE_EACH (resource, &g->resources)
+            has_promotion |= promoted_name(resource)[0] != '\0';
         if (found != NULL && !field_is(g->view, "owner", placement_of(p, g)->node))
             hand_over_object(p->h,
                              "The primary of %s has moved since the release, so outdated "
@@ -509,10 +493,9 @@ static bool check_without_cib(struct plan *p)
         hand_over_object(p->h, "An adoption from a CIB is unfinished, and only the CIB has the "
                                "services that wait to start. Give it with --cib. If it is lost, "
                                "run `holdfast attribute delete " NEEDS_CIB "`.");
-    for (uint32_t i = 0; i < all.len; i++)
-        if (hand_over_is_lasting(&all.items[i]) &&
-            !value_has_str(&names, tree_text_at(&all.items[i], "name")))
-            tree_append(p->a, &names, tree_text(tree_text_at(&all.items[i], "name")));
+    VALUE_EACH (item, &all)
+        if (hand_over_is_lasting(item) && !value_has_str(&names, tree_text_at(item, "name")))
+            tree_append(p->a, &names, tree_text(tree_text_at(item, "name")));
     if (names.len > 0 && cluster_mode(p->s->status, "cluster-released") != NULL)
         check_attributes(p, text_value(p->a, &names));
     return true;

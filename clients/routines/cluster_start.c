@@ -13,9 +13,9 @@ enum { SCORE_MS_MAX = 60 * 1000 };
 
 static const struct value *find_promotion(const struct scheduled_group *g)
 {
-    for (uint32_t i = 0; i < g->resources.len; i++)
-        if (value_is_str(value_get(&g->resources.items[i], "type"), PROMOTION_TYPE))
-            return &g->resources.items[i];
+    VALUE_EACH (resource, &g->resources)
+        if (value_is_str(value_get(resource, "type"), PROMOTION_TYPE))
+            return resource;
     return NULL;
 }
 
@@ -41,16 +41,15 @@ static struct setback primary_unavailable(struct schedule *s, const struct sched
  * outdated for a group that has run since the stop. */
 static const char *former_node(struct schedule *s, struct scheduled_group *g, uint64_t id)
 {
-    struct value nodes = tree_array_at(s->status, "nodes");
     /* An offline of the group's other resources has not made another copy the primary. */
     bool may_have_run = schedule_is_touched(s, g) &&
                         !value_is_str(value_get(find_promotion(g), "at_cluster_start"), "starts");
 
     if (g->set != NULL || may_have_run || !value_is_str(value_get(g->view, "state"), "Offline"))
         return NULL;
-    for (uint32_t i = 0; i < nodes.len; i++)
-        if (value_number(&nodes.items[i], "id") == id)
-            return tree_text_at(&nodes.items[i], "name");
+    VALUE_EACH (node, value_get(s->status, "nodes"))
+        if (value_number(node, "id") == id)
+            return tree_text_at(node, "name");
     if (id != 0 && is_primary(g))
         g->setback = primary_unavailable(s, g, "the former primary's node was evicted",
                                          ERROR_CLUSTER_NODE_NOT_FOUND);
@@ -91,8 +90,8 @@ bool cluster_start_plan(struct schedule *s)
 
         if (g->resources.len > 0)
             add_if_recorded(s, g, g->view);
-        for (uint32_t k = 0; k < g->resources.len; k++)
-            add_if_recorded(s, g, &g->resources.items[k]);
+        VALUE_EACH (resource, &g->resources)
+            add_if_recorded(s, g, resource);
     }
     return ok;
 }
@@ -100,12 +99,9 @@ bool cluster_start_plan(struct schedule *s)
 /* Warn of the nodes that are down, and return whether there are any. */
 static bool warn_of_nodes(struct schedule *s)
 {
-    struct value nodes = tree_array_at(s->status, "nodes");
     bool any = false;
 
-    for (uint32_t i = 0; i < nodes.len; i++) {
-        const struct value *n = &nodes.items[i];
-
+    VALUE_EACH (n, value_get(s->status, "nodes")) {
         if (value_is_true(n, "witness") || !value_is_str(value_get(n, "state"), "Down"))
             continue;
         routine_note(&s->routine,
@@ -146,10 +142,10 @@ static void warn_of_offlines(struct schedule *s, const struct scheduled_group *g
 {
     bool is_whole = schedule_keeps_offline(s, g, g->view);
 
-    for (uint32_t i = 0; i < g->resources.len; i++) {
-        const struct value *object = is_whole ? g->view : &g->resources.items[i];
+    VALUE_EACH (resource, &g->resources) {
+        const struct value *object = is_whole ? g->view : resource;
 
-        if (!schedule_keeps_offline(s, g, object) || !is_recorded(s, g, &g->resources.items[i]))
+        if (!schedule_keeps_offline(s, g, object) || !is_recorded(s, g, resource))
             continue;
         routine_note(&s->routine, "! %s %s was taken offline after the stop, and stays offline",
                      is_whole ? "group" : "resource", tree_text_at(object, "name"));
@@ -220,11 +216,7 @@ static bool hold_spares(struct schedule *s, struct scheduled_call *call)
 static const struct value *find_awaited(struct schedule *s, const struct scheduled_group *g,
                                         struct arena *a)
 {
-    struct value providers =
-        tree_array_at(routine_read_group(&s->routine, g->name, a), "providers");
-
-    for (uint32_t i = 0; i < providers.len; i++) {
-        const struct value *need = &providers.items[i];
+    VALUE_EACH (need, value_get(routine_read_group(&s->routine, g->name, a), "providers")) {
         const struct value *provider =
             routine_read_group(&s->routine, tree_text_at(need, "name"), a);
 

@@ -29,8 +29,8 @@ static unsigned count_wanted(const struct scheduled_group *g)
 {
     unsigned count = 0;
 
-    for (uint32_t i = 0; i < g->resources.len; i++)
-        count += is_wanted(g, &g->resources.items[i]);
+    VALUE_EACH (resource, &g->resources)
+        count += is_wanted(g, resource);
     return count;
 }
 
@@ -39,25 +39,20 @@ static enum extent extent_for_member(const struct scheduled_group *m)
 {
     if (is_desired(m->set->view) && !is_desired(m->view) && count_wanted(m) == 0)
         return BY_RESOURCE;
-    for (uint32_t i = 0; i < m->resources.len; i++) {
-        const struct value *copy = &m->resources.items[i];
-
+    VALUE_EACH (copy, &m->resources)
         if (is_wanted(m, copy) !=
             is_wanted(m->set, tree_find_named(&m->set->resources, tree_text_at(copy, "original"))))
             return BY_MEMBER;
-    }
     return WHOLE;
 }
 
 static enum extent extent_of(const struct schedule *s, const struct scheduled_group *g)
 {
-    struct value members = tree_array_at(g->view, "members");
     enum extent extent =
         count_wanted(g) == (is_desired(g->view) ? g->resources.len : 0) ? WHOLE : BY_RESOURCE;
 
-    for (uint32_t i = 0; i < members.len; i++) {
-        const struct scheduled_group *m =
-            schedule_group(s, tree_text_at(&members.items[i], "name"));
+    VALUE_EACH (member, value_get(g->view, "members")) {
+        const struct scheduled_group *m = schedule_group(s, tree_text_at(member, "name"));
         enum extent needed = m != NULL && m->set == g ? extent_for_member(m) : WHOLE;
 
         extent = needed > extent ? needed : extent;
@@ -71,13 +66,11 @@ static struct value wanted_resources(struct arena *a, const struct scheduled_gro
 {
     struct value wanted = TREE_ARRAY;
 
-    for (uint32_t i = 0; i < g->resources.len; i++) {
-        const struct value *r = &g->resources.items[i];
-        struct value providers = tree_array_at(r, "providers");
+    VALUE_EACH (r, &g->resources) {
         bool is_blocked = false;
 
-        for (uint32_t k = 0; k < providers.len; k++)
-            is_blocked |= tree_find_named(&wanted, text_value(a, &providers.items[k])) == NULL;
+        VALUE_EACH (provider, value_get(r, "providers"))
+            is_blocked |= tree_find_named(&wanted, text_value(a, provider)) == NULL;
         if (is_wanted(g, r) && !(is_blocked && is_offline(r)))
             tree_append(a, &wanted, *r);
     }
@@ -88,12 +81,11 @@ static struct value wanted_resources(struct arena *a, const struct scheduled_gro
  * A primary still runs if another resource has made its group Failed. */
 static const char *running_on(const struct value *group)
 {
-    struct value resources = tree_array_at(group, "resources");
     bool runs = state_is_running(tree_text_at(group, "state"));
 
-    for (uint32_t i = 0; i < resources.len; i++)
-        runs |= value_is_str(value_get(&resources.items[i], "type"), PROMOTION_TYPE) &&
-                value_is_str(value_get(&resources.items[i], "state"), "Online");
+    VALUE_EACH (resource, value_get(group, "resources"))
+        runs |= value_is_str(value_get(resource, "type"), PROMOTION_TYPE) &&
+                value_is_str(value_get(resource, "state"), "Online");
     return runs ? tree_text_at(group, "owner") : "";
 }
 
@@ -169,11 +161,9 @@ bool cluster_stop_check_locks(struct schedule *s)
 
 const char *cluster_stop_find_lock(struct arena *a, const struct value *status)
 {
-    struct value groups = tree_array_at(status, "groups");
-
-    for (uint32_t i = 0; i < groups.len; i++)
-        if (object_is_locked(&groups.items[i]))
-            return text_group_lock(a, &groups.items[i]);
+    VALUE_EACH (group, value_get(status, "groups"))
+        if (object_is_locked(group))
+            return text_group_lock(a, group);
     return NULL;
 }
 
@@ -317,8 +307,7 @@ static void verify(struct schedule *s)
 
     call_init(&call, "cluster.status", false);
     struct value groups = tree_array_at(routine_call(&s->routine, &call, a, NULL), "groups");
-    for (uint32_t i = 0; i < groups.len; i++) {
-        const struct value *now = &groups.items[i];
+    VALUE_EACH (now, &groups) {
         struct scheduled_group *g = schedule_group(s, tree_text_at(now, "name"));
         struct setback *setback = g != NULL ? &g->setback : &s->routine.halt;
 

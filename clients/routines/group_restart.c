@@ -20,7 +20,6 @@ static bool is_online(const struct value *resource)
 
 bool group_restart_plan(struct restart *s, const struct value *group)
 {
-    struct value all = tree_array_at(group, "resources");
     struct routine *routine = &s->routine;
     struct arena *a = routine->arena;
 
@@ -38,7 +37,7 @@ bool group_restart_plan(struct restart *s, const struct value *group)
                          shell_operand(s->name).text));
         return false;
     }
-    for (const struct value *r = all.items; all.len > 0 && r < all.items + all.len; r++) {
+    VALUE_EACH (r, value_get(group, "resources")) {
         if (value_is_true(r, "locked") && !routine->ignores_locks) {
             routine->program->refuse(
                 routine, s->about, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS,
@@ -56,11 +55,10 @@ bool group_restart_plan(struct restart *s, const struct value *group)
 
 static void find_dependents(struct restart *s, const struct value *group)
 {
-    struct value names = tree_array_at(group, "dependents");
     struct arena *a = s->routine.arena;
 
-    for (uint32_t i = 0; i < names.len; i++) {
-        const char *name = text_value(a, &names.items[i]);
+    VALUE_EACH (item, value_get(group, "dependents")) {
+        const char *name = text_value(a, item);
 
         if (tree_find_named(&s->dependents, name) != NULL)
             continue;
@@ -74,14 +72,13 @@ static void find_dependents(struct restart *s, const struct value *group)
 
 void group_restart_announce(struct restart *s)
 {
-    for (uint32_t i = 0; i < s->resources.len; i++)
+    VALUE_EACH (resource, &s->resources)
         routine_note(&s->routine, "resource %s stops and starts again on %s",
-                     tree_text_at(&s->resources.items[i], "name"),
-                     text_owner(s->routine.arena, &s->resources.items[i]));
+                     tree_text_at(resource, "name"), text_owner(s->routine.arena, resource));
     find_dependents(s, s->before);
-    for (uint32_t i = 0; i < s->dependents.len; i++)
+    VALUE_EACH (dependent, &s->dependents)
         routine_note(&s->routine, "! group %s depends on it, and may be interrupted",
-                     tree_text_at(&s->dependents.items[i], "name"));
+                     tree_text_at(dependent, "name"));
 }
 
 static void fail(struct restart *s, struct setback setback)
@@ -200,15 +197,14 @@ static struct routine_result report(struct restart *s, uint64_t elapsed_ms)
     struct arena *a = s->routine.arena;
     struct value result = check(s, s->before), dependents = TREE_ARRAY;
 
-    for (uint32_t i = 0; i < s->dependents.len; i++)
-        tree_append(a, &dependents, check(s, &s->dependents.items[i]));
+    VALUE_EACH (item, &s->dependents)
+        tree_append(a, &dependents, check(s, item));
     tree_put(a, &result, "outcome", tree_text(routine_outcome(&s->routine, &s->failure)));
     tree_put(a, &result, "elapsed_ms", tree_uint(elapsed_ms));
     tree_put(a, &result, "dependents", dependents);
-    for (uint32_t i = 0; i < dependents.len; i++)
-        routine_note(&s->routine, "  dependent group %s is %s",
-                     tree_text_at(&dependents.items[i], "name"),
-                     text_place(a, &dependents.items[i]));
+    VALUE_EACH (dependent, &dependents)
+        routine_note(&s->routine, "  dependent group %s is %s", tree_text_at(dependent, "name"),
+                     text_place(a, dependent));
 
     bool is_abandoned = s->routine.halt.reason != NULL && s->roots.len > 1;
     const char *rest = is_abandoned ? ", and its stopped resources may stay offline"

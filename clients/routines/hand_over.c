@@ -15,21 +15,14 @@ static const char *probe_key(struct arena *a, const char *resource, const char *
 
 void hand_over_note_probes(struct hand_over *h, const struct value *answer, bool minds_pacemaker)
 {
-    struct value findings = tree_array_at(answer, "findings");
-    struct value probes = tree_array_at(answer, "probes");
     struct arena *a = h->schedule.routine.arena;
 
     h->probes = TREE_MAP;
     h->obstacles = TREE_ARRAY;
-    for (uint32_t i = 0; i < findings.len; i++) {
-        const struct value *f = &findings.items[i];
-
+    VALUE_EACH (f, value_get(answer, "findings"))
         if (minds_pacemaker || !value_is_str(value_get(f, "reason"), "pacemaker-runs"))
             hand_over_object(h, "%s %s", tree_text_at(f, "text"), tree_text_at(f, "fix"));
-    }
-    for (uint32_t i = 0; i < probes.len; i++) {
-        const struct value *p = &probes.items[i];
-
+    VALUE_EACH (p, value_get(answer, "probes")) {
         if (value_is_str(value_get(p, "state"), "unreleased"))
             hand_over_object(h, "Holdfast's drop-ins may still keep %s from starting on %s: %s.",
                              tree_text_at(p, "resource"), tree_text_at(p, "node"),

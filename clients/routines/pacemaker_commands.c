@@ -28,10 +28,10 @@ static struct value command(struct arena *a, const char *node, const char *lifet
 
 static bool has(const struct value *all, const char *node, const char *name, bool is_temporary)
 {
-    for (uint32_t i = 0; i < all->len; i++)
-        if (value_is_str(value_get(&all->items[i], "name"), name) &&
-            value_is_str(value_get(&all->items[i], "node"), node) &&
-            value_is_str(value_get(&all->items[i], "lifetime"), "reboot") == is_temporary)
+    VALUE_EACH (item, all)
+        if (value_is_str(value_get(item, "name"), name) &&
+            value_is_str(value_get(item, "node"), node) &&
+            value_is_str(value_get(item, "lifetime"), "reboot") == is_temporary)
             return true;
     return false;
 }
@@ -39,11 +39,10 @@ static bool has(const struct value *all, const char *node, const char *name, boo
 /* A node that lacks an attribute of the others may have lost it since the adoption. */
 static void add_lasting(struct hand_over *h, const struct value *all, struct value *to)
 {
-    struct value nodes = tree_array_at(h->schedule.status, "nodes"), names = TREE_ARRAY;
+    struct value names = TREE_ARRAY;
     struct arena *a = h->schedule.routine.arena;
 
-    for (uint32_t i = 0; i < all->len; i++) {
-        const struct value *one = &all->items[i];
+    VALUE_EACH (one, all) {
         const char *node = tree_text_at(one, "node"), *name = tree_text_at(one, "name");
 
         if (!hand_over_is_lasting(one))
@@ -52,10 +51,10 @@ static void add_lasting(struct hand_over *h, const struct value *all, struct val
         if (node[0] == '\0' || value_has_str(&names, name))
             continue;
         tree_append(a, &names, tree_text(name));
-        for (uint32_t k = 0; k < nodes.len; k++) {
-            const char *other = tree_text_at(&nodes.items[k], "name");
+        VALUE_EACH (item, value_get(h->schedule.status, "nodes")) {
+            const char *other = tree_text_at(item, "name");
 
-            if (!value_is_true(&nodes.items[k], "witness") && !has(all, other, name, false))
+            if (!value_is_true(item, "witness") && !has(all, other, name, false))
                 tree_append(a, to, command(a, other, "forever", name, NULL));
         }
     }
@@ -70,9 +69,9 @@ static struct value keep_primary(struct arena *a, const struct value *all,
     bool lasts = has(all, node, name, false) && !has(all, node, name, true);
     int64_t highest = lasts ? 0 : PRIMARY_SCORE, score;
 
-    for (uint32_t i = 0; i < all->len; i++)
-        if (value_is_str(value_get(&all->items[i], "name"), name) &&
-            attribute_number(tree_text_at(&all->items[i], "value"), &score))
+    VALUE_EACH (item, all)
+        if (value_is_str(value_get(item, "name"), name) &&
+            attribute_number(tree_text_at(item, "value"), &score))
             highest = MAX(highest, score);
     return command(a, node, lasts ? "forever" : "reboot", name,
                    arena_printf(a, "%" PRId64, highest));
@@ -96,8 +95,8 @@ struct value pacemaker_commands_show(struct hand_over *h)
     if (commands.len > 0)
         routine_note(r, "! if Pacemaker takes over, run these commands before you end its "
                         "maintenance mode, or it may demote a primary or promote a stale copy:");
-    for (uint32_t i = 0; i < commands.len; i++) {
-        const char *line = arena_printf(r->arena, "    %s", commands.items[i].str);
+    VALUE_EACH (item, &commands) {
+        const char *line = arena_printf(r->arena, "    %s", item->str);
         bool is_exact = strlen(line) < ROUTINE_LINE_BYTES &&
                         strcmp(text_clean(r->arena, line, strlen(line)), line) == 0;
 

@@ -26,9 +26,9 @@ static unsigned strength(const struct value *roles)
 {
     unsigned sum = 0;
 
-    for (uint32_t i = 0; i < roles->len; i++)
-        sum += value_is_true(&roles->items[i], "can_take_over") +
-               roles->len * value_is_str(value_get(&roles->items[i], "role"), "promoted");
+    VALUE_EACH (role, roles)
+        sum += value_is_true(role, "can_take_over") +
+               roles->len * value_is_str(value_get(role, "role"), "promoted");
     return sum;
 }
 
@@ -37,11 +37,10 @@ static unsigned strength(const struct value *roles)
 static struct value read_followers(struct routine *r, const struct value *resource)
 {
     const char *set = tree_text_at(resource, "group");
-    struct value names = tree_array_at(routine_read_group(r, set, r->arena), "dependents");
     struct value followers = TREE_ARRAY;
 
-    for (uint32_t i = 0; i < names.len; i++) {
-        const struct value *g = routine_read_group(r, names.items[i].str, r->arena);
+    VALUE_EACH (name, value_get(routine_read_group(r, set, r->arena), "dependents")) {
+        const struct value *g = routine_read_group(r, name->str, r->arena);
         const struct value providers = tree_array_at(g, "providers");
         const struct value *d = tree_find_named(&providers, set);
 
@@ -64,13 +63,13 @@ static struct setback move_followers(struct routine *r, const struct value *reso
 {
     const struct value followers = read_followers(r, resource);
 
-    for (uint32_t i = 0; i < followers.len; i++) {
-        const char *name = tree_text_at(&followers.items[i], "name");
+    VALUE_EACH (follower, &followers) {
+        const char *name = tree_text_at(follower, "name");
         struct action move = {"group.move", name, name,
                               .flags =
                                   FLAG_MOVE_RETURN | (r->ignores_locks ? FLAG_IGNORE_LOCKED : 0)};
 
-        if (!is_beside(&followers.items[i], copies->items[at].str))
+        if (!is_beside(follower, copies->items[at].str))
             continue;
         for (uint32_t k = 0; k <= at && move.index == 0; k++) {
             move.node = k < at ? strchr(copies->items[at - 1 - k].str, '@') + 1 : NULL;
@@ -142,19 +141,19 @@ static struct value list_copies(struct routine *r, const struct value *resource)
 {
     enum { FREE, FOLLOWED, PROMOTED };
     struct arena *a = r->arena;
-    struct value nodes = tree_array_at(resource, "runs_on"), copies = TREE_ARRAY;
+    struct value copies = TREE_ARRAY;
     const struct value roles = tree_array_at(resource, "roles");
     const struct value followers = read_followers(r, resource);
 
     for (int turn = FREE; turn <= PROMOTED; turn++)
-        for (uint32_t i = 0; i < nodes.len; i++) {
-            const char *node = text_value(a, &nodes.items[i]);
+        VALUE_EACH (item, value_get(resource, "runs_on")) {
+            const char *node = text_value(a, item);
             const char *copy = arena_printf(a, "%s@%s", tree_text_at(resource, "name"), node);
             const char *member = arena_printf(a, "%s@%s", tree_text_at(resource, "group"), node);
             int rank = FREE;
 
-            for (uint32_t k = 0; k < followers.len; k++)
-                rank = is_beside(&followers.items[k], copy) ? FOLLOWED : rank;
+            VALUE_EACH (follower, &followers)
+                rank = is_beside(follower, copy) ? FOLLOWED : rank;
             if ((has_role(&roles, copy, "promoted") ? PROMOTED : rank) == turn &&
                 !value_is_true(routine_read_group(r, member, a), "may_still_run"))
                 tree_append(a, &copies, tree_text(copy));
@@ -170,11 +169,11 @@ static void add_pending(struct routine *r, const struct value *resource, struct 
 
     if (value_get(value_get(last, "replication"), "role") && routine_pause(r, REPORT_WAIT_MS))
         roles = read_roles(r, resource, r->arena);
-    for (uint32_t i = 0; i < roles.len; i++)
-        if (value_number(value_get(&roles.items[i], "replication"), "restart") != 0 &&
-            value_is_str(value_get(&roles.items[i], "role"), "unpromoted") &&
-            value_has_str(copies, tree_text_at(&roles.items[i], "name")))
-            tree_append(r->arena, copies, tree_find(&roles.items[i], "name"));
+    VALUE_EACH (role, &roles)
+        if (value_number(value_get(role, "replication"), "restart") != 0 &&
+            value_is_str(value_get(role, "role"), "unpromoted") &&
+            value_has_str(copies, tree_text_at(role, "name")))
+            tree_append(r->arena, copies, tree_find(role, "name"));
 }
 
 struct routine_result rolling_restart_run(struct routine *r, const struct value *resource)

@@ -226,8 +226,8 @@ bool routine_sees_operation(struct routine *r, struct arena *a)
 
     call_init(&call, "operation.list", false);
     const struct value *list = routine_call(r, &call, a, NULL);
-    for (uint32_t i = 0; list != NULL && list->type == VALUE_ARRAY && i < list->len; i++)
-        if (!value_is_true(&list->items[i], "queued"))
+    VALUE_EACH (item, list)
+        if (!value_is_true(item, "queued"))
             return true;
     return false;
 }

@@ -19,11 +19,9 @@ static unsigned find_depth(const struct schedule *s, struct scheduled_group *g)
 {
     if (g == NULL || g->depth != 0)
         return g != NULL ? g->depth : 0;
-    struct value providers = tree_array_at(g->view, "providers");
     g->depth = 1;
-    for (uint32_t i = 0; i < providers.len; i++) {
-        unsigned below =
-            find_depth(s, schedule_group(s, tree_text_at(&providers.items[i], "name")));
+    VALUE_EACH (provider, value_get(g->view, "providers")) {
+        unsigned below = find_depth(s, schedule_group(s, tree_text_at(provider, "name")));
 
         g->depth = below >= g->depth ? below + 1 : g->depth;
     }
@@ -33,12 +31,10 @@ static unsigned find_depth(const struct schedule *s, struct scheduled_group *g)
 static void add_after_providers(struct arena *a, struct scheduled_group *g, const struct value *all,
                                 const struct value *resource)
 {
-    struct value providers = tree_array_at(resource, "providers");
-
     if (resource == NULL || tree_find_named(&g->resources, tree_text_at(resource, "name")) != NULL)
         return;
-    for (uint32_t i = 0; i < providers.len; i++)
-        add_after_providers(a, g, all, tree_find_named(all, text_value(a, &providers.items[i])));
+    VALUE_EACH (provider, value_get(resource, "providers"))
+        add_after_providers(a, g, all, tree_find_named(all, text_value(a, provider)));
     tree_append(a, &g->resources, *resource);
 }
 
@@ -78,8 +74,8 @@ bool schedule_read(struct schedule *s)
             return false;
         struct value all = tree_array_at(g->view, "resources");
         g->resources = TREE_ARRAY;
-        for (uint32_t k = 0; k < all.len; k++)
-            add_after_providers(a, g, &all, &all.items[k]);
+        VALUE_EACH (item, &all)
+            add_after_providers(a, g, &all, item);
         tree_put(a, &s->positions, g->name, tree_uint(i));
     }
     tree_sort(&s->positions);

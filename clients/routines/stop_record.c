@@ -25,16 +25,15 @@ bool stop_record_read(struct routine *r, struct value *ret)
     *ret = TREE_MAP;
     if (!r->program->read(r, &call, &answer))
         return call.outcome.from_node && is_absent(call.outcome.code);
-    struct value values = tree_array_at(answer, "values");
-    for (uint32_t i = 0; i < values.len; i++) {
+    VALUE_EACH (item, value_get(answer, "values")) {
         const uint8_t *data;
         uint64_t number;
         size_t len;
 
-        if (!value_get_bin(&values.items[i], "data", &data, &len) || len != sizeof number)
+        if (!value_get_bin(item, "data", &data, &len) || len != sizeof number)
             continue;
         memcpy(&number, data, len);
-        tree_put(r->arena, ret, tree_text_at(&values.items[i], "name"), tree_uint(le64toh(number)));
+        tree_put(r->arena, ret, tree_text_at(item, "name"), tree_uint(le64toh(number)));
     }
     tree_sort(ret);
     return true;

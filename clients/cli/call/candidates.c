@@ -45,9 +45,9 @@ static const struct value *ask_list(const struct candidates *c, const char *meth
 /* Offer the text that each item of `list` has under `key`. */
 static void take_each(const struct candidates *c, const struct value *list, const char *key)
 {
-    for (uint32_t i = 0; list != NULL && list->type == VALUE_ARRAY && i < list->len; i++) {
+    VALUE_EACH (item, list) {
         const char *word;
-        if (value_get_str(&list->items[i], key, SIZE_MAX, &word))
+        if (value_get_str(item, key, SIZE_MAX, &word))
             c->take(word, c->data);
     }
 }
@@ -70,10 +70,8 @@ static void take_resources(const struct candidates *c)
 
 static void take_operations(const struct candidates *c)
 {
-    const struct value *list = ask(c, "operation.list", NULL);
-
-    for (uint32_t i = 0; list != NULL && list->type == VALUE_ARRAY && i < list->len; i++)
-        c->take(text_field(&c->cli->arena, &list->items[i], "id"), c->data);
+    VALUE_EACH (operation, ask(c, "operation.list", NULL))
+        c->take(text_field(&c->cli->arena, operation, "id"), c->data);
 }
 
 void candidates_of_kind(const struct candidates *c, enum word_kind kind)
@@ -151,10 +149,9 @@ void candidates_registry_keys(const struct candidates *c)
     struct arena *a = &c->cli->arena;
     const char *last = strrchr(c->prefix, '\\'), *name;
     const char *parent = arena_strndup(a, c->prefix, last != NULL ? (size_t)(last - c->prefix) : 0);
-    const struct value *subkeys = value_get_array(ask_key(c, parent), "subkeys");
 
-    for (uint32_t i = 0; subkeys != NULL && i < subkeys->len; i++)
-        if (value_get_str(&subkeys->items[i], "name", SIZE_MAX, &name))
+    VALUE_EACH (subkey, value_get(ask_key(c, parent), "subkeys"))
+        if (value_get_str(subkey, "name", SIZE_MAX, &name))
             c->take(arena_printf(a, "%s%s%s", parent, last != NULL ? "\\" : "", name), c->data);
 }
 
@@ -170,12 +167,11 @@ void candidates_registry_values(const struct candidates *c, const char *key)
 static void take_type(const struct candidates *c, const char *type, const struct value *set)
 {
     const struct value *answer = ask(c, "type.get", type);
-    const struct value *own = value_get_array(answer, "properties");
     const struct value *common = value_get_array(answer, "common");
 
-    for (uint32_t i = 0; own != NULL && i < own->len; i++) {
+    VALUE_EACH (property, value_get(answer, "properties")) {
         const char *name;
-        if (value_get_str(&own->items[i], "name", SIZE_MAX, &name) && value_get(set, name) == NULL)
+        if (value_get_str(property, "name", SIZE_MAX, &name) && value_get(set, name) == NULL)
             c->take(name, c->data);
     }
     for (uint32_t i = 0; set == NULL && common != NULL && i < common->len; i++)

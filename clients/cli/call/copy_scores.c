@@ -31,35 +31,28 @@ static bool have_same_stem(const char *first, const char *second)
 
 bool copy_is_outscored(const struct value *resources, const struct value *copy)
 {
-    for (uint32_t i = 0; i < resources->len; i++) {
-        const struct value *other = &resources->items[i];
-
+    VALUE_EACH (other, resources)
         if (is_standby(other) && copy_score(other) > copy_score(copy) &&
             have_same_stem(tree_text_at(other, "name"), tree_text_at(copy, "name")))
             return true;
-    }
     return false;
 }
 
 static bool set_is_outscored(const struct value *resources, const char *set, const char *node)
 {
-    for (uint32_t i = 0; i < resources->len; i++) {
-        const struct value *copy = &resources->items[i];
-
+    VALUE_EACH (copy, resources)
         if (is_standby(copy) && name_equal(tree_text_at(copy, "owner"), node) &&
             have_same_stem(tree_text_at(copy, "group"), set) && copy_is_outscored(resources, copy))
             return true;
-    }
     return false;
 }
 
 bool failback_is_outscored(const struct value *groups, const struct value *resources,
                            const struct value *group, const char *node)
 {
-    struct value providers = tree_array_at(group, "providers");
-
-    for (uint32_t i = 0; value_get(group, "set") == NULL && i < providers.len; i++) {
-        const struct value *p = &providers.items[i];
+    if (value_get(group, "set") != NULL)
+        return false;
+    VALUE_EACH (p, value_get(group, "providers")) {
         const char *name = tree_text_at(p, "name");
 
         if (!value_is_str(value_get(p, "kind"), "same-node"))

@@ -154,9 +154,9 @@ static bool find_all(struct cli *cli, const struct value *group, const char *own
     if (nodes == NULL || nodes->type != VALUE_ARRAY || nodes->len == 0)
         return false;
     *ret = (struct obstacles){.items = arena_alloc(&cli->arena, nodes->len * sizeof *ret->items)};
-    for (uint32_t i = 0; i < nodes->len; i++)
-        if (!name_equal(text_field(&cli->arena, &nodes->items[i], "name"), owner))
-            ret->items[ret->count++] = find_one(cli, group, &nodes->items[i]);
+    VALUE_EACH (node, nodes)
+        if (!name_equal(text_field(&cli->arena, node, "name"), owner))
+            ret->items[ret->count++] = find_one(cli, group, node);
     return true;
 }
 
@@ -242,15 +242,14 @@ bool blockers_of_target(struct cli *cli, const char *name, const char *node, con
  * take it: "app is locked; ", or "". */
 static const char *text_held(struct arena *a, const struct value *group)
 {
-    const struct value *resources = value_get_array(group, "resources");
     const struct value *placed = value_get_map(value_get_map(group, "placement"), "why");
 
     if (outcome_stayed(group) != NULL)
         return arena_printf(a, "%s; ", text_stayed(a, outcome_stayed(group)));
-    for (uint32_t i = 0; resources != NULL && i < resources->len; i++)
-        if (value_is_true(&resources->items[i], "locked"))
-            return arena_printf(a, "%s is %s; ", text_field(a, &resources->items[i], "name"),
-                                text_locked(a, &resources->items[i]));
+    VALUE_EACH (resource, value_get(group, "resources"))
+        if (value_is_true(resource, "locked"))
+            return arena_printf(a, "%s is %s; ", text_field(a, resource, "name"),
+                                text_locked(a, resource));
     return value_is_str(value_get(placed, "cause"), "returned")
                ? "the group's last move failed, and was rolled back; "
                : "";

@@ -62,8 +62,8 @@ static int read_present(struct cli *cli, struct call *call, struct value *ret)
 /* Returns whether `s` may be a password in base64 that has lost its NAME: those end in = or ==. */
 static bool lacks_name(const struct setting *s, const struct value *present)
 {
-    for (uint32_t i = 0; i < present->len; i++)
-        if (has_name_of(&present->items[i], s))
+    VALUE_EACH (shown, present)
+        if (has_name_of(shown, s))
             return false;
     return strcmp(value_of(s), "") == 0 || strcmp(value_of(s), "=") == 0;
 }
@@ -96,11 +96,11 @@ int secret_items_complete(struct cli *cli, struct call *call, struct setting **a
         items += is_item(s);
         list[len++] = *s;
     }
-    for (uint32_t i = 0; i < present.len; i++) {
-        if (present.items[i].type != VALUE_STR || is_named(&present.items[i], *all, *count))
+    VALUE_EACH (shown, &present) {
+        if (shown->type != VALUE_STR || is_named(shown, *all, *count))
             continue;
         items++;
-        list[len++] = (struct setting){.name = SECRETS_PROPERTY, .text = present.items[i].str};
+        list[len++] = (struct setting){.name = SECRETS_PROPERTY, .text = shown->str};
     }
     if (merges && items == 0)
         list[len++] = (struct setting){.name = SECRETS_PROPERTY, .text = ""};

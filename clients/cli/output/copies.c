@@ -33,11 +33,11 @@ void show_members(const struct cli *cli, struct arena *a, const struct value *se
     table_init(&t, a, columns, 4);
     t.outdated = cli->outdated;
     t.indent = "  ";
-    for (uint32_t i = 0; i < members->len; i++) {
-        table_add(&t, text_field(a, &members->items[i], "name"));
-        table_add_state(&t, &members->items[i], "state");
-        table_add(&t, text_since(a, &members->items[i]));
-        table_add(&t, text_field(a, &members->items[i], "reason"));
+    VALUE_EACH (member, members) {
+        table_add(&t, text_field(a, member, "name"));
+        table_add_state(&t, member, "state");
+        table_add(&t, text_since(a, member));
+        table_add(&t, text_field(a, member, "reason"));
     }
     table_print(&t, cli);
 }
@@ -50,12 +50,10 @@ void show_roles(const struct cli *cli, struct arena *a, const struct value *all,
     struct table t;
 
     table_init(&t, a, columns, 4);
-    for (uint32_t i = 0; i < count && !cli->outdated; i++) {
-        const struct value *roles = value_get_array(&all[i], "roles");
-
-        for (uint32_t k = 0; roles != NULL && k < 4 * roles->len; k++)
-            table_add(&t, text_field(a, &roles->items[k / 4], keys[k % 4]));
-    }
+    for (uint32_t i = 0; i < count && !cli->outdated; i++)
+        VALUE_EACH (role, value_get(&all[i], "roles"))
+            for (unsigned k = 0; k < 4; k++)
+                table_add(&t, text_field(a, role, keys[k]));
     if (t.cell_count == 0)
         return;
     fputc('\n', cli->io->out);

@@ -6,24 +6,21 @@
 
 void disk_guard_print(struct arena *a, const struct value *guard, FILE *out)
 {
-    const struct value cases = tree_array_at(guard, "cases"), notes = tree_array_at(guard, "notes");
-
-    for (uint32_t i = 0; i < cases.len; i++)
-        fprintf(out, "%s %s\n",
-                value_is_str(value_get(&cases.items[i], "mark"), "warning") ? "!" : " ",
-                text_field(a, &cases.items[i], "text"));
-    for (uint32_t i = 0; i < notes.len; i++)
-        fprintf(out, "  %s\n", text_value(a, &notes.items[i]));
+    VALUE_EACH (entry, value_get(guard, "cases"))
+        fprintf(out, "%s %s\n", value_is_str(value_get(entry, "mark"), "warning") ? "!" : " ",
+                text_field(a, entry, "text"));
+    VALUE_EACH (note, value_get(guard, "notes"))
+        fprintf(out, "  %s\n", text_value(a, note));
 }
 
 void disk_guards_print(struct arena *a, const struct value *object, const char *heading, FILE *out)
 {
     const struct value *resources = value_get_array(object, "resources");
-    const struct value guards = tree_array_at(object, "disk_guards");
 
-    for (uint32_t i = 0; i < guards.len; i++, heading = "") {
+    VALUE_EACH (guard, value_get(object, "disk_guards")) {
         fputs(heading, out);
-        disk_guard_print(a, &guards.items[i], out);
+        heading = "";
+        disk_guard_print(a, guard, out);
     }
     for (uint32_t i = 0; i < (resources != NULL ? resources->len : 1); i++) {
         const struct value *guard =

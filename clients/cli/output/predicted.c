@@ -1,7 +1,6 @@
 #include "clients/cli/output/predicted.h"
 
 #include "clients/cli/output/output.h"
-#include "clients/common/tree.h"
 
 const char *text_predicted(struct arena *a, const struct value *group)
 {
@@ -17,9 +16,7 @@ const char *text_predicted(struct arena *a, const struct value *group)
 
 void predicted_fencing_print(struct arena *a, const struct value *answer, FILE *out)
 {
-    const struct value nodes = tree_array_at(answer, "fencing");
-
-    for (uint32_t i = 0; i < nodes.len; i++)
-        fprintf(out, "%s%s\n", value_is_str(value_get(&nodes.items[i], "by"), "device") ? "" : "! ",
-                text_field(a, &nodes.items[i], "text"));
+    VALUE_EACH (node, value_get(answer, "fencing"))
+        fprintf(out, "%s%s\n", value_is_str(value_get(node, "by"), "device") ? "" : "! ",
+                text_field(a, node, "text"));
 }

@@ -110,14 +110,12 @@ static void add_record(struct bug_report *r, const char *node, const struct valu
 /* Without a daemon, only the configuration file shows which nodes are missing. */
 static void add_unasked_peers(struct bug_report *r, const struct value *head)
 {
-    struct value peers = tree_array_at(head, "peers");
-
     note(r, NULL, "local-only", "nodes",
          "Only this machine was read. For the other nodes, run `holdfast report` on one whose "
          "daemon runs this release.");
-    for (uint32_t i = 0; i < peers.len; i++)
-        if (peers.items[i].type == VALUE_STR)
-            tree_put(&r->cli->arena, &r->absent, kept_text(r, peers.items[i].str).str,
+    VALUE_EACH (peer, value_get(head, "peers"))
+        if (peer->type == VALUE_STR)
+            tree_put(&r->cli->arena, &r->absent, kept_text(r, peer->str).str,
                      tree_uint(ERROR_HOST_NODE_NOT_AVAILABLE));
 }
 

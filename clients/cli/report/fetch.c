@@ -109,15 +109,14 @@ static void add_transfer(struct bug_report *r, struct transfer *t, const char *n
 static void take_piece(struct bug_report *r, struct transfer *first, struct transfer *t,
                        const struct value *answer)
 {
-    struct value nodes = tree_array_at(answer, "nodes");
     const uint8_t *data;
     size_t len;
 
     if (t->node == NULL)
         t->node = arena_printf(&r->cli->arena, "%s", tree_text_at(answer, "node"));
-    for (uint32_t i = 0; i < nodes.len; i++)
-        if (nodes.items[i].type == VALUE_STR)
-            add_transfer(r, first, nodes.items[i].str);
+    VALUE_EACH (node, value_get(answer, "nodes"))
+        if (node->type == VALUE_STR)
+            add_transfer(r, first, node->str);
     bool has_data = value_get_bin(answer, "data", &data, &len);
     if (has_data)
         bytes_append(&t->part, data, len);

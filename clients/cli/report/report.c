@@ -159,8 +159,7 @@ static void print_summary(const struct bug_report *r, const char *path)
     FILE *err = r->cli->io->err;
     uint32_t cut = 0;
 
-    for (uint32_t i = 0; i < r->missing.len; i++) {
-        const struct value *m = &r->missing.items[i];
+    VALUE_EACH (m, &r->missing) {
         const char *node = text_field(a, m, "node"), *subject = text_field(a, m, "subject");
 
         if (value_is_str(value_get(m, "reason"), "size-limit") && ++cut > NOTES_SHOWN)

@@ -100,11 +100,10 @@ static bool copy_streams(struct roll *r, const struct value *copy)
     const char *key = arena_printf(&r->poll, "%.*s-status", (int)strcspn(name, "@"), name);
     const struct value *params =
         TREE_OF(TREE_PAIR("node", tree_find(copy, "owner")), TREE_PAIR("name", tree_text(key)));
-    struct value list = tree_array_at(roll_call(r, "attribute.list", false, params), "attributes");
 
-    for (uint32_t i = 0; i < list.len; i++)
-        if (value_is_true(&list.items[i], "in_effect"))
-            return roll_lists("HS:potential,HS:async", tree_text_at(&list.items[i], "value"));
+    VALUE_EACH (item, value_get(roll_call(r, "attribute.list", false, params), "attributes"))
+        if (value_is_true(item, "in_effect"))
+            return roll_lists("HS:potential,HS:async", tree_text_at(item, "value"));
     return false;
 }
 
@@ -121,8 +120,8 @@ static bool copy_is_current(struct roll *r, const struct value *copy)
 static bool all(struct roll *r, const struct value *list,
                 bool (*check)(struct roll *, const struct value *))
 {
-    for (uint32_t i = 0; i < list->len; i++)
-        if (!check(r, &list->items[i]))
+    VALUE_EACH (item, list)
+        if (!check(r, item))
             return false;
     return true;
 }
@@ -142,8 +141,7 @@ bool roll_had_no_failure(struct roll *r)
                   TREE_OF(TREE_PAIR("since", tree_uint(r->record.index)),
                           TREE_PAIR("limit", tree_uint(EVENTS_LIMIT_MAX))));
 
-    for (uint32_t i = 0; events != NULL && events->type == VALUE_ARRAY && i < events->len; i++) {
-        const struct value *e = &events->items[i];
+    VALUE_EACH (e, events) {
         const char *node = tree_text_at(e, "node");
         bool is_changed = value_has_str(&r->record.done, node) ||
                           (r->record.step == ROLL_RESUME && has(e, "node", r->record.node.name));
@@ -167,9 +165,7 @@ bool roll_can_spare(struct roll *r, const struct value *node)
 {
     unsigned voters = (unsigned)value_number(r->status, "voters"), left = 0, standbys = 0;
 
-    for (uint32_t i = 0; i < r->nodes.len; i++) {
-        const struct value *n = &r->nodes.items[i];
-
+    VALUE_EACH (n, &r->nodes) {
         if (n == node || !roll_node_is_up(n) || !has(n, "log", "current") ||
             value_is_true(n, "disk_low") || value_is_true(n, "deviant"))
             continue;
@@ -290,9 +286,9 @@ bool roll_is_drained(struct roll *r, const struct value *node)
         f.weight = FINDING_STOPS;
         return roll_find(r, f);
     }
-    for (uint32_t i = 0; i < r->groups.len; i++)
-        if (runs_on(&r->groups.items[i], node))
-            return find_staying(r, &r->groups.items[i], node);
+    VALUE_EACH (group, &r->groups)
+        if (runs_on(group, node))
+            return find_staying(r, group, node);
     if (value_is_true(witness, "member") && has(witness, "host", tree_text_at(node, "name")))
         return roll_find(r, about(r, "witness-moving", "node", node, "still runs the witness"));
     return true;

@@ -49,8 +49,8 @@ bool roll_observe(struct roll *r)
     if (answer == NULL)
         return false;
     r->attention = tree_array_at(answer, "items");
-    for (uint32_t i = 0; i < r->groups.len; i++)
-        has_sets |= value_get(&r->groups.items[i], "set") != NULL;
+    VALUE_EACH (group, &r->groups)
+        has_sets |= value_get(group, "set") != NULL;
     if (!has_sets)
         return true;
     answer = roll_call(r, "resource.list", false, TREE_OF(TREE_PAIR("detail", tree_text("state"))));

@@ -173,14 +173,11 @@ static bool can_finish(struct roll *r)
     if (!roll_is_healthy(r) &&
         (r->finding.weight != FINDING_WAITS || cli_has(r->cli, OPTION_DRY_RUN)))
         return false;
-    for (uint32_t i = 0; i < r->nodes.len; i++) {
-        const struct value *node = &r->nodes.items[i];
-
+    VALUE_EACH (node, &r->nodes)
         if (value_has_str(&r->record.pending, tree_text_at(node, "name")) &&
             (!roll_can_spare(r, node) || !roll_can_drain(r, node) ||
              roll_command_for(r, node) == NULL))
             return false;
-    }
     return true;
 }
 

@@ -43,8 +43,7 @@ const struct value *roll_next(const struct roll *r, const struct value *pending)
 
     /* This machine goes last, since its reboot kills this process. The leader goes late, so that
      * there is only one election. A paused node goes first: it may be that of an aborted roll. */
-    for (uint32_t i = 0; i < r->nodes.len; i++) {
-        const struct value *node = &r->nodes.items[i];
+    VALUE_EACH (node, &r->nodes) {
         const char *name = tree_text_at(node, "name");
         int rank = 4 * (strcmp(name, r->own_node) == 0) + 2 * !value_is_true(node, "paused") +
                    value_is_true(node, "leader");
@@ -62,8 +61,8 @@ struct value roll_remaining(const struct roll *r, struct arena *a, const char *l
     const char *witness = tree_text_at(value_get(r->status, "witness"), "node");
     struct value names = TREE_ARRAY;
 
-    for (uint32_t i = 0; i < r->nodes.len; i++) {
-        const char *name = arena_printf(a, "%s", tree_text_at(&r->nodes.items[i], "name"));
+    VALUE_EACH (node, &r->nodes) {
+        const char *name = arena_printf(a, "%s", tree_text_at(node, "name"));
 
         if ((list == NULL || roll_lists(list, name)) && strcmp(name, witness) != 0 &&
             !value_has_str(&r->record.done, name))
@@ -76,9 +75,9 @@ struct value roll_without(struct arena *a, const struct value *names, const char
 {
     struct value rest = TREE_ARRAY;
 
-    for (uint32_t i = 0; i < names->len; i++)
-        if (!value_is_str(&names->items[i], name))
-            tree_append(a, &rest, names->items[i]);
+    VALUE_EACH (item, names)
+        if (!value_is_str(item, name))
+            tree_append(a, &rest, *item);
     return rest;
 }
 
@@ -122,8 +121,8 @@ static bool has_settled(struct roll *r, struct attempt *t)
     bool groups_count = !roll_lists(r->cli->options[OPTION_IGNORE], "group-pending");
     uint64_t now_ms = clock_boot_ms(), changes = 0;
 
-    for (uint32_t i = 0; i < r->nodes.len; i++)
-        changes += value_number(&r->nodes.items[i], "incarnation");
+    VALUE_EACH (node, &r->nodes)
+        changes += value_number(node, "incarnation");
     for (uint32_t i = 0; groups_count && i < r->groups.len; i++)
         changes += value_number(&r->groups.items[i], "since_ms");
     if (t->calm_ms == 0 || changes != t->changes) {
@@ -163,10 +162,10 @@ static bool cancel_outscored_failback(struct roll *r)
 {
     const char *node = r->record.node.name;
 
-    for (uint32_t i = 0; i < r->groups.len; i++) {
-        const char *name = tree_text_at(&r->groups.items[i], "name");
+    VALUE_EACH (item, &r->groups) {
+        const char *name = tree_text_at(item, "name");
 
-        if (!failback_is_outscored(&r->groups, &r->resources, &r->groups.items[i], node))
+        if (!failback_is_outscored(&r->groups, &r->resources, item, node))
             continue;
         const struct value *group =
             roll_call(r, "group.get", false, TREE_OF(TREE_PAIR("name", tree_text(name))));

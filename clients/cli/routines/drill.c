@@ -109,8 +109,8 @@ static int find_groups(struct drill *d, const struct value *status)
 
     d->groups = groups;
     d->before = TREE_ARRAY;
-    for (uint32_t i = 0; i < groups.len; i++) {
-        const struct value *g = &groups.items[i], *planned = find_in(d->plan, "groups", g);
+    VALUE_EACH (g, &groups) {
+        const struct value *planned = find_in(d->plan, "groups", g);
         const char *name = tree_text_at(g, "name"), *state = tree_text_at(g, "state");
         bool is_unsettled = !state_is_running(state) && strcmp(state, "Offline") != 0;
 
@@ -216,8 +216,8 @@ static void print_prediction(const struct drill *d)
     struct table t;
 
     table_init(&t, a, columns, 4);
-    for (uint32_t i = 0; i < d->before.len; i++) {
-        const struct value *g = &d->before.items[i], after_loss = predicted(d, g);
+    VALUE_EACH (g, &d->before) {
+        const struct value after_loss = predicted(d, g);
 
         table_add(&t, text_field(a, g, "name"));
         table_add(&t, text_predicted(a, g));
@@ -275,10 +275,9 @@ static void observe_away(struct drill *d)
     struct value expected = TREE_ARRAY;
     struct arena *a = &d->cli->arena;
 
-    for (uint32_t i = 0; i < d->before.len; i++)
-        if (state_is_running(
-                tree_text_at(find_in(d->plan, "groups", &d->before.items[i]), "state")))
-            tree_append(a, &expected, d->before.items[i]);
+    VALUE_EACH (group, &d->before)
+        if (state_is_running(tree_text_at(find_in(d->plan, "groups", group), "state")))
+            tree_append(a, &expected, *group);
     routine_await_groups(&d->routine, &expected, false);
     if (d->routine.halt.reason != NULL)
         return;
@@ -313,8 +312,8 @@ static struct value read_resources(struct drill *d, struct arena *a)
 
 static bool has_copies(const struct drill *d)
 {
-    for (uint32_t i = 0; i < d->before.len; i++)
-        if (value_get(&d->before.items[i], "set") != NULL)
+    VALUE_EACH (group, &d->before)
+        if (value_get(group, "set") != NULL)
             return true;
     return false;
 }
@@ -323,8 +322,8 @@ static unsigned count_behind(const struct value *resources)
 {
     unsigned count = 0;
 
-    for (uint32_t i = 0; i < resources->len; i++)
-        count += copy_is_behind(&resources->items[i]);
+    VALUE_EACH (resource, resources)
+        count += copy_is_behind(resource);
     return count;
 }
 
@@ -335,14 +334,11 @@ static bool has_fallen_behind(const struct drill *d, const struct value *resourc
     /* Some agents give only one standby a score, and that may now be another. */
     if (count_behind(resources) <= count_behind(&d->resources_before))
         return false;
-    for (uint32_t i = 0; i < resources->len; i++) {
-        const struct value *copy = &resources->items[i];
-
+    VALUE_EACH (copy, resources)
         if (is_on_node(d, copy) && copy_is_behind(copy) &&
             (group == NULL || value_is_str(value_get(copy, "group"), group)) &&
             copy_score(tree_find_named(&d->resources_before, tree_text_at(copy, "name"))) >= 0)
             return true;
-    }
     return false;
 }
 
@@ -392,9 +388,9 @@ static void await_failback(struct drill *d)
 {
     struct value returning = TREE_ARRAY;
 
-    for (uint32_t i = 0; i < d->before.len; i++)
-        if (!is_outscored(d, &d->before.items[i]))
-            tree_append(&d->cli->arena, &returning, d->before.items[i]);
+    VALUE_EACH (group, &d->before)
+        if (!is_outscored(d, group))
+            tree_append(&d->cli->arena, &returning, *group);
     routine_await_groups(&d->routine, &returning, true);
     if (returning.len == d->before.len || d->routine.halt.reason != NULL)
         return;
@@ -543,9 +539,7 @@ static void print_results(struct cli *cli, const struct value *results)
     struct table t;
 
     table_init(&t, a, columns, 6);
-    for (uint32_t i = 0; i < results->len; i++) {
-        const struct value *g = &results->items[i];
-
+    VALUE_EACH (g, results) {
         table_add(&t, text_field(a, g, "name"));
         table_add(&t, text_predicted(a, value_get(g, "predicted")));
         table_add(&t, text_predicted(a, value_get(g, "away")));
@@ -556,7 +550,7 @@ static void print_results(struct cli *cli, const struct value *results)
     fputc('\n', cli->io->out);
     table_print(&t, cli);
     routine_say(cli, "A real loss adds the time until the node's lease expires, and any fencing.");
-    for (const struct value *g = results->items; g < results->items + results->len; g++)
+    VALUE_EACH (g, results)
         if (tree_text_at(g, "text")[0] != '\0')
             routine_say(cli, "%c group %s%s: %s", value_is_true(g, "ok") ? ' ' : '!',
                         tree_text_at(g, "name"),

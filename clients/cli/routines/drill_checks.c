@@ -74,7 +74,7 @@ void failure_watch_update(struct failure_watch *w, struct routine *r)
  * node off controls another machine. */
 static const struct value *failing_device(const struct value *rows, uint64_t level)
 {
-    for (const struct value *row = rows->items; row < rows->items + rows->len; row++)
+    VALUE_EACH (row, rows)
         if (value_number(row, "level") == level && !value_is_str(value_get(row, "result"), "on"))
             return row;
     return NULL;
@@ -92,8 +92,8 @@ const char *drill_fence_fault(struct cli *cli, const char *node)
         routine_say(cli, "! the fence devices of %s could not be tested", node);
         return NULL;
     }
-    for (uint32_t i = 0; i < rows->len; i++)
-        if (failing_device(rows, value_number(&rows->items[i], "level")) == NULL)
+    VALUE_EACH (item, rows)
+        if (failing_device(rows, value_number(item, "level")) == NULL)
             return NULL;
     const struct value *row = failing_device(rows, value_number(&rows->items[0], "level"));
     const char *device = text_field(a, row, "device"), *text = text_field(a, row, "text");

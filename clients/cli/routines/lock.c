@@ -408,10 +408,8 @@ static bool is_of_driver(const struct value *lock)
 
 static bool has_releasable_lock(const struct value *resource)
 {
-    struct value locks = tree_array_at(resource, "locks");
-
-    for (uint32_t i = 0; i < locks.len; i++)
-        if (!is_of_driver(&locks.items[i]))
+    VALUE_EACH (lock, value_get(resource, "locks"))
+        if (!is_of_driver(lock))
             return true;
     return false;
 }
@@ -456,7 +454,7 @@ int run_resource_unlock(struct cli *cli)
     const struct value *after = read_resource(&h);
     struct value left = tree_array_at(after, "locks");
 
-    for (const struct value *l = left.items; left.len > 0 && l < left.items + left.len; l++)
+    VALUE_EACH (l, &left)
         fprintf(cli->io->err, "! %s is still locked %s%s\n", text_field(a, l, "resource"),
                 text_lock(a, l), is_of_driver(l) ? arena_printf(a, ". %s", driver_remedy) : "");
     return say(&h, answer, left.len > 0 ? "still locked" : after != NULL ? "unlocked" : "released");

@@ -10,13 +10,13 @@ static struct value versions_of(struct arena *a, const struct value *status)
 {
     static const char *const of_cluster[] = {"name", "level", "level_possible", "quorum", NULL};
     static const char *const of_node[] = {"name", "state", "version", "level_max", NULL};
-    struct value all = tree_array_at(status, "nodes"), nodes = TREE_ARRAY, cluster = TREE_MAP;
+    struct value nodes = TREE_ARRAY, cluster = TREE_MAP;
 
-    for (uint32_t i = 0; i < all.len; i++) {
+    VALUE_EACH (item, value_get(status, "nodes")) {
         struct value node = TREE_MAP;
 
         for (const char *const *key = of_node; *key != NULL; key++)
-            tree_put(a, &node, *key, tree_or_nil(value_get(&all.items[i], *key)));
+            tree_put(a, &node, *key, tree_or_nil(value_get(item, *key)));
         tree_append(a, &nodes, node);
     }
     for (const char *const *key = of_cluster; *key != NULL; key++)
@@ -29,7 +29,6 @@ static void print_cluster(struct cli *cli, const struct value *cluster)
 {
     static const struct column columns[] = {
         {.title = "NODE"}, {.title = "STATE"}, {.title = "VERSION"}, {.title = "HIGHEST LEVEL"}};
-    struct value nodes = tree_array_at(cluster, "nodes");
     struct arena *a = &cli->arena;
     struct table t;
 
@@ -37,11 +36,11 @@ static void print_cluster(struct cli *cli, const struct value *cluster)
             text_field(a, cluster, "level"));
     table_init(&t, a, columns, 4);
     t.outdated = !value_is_true(cluster, "quorum");
-    for (uint32_t i = 0; i < nodes.len; i++) {
-        table_add(&t, text_field(a, &nodes.items[i], "name"));
-        table_add_state(&t, &nodes.items[i], "state");
-        table_add(&t, text_field(a, &nodes.items[i], "version"));
-        table_add(&t, text_field(a, &nodes.items[i], "level_max"));
+    VALUE_EACH (node, value_get(cluster, "nodes")) {
+        table_add(&t, text_field(a, node, "name"));
+        table_add_state(&t, node, "state");
+        table_add(&t, text_field(a, node, "version"));
+        table_add(&t, text_field(a, node, "level_max"));
     }
     table_print(&t, cli);
     if (t.outdated)

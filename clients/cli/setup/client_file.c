@@ -72,7 +72,7 @@ static bool server_read(const struct value *values, const struct value *node, st
 static bool all_have_answered(const struct value *values, const struct value *nodes,
                               struct arena *a)
 {
-    for (const struct value *node = nodes->items; node < nodes->items + nodes->len; node++) {
+    VALUE_EACH (node, nodes) {
         struct server server;
 
         if (!value_is_str(value_get(node, "state"), "Down") &&
@@ -169,7 +169,7 @@ int client_file_begin(struct cli *cli, const char **ret_text)
         (status = await_answers(cli, &nodes, &values)) != CLI_DONE)
         return status;
     const char *warnings = "";
-    for (const struct value *node = nodes.items; node < nodes.items + nodes.len; node++) {
+    VALUE_EACH (node, &nodes) {
         const char *warning = add_node(&f, &values, node, &cli->arena);
 
         if (warning != NULL)

@@ -99,7 +99,7 @@ static const struct value *read_interfaces(struct join *j, unsigned ms)
  * on the same adapter, such as its IPv6 prefix, fails together with the first. */
 static bool is_worth_adding(struct join *j, const struct value *all, const struct value *interface)
 {
-    for (const struct value *other = all->items; other < all->items + all->len; other++)
+    VALUE_EACH (other, all)
         if ((other < interface || value_is_true(other, "carries_cluster")) &&
             strcmp(tree_text_at(other, "adapter"), tree_text_at(interface, "adapter")) == 0)
             return false;
@@ -129,7 +129,7 @@ static int add_named(struct join *j, const struct value *all, const char *subnet
 {
     bool has_address = false;
 
-    for (const struct value *i = all->items; i < all->items + all->len; i++) {
+    VALUE_EACH (i, all) {
         if (!is_same(networks_subnet_of(&j->cli->arena, i), subnet))
             continue;
         if (value_is_true(i, "carries_cluster"))
@@ -180,8 +180,7 @@ void join_show_networks(struct join *j)
         address_is_loopback(&own))
         return;
     const struct value *all = read_interfaces(j, OFFER_WAIT_MS);
-    for (uint32_t i = 0; all != NULL && i < all->len; i++) {
-        const struct value *one = &all->items[i];
+    VALUE_EACH (one, all) {
         const char *subnet = networks_subnet_of(a, one), *adapter = text_field(a, one, "adapter");
 
         if (value_is_true(one, "carries_cluster"))

@@ -64,9 +64,7 @@ static void show_entries(const struct cli *cli, struct arena *a, const struct va
     table_add(&t, "full");
     for (unsigned i = 0; i < 4; i++)
         table_add(&t, NULL);
-    for (uint32_t i = 0; entries != NULL && i < entries->len; i++) {
-        const struct value *e = &entries->items[i];
-
+    VALUE_EACH (e, entries) {
         table_add(&t, text_field(a, e, "name"));
         table_add(&t, text_field(a, e, "kind"));
         table_add_access(&t, a, e);
@@ -105,8 +103,7 @@ static void show_invitations(const struct cli *cli, struct arena *a, const struc
         return;
     }
     table_init(&t, a, columns, 6);
-    for (uint32_t i = 0; i < list->len; i++) {
-        const struct value *one = &list->items[i];
+    VALUE_EACH (one, list) {
         uint64_t left_ms = value_number(one, "left_ms");
 
         table_add(&t, text_field(a, one, "id"));
@@ -196,14 +193,13 @@ int run_access_undeny(struct cli *cli)
 /* Name the entries of `list` whose access `name` has given. These stay when `name` goes. */
 static void report_given_by(struct cli *cli, const struct value *list, const char *name)
 {
-    const struct value *entries = value_get_array(list, "entries");
     struct arena *a = &cli->arena;
     const char *names = "";
 
-    for (uint32_t i = 0; entries != NULL && i < entries->len; i++) {
-        const char *given = text_field(a, &entries->items[i], "name");
+    VALUE_EACH (entry, value_get(list, "entries")) {
+        const char *given = text_field(a, entry, "name");
 
-        if (name_equal(text_field(a, &entries->items[i], "by"), name) && !name_equal(given, name))
+        if (name_equal(text_field(a, entry, "by"), name) && !name_equal(given, name))
             names = arena_printf(a, "%s%s%s", names, names[0] != '\0' ? ", " : "", given);
     }
     if (names[0] != '\0')
@@ -232,9 +228,7 @@ static int find_invitation(struct cli *cli, const char **ret)
 
     if (status != CLI_DONE)
         return status;
-    for (uint32_t i = 0; list->type == VALUE_ARRAY && i < list->len; i++) {
-        const struct value *one = &list->items[i];
-
+    VALUE_EACH (one, list) {
         if (name_equal(text_field(a, one, "id"), cli->operand) ||
             (value_is_str(value_get(one, "state"), "open") &&
              name_equal(text_field(a, one, "name"), cli->operand))) {

@@ -43,11 +43,8 @@ int run_attribute_list(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, answer);
-    const struct value *list = value_get_array(answer, "attributes");
     table_init(&t, a, columns, sizeof columns / sizeof columns[0]);
-    for (uint32_t i = 0; list != NULL && i < list->len; i++) {
-        const struct value *one = &list->items[i];
-
+    VALUE_EACH (one, value_get(answer, "attributes")) {
         table_add(&t, field_or(a, one, "node", "(cluster)"));
         table_add(&t, text_field(a, one, "name"));
         table_add(&t, arena_printf(a, "%s%s", text_field(a, one, "value"),
@@ -122,14 +119,10 @@ int run_attribute_delete(struct cli *cli)
     int status = read_attributes(cli, cli->options[OPTION_NODE], name, &answer);
     if (status != CLI_DONE)
         return status;
-    const struct value *list = value_get_array(answer, "attributes");
-    for (uint32_t i = 0; list != NULL && i < list->len; i++) {
-        const struct value *one = &list->items[i];
-
+    VALUE_EACH (one, value_get(answer, "attributes"))
         if (text_is_known(text_field(&cli->arena, one, "node")) == cli_has(cli, OPTION_NODE) &&
             value_is_str(value_get(one, "lifetime"), "reboot") == cli_has(cli, OPTION_TEMPORARY))
             return delete_attribute(cli, name);
-    }
     cli_report(cli, arena_printf(&cli->arena, "attribute %s", subject(cli, name)), ERROR_NOT_FOUND,
                "no such attribute has this lifetime",
                "see `holdfast attribute list`; give --node for a node's attribute, and --temporary "

@@ -25,13 +25,12 @@ static int call_and_show(struct cli *cli, struct call *call,
 
 static void show_test(struct cli *cli, const struct value *answer)
 {
-    const struct value *nodes = value_get_array(answer, "nodes");
     struct arena *a = &cli->arena;
     FILE *out = cli->io->out;
 
-    for (uint32_t i = 0; nodes != NULL && i < nodes->len; i++)
+    VALUE_EACH (node, value_get(answer, "nodes"))
         fprintf(out, "%s: can write to %s as its owner, and is refused as a former owner\n",
-                text_field(a, &nodes->items[i], "node"), text_field(a, &nodes->items[i], "device"));
+                text_field(a, node, "node"), text_field(a, node, "device"));
     fprintf(out, "disk %s: the test passed\n", cli->operand);
     if (!value_is_true(answer, "persists"))
         fputs("  The target forgets reservations when it restarts.\n", out);

@@ -40,8 +40,7 @@ static const char *hand_over_command(struct cli *cli, const struct imported *res
 
 static void print_entries(struct cli *cli, const struct imported *result, enum fate fate)
 {
-    for (uint32_t i = 0; i < result->report.len; i++) {
-        const struct value *entry = &result->report.items[i];
+    VALUE_EACH (entry, &result->report) {
         const char *id = tree_text_at(entry, "id"), *text = tree_text_at(entry, "text");
 
         if (value_is_str(value_get(entry, "result"), fate_words[fate]))

@@ -71,7 +71,7 @@ static int choose_members(struct invite *v)
     for (int down = 0; status == CLI_DONE && nodes->type == VALUE_ARRAY && down <= 1; down++) {
         if (down && !any_up)
             add_answering(v);
-        for (const struct value *n = nodes->items; n < nodes->items + nodes->len; n++) {
+        VALUE_EACH (n, nodes) {
             bool is_down = value_is_str(value_get(n, "state"), "Down");
             const char *name = "";
 
@@ -101,13 +101,12 @@ static bool has_name(const struct invite *v, const struct value *item)
 /* Look for a user of this name. That user keeps its level, unless the command line has one. */
 static int find_user(struct invite *v)
 {
-    const struct value *list = NULL, *entries;
+    const struct value *list;
     int status = cli_read(v->cli, "access.list", NULL, v->about, &list);
 
-    entries = status == CLI_DONE ? value_get_array(list, "entries") : NULL;
-    for (uint32_t i = 0; entries != NULL && i < entries->len; i++)
-        if (has_name(v, &entries->items[i]))
-            v->user = &entries->items[i];
+    VALUE_EACH (entry, status == CLI_DONE ? value_get(list, "entries") : NULL)
+        if (has_name(v, entry))
+            v->user = entry;
     if (v->role == NULL)
         v->role = value_is_str(value_get(v->user, "access"), "full") ? "full" : "read";
     return status;
@@ -115,15 +114,10 @@ static int find_user(struct invite *v)
 
 static bool is_invited(const struct invite *v)
 {
-    const struct value *list = cli_read_quietly(v->cli, "invitation.list", NULL);
-
-    for (uint32_t i = 0; list != NULL && list->type == VALUE_ARRAY && i < list->len; i++) {
-        const struct value *one = &list->items[i];
-
+    VALUE_EACH (one, cli_read_quietly(v->cli, "invitation.list", NULL))
         if (has_name(v, one) && value_is_str(value_get(one, "state"), "open") &&
             value_is_str(value_get(one, "role"), "node") == is_for_node(v))
             return true;
-    }
     return false;
 }
 

@@ -39,11 +39,9 @@ static bool is_recovering(struct cli *cli, const struct value *group)
 static const struct value *find_group(struct cli *cli, const struct value *status,
                                       bool (*matches)(struct cli *, const struct value *))
 {
-    const struct value *groups = value_get_array(status, "groups");
-
-    for (uint32_t i = 0; groups != NULL && i < groups->len; i++)
-        if (matches(cli, &groups->items[i]))
-            return &groups->items[i];
+    VALUE_EACH (group, value_get(status, "groups"))
+        if (matches(cli, group))
+            return group;
     return NULL;
 }
 
@@ -67,10 +65,10 @@ static void report_continuation(const struct wait *w)
     call_init(&call, "cluster.overview", false);
     const struct value *items = value_get_array(cli_call_quietly(w->cli, &call), "attention");
 
-    for (uint32_t i = 0; items != NULL && i < items->len; i++) {
-        if (value_is_str(value_get(&items->items[i], "kind"), "cluster-maintenance")) {
-            value_get_str(&items->items[i], "text", SIZE_MAX, &text);
-            value_get_str(&items->items[i], "advice", SIZE_MAX, &advice);
+    VALUE_EACH (item, items) {
+        if (value_is_str(value_get(item, "kind"), "cluster-maintenance")) {
+            value_get_str(item, "text", SIZE_MAX, &text);
+            value_get_str(item, "advice", SIZE_MAX, &advice);
         }
     }
     cli_report(w->cli, w->about, ERROR_OPERATION_ABORTED, text, advice);

@@ -19,11 +19,12 @@ static const char *text_role(const struct value *network)
 /* Get "2 of 3 up". */
 static const char *text_interfaces(struct arena *a, const struct value *network)
 {
-    const struct value *list = value_get_array(network, "interfaces");
-    uint32_t count = list != NULL ? list->len : 0, up = 0;
+    unsigned count = 0, up = 0;
 
-    for (uint32_t i = 0; i < count; i++)
-        up += value_is_str(value_get(&list->items[i], "state"), "Up");
+    VALUE_EACH (interface, value_get(network, "interfaces")) {
+        count++;
+        up += value_is_str(value_get(interface, "state"), "Up");
+    }
     return arena_printf(a, "%u of %u up", up, count);
 }
 
@@ -42,9 +43,7 @@ int run_network_list(struct cli *cli)
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, list);
     table_init(&t, a, columns, sizeof columns / sizeof columns[0]);
-    for (uint32_t i = 0; list->type == VALUE_ARRAY && i < list->len; i++) {
-        const struct value *n = &list->items[i];
-
+    VALUE_EACH (n, list) {
         table_add(&t, text_field(a, n, "name"));
         table_add_state(&t, n, "state");
         table_add(&t, text_prefixed(a, n));
@@ -66,9 +65,7 @@ void show_interface_table(const struct cli *cli, struct arena *a, const struct v
     if (interfaces == NULL || interfaces->len == 0)
         return;
     table_init(&t, a, columns, sizeof columns / sizeof columns[0]);
-    for (uint32_t i = 0; i < interfaces->len; i++) {
-        const struct value *one = &interfaces->items[i];
-
+    VALUE_EACH (one, interfaces) {
         table_add(&t, text_field(a, one, "name"));
         table_add_state(&t, one, "state");
         table_add(&t, text_prefixed(a, one));
@@ -112,9 +109,9 @@ static bool carries_alone(struct arena *a, const struct value *list, const char 
 {
     if (list->type != VALUE_ARRAY)
         return false;
-    for (uint32_t i = 0; i < list->len; i++)
-        if (value_is_true(&list->items[i], "carries_cluster") !=
-            name_equal(networks_subnet_of(a, &list->items[i]), subnet))
+    VALUE_EACH (item, list)
+        if (value_is_true(item, "carries_cluster") !=
+            name_equal(networks_subnet_of(a, item), subnet))
             return false;
     return list->len > 0;
 }

@@ -74,13 +74,10 @@ static struct value meaning_of(struct arena *a, const struct value *value)
 static int print_json(struct cli *cli, const struct value *key)
 {
     struct arena *a = &cli->arena;
-    struct value values = tree_array_at(key, "values"), shown = TREE_ARRAY;
+    struct value shown = TREE_ARRAY;
 
-    for (uint32_t i = 0; i < values.len; i++) {
-        const struct value *v = &values.items[i];
-
+    VALUE_EACH (v, value_get(key, "values"))
         tree_append(a, &shown, *tree_merge(a, v, TREE_OF(TREE_PAIR("value", meaning_of(a, v)))));
-    }
     return json_print_value(cli, tree_merge(a, key, TREE_OF(TREE_PAIR("values", shown))));
 }
 
@@ -88,19 +85,16 @@ static void print_key(struct cli *cli, const struct value *key)
 {
     static const struct column columns[] = {
         {.title = "NAME"}, {.title = "TYPE"}, {.title = "VALUE"}};
-    const struct value *subkeys = value_get_array(key, "subkeys");
-    const struct value *values = value_get_array(key, "values");
     struct arena *a = &cli->arena;
     struct table t;
 
     table_init(&t, a, columns, 3);
-    for (uint32_t i = 0; subkeys != NULL && i < subkeys->len; i++) {
-        table_add(&t, arena_printf(a, "%s\\", text_field(a, &subkeys->items[i], "name")));
+    VALUE_EACH (subkey, value_get(key, "subkeys")) {
+        table_add(&t, arena_printf(a, "%s\\", text_field(a, subkey, "name")));
         table_add(&t, "key");
         table_add(&t, NULL);
     }
-    for (uint32_t i = 0; values != NULL && i < values->len; i++) {
-        const struct value *v = &values->items[i];
+    VALUE_EACH (v, value_get(key, "values")) {
         struct value meant = meaning_of(a, v);
 
         table_add(&t,

@@ -22,8 +22,7 @@ static void show_callers(const struct cli *cli, struct arena *a, const struct va
 
     table_init(&t, a, columns, 6);
     t.indent = "  ";
-    for (uint32_t i = 0; i < callers->len; i++) {
-        const struct value *caller = &callers->items[i];
+    VALUE_EACH (caller, callers) {
         const char *address = text_field(a, caller, "address");
 
         table_add(&t, text_field(a, caller, "name"));

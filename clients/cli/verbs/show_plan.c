@@ -44,9 +44,7 @@ static void print_difference(struct cli *cli, const struct planned *p, const str
     fprintf(cli->io->out, "%s%s\n",
             style_text(cli, &a, kinds[d->kind].style, text_clean(&a, head, strlen(head))),
             remark(p, d));
-    for (uint32_t i = 0; i < d->settings.len; i++) {
-        const struct value *setting = &d->settings.items[i];
-
+    VALUE_EACH (setting, &d->settings) {
         fprintf(cli->io->out, "    %s = ", text_field(&a, setting, "name"));
         if (d->kind != DIFFERENCE_NEW)
             fprintf(cli->io->out, "%s -> ", shown_value(&a, value_get(setting, "from")));
@@ -101,9 +99,7 @@ static void print_transitions(struct cli *cli, const struct value *transitions)
         return;
     fputc('\n', cli->io->out);
     table_init(&t, a, columns, 3);
-    for (uint32_t i = 0; i < transitions->len; i++) {
-        const struct value *e = &transitions->items[i];
-
+    VALUE_EACH (e, transitions) {
         table_add(&t, text_field(a, e, "action"));
         table_add(&t,
                   arena_printf(a, "%s/%s", text_field(a, e, "group"), text_field(a, e, "name")));
@@ -117,13 +113,12 @@ void plan_print_warnings(struct cli *cli, const struct planned *p)
     struct value unmet = planned_unmet(&cli->arena, p);
 
     fflush(cli->io->out);
-    for (uint32_t i = 0; i < p->warnings.len; i++)
-        fprintf(cli->io->err, "! %s\n",
-                text_clean(&cli->arena, p->warnings.items[i].str, p->warnings.items[i].len));
-    for (uint32_t i = 0; i < p->disk_guards.len; i++)
-        disk_guard_print(&cli->arena, &p->disk_guards.items[i], cli->io->err);
-    for (uint32_t i = 0; i < unmet.len; i++)
-        fprintf(cli->io->err, "! %s\n", text_field(&cli->arena, &unmet.items[i], "text"));
+    VALUE_EACH (warning, &p->warnings)
+        fprintf(cli->io->err, "! %s\n", text_clean(&cli->arena, warning->str, warning->len));
+    VALUE_EACH (guard, &p->disk_guards)
+        disk_guard_print(&cli->arena, guard, cli->io->err);
+    VALUE_EACH (item, &unmet)
+        fprintf(cli->io->err, "! %s\n", text_field(&cli->arena, item, "text"));
 }
 
 void plan_print(struct cli *cli, const struct planned *p)

@@ -72,7 +72,7 @@ static void show_tokens(const struct cli *cli, struct arena *a, const struct val
     struct table t;
 
     table_init(&t, a, columns, 4);
-    for (const struct value *e = tokens->items; e < tokens->items + tokens->len; e++) {
+    VALUE_EACH (e, tokens) {
         table_add(&t, plain_name(text_field(a, e, "name")));
         table_add_access(&t, a, e);
         table_add(&t, text_field(a, e, "by"));
@@ -89,14 +89,10 @@ int run_token_list(struct cli *cli)
 
     if (status != CLI_DONE)
         return status;
-    const struct value *entries = value_get_array(answer, "entries");
-    uint32_t count = entries != NULL ? entries->len : 0;
-    struct value *items = arena_alloc(a, (count + 1) * sizeof *items);
-    struct value tokens = {.type = VALUE_ARRAY, .items = items};
-
-    for (uint32_t i = 0; i < count; i++)
-        if (value_is_str(value_get(&entries->items[i], "kind"), "token"))
-            items[tokens.len++] = entries->items[i];
+    struct value tokens = TREE_ARRAY;
+    VALUE_EACH (entry, value_get(answer, "entries"))
+        if (value_is_str(value_get(entry, "kind"), "token"))
+            tree_append(a, &tokens, *entry);
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, &tokens);
     if (tokens.len == 0)

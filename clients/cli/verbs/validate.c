@@ -24,8 +24,7 @@ static void show_nodes(struct cli *cli, const struct value *nodes)
     struct table t;
 
     table_init(&t, a, columns, sizeof columns / sizeof columns[0]);
-    for (uint32_t i = 0; nodes != NULL && i < nodes->len; i++) {
-        const struct value *node = &nodes->items[i];
+    VALUE_EACH (node, nodes) {
         const struct value *counts = value_is_true(node, "checked") ? node : NULL;
 
         table_add(&t, text_field(a, node, "name"));

@@ -57,8 +57,8 @@ void warnings_read(struct warnings *w, struct cli *cli, const struct value *stat
 
     *w = (struct warnings){0};
     if (items != NULL) {
-        for (uint32_t i = 0; i < items->len; i++)
-            add_item(w, cli, status, &items->items[i]);
+        VALUE_EACH (item, items)
+            add_item(w, cli, status, item);
         return;
     }
     warnings_add_from_status(w, cli, status);

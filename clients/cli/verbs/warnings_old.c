@@ -50,11 +50,11 @@ static void find_votes(struct warnings *w, struct arena *a, const struct value *
 {
     unsigned voters = 0, up = 0;
 
-    for (uint32_t i = 0; nodes != NULL && i < nodes->len; i++) {
-        bool votes = value_is_str(value_get(&nodes->items[i], "role"), "voter");
+    VALUE_EACH (node, nodes) {
+        bool votes = value_is_str(value_get(node, "role"), "voter");
 
         voters += votes;
-        up += votes && !is_down(&nodes->items[i]);
+        up += votes && !is_down(node);
     }
     if (up == voters / 2 + 1 && up < voters)
         note(w,
@@ -87,17 +87,16 @@ void warnings_add_from_status(struct warnings *w, struct cli *cli, const struct 
         .remedy = "if most voters are permanently lost, see `holdfast cluster recover --help`"};
     struct arena *a = &cli->arena;
     const struct value *nodes = value_get_array(status, "nodes");
-    const struct value *groups = value_get_array(status, "groups");
     const char *read_only = text_field(a, status, "read_only");
 
     if (status_quorum_is_lost(status))
         warnings_add_no_quorum(w, cli, status, lost);
     if (text_is_known(read_only))
         urge(w, arena_printf(a, "nothing can be changed: %s", read_only), NULL);
-    for (uint32_t i = 0; groups != NULL && i < groups->len; i++)
-        find_group(w, a, &groups->items[i]);
-    for (uint32_t i = 0; nodes != NULL && i < nodes->len; i++)
-        find_node(w, a, &nodes->items[i]);
+    VALUE_EACH (group, value_get(status, "groups"))
+        find_group(w, a, group);
+    VALUE_EACH (node, nodes)
+        find_node(w, a, node);
     if (!status_quorum_is_lost(status))
         find_votes(w, a, nodes);
     if (value_number(status, "level_possible") > value_number(status, "level"))

@@ -26,8 +26,8 @@ static const struct value *survey_lost(struct cli *cli)
 /* Returns whether `list`, which may be NULL, has an object with the `id` of `node`. */
 static bool lists_node(const struct value *list, const struct value *node)
 {
-    for (uint32_t i = 0; list != NULL && i < list->len; i++)
-        if (value_number(&list->items[i], "id") == value_number(node, "id"))
+    VALUE_EACH (item, list)
+        if (value_number(item, "id") == value_number(node, "id"))
             return true;
     return false;
 }
@@ -40,8 +40,7 @@ static const char *find_missing(struct arena *a, const struct value *survey,
     const struct value *members = value_get_array(survey, "members");
     const char *list = "";
 
-    for (uint32_t i = 0; members != NULL && i < members->len; i++) {
-        const struct value *m = &members->items[i];
+    VALUE_EACH (m, members) {
         const char *name = text_field(a, m, "name"), *address = text_field(a, m, "address");
         if (!value_is_true(m, "dropped") || value_is_true(m, "reached") ||
             !value_is_str(value_get(m, "role"), "voter") || lists_node(refusals, m))

@@ -53,15 +53,15 @@ static int read_status(struct setup *s)
     s->hosts[0] = s->hosts[1] = tree_text_at(s->status, "node");
     s->node_count = 0;
     s->down = NULL;
-    for (uint32_t i = 0; i < nodes.len; i++) {
-        const char *name = tree_text_at(&nodes.items[i], "name");
+    VALUE_EACH (node, &nodes) {
+        const char *name = tree_text_at(node, "name");
 
-        if (&nodes.items[i] == s->member)
+        if (node == s->member)
             continue;
         s->node_count++;
-        if (value_is_str(value_get(&nodes.items[i], "state"), "Down"))
+        if (value_is_str(value_get(node, "state"), "Down"))
             s->down = name;
-        else if (strcmp(name, s->hosts[0]) != 0 && !value_is_true(&nodes.items[i], "witness"))
+        else if (strcmp(name, s->hosts[0]) != 0 && !value_is_true(node, "witness"))
             s->hosts[1] = name;
     }
     return CLI_DONE;
@@ -148,11 +148,10 @@ static bool is_complete(struct setup *s)
 /* An evicted member is no longer listed, but counts as a voter until Raft has removed it. */
 static bool has_lost_vote(struct setup *s)
 {
-    const struct value nodes = tree_array_at(s->status, "nodes");
     uint64_t listed = 0;
 
-    for (uint32_t i = 0; i < nodes.len; i++)
-        listed += value_is_str(value_get(&nodes.items[i], "role"), "voter");
+    VALUE_EACH (node, value_get(s->status, "nodes"))
+        listed += value_is_str(value_get(node, "role"), "voter");
     return listed == value_number(s->status, "voters");
 }
 

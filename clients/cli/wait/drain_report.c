@@ -66,9 +66,7 @@ static struct value entry_of_moved(struct arena *a, const struct value *group,
 
     if (!value_is_str(value_get(group, "state"), "Failed"))
         return entry_of(a, group, NULL, NULL);
-    for (uint32_t i = 0; events != NULL && i < events->len; i++) {
-        const struct value *e = &events->items[i];
-
+    VALUE_EACH (e, events) {
         if (first == NULL && is_about(e, group))
             first = e;
         if (event_is_failure(e) && value_is_str(value_get(e, "group"), tree_text_at(group, "name")))
@@ -92,8 +90,7 @@ static struct value read_stopped(struct cli *cli, const struct value *listed, ui
     cli->quiet = quiet;
     if (status != CLI_DONE)
         return TREE_NIL;
-    for (uint32_t i = 0; i < all->len; i++) {
-        const struct value *g = &all->items[i];
+    VALUE_EACH (g, all) {
         const char *name = tree_text_at(g, "name");
 
         if (!value_is_str(value_get(g, "state"), "Offline") ||
@@ -121,9 +118,7 @@ struct value drain_report_read(struct cli *cli, const char *node, const struct v
         call_str(&call, "kind", "node");
         groups = value_get_array(cli_call_quietly(cli, &call), "groups");
     }
-    for (uint32_t i = 0; groups != NULL && i < groups->len; i++) {
-        const struct value *g = &groups->items[i];
-
+    VALUE_EACH (g, groups) {
         if (name_equal(tree_text_at(g, "owner"), node))
             tree_append(a, &stayed, entry_of_stayed(a, g, events));
         else
@@ -139,35 +134,29 @@ struct value drain_report_read(struct cli *cli, const char *node, const struct v
 
 const struct value *drain_report_outage(const struct value *report)
 {
-    const struct value *moved = value_get_array(report, "moved");
-
-    for (uint32_t i = 0; moved != NULL && i < moved->len; i++)
-        if (value_get(&moved->items[i], "reason") != NULL)
-            return &moved->items[i];
+    VALUE_EACH (group, value_get(report, "moved"))
+        if (value_get(group, "reason") != NULL)
+            return group;
     return NULL;
 }
 
 static void print_explained(struct cli *cli, const struct value *report, const char *verb)
 {
-    struct value list = tree_array_at(report, verb);
     struct arena *a = &cli->arena;
 
-    for (uint32_t i = 0; i < list.len; i++)
-        fprintf(cli->io->out, "  group %s %s on %s: %s\n", text_field(a, &list.items[i], "name"),
-                verb, text_field(a, &list.items[i], "owner"),
-                text_field(a, &list.items[i], "text"));
+    VALUE_EACH (item, value_get(report, verb))
+        fprintf(cli->io->out, "  group %s %s on %s: %s\n", text_field(a, item, "name"), verb,
+                text_field(a, item, "owner"), text_field(a, item, "text"));
 }
 
 void drain_report_print(struct cli *cli, const char *node, const struct value *report)
 {
     enum { SHOWN_MAX = 20 };
-    struct value moved = tree_array_at(report, "moved");
     struct arena *a = &cli->arena;
     FILE *out = cli->io->out;
     unsigned count = 0;
 
-    for (uint32_t i = 0; i < moved.len; i++) {
-        const struct value *group = &moved.items[i];
+    VALUE_EACH (group, value_get(report, "moved")) {
         const char *name = text_field(a, group, "name"), *owner = text_field(a, group, "owner");
 
         if (value_is_str(value_get(group, "state"), "Failed"))

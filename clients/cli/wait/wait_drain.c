@@ -46,17 +46,17 @@ static bool is_on_its_way(const struct value *group)
  * The drain itself is over once all groups have left. */
 static const struct value *find_on_its_way(const struct drain *d)
 {
-    for (uint32_t i = 0; d->left != NULL && i < d->left->len; i++)
-        if (is_elsewhere(d, &d->left->items[i]) && is_on_its_way(&d->left->items[i]))
-            return &d->left->items[i];
+    VALUE_EACH (group, d->left)
+        if (is_elsewhere(d, group) && is_on_its_way(group))
+            return group;
     return NULL;
 }
 
 static bool has_left(const struct drain *d, const char *group)
 {
-    for (uint32_t i = 0; i < d->left->len; i++)
-        if (value_is_str(value_get(&d->left->items[i], "name"), group))
-            return is_elsewhere(d, &d->left->items[i]);
+    VALUE_EACH (item, d->left)
+        if (value_is_str(value_get(item, "name"), group))
+            return is_elsewhere(d, item);
     return false;
 }
 
@@ -90,10 +90,10 @@ static bool is_proved(struct drain *d)
 {
     uint64_t now_ms = clock_boot_ms(), changed = 0;
 
-    for (uint32_t i = 0; d->left != NULL && i < d->left->len; i++) {
-        uint64_t index = value_number(value_get_map(&d->left->items[i], "why"), "index");
+    VALUE_EACH (group, d->left) {
+        uint64_t index = value_number(value_get_map(group, "why"), "index");
 
-        if (is_elsewhere(d, &d->left->items[i]) && index > changed)
+        if (is_elsewhere(d, group) && index > changed)
             changed = index;
     }
     if (d->rest_ms == 0 || changed != d->changed) {

@@ -73,10 +73,8 @@ static int take_state(struct cli *cli, const char **ret)
 
 static bool has_node(const struct value *object, const char *node)
 {
-    struct value hosts = tree_array_at(object, "runs_on");
-
-    for (uint32_t i = 0; i < hosts.len; i++)
-        if (hosts.items[i].type == VALUE_STR && name_equal(hosts.items[i].str, node))
+    VALUE_EACH (host, value_get(object, "runs_on"))
+        if (host->type == VALUE_STR && name_equal(host->str, node))
             return true;
     return name_equal(tree_text_at(object, "owner"), node);
 }
@@ -92,8 +90,8 @@ static unsigned count_in_progress(const struct value *operations)
 {
     unsigned count = 0;
 
-    for (uint32_t i = 0; operations->type == VALUE_ARRAY && i < operations->len; i++)
-        count += !value_is_true(&operations->items[i], "stands_by");
+    VALUE_EACH (operation, operations)
+        count += !value_is_true(operation, "stands_by");
     return count;
 }
 
@@ -102,8 +100,8 @@ static bool is_reached(const struct goal *g, struct arena *a, const struct value
 {
     if (g->state == NULL)
         return count_in_progress(v) == 0;
-    for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
-        if (!name_equal(text_field(a, &v->items[i], "state"), g->state))
+    VALUE_EACH (item, v)
+        if (!name_equal(text_field(a, item, "state"), g->state))
             return false;
     return v->type == VALUE_ARRAY ||
            (name_equal(text_state(a, v, "state"), g->state) && is_on(g, v));
@@ -123,11 +121,11 @@ static const char *how_it_is(const struct goal *g, struct arena *a, const struct
         return value_get(v, "owner") == NULL
                    ? text_field(a, v, "state")
                    : arena_printf(a, "%s on %s", text_state(a, v, "state"), text_owner(a, v));
-    for (uint32_t i = 0; i < v->len; i++) {
-        const char *state = text_field(a, &v->items[i], "state");
+    VALUE_EACH (item, v) {
+        const char *state = text_field(a, item, "state");
         if (!name_equal(state, g->state))
             text = arena_printf(a, "%s%s%s %s", text, text[0] != '\0' ? ", " : "",
-                                text_field(a, &v->items[i], "name"), state);
+                                text_field(a, item, "name"), state);
     }
     return text[0] != '\0' ? text : g->state;
 }
@@ -236,11 +234,10 @@ static void prove(struct cli *cli, struct proof *p, struct arena *a, const struc
     if (p->first == NULL)
         p->first = nodes;
     p->silent = NULL;
-    for (uint32_t i = 0; nodes->type == VALUE_ARRAY && i < nodes->len; i++) {
-        const char *one = text_field(a, &nodes->items[i], "name");
+    VALUE_EACH (node, nodes) {
+        const char *one = text_field(a, node, "name");
 
-        if ((v->type == VALUE_ARRAY || name_equal(one, name)) &&
-            has_same_lease(&nodes->items[i], p->first))
+        if ((v->type == VALUE_ARRAY || name_equal(one, name)) && has_same_lease(node, p->first))
             p->silent = arena_strndup(&cli->arena, one, strlen(one));
     }
     p->given = p->silent == NULL;

@@ -45,11 +45,10 @@ static uint64_t proof_ms(const struct wait *w)
  * begins a run with a higher number, so it is enough to compare the newest one. */
 static bool is_proved(struct wait *w, const struct value *object)
 {
-    const struct value *resources = value_get_array(object, "resources");
     uint64_t now_ms = clock_boot_ms(), newest = unproved_life(w, object);
 
-    for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
-        uint64_t life = unproved_life(w, &resources->items[i]);
+    VALUE_EACH (resource, value_get(object, "resources")) {
+        uint64_t life = unproved_life(w, resource);
         newest = life > newest ? life : newest;
     }
     if (newest != w->life) {

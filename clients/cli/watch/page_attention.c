@@ -29,7 +29,6 @@ static const char *command_line(struct arena *a, const struct value *action)
 
 static void put_details(const struct value *item, struct sheet *s)
 {
-    const struct value *actions = field_list(item, "actions");
     const char *does = field_text(item, "does"), *advice = field_text(item, "advice");
 
     sheet_line(s, 2);
@@ -41,14 +40,13 @@ static void put_details(const struct value *item, struct sheet *s)
         sheet_put(s, INK_STRONG, "To fix: ");
         sheet_wrap(s, 2, INK_PLAIN, advice);
     }
-    for (uint32_t i = 0; i < actions->len; i++) {
-        const char *command = command_line(s->arena, &actions->items[i]);
+    VALUE_EACH (action, value_get(item, "actions")) {
+        const char *command = command_line(s->arena, action);
 
         if (strstr(advice, arena_printf(s->arena, "`%s`", command)) != NULL)
             continue;
         sheet_line(s, 2);
-        sheet_wrap(s, 4, INK_PLAIN,
-                   arena_printf(s->arena, "%s: ", field_text(&actions->items[i], "label")));
+        sheet_wrap(s, 4, INK_PLAIN, arena_printf(s->arena, "%s: ", field_text(action, "label")));
         sheet_wrap(s, 4, INK_STRONG, command);
     }
 }

@@ -37,11 +37,9 @@ static unsigned at_most(unsigned n, unsigned most)
 
 static const struct value *risk_of(const struct page *p, const char *node)
 {
-    const struct value *risks = field_list(page_risk(p), "nodes");
-
-    for (uint32_t i = 0; i < risks->len; i++)
-        if (value_is_str(value_get(&risks->items[i], "name"), node))
-            return field_mark(&risks->items[i]) != MARK_OFF ? &risks->items[i] : NULL;
+    VALUE_EACH (risk, value_get(page_risk(p), "nodes"))
+        if (value_is_str(value_get(risk, "name"), node))
+            return field_mark(risk) != MARK_OFF ? risk : NULL;
     return NULL;
 }
 
@@ -51,8 +49,7 @@ static struct places places_of(const struct page *p, struct arena *a)
     const struct value *unplaced = field_list(p->overview, "unplaced");
     struct places places = {arena_alloc(a, (nodes->len + 1) * sizeof *places.all), 0};
 
-    for (uint32_t i = 0; i < nodes->len; i++) {
-        const struct value *n = &nodes->items[i];
+    VALUE_EACH (n, nodes) {
         const char *name = field_text(n, "name");
 
         places.all[places.count++] =
@@ -61,8 +58,8 @@ static struct places places_of(const struct page *p, struct arena *a)
     if (unplaced->len > 0)
         places.all[places.count++] = (struct place){.name = "no node", .groups = unplaced};
     for (struct place *at = places.all; at < places.all + places.count; at++)
-        for (uint32_t i = 0; i < at->groups->len; i++)
-            at->marks[field_mark(&at->groups->items[i])]++;
+        VALUE_EACH (group, at->groups)
+            at->marks[field_mark(group)]++;
     return places;
 }
 
@@ -152,19 +149,18 @@ static void put_risk(const struct value *risk, const char *lead, struct sheet *s
 /* `all`: also the resources that are healthy. */
 static void put_resources(const struct value *group, bool all, struct sheet *s)
 {
-    const struct value *resources = field_list(group, "resources");
     unsigned shown = 0;
 
-    for (uint32_t i = 0; i < resources->len; i++) {
-        enum mark mark = field_mark(&resources->items[i]);
-        const char *text = field_text(&resources->items[i], "name");
-        const char *replication = field_text(&resources->items[i], "replication_text");
+    VALUE_EACH (resource, value_get(group, "resources")) {
+        enum mark mark = field_mark(resource);
+        const char *text = field_text(resource, "name");
+        const char *replication = field_text(resource, "replication_text");
 
-        if (value_is_true(&resources->items[i], "maintenance"))
+        if (value_is_true(resource, "maintenance"))
             text = arena_printf(s->arena, "%s (maintenance)", text);
-        else if (value_is_true(&resources->items[i], "promoted"))
+        else if (value_is_true(resource, "promoted"))
             text = arena_printf(s->arena, "%s (promoted)", text);
-        else if (value_is_true(&resources->items[i], "locked"))
+        else if (value_is_true(resource, "locked"))
             text = arena_printf(s->arena, "%s (locked)", text);
         else if (!all && replication[0] == '\0' &&
                  (mark >= MARK_BUSY || !value_is_str(value_get(group, "word"), "Failed")))
@@ -343,10 +339,8 @@ void page_places(const struct page *p, enum density density, struct sheet *s)
 
 static bool is_found(const struct page *p, const struct value *v)
 {
-    const struct value *resources = field_list(v, "resources");
-
-    for (uint32_t i = 0; i < resources->len; i++)
-        if (strcasestr(field_text(&resources->items[i], "name"), p->find) != NULL)
+    VALUE_EACH (resource, value_get(v, "resources"))
+        if (strcasestr(field_text(resource, "name"), p->find) != NULL)
             return true;
     return strcasestr(field_text(v, "name"), p->find) != NULL;
 }
@@ -365,9 +359,9 @@ void page_found(const struct page *p, struct sheet *s)
             put_place_name(p, at, s->width, &list);
             sheet_put(&list, INK_FAINT, arena_printf(s->arena, "  %s", card_note(p, s->arena, at)));
         }
-        for (uint32_t i = 0; i < at->groups->len; i++)
-            if ((whole || is_found(p, &at->groups->items[i])) && count++ < FOUND_MAX)
-                put_group_row(p, at, &at->groups->items[i], &list);
+        VALUE_EACH (group, at->groups)
+            if ((whole || is_found(p, group)) && count++ < FOUND_MAX)
+                put_group_row(p, at, group, &list);
     }
     put_more(count - at_most(count, FOUND_MAX), "", &list);
     page_put_heading(arena_printf(s->arena, "Found: %u", count), s);

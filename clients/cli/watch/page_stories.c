@@ -41,8 +41,8 @@ static void put_story(const struct page *p, const struct value *story, struct sh
         sheet_line(s, 2);
         sheet_wrap(s, 2, INK_PLAIN, text);
     }
-    for (uint32_t i = 0; i < effects->len; i++)
-        put_effect(place, &effects->items[i], s);
+    VALUE_EACH (effect, effects)
+        put_effect(place, effect, s);
     if (count > effects->len) {
         sheet_line(s, 4);
         sheet_put(s, INK_FAINT,
@@ -55,8 +55,8 @@ void page_stories(const struct page *p, struct sheet *s)
     const struct value *stories = field_list(p->overview, "stories");
 
     page_put_heading("Recent events", s);
-    for (uint32_t i = 0; i < stories->len; i++)
-        put_story(p, &stories->items[i], s);
+    VALUE_EACH (story, stories)
+        put_story(p, story, s);
     if (stories->len == 0) {
         sheet_line(s, 2);
         sheet_put(s, INK_PLAIN, "No recent events.");

@@ -20,17 +20,16 @@ static void show_story(const struct cli *cli, struct arena *a, const struct valu
             mark_sign(field_mark(story)), text_field(a, story, "title"), id);
     if (field_text(story, "text")[0] != '\0')
         fprintf(out, "    %s\n", text_field(a, story, "text"));
-    for (uint32_t i = 0; i < effects->len; i++)
-        fprintf(out, "    %s %s  %s\n", mark_sign(field_mark(&effects->items[i])),
-                text_field(a, &effects->items[i], "group"),
-                text_field(a, &effects->items[i], "text"));
+    VALUE_EACH (effect, effects)
+        fprintf(out, "    %s %s  %s\n", mark_sign(field_mark(effect)),
+                text_field(a, effect, "group"), text_field(a, effect, "text"));
     if (count > effects->len)
         fprintf(out, "    and %" PRIu64 " more: `holdfast stories %" PRIu64 "`\n",
                 count - effects->len, id);
     if (events->len > 0)
         fprintf(out, "\nIts %sevents\n", value_is_true(story, "more_events") ? "first " : "");
-    for (uint32_t i = 0; i < events->len; i++)
-        show_event(cli, a, &events->items[i]);
+    VALUE_EACH (event, events)
+        show_event(cli, a, event);
 }
 
 int run_stories(struct cli *cli)

@@ -39,10 +39,10 @@ static void plan_quarantines(struct story *s)
     plan_add(
         s, value_get_map(s->answer, "node"), "quarantined_until_ms",
         arena_printf(s->a, "the quarantine of %s is over, and the group may start there", owner));
-    for (uint32_t i = 0; i < candidates->len; i++) {
-        const char *name = text_field(s->a, &candidates->items[i], "node");
+    VALUE_EACH (candidate, candidates) {
+        const char *name = text_field(s->a, candidate, "node");
         if (!name_equal(name, owner))
-            plan_add(s, &candidates->items[i], "until_ms",
+            plan_add(s, candidate, "until_ms",
                      arena_printf(s->a, "the quarantine of %s is over, and the group may go there",
                                   name));
     }
@@ -90,7 +90,6 @@ static const char *text_retry(const struct story *s, const struct value *r)
 
 static void plan_group(struct story *s)
 {
-    const struct value *resources = value_get_array(s->group, "resources");
     bool delayed =
         strcmp(text_field(s->a, value_get_map(s->group, "properties"), "GroupStartDelay"), "0");
 
@@ -109,8 +108,7 @@ static void plan_group(struct story *s)
     plan_add(s, s->group, "failback_at_ms", "the group may fail back to a preferred node");
     plan_add(s, s->group, "refusals_until_ms",
              "nodes where the group failed to start are no longer ranked last for its placement");
-    for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
-        const struct value *r = &resources->items[i];
+    VALUE_EACH (r, value_get(s->group, "resources")) {
         const char *name = text_field(s->a, r, "name");
         plan_add(s, r, "restart_at_ms",
                  arena_printf(s->a, "resource %s starts again%s", name, text_try(s->a, r)));
@@ -121,11 +119,9 @@ static void plan_group(struct story *s)
 /* Report which resources are pending: they go on when their handler has answered. */
 static unsigned print_pending(const struct story *s)
 {
-    const struct value *resources = value_get_array(s->group, "resources");
     unsigned count = 0;
 
-    for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
-        const struct value *r = &resources->items[i];
+    VALUE_EACH (r, value_get(s->group, "resources")) {
         const char *state = text_field(s->a, r, "state");
         uint64_t limit_ms = UINT32_MAX;
 

@@ -94,11 +94,10 @@ void why_print_exposed(const struct story *s, const struct value *node)
  * kept: "  a level of its fence devices failed: pdu: off: timeout\n". */
 static const char *fencing_failures(const struct story *s, const struct value *node)
 {
-    const struct value *events = cli_read_events_quietly(s->cli, 0);
     const char *lines = "";
 
-    for (uint32_t i = 0; events != NULL && i < events->len; i++) {
-        const struct value *e = &events->items[i], *cause = value_get(e, "cause");
+    VALUE_EACH (e, cli_read_events_quietly(s->cli, 0)) {
+        const struct value *cause = value_get(e, "cause");
         const char *text = text_field(s->a, e, "text");
 
         if (!value_is_str(value_get(e, "object"), "node") ||
@@ -201,8 +200,7 @@ static void print_node_groups(const struct story *s)
     fputs("\nGroups that the node owns, or that were drained from it:\n", s->out);
     table_init(&t, s->a, columns, 4);
     t.indent = "  ";
-    for (uint32_t i = 0; i < groups->len; i++) {
-        const struct value *g = &groups->items[i];
+    VALUE_EACH (g, groups) {
         table_add(&t, text_field(s->a, g, "name"));
         table_add_state(&t, g, "state");
         table_add(&t, text_field(s->a, g, "owner"));
@@ -232,15 +230,14 @@ void why_print_staying(const struct story *s, const struct value *node, const ch
 static void print_staying_groups(const struct story *s, const struct value *node)
 {
     enum { SHOWN_MAX = 5 };
-    const struct value *groups = value_get_array(s->answer, "groups");
     const char *name = text_field(s->a, node, "name");
     unsigned count = 0;
 
-    if (groups == NULL || !drain_has_failed(s, node))
+    if (!drain_has_failed(s, node))
         return;
-    for (uint32_t i = 0; i < groups->len; i++)
-        if (name_equal(text_field(s->a, &groups->items[i], "owner"), name) && ++count <= SHOWN_MAX)
-            why_print_staying(s, node, text_field(s->a, &groups->items[i], "name"));
+    VALUE_EACH (group, value_get(s->answer, "groups"))
+        if (name_equal(text_field(s->a, group, "owner"), name) && ++count <= SHOWN_MAX)
+            why_print_staying(s, node, text_field(s->a, group, "name"));
     if (count > SHOWN_MAX)
         fprintf(s->out, "\n%u more groups could not be moved: see `holdfast why GROUP` for each.\n",
                 count - SHOWN_MAX);

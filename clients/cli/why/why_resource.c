@@ -59,11 +59,9 @@ static bool is_remarkable(const struct story *s, const struct value *r)
 /* "The resource failed before, on n1: disk is gone (1117 ERROR_IO_DEVICE)." */
 static void print_former_failure(const struct story *s, const struct value *r)
 {
-    const struct value *failures = value_get_array(s->answer, "failures");
     const char *name = text_field(s->a, r, "name");
 
-    for (uint32_t i = 0; failures != NULL && i < failures->len; i++) {
-        const struct value *f = &failures->items[i];
+    VALUE_EACH (f, value_get(s->answer, "failures")) {
         const char *text = text_failure(s->a, f);
         if (!name_equal(text_field(s->a, f, "resource"), name) || text[0] == '\0')
             continue;
@@ -98,22 +96,19 @@ static void print_verdict(const struct story *s, const struct value *r)
 
 const struct value *why_find_resource(const struct story *s, const char *name)
 {
-    const struct value *resources = value_get_array(s->group, "resources");
-
-    for (uint32_t i = 0; resources != NULL && i < resources->len; i++)
-        if (name_equal(text_field(s->a, &resources->items[i], "name"), name))
-            return &resources->items[i];
+    VALUE_EACH (resource, value_get(s->group, "resources"))
+        if (name_equal(text_field(s->a, resource, "name"), name))
+            return resource;
     return NULL;
 }
 
 /* If a dependency is a cause, print "The resource depends on a, b: a is Failed." */
 static void print_needs(const struct story *s, const struct value *r)
 {
-    const struct value *providers = value_get_array(r, "providers");
     const char *list = "";
 
-    for (uint32_t i = 0; providers != NULL && i < providers->len; i++) {
-        const char *name = text_value(s->a, &providers->items[i]);
+    VALUE_EACH (provider, value_get(r, "providers")) {
+        const char *name = text_value(s->a, provider);
         const char *state = text_field(s->a, why_find_resource(s, name), "state");
         if (strcmp(state, "Online") != 0)
             list =
@@ -256,12 +251,12 @@ static void print_locks(const struct story *s, const struct value *r)
 {
     struct value locks = tree_array_at(r, "locks");
 
-    for (uint32_t i = 0; i < locks.len; i++) {
-        const char *copy = text_field(s->a, &locks.items[i], "resource");
+    VALUE_EACH (lock, &locks) {
+        const char *copy = text_field(s->a, lock, "resource");
 
         fprintf(s->out, "    The %s is locked %s.\n",
                 value_get(r, "runs_on") != NULL ? arena_printf(s->a, "copy %s", copy) : "resource",
-                text_lock(s->a, &locks.items[i]));
+                text_lock(s->a, lock));
     }
     if (locks.len == 0 && value_is_true(r, "locked")) /* COMPAT(978ad1f4) */
         fputs("    The resource is locked by its driver.\n", s->out);
@@ -315,11 +310,9 @@ void why_print_resource(struct story *s, const struct value *r)
  * how many there are. */
 static unsigned print_some_resources(struct story *s, const char *but, bool past)
 {
-    const struct value *resources = value_get_array(s->group, "resources");
     unsigned printed = 0;
 
-    for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
-        const struct value *r = &resources->items[i];
+    VALUE_EACH (r, value_get(s->group, "resources")) {
         bool now = is_remarkable(s, r);
         if (name_equal(text_field(s->a, r, "name"), but) ||
             (past ? now || !has_failed_lately(s, r) : !now))
