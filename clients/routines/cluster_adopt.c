@@ -42,7 +42,7 @@ static struct setback await_online(struct routine *r, const char *name)
     for (unsigned ms = 0, idle_ms = 0; !is_online && failure.reason == NULL && routine_pause(r, ms);
          ms = ROUTINE_POLL_MS) {
         struct arena a = {0};
-        const char *state = tree_text_at(routine_read_resource(r, name, &a), "state");
+        const char *state = tree_text_at(routine_read(r, "resource.get", name, &a), "state");
 
         is_online = strcmp(state, "Online") == 0;
         idle_ms += is_online || routine_sees_operation(r, &a) ? 0 : ms;
@@ -65,11 +65,9 @@ static struct setback await_recovery(struct routine *r)
 
     for (unsigned ms = 0; probes && routine_pause(r, ms); ms = ROUTINE_POLL_MS) {
         struct arena a = {0};
-        struct call call;
-
-        call_init(&call, "cluster.get", false);
         const struct value *maintenance =
-            value_get_map(routine_call(r, &call, &a, NULL), "cluster_maintenance");
+            value_get_map(routine_read(r, "cluster.get", NULL, &a), "cluster_maintenance");
+
         probes = value_is_true(maintenance, "probing");
         if (maintenance != NULL && !probes)
             failure = (struct setback){

@@ -38,10 +38,8 @@ static void verify(struct hand_over *h)
 {
     struct routine *r = &h->schedule.routine;
     const struct value before = h->probes;
-    struct call call;
 
-    call_init(&call, "cluster.probe", false);
-    hand_over_note_probes(h, routine_call(r, &call, r->arena, NULL), false);
+    hand_over_note_probes(h, routine_read(r, "cluster.probe", NULL, r->arena), false);
     for (uint32_t i = 0; i < h->probes.len; i++) {
         const struct value *p = &h->probes.pairs[i].value;
         const struct value was = tree_find_sorted(&before, h->probes.pairs[i].key.str);

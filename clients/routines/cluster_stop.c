@@ -303,11 +303,8 @@ static bool begin_stop(struct schedule *s, struct scheduled_call *call, uint64_t
 static void verify(struct schedule *s)
 {
     struct arena *a = s->routine.arena;
-    struct call call;
 
-    call_init(&call, "cluster.status", false);
-    struct value groups = tree_array_at(routine_call(&s->routine, &call, a, NULL), "groups");
-    VALUE_EACH (now, &groups) {
+    VALUE_EACH (now, value_get(routine_read(&s->routine, "cluster.status", NULL, a), "groups")) {
         struct scheduled_group *g = schedule_group(s, tree_text_at(now, "name"));
         struct setback *setback = g != NULL ? &g->setback : &s->routine.halt;
 

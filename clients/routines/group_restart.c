@@ -98,13 +98,10 @@ static void operate(struct restart *s, const char *method, const char *resource,
 /* Return whether a root that was stopped could be started again: a paused node refuses that. */
 static bool can_start_roots(struct restart *s)
 {
-    struct call call;
-
     if (value_get(s->before, "members") != NULL)
         return false;
-    call_init(&call, "node.get", false);
-    call_str(&call, "name", tree_text_at(s->before, "owner"));
-    const struct value *node = routine_call(&s->routine, &call, s->routine.arena, NULL);
+    const struct value *node =
+        routine_read(&s->routine, "node.get", tree_text_at(s->before, "owner"), s->routine.arena);
     return value_is_str(value_get(node, "state"), "Up") &&
            value_number(node, "quarantined_until_ms") == 0;
 }

@@ -81,10 +81,9 @@ struct value pacemaker_commands_show(struct hand_over *h)
 {
     struct routine *r = &h->schedule.routine;
     struct value commands = TREE_ARRAY;
-    struct call call;
+    const struct value all =
+        tree_array_at(routine_read(r, "attribute.list", NULL, r->arena), "attributes");
 
-    call_init(&call, "attribute.list", false);
-    const struct value all = tree_array_at(routine_call(r, &call, r->arena, NULL), "attributes");
     if (r->halt.reason != NULL)
         return commands;
     add_lasting(h, &all, &commands);

@@ -18,7 +18,8 @@ static bool has_role(const struct value *roles, const char *copy, const char *ro
 
 static struct value read_roles(struct routine *r, const struct value *resource, struct arena *a)
 {
-    return tree_array_at(routine_read_resource(r, tree_text_at(resource, "name"), a), "roles");
+    return tree_array_at(routine_read(r, "resource.get", tree_text_at(resource, "name"), a),
+                         "roles");
 }
 
 /* Only the sum counts, because some agents pass a single score from standby to standby. */
@@ -86,12 +87,12 @@ static struct setback move_followers(struct routine *r, const struct value *reso
 /* A copy is Online before its health check has run. Wait until that passes, or fails the copy. */
 static struct setback await_health(struct routine *r, struct action *restart)
 {
-    const struct value *started = routine_read_resource(r, restart->name, r->arena);
+    const struct value *started = routine_read(r, "resource.get", restart->name, r->arena);
     bool lasts = true;
 
     for (bool waits = true; waits && lasts && routine_pause(r, ROUTINE_POLL_MS);) {
         struct arena a = {0};
-        const struct value *now = routine_read_resource(r, restart->name, &a);
+        const struct value *now = routine_read(r, "resource.get", restart->name, &a);
 
         lasts = now == NULL || (value_is_str(value_get(now, "state"), "Online") &&
                                 value_number(now, "since_ms") == value_number(started, "since_ms"));

@@ -91,11 +91,12 @@ const struct value *routine_read_group(struct routine *r, const char *name, stru
     return routine_call(r, &call, a, &gone);
 }
 
-const struct value *routine_read_resource(struct routine *r, const char *name, struct arena *a)
+const struct value *routine_read(struct routine *r, const char *method, const char *name,
+                                 struct arena *a)
 {
     struct call call;
 
-    call_init(&call, "resource.get", false);
+    call_init(&call, method, false);
     call_str(&call, "name", name);
     return routine_call(r, &call, a, NULL);
 }
@@ -140,13 +141,9 @@ static bool is_stuck(struct routine *r, struct action *action, const struct valu
 /* Return whether an action whose outcome the node does not have is over, going by the state. */
 static bool is_over_by_state(struct routine *r, struct action *action, struct arena *a)
 {
-    struct call call;
-
-    if (action->group == NULL) {
-        call_init(&call, "node.get", false);
-        call_str(&call, "name", action->name);
-        return !value_is_str(value_get(routine_call(r, &call, a, NULL), "drain"), "in-progress");
-    }
+    if (action->group == NULL)
+        return !value_is_str(value_get(routine_read(r, "node.get", action->name, a), "drain"),
+                             "in-progress");
     const struct value *group = routine_read_group(r, action->group, a);
     if (!old_is_at_rest(a, group) || value_get_map(group, "operation") != NULL)
         return is_stuck(r, action, value_get_map(group, "operation"), a);
@@ -202,7 +199,7 @@ bool action_await(struct routine *r, struct action *action)
 
         over = is_over(r, action, &a);
         if (!over && action->notice != NULL)
-            action_show_notice(r, action, routine_read_resource(r, action->name, &a));
+            action_show_notice(r, action, routine_read(r, "resource.get", action->name, &a));
         arena_release(&a);
     }
     return r->halt.reason == NULL && action->setback.reason == NULL;
@@ -222,12 +219,8 @@ bool group_runs_as_before(const struct value *group, const struct value *before)
 
 bool routine_sees_operation(struct routine *r, struct arena *a)
 {
-    struct call call;
-
-    call_init(&call, "operation.list", false);
-    const struct value *list = routine_call(r, &call, a, NULL);
-    VALUE_EACH (item, list)
-        if (!value_is_true(item, "queued"))
+    VALUE_EACH (operation, routine_read(r, "operation.list", NULL, a))
+        if (!value_is_true(operation, "queued"))
             return true;
     return false;
 }

@@ -98,10 +98,11 @@ bool routine_pause(struct routine *r, unsigned ms);
  * to `refusal`; if that is NULL, or no node answers, the failure halts the routine. */
 const struct value *routine_call(struct routine *r, struct call *call, struct arena *a,
                                  struct setback *refusal);
+/* Read `method` into `a`. `name` may be NULL. A failure halts the routine, and gives NULL. */
+const struct value *routine_read(struct routine *r, const char *method, const char *name,
+                                 struct arena *a);
 /* Read group.get into `a`. Returns NULL if the group is gone, or no node answers. */
 const struct value *routine_read_group(struct routine *r, const char *name, struct arena *a);
-/* Read resource.get into `a`. A failure halts the routine, and returns NULL. */
-const struct value *routine_read_resource(struct routine *r, const char *name, struct arena *a);
 
 /* Make the call; `node.pause` drains. Returns whether the cluster has accepted it. */
 bool action_begin(struct routine *r, struct action *action);

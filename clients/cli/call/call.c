@@ -224,6 +224,22 @@ int cli_read(struct cli *cli, const char *method, const char *name, const char *
     return cli_call(cli, &call, about, &cli->arena, ret);
 }
 
+int cli_show(struct cli *cli, struct call *call, const char *about,
+             void (*print)(struct cli *cli, const struct value *answer))
+{
+    const struct value *answer;
+
+    if (cli_has(cli, OPTION_STALE))
+        call_true(call, "stale");
+    int status = cli_call(cli, call, about, &cli->arena, &answer);
+    if (status != CLI_DONE)
+        return status;
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, answer);
+    print(cli, answer);
+    return CLI_DONE;
+}
+
 const struct value *cli_call_quietly(struct cli *cli, struct call *call)
 {
     bool quiet = cli->quiet;
@@ -243,6 +259,17 @@ const struct value *cli_read_quietly(struct cli *cli, const char *method, const 
 
     call_init(&call, method, false);
     call_str(&call, "name", name);
+    return cli_call_quietly(cli, &call);
+}
+
+const struct value *cli_read_stale_quietly(struct cli *cli, const char *method, const char *name)
+{
+    struct call call;
+
+    call_init(&call, method, false);
+    call_str(&call, "name", name);
+    if (!cli_has(cli, OPTION_STALE)) /* With the option, cli_call_quietly() adds it. */
+        call_true(&call, "stale");
     return cli_call_quietly(cli, &call);
 }
 

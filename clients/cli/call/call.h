@@ -20,6 +20,11 @@ enum { EVENTS_LIMIT_MAX = 1000 };
  * exit status. `about` names the subject of the report, such as "group DemoGroup". */
 int cli_call(struct cli *cli, struct call *call, const char *about, struct arena *a,
              const struct value **ret);
+/* Make the read `call` as cli_call() does, with `stale` if --stale is given. Print the answer with
+ * `print`, or as JSON if --json is given. */
+int cli_show(struct cli *cli, struct call *call, const char *about,
+             void (*print)(struct cli *cli, const struct value *answer));
+
 /* Parameters of a call that lists groups or resources, in pages, since there may be tens of
  * thousands. All texts but `method` may be NULL. */
 enum { LIST_PAGE = 1000 };
@@ -59,6 +64,8 @@ int cli_check_resource(struct cli *cli, const char *words, const char **ret_name
 
 /* Read without reporting an error, for details in another report. NULL: no answer. */
 const struct value *cli_read_quietly(struct cli *cli, const char *method, const char *name);
+/* Like cli_read_quietly(), from the node's own replica even without --stale. */
+const struct value *cli_read_stale_quietly(struct cli *cli, const char *method, const char *name);
 /* Make the read `call` without reporting an error, and release it. Adds `stale` if --stale is
  * given. */
 const struct value *cli_call_quietly(struct cli *cli, struct call *call);

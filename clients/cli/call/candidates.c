@@ -20,14 +20,8 @@ static void limit_time(struct cli *cli)
 
 static const struct value *ask(const struct candidates *c, const char *method, const char *name)
 {
-    const struct value *result = NULL;
-    struct call call;
-
     limit_time(c->cli);
-    call_init(&call, method, false);
-    call_str(&call, "name", name);
-    call_true(&call, "stale");
-    return cli_call(c->cli, &call, NULL, &c->cli->arena, &result) == CLI_DONE ? result : NULL;
+    return cli_read_stale_quietly(c->cli, method, name);
 }
 
 /* Read only names, and only those that begin with `prefix`: fast enough for completion even with

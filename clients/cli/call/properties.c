@@ -108,39 +108,25 @@ const char *properties_noun(const struct cli *cli)
  * changes. */
 const struct type *properties_type(struct cli *cli)
 {
-    const struct value *resource;
     const char *type = NULL;
-    bool quiet = cli->quiet;
-    struct call call;
 
     if (cli_has(cli, OPTION_TYPE))
         return type_find(cli->options[OPTION_TYPE]);
     if (strcmp(cli->noun, "resource") != 0 || cli->operand == NULL)
         return NULL;
-    call_init(&call, "resource.get", false);
-    call_str(&call, "name", resource_plain_name(cli->operand));
-    call_true(&call, "stale");
-    cli->quiet = true;
-    if (cli_call(cli, &call, NULL, &cli->arena, &resource) == CLI_DONE)
-        value_get_str(resource, "type", SIZE_MAX, &type);
-    cli->quiet = quiet;
+    value_get_str(cli_read_stale_quietly(cli, "resource.get", resource_plain_name(cli->operand)),
+                  "type", SIZE_MAX, &type);
     return type != NULL ? type_find(type) : NULL;
 }
 
 const struct type *type_of_resource(struct cli *cli, const struct value *resource)
 {
-    const struct value *answer;
     const char *name;
-    struct call call;
 
     if (!value_get_str(resource, "type", SIZE_MAX, &name))
         return NULL;
     if (!type_is_member(name))
         return type_find(name);
-    call_init(&call, "type.get", false);
-    call_str(&call, "name", name);
-    if (!cli_has(cli, OPTION_STALE)) /* Otherwise cli_call_quietly() adds it. */
-        call_true(&call, "stale");
-    answer = cli_call_quietly(cli, &call);
+    const struct value *answer = cli_read_stale_quietly(cli, "type.get", name);
     return answer != NULL ? type_of_answer(&cli->arena, answer) : type_find(name);
 }

@@ -11,7 +11,6 @@
 
 /* ------------------------------------------------------------------- text */
 
-
 /* Get the width of `s` (clean UTF-8) on a terminal, in columns. Needs a UTF-8 locale in this thread
  * for wide characters; cli_run() sets one. */
 unsigned text_width(const char *s);
@@ -101,6 +100,8 @@ void table_print(const struct table *t, const struct cli *cli);
 /* A table of names and values without titles. */
 void pairs_init(struct table *t, struct arena *a);
 void pairs_add(struct table *t, const char *name, const char *text);
+/* Add the pair only if text_is_known(). */
+void pairs_add_known(struct table *t, const char *name, const char *text);
 
 /* ------------------------------------------------------------------- JSON */
 

@@ -103,3 +103,9 @@ void pairs_add(struct table *t, const char *name, const char *text)
     table_add(t, name);
     table_add(t, text);
 }
+
+void pairs_add_known(struct table *t, const char *name, const char *text)
+{
+    if (text_is_known(text))
+        pairs_add(t, name, text);
+}

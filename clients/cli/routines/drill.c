@@ -369,11 +369,9 @@ static bool is_outscored(const struct drill *d, const struct value *before)
 static void cancel_failback(struct drill *d)
 {
     struct arena *a = &d->cli->arena;
+    const struct value *node = routine_read(&d->routine, "node.get", d->name, a);
     struct call call;
 
-    call_init(&call, "node.get", false);
-    call_str(&call, "name", d->name);
-    const struct value *node = routine_call(&d->routine, &call, a, NULL);
     if (!value_is_str(value_get(node, "state"), "Up") ||
         value_number(node, "quarantined_until_ms") != 0)
         return;

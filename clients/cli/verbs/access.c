@@ -45,7 +45,7 @@ void show_unanswered(const struct cli *cli, struct arena *a, const struct value 
                 text_value(a, nodes));
 }
 
-static void show_entries(const struct cli *cli, struct arena *a, const struct value *entries)
+static void show_entries(struct cli *cli, const struct value *answer)
 {
     static const struct column columns[] = {
         {.title = "NAME"},
@@ -56,6 +56,7 @@ static void show_entries(const struct cli *cli, struct arena *a, const struct va
         {.title = "KEY", .optional = true},
         {.title = "LAST SEEN", .optional = true},
     };
+    struct arena *a = &cli->arena;
     struct table t;
 
     table_init(&t, a, columns, 7);
@@ -64,16 +65,21 @@ static void show_entries(const struct cli *cli, struct arena *a, const struct va
     table_add(&t, "full");
     for (unsigned i = 0; i < 4; i++)
         table_add(&t, NULL);
-    VALUE_EACH (e, entries) {
+    VALUE_EACH (e, value_get(answer, "entries")) {
         table_add(&t, text_field(a, e, "name"));
         table_add(&t, text_field(a, e, "kind"));
         table_add_access(&t, a, e);
         table_add(&t, account_name(cli, a, text_field(a, e, "name")));
-        table_add(&t, text_is_known(text_field(a, e, "by")) ? text_field(a, e, "by") : NULL);
+        table_add(&t, text_field(a, e, "by"));
         table_add(&t, text_key(a, e));
         table_add(&t, text_last_seen(a, value_get_map(e, "last_seen")));
     }
     table_print(&t, cli);
+    show_unanswered(cli, a, answer);
+    if (!value_is_true(answer, "secured"))
+        fputs("! the cluster is open: unauthenticated TCP clients have full access: `holdfast "
+              "cluster secure --check`\n",
+              cli->io->err);
 }
 
 /* Round to the nearest hour or day, so that a new token for 3 h does not read "2 h". */
@@ -86,7 +92,7 @@ static const char *text_left(struct arena *a, uint64_t ms)
                                                       : 0));
 }
 
-static void show_invitations(const struct cli *cli, struct arena *a, const struct value *list)
+static void show_invitations(struct cli *cli, const struct value *list)
 {
     static const struct column columns[] = {
         {.title = "ID"},
@@ -96,6 +102,7 @@ static void show_invitations(const struct cli *cli, struct arena *a, const struc
         {.title = "VALID FOR", .optional = true},
         {.title = "BY", .optional = true},
     };
+    struct arena *a = &cli->arena;
     struct table t;
 
     if (list->type != VALUE_ARRAY || list->len == 0) {
@@ -118,27 +125,9 @@ static void show_invitations(const struct cli *cli, struct arena *a, const struc
 
 int run_access_list(struct cli *cli)
 {
-    bool invitations = cli_has(cli, OPTION_INVITATIONS);
-    struct arena *a = &cli->arena;
-    const struct value *answer;
-    int status =
-        cli_read(cli, invitations ? "invitation.list" : "access.list", NULL, NULL, &answer);
-
-    if (status != CLI_DONE)
-        return status;
-    if (cli_has(cli, OPTION_JSON))
-        return json_print_value(cli, answer);
-    if (invitations) {
-        show_invitations(cli, a, answer);
-        return CLI_DONE;
-    }
-    show_entries(cli, a, value_get_array(answer, "entries"));
-    show_unanswered(cli, a, answer);
-    if (!value_is_true(answer, "secured"))
-        fputs("! the cluster is open: unauthenticated TCP clients have full access: `holdfast "
-              "cluster secure --check`\n",
-              cli->io->err);
-    return CLI_DONE;
+    if (cli_has(cli, OPTION_INVITATIONS))
+        return cli_show(cli, &(struct call){.method = "invitation.list"}, NULL, show_invitations);
+    return cli_show(cli, &(struct call){.method = "access.list"}, NULL, show_entries);
 }
 
 /* ---------------------------------------------------------------- changes */

@@ -10,17 +10,11 @@ static int call_and_show(struct cli *cli, struct call *call,
                          void (*show)(struct cli *cli, const struct value *answer))
 {
     const char *about = arena_printf(&cli->arena, "disk %s", cli->operand);
-    const struct value *answer;
 
     call->begins = true;
     if (!cli_has(cli, OPTION_TIMEOUT))
         cli->timeout_ms = PATIENCE_MS;
-    int status = cli_call(cli, call, about, &cli->arena, &answer);
-    if (status == CLI_DONE && cli_has(cli, OPTION_JSON))
-        json_print_value(cli, answer);
-    else if (status == CLI_DONE)
-        show(cli, answer);
-    return status;
+    return cli_show(cli, call, about, show);
 }
 
 static void show_test(struct cli *cli, const struct value *answer)

@@ -31,34 +31,22 @@ static bool is_for_node(const struct invite *v)
     return v->role != NULL && strcmp(v->role, "node") == 0;
 }
 
-static const char *id_text(struct arena *a, const uint8_t *id, size_t len)
+static const char *id_text(const struct invite *v)
 {
-    const char *text = "";
+    const struct value id = {.type = VALUE_BIN, .len = sizeof v->keys.id, .bin = v->keys.id};
 
-    for (size_t i = 0; i < len; i++)
-        text = arena_printf(a, "%s%02x", text, id[i]);
-    return text;
+    return text_value(&v->cli->arena, &id);
 }
 
 static void add_member(struct invite *v, const struct value *node)
 {
     struct address_list *list = &v->token.members;
-    const char *address = "";
+    const char *address = value_text(node, "client_address");
 
-    if (is_for_node(v) || !value_get_str(node, "client_address", SIZE_MAX, &address) ||
-        address[0] == '\0')
-        value_get_str(node, "address", SIZE_MAX, &address);
+    if (is_for_node(v) || address[0] == '\0')
+        address = value_text(node, "address");
     if (list->count < MEMBERS_IN_TOKEN && address_parse(address, 0, &list->items[list->count]) == 0)
         list->count++;
-}
-
-/* Add the node that answers. While no member is up, it may be an evicted one, and in no list. */
-static void add_answering(struct invite *v)
-{
-    struct call call;
-
-    call_init(&call, "identity.get", false);
-    add_member(v, cli_call_quietly(v->cli, &call));
 }
 
 /* Choose the members for the token: those that are not down come first. */
@@ -69,15 +57,14 @@ static int choose_members(struct invite *v)
     int status = cli_read(v->cli, "node.list", NULL, v->about, &nodes);
 
     for (int down = 0; status == CLI_DONE && nodes->type == VALUE_ARRAY && down <= 1; down++) {
+        /* While no member is up, the node that answers may be an evicted one, and in no list. */
         if (down && !any_up)
-            add_answering(v);
+            add_member(v, cli_read_quietly(v->cli, "identity.get", NULL));
         VALUE_EACH (n, nodes) {
             bool is_down = value_is_str(value_get(n, "state"), "Down");
-            const char *name = "";
 
-            value_get_str(n, "name", SIZE_MAX, &name);
             any_up |= !is_down;
-            if (is_for_node(v) && name_equal(name, v->name))
+            if (is_for_node(v) && name_equal(value_text(n, "name"), v->name))
                 v->replaces = true;
             else if (is_down == down)
                 add_member(v, n);
@@ -144,7 +131,7 @@ static int create(struct invite *v)
     call_str(&call, "name", v->name);
     call_str(&call, "role", v->role);
     call_uint(&call, "valid_s", v->valid_ms / 1000);
-    call_str(&call, "id", id_text(&v->cli->arena, v->keys.id, sizeof v->keys.id));
+    call_str(&call, "id", id_text(v));
     sink_bin(call_value(&call, "guest_digest"), v->keys.guest_digest, sizeof v->keys.guest_digest);
     sink_bin(call_value(&call, "member_key"), v->keys.member_key, sizeof v->keys.member_key);
     return cli_call(v->cli, &call, v->about, &v->cli->arena, &result);
@@ -161,12 +148,12 @@ static int show(const struct invite *v, const char *token)
                                                       token_word, v->replaces ? " --replace" : "");
 
     if (cli_has(v->cli, OPTION_JSON))
-        return json_print_value(
-            v->cli,
-            TREE_OF(TREE_PAIR("name", tree_text(v->name)), TREE_PAIR("role", tree_text(v->role)),
-                    TREE_PAIR("id", tree_text(id_text(a, v->keys.id, sizeof v->keys.id))),
-                    TREE_PAIR("valid_s", tree_uint(v->valid_ms / 1000)),
-                    TREE_PAIR("token", tree_text(token)), TREE_PAIR("next", tree_text(next))));
+        return json_print_value(v->cli, TREE_OF(TREE_PAIR("name", tree_text(v->name)),
+                                                TREE_PAIR("role", tree_text(v->role)),
+                                                TREE_PAIR("id", tree_text(id_text(v))),
+                                                TREE_PAIR("valid_s", tree_uint(v->valid_ms / 1000)),
+                                                TREE_PAIR("token", tree_text(token)),
+                                                TREE_PAIR("next", tree_text(next))));
     if (is_for_node(v))
         fprintf(v->cli->io->out, "On the machine that will %s %s", v->replaces ? "replace" : "be",
                 name);

@@ -24,13 +24,10 @@ static bool is_down(struct cli *cli, const struct value *group)
 
 static bool is_recovering(struct cli *cli, const struct value *group)
 {
-    struct call call;
-
     if (!is_down(cli, group))
         return is_in(group, "Pending");
-    call_init(&call, "group.get", false);
-    call_str(&call, "name", text_field(&cli->arena, group, "name"));
-    const struct value *whole = cli_call_quietly(cli, &call);
+    const struct value *whole =
+        cli_read_quietly(cli, "group.get", text_field(&cli->arena, group, "name"));
 
     return !is_down(cli, whole) || value_is_true(whole, "recovers") ||
            value_number(whole, "start_at_ms") != 0 || value_number(whole, "rescue_at_ms") != 0;
@@ -60,12 +57,8 @@ static void report_group(const struct wait *w, const struct value *group, uint32
 static void report_continuation(const struct wait *w)
 {
     const char *text = "the maintenance is on again", *advice = "holdfast cluster status";
-    struct call call;
 
-    call_init(&call, "cluster.overview", false);
-    const struct value *items = value_get_array(cli_call_quietly(w->cli, &call), "attention");
-
-    VALUE_EACH (item, items) {
+    VALUE_EACH (item, value_get(cli_read_quietly(w->cli, "cluster.overview", NULL), "attention")) {
         if (value_is_str(value_get(item, "kind"), "cluster-maintenance")) {
             value_get_str(item, "text", SIZE_MAX, &text);
             value_get_str(item, "advice", SIZE_MAX, &advice);

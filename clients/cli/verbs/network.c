@@ -28,20 +28,14 @@ static const char *text_interfaces(struct arena *a, const struct value *network)
     return arena_printf(a, "%u of %u up", up, count);
 }
 
-int run_network_list(struct cli *cli)
+static void print_networks(struct cli *cli, const struct value *list)
 {
     static const struct column columns[] = {{.title = "NETWORK"}, {.title = "STATE"},
                                             {.title = "SUBNET"},  {.title = "INTERFACES"},
                                             {.title = "ROLE"},    {.title = "CARRIES CLUSTER"}};
     struct arena *a = &cli->arena;
-    const struct value *list;
     struct table t;
-    int status = cli_read(cli, "network.list", NULL, NULL, &list);
 
-    if (status != CLI_DONE)
-        return status;
-    if (cli_has(cli, OPTION_JSON))
-        return json_print_value(cli, list);
     table_init(&t, a, columns, sizeof columns / sizeof columns[0]);
     VALUE_EACH (n, list) {
         table_add(&t, text_field(a, n, "name"));
@@ -52,7 +46,11 @@ int run_network_list(struct cli *cli)
         table_add(&t, text_field(a, n, "carries_cluster"));
     }
     table_print(&t, cli);
-    return CLI_DONE;
+}
+
+int run_network_list(struct cli *cli)
+{
+    return cli_show(cli, &(struct call){.method = "network.list"}, NULL, print_networks);
 }
 
 void show_interface_table(const struct cli *cli, struct arena *a, const struct value *interfaces)
@@ -77,31 +75,30 @@ void show_interface_table(const struct cli *cli, struct arena *a, const struct v
     table_print(&t, cli);
 }
 
-int run_network_show(struct cli *cli)
+static void print_network(struct cli *cli, const struct value *n)
 {
     struct arena *a = &cli->arena;
-    const struct value *n;
-    struct table t;
-    int status =
-        cli_read(cli, "network.get", cli->operand, arena_printf(a, "network %s", cli->operand), &n);
-
-    if (status != CLI_DONE)
-        return status;
-    if (cli_has(cli, OPTION_JSON))
-        return json_print_value(cli, n);
     const char *state = text_field(a, n, "state");
-    const char *description = text_field(a, value_get_map(n, "properties"), "Description");
+    struct table t;
+
     fprintf(cli->io->out, "network %s: %s\n", text_field(a, n, "name"),
             style_text(cli, a, style_of_state(state), state));
     pairs_init(&t, a);
     pairs_add(&t, "id", text_field(a, n, "id"));
     pairs_add(&t, "subnet", text_prefixed(a, n));
     pairs_add(&t, "role", text_role(n));
-    if (text_is_known(description))
-        pairs_add(&t, "description", description);
+    pairs_add_known(&t, "description", text_field(a, value_get(n, "properties"), "Description"));
     table_print(&t, cli);
     show_interface_table(cli, a, value_get_array(n, "interfaces"));
-    return CLI_DONE;
+}
+
+int run_network_show(struct cli *cli)
+{
+    struct call call = {.method = "network.get"};
+
+    call_str(&call, "name", cli->operand);
+    return cli_show(cli, &call, arena_printf(&cli->arena, "network %s", cli->operand),
+                    print_network);
 }
 
 /* Return whether `subnet` carries the cluster, and no other network of `list` does. */

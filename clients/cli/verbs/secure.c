@@ -76,39 +76,27 @@ static void show_refused(struct cli *cli, const struct value *check, const char 
           out);
 }
 
-static int secure_check(struct cli *cli)
+static void show_check(struct cli *cli, const struct value *check)
 {
-    struct arena *a = &cli->arena;
-    const struct value *check, *without_key;
+    const struct value *without_key = value_get_array(check, "without_key");
     const char *discord;
-    struct call call;
-    int status;
 
-    call_init(&call, "cluster.secure", false);
-    call_true(&call, "check");
-    status = cli_call(cli, &call, NULL, a, &check);
-    if (status != CLI_DONE)
-        return status;
-    if (cli_has(cli, OPTION_JSON))
-        return json_print_value(cli, check);
     if (value_is_true(check, "secured")) {
         fputs("The cluster is secured already.\n", cli->io->out);
         show_never_up(cli, check, "are");
-        return CLI_DONE;
+        return;
     }
     show_refused(cli, check, "would be");
-    without_key = value_get_array(check, "without_key");
     if (without_key != NULL && without_key->len > 0)
         fprintf(cli->io->out,
                 "The cluster cannot be secured yet. No key is registered for %s: a node announces "
                 "its key when it is up at functional level 3.\n",
-                text_value(a, without_key));
+                text_value(&cli->arena, without_key));
     else if (value_get_str(check, "discord", SIZE_MAX, &discord))
         fprintf(cli->io->out, "The cluster cannot be secured yet. Node %s: %s.\n", discord,
                 DISCORD_REMEDY);
     else
         fputs("To secure the cluster:  holdfast cluster secure\n", cli->io->out);
-    return CLI_DONE;
 }
 
 int run_cluster_secure(struct cli *cli)
@@ -122,12 +110,12 @@ int run_cluster_secure(struct cli *cli)
 
     if (off && cli_has(cli, OPTION_CHECK))
         return cli_usage(cli, "give --check or --off, not both");
-    if (cli_has(cli, OPTION_CHECK))
-        return secure_check(cli);
     /* Ask first: this caller itself may be refused afterwards. */
     if (!off) {
         call_init(&call, "cluster.secure", false);
         call_true(&call, "check");
+        if (cli_has(cli, OPTION_CHECK))
+            return cli_show(cli, &call, NULL, show_check);
         check = cli_call_quietly(cli, &call);
     }
     if (!value_is_true(check, "secured") && value_get_str(check, "discord", SIZE_MAX, &discord)) {

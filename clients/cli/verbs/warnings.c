@@ -16,18 +16,6 @@ void warnings_add(struct warnings *w, struct warning one)
     w->items[w->count++] = one;
 }
 
-/* The read of the status has just brought the node's copy up to date, or was not meant to. So this
- * read is stale: it needs no second barrier, and is answered even if the quorum is lost now. */
-static const struct value *read_items(struct cli *cli)
-{
-    struct call call;
-
-    call_init(&call, "cluster.attention", false);
-    if (!cli_has(cli, OPTION_STALE)) /* With the option, cli_call_quietly() adds it. */
-        call_true(&call, "stale");
-    return value_get_array(cli_call_quietly(cli, &call), "items");
-}
-
 static const char *text_or_null(struct arena *a, const struct value *item, const char *key)
 {
     const char *text = text_field(a, item, key);
@@ -52,7 +40,10 @@ static void add_item(struct warnings *w, struct cli *cli, const struct value *st
 
 void warnings_read(struct warnings *w, struct cli *cli, const struct value *status)
 {
-    const struct value *items = read_items(cli);
+    /* The read of the status has just brought the node's replica up to date, or was not meant to.
+     * So this read is stale: it needs no second barrier, and works even if quorum is lost now. */
+    const struct value *items =
+        value_get_array(cli_read_stale_quietly(cli, "cluster.attention", NULL), "items");
     bool lacks_call = cli->refused == ERROR_INVALID_FUNCTION; /* COMPAT(level 2) */
 
     *w = (struct warnings){0};

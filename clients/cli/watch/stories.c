@@ -32,11 +32,19 @@ static void show_story(const struct cli *cli, struct arena *a, const struct valu
         show_event(cli, a, event);
 }
 
+/* Print one story, or a list of them with the oldest first. */
+static void show_stories(struct cli *cli, const struct value *answer)
+{
+    if (answer->type != VALUE_ARRAY)
+        show_story(cli, &cli->arena, answer);
+    for (uint32_t i = answer->type == VALUE_ARRAY ? answer->len : 0; i-- > 0;)
+        show_story(cli, &cli->arena, &answer->items[i]);
+}
+
 int run_stories(struct cli *cli)
 {
     const char *limit = cli->options[OPTION_LIMIT];
     const char *word = cli->rest_count > 0 ? cli->rest[0] : NULL;
-    const struct value *answer;
     struct call call;
     uint64_t id = 0;
 
@@ -50,16 +58,5 @@ int run_stories(struct cli *cli)
         call_uint(&call, "id", id);
     else
         call_uint(&call, "limit", limit != NULL ? strtoull(limit, NULL, 10) : STORIES_SHOWN);
-    if (cli_has(cli, OPTION_STALE))
-        call_true(&call, "stale");
-    int status = cli_call(cli, &call, NULL, &cli->arena, &answer);
-    if (status != CLI_DONE)
-        return status;
-    if (cli_has(cli, OPTION_JSON))
-        return json_print_value(cli, answer);
-    if (answer->type != VALUE_ARRAY)
-        show_story(cli, &cli->arena, answer);
-    for (uint32_t i = answer->type == VALUE_ARRAY ? answer->len : 0; i-- > 0;)
-        show_story(cli, &cli->arena, &answer->items[i]);
-    return CLI_DONE;
+    return cli_show(cli, &call, NULL, show_stories);
 }
