@@ -7,6 +7,11 @@
 #include "base/text.h"
 #include "groupmgr/names.h"
 
+bool field_equals(const struct value *v, const char *key, const char *text)
+{
+    return value_is_str(value_get(v, key), text);
+}
+
 static const char *text_hex(struct arena *a, const uint8_t *p, size_t len)
 {
     static const char digits[] = "0123456789abcdef";
@@ -90,13 +95,13 @@ enum { NODES_NAMED_MAX = 5 };
 /* Get the nodes whose copies have the state of `object`, of which no copy runs. */
 static const char *text_nodes_in_state(struct arena *a, const struct value *object)
 {
-    const char *state = tree_text_at(object, "state");
+    const char *state = value_text(object, "state");
     struct value nodes = TREE_ARRAY;
 
-    if (value_is_str(value_get(object, "state"), "Offline"))
+    if (field_equals(object, "state", "Offline"))
         return "all nodes";
     VALUE_EACH (member, value_get(object, "members"))
-        if (value_is_str(value_get(member, "state"), state))
+        if (field_equals(member, "state", state))
             tree_append(a, &nodes, tree_or_nil(value_get(member, "owner")));
     return nodes.len > 0 && nodes.len <= NODES_NAMED_MAX ? text_value(a, &nodes) : "some nodes";
 }
@@ -144,8 +149,8 @@ const char *text_group_lock(struct arena *a, const struct value *group)
 
 static bool has_stayed_online(const struct value *resource)
 {
-    return value_is_str(value_get(resource, "state"), "Online") &&
-           value_is_str(value_get(resource, "cause"), "stayed-online");
+    return field_equals(resource, "state", "Online") &&
+           field_equals(resource, "cause", "stayed-online");
 }
 
 const struct value *outcome_stayed(const struct value *object)
@@ -154,7 +159,7 @@ const struct value *outcome_stayed(const struct value *object)
 
     if (resources == NULL)
         return has_stayed_online(object) ? object : NULL;
-    if (!value_is_str(value_get(object, "cause"), "stayed-online"))
+    if (!field_equals(object, "cause", "stayed-online"))
         return NULL;
     VALUE_EACH (r, resources)
         if (has_stayed_online(r) &&
@@ -207,6 +212,6 @@ unsigned count_at_cluster_start(const struct value *group, const char *word)
     unsigned count = 0;
 
     VALUE_EACH (resource, value_get(group, "resources"))
-        count += value_is_str(value_get(resource, "at_cluster_start"), word);
+        count += field_equals(resource, "at_cluster_start", word);
     return count;
 }

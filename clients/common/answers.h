@@ -5,6 +5,9 @@
 
 #include "clients/common/tree.h"
 
+/* Return whether the map `v` has the string `text` under `key`. */
+bool field_equals(const struct value *v, const char *key, const char *text);
+
 /* Get any value in words, for people: "-" for nothing, "yes"/"no", lists joined by commas, bytes in
  * hex. The text is clean. */
 const char *text_value(struct arena *a, const struct value *v);

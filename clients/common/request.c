@@ -89,7 +89,7 @@ const char *request_take_page(struct arena *a, struct value *list, const struct 
 {
     /* COMPAT(level 2): a node that knows no pages answers with the whole list. */
     struct value items = page->type == VALUE_ARRAY ? *page : tree_array_at(page, "items");
-    const char *next = tree_text_at(page, "next");
+    const char *next = value_text(page, "next");
 
     for (uint32_t i = 0; i < items.len; i++)
         tree_append(a, list, items.items[i]);

@@ -115,7 +115,7 @@ struct value tree_find(const struct value *map, const char *name)
 const struct value *tree_find_named(const struct value *list, const char *name)
 {
     VALUE_EACH (item, list)
-        if (name_equal(tree_text_at(item, "name"), name))
+        if (name_equal(value_text(item, "name"), name))
             return item;
     return NULL;
 }

@@ -11,12 +11,12 @@ enum {
 
 static bool is_down(const struct value *node)
 {
-    return value_is_str(value_get(node, "state"), "Down");
+    return field_equals(node, "state", "Down");
 }
 
 static bool may_be_booting(const struct value *nodes, const struct value *node)
 {
-    bool was_stopped = value_is_str(value_get(node, "cause"), "node-stopped");
+    bool was_stopped = field_equals(node, "cause", "node-stopped");
 
     VALUE_EACH (n, nodes) {
         uint64_t up_ms = value_number(n, "since_ms");
@@ -54,7 +54,7 @@ static const char *find_awaited(struct routine *r, struct arena *a, const struct
     VALUE_EACH (n, nodes)
         if (!value_is_true(n, "witness") &&
             (is_down(n) ? may_be_booting(nodes, n)
-                        : !is_alive(n, tree_find_named(*first, tree_text_at(n, "name")))))
+                        : !is_alive(n, tree_find_named(*first, value_text(n, "name")))))
             return arena_printf(a, "node %s", text_field(a, n, "name"));
     return NULL;
 }

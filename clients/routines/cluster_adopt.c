@@ -9,7 +9,7 @@
 /* Make the call of `step`, and repeat it while its group is busy. */
 static struct setback make_call(struct routine *r, const struct value *step)
 {
-    const char *method = tree_text_at(step, "method");
+    const char *method = value_text(step, "method");
     uint64_t end_ms = clock_boot_ms() + ROUTINE_PATIENCE_MS;
     struct setback refusal;
 
@@ -30,7 +30,7 @@ static struct setback make_call(struct routine *r, const struct value *step)
              routine_pause(r, ROUTINE_POLL_MS));
     if (refusal.reason != NULL)
         refusal.text = arena_printf(r->arena, "%s was refused for %s: %s", method,
-                                    tree_text_at(step, "name"), refusal.text);
+                                    value_text(step, "name"), refusal.text);
     return refusal;
 }
 
@@ -42,7 +42,7 @@ static struct setback await_online(struct routine *r, const char *name)
     for (unsigned ms = 0, idle_ms = 0; !is_online && failure.reason == NULL && routine_pause(r, ms);
          ms = ROUTINE_POLL_MS) {
         struct arena a = {0};
-        const char *state = tree_text_at(routine_read(r, "resource.get", name, &a), "state");
+        const char *state = value_text(routine_read(r, "resource.get", name, &a), "state");
 
         is_online = strcmp(state, "Online") == 0;
         idle_ms += is_online || routine_sees_operation(r, &a) ? 0 : ms;
@@ -103,9 +103,8 @@ struct routine_result cluster_adopt_run(struct hand_over *h)
     for (uint32_t i = 0; i < h->steps.len && failure.reason == NULL && routine_pause(r, 0); i++) {
         const struct value *step = &h->steps.items[i];
 
-        failure = value_is_str(value_get(step, "method"), "wait")
-                      ? await_online(r, tree_text_at(step, "name"))
-                      : make_call(r, step);
+        failure = field_equals(step, "method", "wait") ? await_online(r, value_text(step, "name"))
+                                                       : make_call(r, step);
     }
     if (failure.reason == NULL)
         failure = finish(h);

@@ -41,25 +41,20 @@ static bool is_set(const struct scheduled_group *g)
     return value_get(g->view, "members") != NULL;
 }
 
-static bool field_is(const struct value *map, const char *key, const char *text)
-{
-    return value_is_str(value_get(map, key), text);
-}
-
 /* ---------------------------------------------------------- where services run */
 
 static const char *definition_name(const struct value *r)
 {
-    const char *original = tree_text_at(r, "original");
+    const char *original = value_text(r, "original");
 
-    return original[0] != '\0' ? original : tree_text_at(r, "name");
+    return original[0] != '\0' ? original : value_text(r, "name");
 }
 
 /* Get the name of the resource that `r` promotes; "" if `r` is no promotion. */
 static const char *promoted_name(const struct value *r)
 {
-    return field_is(r, "type", PROMOTION_TYPE)
-               ? tree_text_at(value_get(r, "properties"), PROMOTION_OF)
+    return field_equals(r, "type", PROMOTION_TYPE)
+               ? value_text(value_get(r, "properties"), PROMOTION_OF)
                : "";
 }
 
@@ -67,7 +62,7 @@ static bool probe_is(const struct plan *p, const char *name, const char *node, c
 {
     struct value probe = hand_over_find_probe(p->h, name, node);
 
-    return field_is(&probe, "state", state);
+    return field_equals(&probe, "state", state);
 }
 
 static bool cib_runs(const struct plan *p, const struct value *r, const char *node)
@@ -79,7 +74,7 @@ static bool cib_runs(const struct plan *p, const struct value *r, const char *no
 
 static bool is_managed(const struct value *r)
 {
-    return !field_is(r, "state", "Offline") && !field_is(r, "state", "Failed");
+    return !field_equals(r, "state", "Offline") && !field_equals(r, "state", "Failed");
 }
 
 /* Return whether the service of `r` runs on `node` outside the cluster. */
@@ -96,7 +91,8 @@ static bool is_found(const struct plan *p, const struct value *r, const char *no
 
 static bool is_desired(const struct scheduled_group *g, const struct value *r)
 {
-    return field_is(field_is(r, "persistent", "inherited") ? g->view : r, "persistent", "Online");
+    return field_equals(field_equals(r, "persistent", "inherited") ? g->view : r, "persistent",
+                        "Online");
 }
 
 /* Return whether `r` should run, but nothing will start it: its node has restarted in a release. */
@@ -104,7 +100,7 @@ static bool is_left_down(const struct plan *p, const struct scheduled_group *g,
                          const struct value *r)
 {
     return cluster_management_mode(p->s->status) != NULL && is_desired(g, r) &&
-           field_is(r, "state", "Offline") && tree_text_at(g->view, "spare")[0] == '\0' &&
+           field_equals(r, "state", "Offline") && value_text(g->view, "spare")[0] == '\0' &&
            !value_is_true(value_get(g->view, "operation"), "queued");
 }
 
@@ -112,26 +108,26 @@ static bool is_wanted(const struct plan *p, const struct scheduled_group *g, con
 {
     if (tree_find_sorted(&p->running, definition_name(r)).type != VALUE_NIL)
         return tree_find_sorted(&p->wanted, definition_name(r)).type != VALUE_NIL;
-    return field_is(r, "at_cluster_start", "starts") || is_left_down(p, g, r);
+    return field_equals(r, "at_cluster_start", "starts") || is_left_down(p, g, r);
 }
 
 /* A resource that has failed in an earlier attempt has been stopped since the CIB was saved. */
 static void compare_with_cib(struct plan *p, const struct value *r)
 {
-    const char *name = tree_text_at(r, "name");
+    const char *name = value_text(r, "name");
     struct value nodes = tree_find_sorted(&p->running, name);
 
     VALUE_EACH (item, &nodes) {
         const char *node = text_value(p->a, item);
         struct value probe = hand_over_find_probe(p->h, name, node);
 
-        if (!is_found(p, r, node) && field_is(r, "state", "Offline") &&
-            !field_is(&probe, "state", "unknown") && !field_is(&probe, "state", "managed"))
+        if (!is_found(p, r, node) && field_equals(r, "state", "Offline") &&
+            !field_equals(&probe, "state", "unknown") && !field_equals(&probe, "state", "managed"))
             hand_over_object(p->h,
                              "By the CIB %s runs on %s, but it is not found there%s%s. Check its "
                              "properties, and that the CIB is current.",
-                             name, node, tree_text_at(&probe, "obstacle")[0] != '\0' ? ": " : "",
-                             tree_text_at(&probe, "obstacle"));
+                             name, node, value_text(&probe, "obstacle")[0] != '\0' ? ": " : "",
+                             value_text(&probe, "obstacle"));
     }
 }
 
@@ -139,11 +135,11 @@ static void compare_with_cib(struct plan *p, const struct value *r)
 static void check_probe(struct plan *p, const struct scheduled_group *g, const struct value *r,
                         const char *node)
 {
-    const char *name = tree_text_at(r, "name");
+    const char *name = value_text(r, "name");
     struct value probe = hand_over_find_probe(p->h, name, node);
-    const char *obstacle = tree_text_at(&probe, "obstacle");
+    const char *obstacle = value_text(&probe, "obstacle");
 
-    if (field_is(&probe, "state", "unknown") && value_is_true(&probe, "possible") &&
+    if (field_equals(&probe, "state", "unknown") && value_is_true(&probe, "possible") &&
         is_wanted(p, g, r) && (is_set(g) || !is_managed(r)))
         hand_over_object(p->h, "Node %s cannot find out whether %s runs there: %s.", node, name,
                          obstacle);
@@ -164,13 +160,13 @@ static void locate_on(struct plan *p, const struct scheduled_group *g, const str
                       const char *node)
 {
     struct whereabouts *at = placement_of(p, g);
-    const char *other = at->is_managed ? tree_text_at(g->view, "owner") : at->node;
+    const char *other = at->is_managed ? value_text(g->view, "owner") : at->node;
 
-    if (!is_found(p, r, node) || (g->set != NULL && !field_is(g->view, "owner", node)))
+    if (!is_found(p, r, node) || (g->set != NULL && !field_equals(g->view, "owner", node)))
         return;
     if (other != NULL && strcmp(other, node) != 0)
         hand_over_object(p->h, "Resource %s runs on %s, but its group %s also runs on %s.",
-                         tree_text_at(r, "name"), node, g->name, other);
+                         value_text(r, "name"), node, g->name, other);
     else
         at->node = node;
 }
@@ -180,11 +176,11 @@ static void locate(struct plan *p, const struct scheduled_group *g)
     VALUE_EACH (resource, &g->resources)
         placement_of(p, g)->is_managed |= is_managed(resource);
     VALUE_EACH (r, &g->resources) {
-        tree_put(p->a, &p->known, tree_text_at(r, "name"), tree_bool(true));
+        tree_put(p->a, &p->known, value_text(r, "name"), tree_bool(true));
         if (g->set == NULL)
             compare_with_cib(p, r);
         VALUE_EACH (item, &p->nodes) {
-            const char *node = tree_text_at(item, "name");
+            const char *node = value_text(item, "name");
 
             if (g->set == NULL)
                 check_probe(p, g, r, node);
@@ -248,9 +244,9 @@ static void add_move(struct plan *p, const struct scheduled_group *g, const char
         return;
     at->is_moved = true;
     VALUE_EACH (need, value_get(g->view, "providers")) {
-        const struct scheduled_group *provider = schedule_group(p->s, tree_text_at(need, "name"));
+        const struct scheduled_group *provider = schedule_group(p->s, value_text(need, "name"));
 
-        if (provider != NULL && field_is(need, "kind", "same-node"))
+        if (provider != NULL && field_equals(need, "kind", "same-node"))
             add_move(p, provider,
                      placement_of(p, provider)->node != NULL ? placement_of(p, provider)->node
                                                              : node);
@@ -279,7 +275,7 @@ static void add_onlines(struct plan *p, const struct scheduled_group *g)
                          g->name);
     VALUE_EACH (resource, &g->resources)
         if (awaits_adoption(p, g, resource))
-            add_step(p, &p->h->steps, "resource.online", tree_text_at(resource, "name"));
+            add_step(p, &p->h->steps, "resource.online", value_text(resource, "name"));
 }
 
 /* Only a node with a score may get the promotion. Scores go with their node's daemon. */
@@ -296,7 +292,7 @@ static bool add_score(struct plan *p, const struct value *promotion, const char 
     if (!r->program->read(r, &call, &answer))
         return false;
     VALUE_EACH (score, value_get(answer, "attributes"))
-        if (value_is_true(score, "in_effect") && tree_text_at(score, "value")[0] != '-')
+        if (value_is_true(score, "in_effect") && value_text(score, "value")[0] != '-')
             return true;
     struct value *step = add_step(p, &p->h->steps, "attribute.set", name);
     tree_put(p->a, step, "value", tree_text("1"));
@@ -308,7 +304,7 @@ static bool add_score(struct plan *p, const struct value *promotion, const char 
 static bool has_primary(const struct plan *p, const struct scheduled_group *member)
 {
     VALUE_EACH (resource, &member->resources)
-        if (probe_is(p, definition_name(resource), tree_text_at(member->view, "owner"), "promoted"))
+        if (probe_is(p, definition_name(resource), value_text(member->view, "owner"), "promoted"))
             return true;
     return false;
 }
@@ -339,7 +335,7 @@ static void add_waits(struct plan *p, const struct scheduled_group *g)
     VALUE_EACH (resource, &g->resources) {
         if (!awaits_adoption(p, g, resource))
             continue;
-        add_step(p, &p->h->steps, "wait", tree_text_at(resource, "name"));
+        add_step(p, &p->h->steps, "wait", value_text(resource, "name"));
         routine_note(&p->s->routine, "  %s runs on %s", definition_name(resource),
                      placement_of(p, g)->node);
         p->h->adopted++;
@@ -401,7 +397,7 @@ static bool needs_start(const struct plan *p, const struct scheduled_group *g,
                         const struct value *r)
 {
     return is_wanted(p, g, r) && !awaits_adoption(p, g, r) &&
-           (!is_desired(g, r) || field_is(r, "state", "Failed") ||
+           (!is_desired(g, r) || field_equals(r, "state", "Failed") ||
             (!is_set(g) && is_left_down(p, g, r)));
 }
 
@@ -426,8 +422,8 @@ static void add_starts(struct plan *p, const struct scheduled_group *g)
     bool is_whole = is_wanted_whole(p, g);
 
     /* A member needs a call of its own only if its set stays desired during a release. */
-    if (g->set != NULL &&
-        (!field_is(g->set->view, "persistent", "Online") || placement_of(p, g->set)->is_desired))
+    if (g->set != NULL && (!field_equals(g->set->view, "persistent", "Online") ||
+                           placement_of(p, g->set)->is_desired))
         return;
     for (uint32_t i = 0; i < g->resources.len && !at->is_desired; i++) {
         const struct value *r = &g->resources.items[i];
@@ -440,14 +436,14 @@ static void add_starts(struct plan *p, const struct scheduled_group *g)
         at->is_desired = is_whole;
         struct value *step =
             add_step(p, &p->h->starts, is_whole ? "group.online" : "resource.online",
-                     is_whole ? g->name : tree_text_at(r, "name"));
+                     is_whole ? g->name : value_text(r, "name"));
         if (may_choose)
             tree_put(p->a, step, "flags",
                      tree_uint(is_whole ? (unsigned)GROUP_ONLINE_BEST_POSSIBLE_NODE
                                         : (unsigned)RESOURCE_ONLINE_BEST_POSSIBLE_NODE));
         if (!is_set(g))
             routine_note(&p->s->routine, "  %s does not run, and starts when it can",
-                         tree_text_at(step, "name"));
+                         value_text(step, "name"));
     }
 }
 
@@ -464,7 +460,7 @@ static void check_attributes(struct plan *p, const char *names)
 
         VALUE_EACH (resource, &g->resources)
             has_promotion |= promoted_name(resource)[0] != '\0';
-        if (found != NULL && !field_is(g->view, "owner", placement_of(p, g)->node))
+        if (found != NULL && !field_equals(g->view, "owner", placement_of(p, g)->node))
             hand_over_object(p->h,
                              "The primary of %s has moved since the release, so outdated "
                              "attributes could get a stale copy promoted. Give a new CIB with "
@@ -494,8 +490,8 @@ static bool check_without_cib(struct plan *p)
                                "services that wait to start. Give it with --cib. If it is lost, "
                                "run `holdfast attribute delete " NEEDS_CIB "`.");
     VALUE_EACH (item, &all)
-        if (hand_over_is_lasting(item) && !value_has_str(&names, tree_text_at(item, "name")))
-            tree_append(p->a, &names, tree_text(tree_text_at(item, "name")));
+        if (hand_over_is_lasting(item) && !value_has_str(&names, value_text(item, "name")))
+            tree_append(p->a, &names, tree_text(value_text(item, "name")));
     if (names.len > 0 && cluster_mode(p->s->status, "cluster-released") != NULL)
         check_attributes(p, text_value(p->a, &names));
     return true;
@@ -519,9 +515,10 @@ static bool rehearse(struct plan *p)
     struct call call;
 
     for (uint32_t i = 0; i < all->len && steps.len < REHEARSED_STEPS_MAX; i++) {
-        if (!field_is(&all->items[i], "method", "wait"))
+        if (!field_equals(&all->items[i], "method", "wait"))
             tree_append(p->a, &steps, all->items[i]);
-        else if (!field_is(&all->items[i - 1], "method", "wait") && waits++ < REHEARSED_WAITS_MAX)
+        else if (!field_equals(&all->items[i - 1], "method", "wait") &&
+                 waits++ < REHEARSED_WAITS_MAX)
             tree_append(p->a, &steps, tree_map_of(p->a, "method", tree_text("wait")));
     }
     call_init(&call, "whatif.run", false);
@@ -534,9 +531,9 @@ static bool rehearse(struct plan *p)
 
         if (is_refusal(value_number(reply, "code")))
             hand_over_object(p->h, "The call %s would be refused for %s: %s (%s).",
-                             tree_text_at(&steps.items[i], "method"),
-                             tree_text_at(&steps.items[i], "name"), tree_text_at(reply, "message"),
-                             tree_text_at(reply, "detail"));
+                             value_text(&steps.items[i], "method"),
+                             value_text(&steps.items[i], "name"), value_text(reply, "message"),
+                             value_text(reply, "detail"));
     }
     return true;
 }

@@ -5,11 +5,6 @@
 #include "clients/routines/hand_over.h"
 #include "clients/routines/routines.h"
 
-static bool has_state(const struct value *probe, const char *state)
-{
-    return value_is_str(value_get(probe, "state"), state);
-}
-
 bool cluster_release_plan(struct hand_over *h)
 {
     struct schedule *s = &h->schedule;
@@ -20,10 +15,10 @@ bool cluster_release_plan(struct hand_over *h)
     for (uint32_t i = 0; i < h->probes.len; i++) {
         const struct value *p = &h->probes.pairs[i].value;
 
-        if (has_state(p, "managed") && tree_text_at(p, "obstacle")[0] != '\0')
+        if (field_equals(p, "state", "managed") && value_text(p, "obstacle")[0] != '\0')
             hand_over_object(h, "Resource %s on %s cannot be let go while it runs: %s.",
-                             tree_text_at(p, "resource"), tree_text_at(p, "node"),
-                             tree_text_at(p, "obstacle"));
+                             value_text(p, "resource"), value_text(p, "node"),
+                             value_text(p, "obstacle"));
     }
     if (!hand_over_is_clear(h, "released",
                             "fix that: start all nodes, and take resources that cannot be let go "
@@ -43,15 +38,15 @@ static void verify(struct hand_over *h)
     for (uint32_t i = 0; i < h->probes.len; i++) {
         const struct value *p = &h->probes.pairs[i].value;
         const struct value was = tree_find_sorted(&before, h->probes.pairs[i].key.str);
-        const char *name = tree_text_at(p, "resource"), *node = tree_text_at(p, "node");
+        const char *name = value_text(p, "resource"), *node = value_text(p, "node");
 
-        if (has_state(p, "managed"))
+        if (field_equals(p, "state", "managed"))
             hand_over_object(h, "Holdfast still manages %s on %s.", name, node);
-        else if (has_state(p, "stopped") && has_state(&was, "managed"))
+        else if (field_equals(p, "state", "stopped") && field_equals(&was, "state", "managed"))
             routine_note(r, "! %s is not running on %s", name, node);
-        else if (has_state(p, "unknown") && value_is_true(p, "possible"))
+        else if (field_equals(p, "state", "unknown") && value_is_true(p, "possible"))
             routine_note(r, "! %s could not be checked on %s: %s", name, node,
-                         tree_text_at(p, "obstacle"));
+                         value_text(p, "obstacle"));
     }
 }
 
@@ -66,9 +61,9 @@ static void free_disks(struct hand_over *h)
         struct setback refusal = {0};
         struct call call;
 
-        if (!value_is_true(p, "reserved") || strcmp(tree_text_at(p, "resource"), last) == 0)
+        if (!value_is_true(p, "reserved") || strcmp(value_text(p, "resource"), last) == 0)
             continue;
-        last = tree_text_at(p, "resource");
+        last = value_text(p, "resource");
         call_init(&call, "disk.release", true);
         call_str(&call, "name", last);
         if (routine_call(r, &call, r->arena, &refusal) != NULL)

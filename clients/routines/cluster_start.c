@@ -14,7 +14,7 @@ enum { SCORE_MS_MAX = 60 * 1000 };
 static const struct value *find_promotion(const struct scheduled_group *g)
 {
     VALUE_EACH (resource, &g->resources)
-        if (value_is_str(value_get(resource, "type"), PROMOTION_TYPE))
+        if (field_equals(resource, "type", PROMOTION_TYPE))
             return resource;
     return NULL;
 }
@@ -42,14 +42,14 @@ static struct setback primary_unavailable(struct schedule *s, const struct sched
 static const char *former_node(struct schedule *s, struct scheduled_group *g, uint64_t id)
 {
     /* An offline of the group's other resources has not made another copy the primary. */
-    bool may_have_run = schedule_is_touched(s, g) &&
-                        !value_is_str(value_get(find_promotion(g), "at_cluster_start"), "starts");
+    bool may_have_run =
+        schedule_is_touched(s, g) && !field_equals(find_promotion(g), "at_cluster_start", "starts");
 
-    if (g->set != NULL || may_have_run || !value_is_str(value_get(g->view, "state"), "Offline"))
+    if (g->set != NULL || may_have_run || !field_equals(g->view, "state", "Offline"))
         return NULL;
     VALUE_EACH (node, value_get(s->status, "nodes"))
         if (value_number(node, "id") == id)
-            return tree_text_at(node, "name");
+            return value_text(node, "name");
     if (id != 0 && is_primary(g))
         g->setback = primary_unavailable(s, g, "the former primary's node was evicted",
                                          ERROR_CLUSTER_NODE_NOT_FOUND);
@@ -60,7 +60,7 @@ static bool is_up(const struct schedule *s, const char *node)
 {
     struct value nodes = tree_array_at(s->status, "nodes");
 
-    return value_is_str(value_get(tree_find_named(&nodes, node), "state"), "Up");
+    return field_equals(tree_find_named(&nodes, node), "state", "Up");
 }
 
 static void add_if_recorded(struct schedule *s, struct scheduled_group *g,
@@ -73,7 +73,7 @@ static void add_if_recorded(struct schedule *s, struct scheduled_group *g,
     /* The members that ran go before their set and its spares, and so are chosen again. */
     unsigned stage = 2 * g->depth + (g->set == NULL || owner.uint == 0);
     /* A group that the stop has not reached may have failed over since. */
-    bool was_stopped = value_is_str(value_get(object, "persistent"), "Offline");
+    bool was_stopped = field_equals(object, "persistent", "Offline");
     const char *node = was_stopped ? former_node(s, g, owner.uint) : NULL;
 
     if (object != g->view && g->calls == 0 && node != NULL)
@@ -102,12 +102,12 @@ static bool warn_of_nodes(struct schedule *s)
     bool any = false;
 
     VALUE_EACH (n, value_get(s->status, "nodes")) {
-        if (value_is_true(n, "witness") || !value_is_str(value_get(n, "state"), "Down"))
+        if (value_is_true(n, "witness") || !field_equals(n, "state", "Down"))
             continue;
         routine_note(&s->routine,
                      "! node %s is Down: its groups would start elsewhere, but a primary that was "
                      "stopped there would stay offline",
-                     tree_text_at(n, "name"));
+                     value_text(n, "name"));
         any = true;
     }
     return any;
@@ -131,9 +131,9 @@ static bool is_recorded(const struct schedule *s, const struct scheduled_group *
     if (set == NULL)
         return false;
     /* The start of an original leaves out a member that is offline in a set that is online. */
-    bool follows_set = value_is_str(value_get(g->view, "persistent"), "Online") ||
-                       !value_is_str(value_get(set->view, "persistent"), "Online");
-    const char *original = tree_text_at(resource, "original");
+    bool follows_set = field_equals(g->view, "persistent", "Online") ||
+                       !field_equals(set->view, "persistent", "Online");
+    const char *original = value_text(resource, "original");
 
     return follows_set && is_recorded(s, set, tree_find_named(&set->resources, original));
 }
@@ -148,7 +148,7 @@ static void warn_of_offlines(struct schedule *s, const struct scheduled_group *g
         if (!schedule_keeps_offline(s, g, object) || !is_recorded(s, g, resource))
             continue;
         routine_note(&s->routine, "! %s %s was taken offline after the stop, and stays offline",
-                     is_whole ? "group" : "resource", tree_text_at(object, "name"));
+                     is_whole ? "group" : "resource", value_text(object, "name"));
         if (is_whole)
             return;
     }
@@ -178,14 +178,13 @@ static void explain_primary(struct schedule *s, struct scheduled_call *call)
 /* Return whether a primary returns only with `member`. A spare would keep that member's place. */
 static bool carries_primary(const struct schedule *s, const struct scheduled_group *member)
 {
-    if (member->set->calls > 0 &&
-        !value_is_str(value_get(member->set->view, "persistent"), "Offline"))
+    if (member->set->calls > 0 && !field_equals(member->set->view, "persistent", "Offline"))
         return false; /* The operator has started the set. */
     for (const struct scheduled_call *c = s->calls; c < s->calls + s->call_count; c++) {
         struct value providers = tree_array_at(c->group->view, "providers");
 
         if (c->action.node != NULL && is_primary(c->group) &&
-            value_is_str(value_get(member->view, "owner"), c->action.node) &&
+            field_equals(member->view, "owner", c->action.node) &&
             tree_find_named(&providers, member->set->name) != NULL)
             return true;
     }
@@ -217,12 +216,11 @@ static const struct value *find_awaited(struct schedule *s, const struct schedul
                                         struct arena *a)
 {
     VALUE_EACH (need, value_get(routine_read_group(&s->routine, g->name, a), "providers")) {
-        const struct value *provider =
-            routine_read_group(&s->routine, tree_text_at(need, "name"), a);
+        const struct value *provider = routine_read_group(&s->routine, value_text(need, "name"), a);
 
         /* For the same node, `met` is about the present owner, which the start changes. */
-        if (value_is_str(value_get(need, "kind"), "same-node")
-                ? !state_is_running(tree_text_at(provider, "state"))
+        if (field_equals(need, "kind", "same-node")
+                ? !state_is_running(value_text(provider, "state"))
                 : !value_is_true(need, "met"))
             return provider;
     }
@@ -237,13 +235,13 @@ static bool hold_primary(struct schedule *s, struct scheduled_call *call, bool *
     const struct value *provider = find_awaited(s, call->group, &a);
     bool is_held = provider != NULL;
 
-    *ret_is_coming = value_is_str(value_get(provider, "state"), "Pending");
+    *ret_is_coming = field_equals(provider, "state", "Pending");
     if (is_held)
         call->action.setback = (struct setback){
             "waits-for-provider",
             arena_printf(s->routine.arena,
                          "it stays offline, because it depends on %s, which is not online",
-                         tree_text_at(provider, "name")),
+                         value_text(provider, "name")),
             ERROR_GROUP_NOT_ONLINE};
     arena_release(&a);
     return is_held;
@@ -290,7 +288,7 @@ static bool begin_start(struct schedule *s, struct scheduled_call *call, uint64_
         return true;
     }
     if (is_primary(g) && waited_ms < SCORE_MS_MAX &&
-        is_up(s, action->node != NULL ? action->node : tree_text_at(g->view, "owner")))
+        is_up(s, action->node != NULL ? action->node : value_text(g->view, "owner")))
         return false;
     if (g->set != NULL && g->set->calls > 0 && !carries_primary(s, g)) {
         routine_note(&s->routine, "! group %s cannot start, so a spare may take its place: %s",
@@ -303,8 +301,7 @@ static bool begin_start(struct schedule *s, struct scheduled_call *call, uint64_
                      action->setback.text);
         action->node = NULL;
         action->setback = (struct setback){0};
-        return strcmp(action->method, "group.move") == 0 &&
-               is_up(s, tree_text_at(g->view, "owner"));
+        return strcmp(action->method, "group.move") == 0 && is_up(s, value_text(g->view, "owner"));
     }
     return true;
 }

@@ -10,19 +10,17 @@ enum extent { WHOLE, BY_RESOURCE, BY_MEMBER };
 
 static bool is_desired(const struct value *object)
 {
-    return value_is_str(value_get(object, "persistent"), "Online");
+    return field_equals(object, "persistent", "Online");
 }
 
 static bool is_wanted(const struct scheduled_group *g, const struct value *resource)
 {
-    return is_desired(value_is_str(value_get(resource, "persistent"), "inherited") ? g->view
-                                                                                   : resource);
+    return is_desired(field_equals(resource, "persistent", "inherited") ? g->view : resource);
 }
 
 static bool is_offline(const struct value *object)
 {
-    return value_is_str(value_get(object, "state"), "Offline") &&
-           !value_is_true(object, "may_still_run");
+    return field_equals(object, "state", "Offline") && !value_is_true(object, "may_still_run");
 }
 
 static unsigned count_wanted(const struct scheduled_group *g)
@@ -41,7 +39,7 @@ static enum extent extent_for_member(const struct scheduled_group *m)
         return BY_RESOURCE;
     VALUE_EACH (copy, &m->resources)
         if (is_wanted(m, copy) !=
-            is_wanted(m->set, tree_find_named(&m->set->resources, tree_text_at(copy, "original"))))
+            is_wanted(m->set, tree_find_named(&m->set->resources, value_text(copy, "original"))))
             return BY_MEMBER;
     return WHOLE;
 }
@@ -52,7 +50,7 @@ static enum extent extent_of(const struct schedule *s, const struct scheduled_gr
         count_wanted(g) == (is_desired(g->view) ? g->resources.len : 0) ? WHOLE : BY_RESOURCE;
 
     VALUE_EACH (member, value_get(g->view, "members")) {
-        const struct scheduled_group *m = schedule_group(s, tree_text_at(member, "name"));
+        const struct scheduled_group *m = schedule_group(s, value_text(member, "name"));
         enum extent needed = m != NULL && m->set == g ? extent_for_member(m) : WHOLE;
 
         extent = needed > extent ? needed : extent;
@@ -81,12 +79,12 @@ static struct value wanted_resources(struct arena *a, const struct scheduled_gro
  * A primary still runs if another resource has made its group Failed. */
 static const char *running_on(const struct value *group)
 {
-    bool runs = state_is_running(tree_text_at(group, "state"));
+    bool runs = state_is_running(value_text(group, "state"));
 
     VALUE_EACH (resource, value_get(group, "resources"))
-        runs |= value_is_str(value_get(resource, "type"), PROMOTION_TYPE) &&
-                value_is_str(value_get(resource, "state"), "Online");
-    return runs ? tree_text_at(group, "owner") : "";
+        runs |= field_equals(resource, "type", PROMOTION_TYPE) &&
+                field_equals(resource, "state", "Online");
+    return runs ? value_text(group, "owner") : "";
 }
 
 /* `node` is where the group runs; "" if it does not. */
@@ -114,7 +112,7 @@ static void add_calls(struct schedule *s, struct scheduled_group *g, enum extent
     for (uint32_t i = g->resources.len; extent == BY_RESOURCE && i-- > 0;) {
         const struct value *r = &g->resources.items[i];
 
-        if (!is_offline(r) || tree_find_named(&wanted, tree_text_at(r, "name")) != NULL)
+        if (!is_offline(r) || tree_find_named(&wanted, value_text(r, "name")) != NULL)
             schedule_add(s, g, r, "offline", stage);
     }
 }
@@ -244,9 +242,8 @@ static const char *find_running_dependent(struct schedule *s, const struct sched
             continue;
         struct value providers = tree_array_at(d->view, "providers");
         if (tree_find_named(&providers, g->set != NULL ? g->set->name : g->name) != NULL &&
-            !value_is_str(
-                value_get(routine_read_group(&s->routine, d->name, s->routine.arena), "state"),
-                "Offline"))
+            !field_equals(routine_read_group(&s->routine, d->name, s->routine.arena), "state",
+                          "Offline"))
             return d->name;
     }
     return NULL;
@@ -305,13 +302,13 @@ static void verify(struct schedule *s)
     struct arena *a = s->routine.arena;
 
     VALUE_EACH (now, value_get(routine_read(&s->routine, "cluster.status", NULL, a), "groups")) {
-        struct scheduled_group *g = schedule_group(s, tree_text_at(now, "name"));
+        struct scheduled_group *g = schedule_group(s, value_text(now, "name"));
         struct setback *setback = g != NULL ? &g->setback : &s->routine.halt;
 
         if (!is_offline(now) && setback->reason == NULL && value_get(now, "set") == NULL)
             *setback = (struct setback){
                 "not-offline",
-                arena_printf(a, "%s is %s", tree_text_at(now, "name"), text_state(a, now, "state")),
+                arena_printf(a, "%s is %s", value_text(now, "name"), text_state(a, now, "state")),
                 ERROR_INVALID_STATE};
     }
 }

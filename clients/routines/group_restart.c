@@ -14,8 +14,7 @@
 
 static bool is_online(const struct value *resource)
 {
-    return value_is_str(value_get(resource, "state"), "Online") ||
-           tree_array_at(resource, "runs_on").len > 0;
+    return field_equals(resource, "state", "Online") || tree_array_at(resource, "runs_on").len > 0;
 }
 
 bool group_restart_plan(struct restart *s, const struct value *group)
@@ -24,10 +23,10 @@ bool group_restart_plan(struct restart *s, const struct value *group)
     struct arena *a = routine->arena;
 
     s->before = group;
-    s->name = tree_text_at(group, "name");
+    s->name = value_text(group, "name");
     s->about = arena_printf(a, "group %s", s->name);
     s->resources = s->roots = s->dependents = TREE_ARRAY;
-    if (!state_is_running(tree_text_at(s->before, "state"))) {
+    if (!state_is_running(value_text(s->before, "state"))) {
         routine->program->refuse(
             routine, s->about, ERROR_RESOURCE_NOT_ONLINE,
             arena_printf(a, "the group is %s, so nothing was restarted",
@@ -63,7 +62,7 @@ static void find_dependents(struct restart *s, const struct value *group)
         if (tree_find_named(&s->dependents, name) != NULL)
             continue;
         const struct value *dependent = routine_read_group(&s->routine, name, a);
-        if (!state_is_running(tree_text_at(dependent, "state")))
+        if (!state_is_running(value_text(dependent, "state")))
             continue;
         tree_append(a, &s->dependents, *dependent);
         find_dependents(s, dependent);
@@ -74,11 +73,11 @@ void group_restart_announce(struct restart *s)
 {
     VALUE_EACH (resource, &s->resources)
         routine_note(&s->routine, "resource %s stops and starts again on %s",
-                     tree_text_at(resource, "name"), text_owner(s->routine.arena, resource));
+                     value_text(resource, "name"), text_owner(s->routine.arena, resource));
     find_dependents(s, s->before);
     VALUE_EACH (dependent, &s->dependents)
         routine_note(&s->routine, "! group %s depends on it, and may be interrupted",
-                     tree_text_at(dependent, "name"));
+                     value_text(dependent, "name"));
 }
 
 static void fail(struct restart *s, struct setback setback)
@@ -101,23 +100,22 @@ static bool can_start_roots(struct restart *s)
     if (value_get(s->before, "members") != NULL)
         return false;
     const struct value *node =
-        routine_read(&s->routine, "node.get", tree_text_at(s->before, "owner"), s->routine.arena);
-    return value_is_str(value_get(node, "state"), "Up") &&
-           value_number(node, "quarantined_until_ms") == 0;
+        routine_read(&s->routine, "node.get", value_text(s->before, "owner"), s->routine.arena);
+    return field_equals(node, "state", "Up") && value_number(node, "quarantined_until_ms") == 0;
 }
 
 /* Fail if another client has changed desired states during the restart, and return whether
  * `resource` is now to stay offline. */
 static bool is_overruled(struct restart *s, const struct value *group, const struct value *resource)
 {
-    bool inherits = value_is_str(value_get(resource, "persistent"), "inherited");
+    bool inherits = field_equals(resource, "persistent", "inherited");
 
     if (value_number(group, "wanted_index") == value_number(s->before, "wanted_index"))
         return false;
     fail(s, (struct setback){"superseded",
                              "another client has stopped or started the group's resources",
                              ERROR_OPERATION_ABORTED});
-    return value_is_str(value_get(inherits ? group : resource, "persistent"), "Offline");
+    return field_equals(inherits ? group : resource, "persistent", "Offline");
 }
 
 /* Start what ran before and is Offline now. After a failure, the cluster recovers the dependents.
@@ -127,13 +125,13 @@ static void start_stopped(struct restart *s)
     const struct value *group = NULL;
 
     for (uint32_t i = 0; i < s->resources.len && s->routine.halt.reason == NULL; i++) {
-        const char *name = tree_text_at(&s->resources.items[i], "name");
+        const char *name = value_text(&s->resources.items[i], "name");
 
         if (group == NULL)
             group = routine_read_group(&s->routine, s->name, s->routine.arena);
         struct value all = tree_array_at(group, "resources");
         const struct value *now = tree_find_named(&all, name);
-        if (!value_is_str(value_get(now, "state"), "Offline") || is_overruled(s, group, now) ||
+        if (!field_equals(now, "state", "Offline") || is_overruled(s, group, now) ||
             (s->failure.reason != NULL && !value_has_str(&s->roots, name)))
             continue;
         operate(s, "resource.online", name, FLAG_ONLINE_TEMPORARY);
@@ -165,7 +163,7 @@ static void restart_roots(struct restart *s)
 static struct value check(struct restart *s, const struct value *before)
 {
     struct arena *a = s->routine.arena;
-    const char *name = tree_text_at(before, "name");
+    const char *name = value_text(before, "name");
     const struct value *now = routine_read_group(&s->routine, name, a);
     struct value entry = tree_map_of(a, "name", tree_text(name));
 
@@ -175,7 +173,7 @@ static struct value check(struct restart *s, const struct value *before)
         fail(s, (struct setback){"not-running", arena_printf(a, "group %s has not come back", name),
                                  ERROR_RESOURCE_FAILED});
     else if (before == s->before &&
-             strcmp(tree_text_at(now, "owner"), tree_text_at(before, "owner")) != 0)
+             strcmp(value_text(now, "owner"), value_text(before, "owner")) != 0)
         fail(s, (struct setback){"moved", "the group did not restart in place",
                                  ERROR_HOST_NODE_NOT_AVAILABLE});
     return entry;
@@ -183,7 +181,7 @@ static struct value check(struct restart *s, const struct value *before)
 
 static const char *text_place(struct arena *a, const struct value *entry)
 {
-    const char *owner = tree_text_at(entry, "owner"), *state = tree_text_at(entry, "state");
+    const char *owner = value_text(entry, "owner"), *state = value_text(entry, "state");
 
     return arena_printf(a, "%s%s%s", state[0] != '\0' ? state : "in an unknown state",
                         owner[0] != '\0' ? " on " : "", owner);
@@ -200,7 +198,7 @@ static struct routine_result report(struct restart *s, uint64_t elapsed_ms)
     tree_put(a, &result, "elapsed_ms", tree_uint(elapsed_ms));
     tree_put(a, &result, "dependents", dependents);
     VALUE_EACH (dependent, &dependents)
-        routine_note(&s->routine, "  dependent group %s is %s", tree_text_at(dependent, "name"),
+        routine_note(&s->routine, "  dependent group %s is %s", value_text(dependent, "name"),
                      text_place(a, dependent));
 
     bool is_abandoned = s->routine.halt.reason != NULL && s->roots.len > 1;

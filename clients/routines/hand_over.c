@@ -20,15 +20,14 @@ void hand_over_note_probes(struct hand_over *h, const struct value *answer, bool
     h->probes = TREE_MAP;
     h->obstacles = TREE_ARRAY;
     VALUE_EACH (f, value_get(answer, "findings"))
-        if (minds_pacemaker || !value_is_str(value_get(f, "reason"), "pacemaker-runs"))
-            hand_over_object(h, "%s %s", tree_text_at(f, "text"), tree_text_at(f, "fix"));
+        if (minds_pacemaker || !field_equals(f, "reason", "pacemaker-runs"))
+            hand_over_object(h, "%s %s", value_text(f, "text"), value_text(f, "fix"));
     VALUE_EACH (p, value_get(answer, "probes")) {
-        if (value_is_str(value_get(p, "state"), "unreleased"))
+        if (field_equals(p, "state", "unreleased"))
             hand_over_object(h, "Holdfast's drop-ins may still keep %s from starting on %s: %s.",
-                             tree_text_at(p, "resource"), tree_text_at(p, "node"),
-                             tree_text_at(p, "obstacle"));
-        tree_put(a, &h->probes, probe_key(a, tree_text_at(p, "resource"), tree_text_at(p, "node")),
-                 *p);
+                             value_text(p, "resource"), value_text(p, "node"),
+                             value_text(p, "obstacle"));
+        tree_put(a, &h->probes, probe_key(a, value_text(p, "resource"), value_text(p, "node")), *p);
     }
     tree_sort(&h->probes);
 }
@@ -110,6 +109,6 @@ bool hand_over_enter(struct hand_over *h, const char *mode)
 
 bool hand_over_is_lasting(const struct value *attribute)
 {
-    return value_is_str(value_get(attribute, "lifetime"), "forever") &&
-           strncmp(tree_text_at(attribute, "name"), "holdfast-", strlen("holdfast-")) != 0;
+    return field_equals(attribute, "lifetime", "forever") &&
+           strncmp(value_text(attribute, "name"), "holdfast-", strlen("holdfast-")) != 0;
 }

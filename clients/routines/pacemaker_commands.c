@@ -29,9 +29,8 @@ static struct value command(struct arena *a, const char *node, const char *lifet
 static bool has(const struct value *all, const char *node, const char *name, bool is_temporary)
 {
     VALUE_EACH (item, all)
-        if (value_is_str(value_get(item, "name"), name) &&
-            value_is_str(value_get(item, "node"), node) &&
-            value_is_str(value_get(item, "lifetime"), "reboot") == is_temporary)
+        if (field_equals(item, "name", name) && field_equals(item, "node", node) &&
+            field_equals(item, "lifetime", "reboot") == is_temporary)
             return true;
     return false;
 }
@@ -43,16 +42,16 @@ static void add_lasting(struct hand_over *h, const struct value *all, struct val
     struct arena *a = h->schedule.routine.arena;
 
     VALUE_EACH (one, all) {
-        const char *node = tree_text_at(one, "node"), *name = tree_text_at(one, "name");
+        const char *node = value_text(one, "node"), *name = value_text(one, "name");
 
         if (!hand_over_is_lasting(one))
             continue;
-        tree_append(a, to, command(a, node, "forever", name, tree_text_at(one, "value")));
+        tree_append(a, to, command(a, node, "forever", name, value_text(one, "value")));
         if (node[0] == '\0' || value_has_str(&names, name))
             continue;
         tree_append(a, &names, tree_text(name));
         VALUE_EACH (item, value_get(h->schedule.status, "nodes")) {
-            const char *other = tree_text_at(item, "name");
+            const char *other = value_text(item, "name");
 
             if (!value_is_true(item, "witness") && !has(all, other, name, false))
                 tree_append(a, to, command(a, other, "forever", name, NULL));
@@ -64,14 +63,13 @@ static void add_lasting(struct hand_over *h, const struct value *all, struct val
 static struct value keep_primary(struct arena *a, const struct value *all,
                                  const struct value *probe)
 {
-    const char *name = arena_printf(a, SCORE_PREFIX "%s", tree_text_at(probe, "resource"));
-    const char *node = tree_text_at(probe, "node");
+    const char *name = arena_printf(a, SCORE_PREFIX "%s", value_text(probe, "resource"));
+    const char *node = value_text(probe, "node");
     bool lasts = has(all, node, name, false) && !has(all, node, name, true);
     int64_t highest = lasts ? 0 : PRIMARY_SCORE, score;
 
     VALUE_EACH (item, all)
-        if (value_is_str(value_get(item, "name"), name) &&
-            attribute_number(tree_text_at(item, "value"), &score))
+        if (field_equals(item, "name", name) && attribute_number(value_text(item, "value"), &score))
             highest = MAX(highest, score);
     return command(a, node, lasts ? "forever" : "reboot", name,
                    arena_printf(a, "%" PRId64, highest));
@@ -88,7 +86,7 @@ struct value pacemaker_commands_show(struct hand_over *h)
         return commands;
     add_lasting(h, &all, &commands);
     for (uint32_t i = 0; i < h->probes.len; i++)
-        if (value_is_str(value_get(&h->probes.pairs[i].value, "state"), "promoted"))
+        if (field_equals(&h->probes.pairs[i].value, "state", "promoted"))
             tree_append(r->arena, &commands,
                         keep_primary(r->arena, &all, &h->probes.pairs[i].value));
     if (commands.len > 0)

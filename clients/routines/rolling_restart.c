@@ -13,13 +13,12 @@ enum { SCORE_WAIT_MS = 3 * 60 * 1000, REPORT_WAIT_MS = 5000 };
 
 static bool has_role(const struct value *roles, const char *copy, const char *role)
 {
-    return value_is_str(value_get(tree_find_named(roles, copy), "role"), role);
+    return field_equals(tree_find_named(roles, copy), "role", role);
 }
 
 static struct value read_roles(struct routine *r, const struct value *resource, struct arena *a)
 {
-    return tree_array_at(routine_read(r, "resource.get", tree_text_at(resource, "name"), a),
-                         "roles");
+    return tree_array_at(routine_read(r, "resource.get", value_text(resource, "name"), a), "roles");
 }
 
 /* Only the sum counts, because some agents pass a single score from standby to standby. */
@@ -29,7 +28,7 @@ static unsigned strength(const struct value *roles)
 
     VALUE_EACH (role, roles)
         sum += value_is_true(role, "can_take_over") +
-               roles->len * value_is_str(value_get(role, "role"), "promoted");
+               roles->len * field_equals(role, "role", "promoted");
     return sum;
 }
 
@@ -37,7 +36,7 @@ static unsigned strength(const struct value *roles)
  * stays with its copy, since a switchover is a risk of its own. */
 static struct value read_followers(struct routine *r, const struct value *resource)
 {
-    const char *set = tree_text_at(resource, "group");
+    const char *set = value_text(resource, "group");
     struct value followers = TREE_ARRAY;
 
     VALUE_EACH (name, value_get(routine_read_group(r, set, r->arena), "dependents")) {
@@ -45,8 +44,8 @@ static struct value read_followers(struct routine *r, const struct value *resour
         const struct value providers = tree_array_at(g, "providers");
         const struct value *d = tree_find_named(&providers, set);
 
-        if (value_is_str(value_get(d, "kind"), "same-node") && !value_is_true(d, "implied") &&
-            value_get(g, "members") == NULL && state_is_running(tree_text_at(g, "state")))
+        if (field_equals(d, "kind", "same-node") && !value_is_true(d, "implied") &&
+            value_get(g, "members") == NULL && state_is_running(value_text(g, "state")))
             tree_append(r->arena, &followers, *g);
     }
     return followers;
@@ -54,7 +53,7 @@ static struct value read_followers(struct routine *r, const struct value *resour
 
 static bool is_beside(const struct value *group, const char *copy)
 {
-    return value_is_str(value_get(group, "owner"), strchr(copy, '@') + 1);
+    return field_equals(group, "owner", strchr(copy, '@') + 1);
 }
 
 /* Move the followers of the copy at `at` to a copy before it, which has restarted, or else to any.
@@ -65,7 +64,7 @@ static struct setback move_followers(struct routine *r, const struct value *reso
     const struct value followers = read_followers(r, resource);
 
     VALUE_EACH (follower, &followers) {
-        const char *name = tree_text_at(follower, "name");
+        const char *name = value_text(follower, "name");
         struct action move = {"group.move", name, name,
                               .flags =
                                   FLAG_MOVE_RETURN | (r->ignores_locks ? FLAG_IGNORE_LOCKED : 0)};
@@ -94,7 +93,7 @@ static struct setback await_health(struct routine *r, struct action *restart)
         struct arena a = {0};
         const struct value *now = routine_read(r, "resource.get", restart->name, &a);
 
-        lasts = now == NULL || (value_is_str(value_get(now, "state"), "Online") &&
+        lasts = now == NULL || (field_equals(now, "state", "Online") &&
                                 value_number(now, "since_ms") == value_number(started, "since_ms"));
         waits = value_is_true(now, "awaits_check");
         action_show_notice(r, restart, now);
@@ -110,7 +109,7 @@ static struct setback restart(struct routine *r, const struct value *resource, c
 {
     const struct value before = read_roles(r, resource, r->arena);
     const char *member =
-        arena_printf(r->arena, "%s%s", tree_text_at(resource, "group"), strchr(copy, '@'));
+        arena_printf(r->arena, "%s%s", value_text(resource, "group"), strchr(copy, '@'));
     struct action action = {"resource.restart", copy, member,
                             .flags = r->ignores_locks ? FLAG_IGNORE_LOCKED : 0, .notice = ""};
     const char *fault = NULL;
@@ -149,8 +148,8 @@ static struct value list_copies(struct routine *r, const struct value *resource)
     for (int turn = FREE; turn <= PROMOTED; turn++)
         VALUE_EACH (item, value_get(resource, "runs_on")) {
             const char *node = text_value(a, item);
-            const char *copy = arena_printf(a, "%s@%s", tree_text_at(resource, "name"), node);
-            const char *member = arena_printf(a, "%s@%s", tree_text_at(resource, "group"), node);
+            const char *copy = arena_printf(a, "%s@%s", value_text(resource, "name"), node);
+            const char *member = arena_printf(a, "%s@%s", value_text(resource, "group"), node);
             int rank = FREE;
 
             VALUE_EACH (follower, &followers)
@@ -172,15 +171,15 @@ static void add_pending(struct routine *r, const struct value *resource, struct 
         roles = read_roles(r, resource, r->arena);
     VALUE_EACH (role, &roles)
         if (value_number(value_get(role, "replication"), "restart") != 0 &&
-            value_is_str(value_get(role, "role"), "unpromoted") &&
-            value_has_str(copies, tree_text_at(role, "name")))
+            field_equals(role, "role", "unpromoted") &&
+            value_has_str(copies, value_text(role, "name")))
             tree_append(r->arena, copies, tree_find(role, "name"));
 }
 
 struct routine_result rolling_restart_run(struct routine *r, const struct value *resource)
 {
     struct arena *a = r->arena;
-    const char *name = tree_text_at(resource, "name");
+    const char *name = value_text(resource, "name");
     struct value copies = list_copies(r, resource), left = TREE_ARRAY;
     struct routine_result result = {.document = tree_map_of(a, "name", tree_text(name))};
 

@@ -129,8 +129,8 @@ static bool is_stuck(struct routine *r, struct action *action, const struct valu
         return false;
     if (value_is_true(operation, "queued"))
         action->setback = setback_of(
-            r, tree_text_at(operation, "wait"),
-            arena_printf(a, "the start is queued: %s", tree_text_at(operation, "wait_text")),
+            r, value_text(operation, "wait"),
+            arena_printf(a, "the start is queued: %s", value_text(operation, "wait_text")),
             ERROR_IO_PENDING);
     else if (value_is_true(routine_read_group(r, action->group, a), "may_still_run"))
         action->setback = (struct setback){
@@ -142,15 +142,14 @@ static bool is_stuck(struct routine *r, struct action *action, const struct valu
 static bool is_over_by_state(struct routine *r, struct action *action, struct arena *a)
 {
     if (action->group == NULL)
-        return !value_is_str(value_get(routine_read(r, "node.get", action->name, a), "drain"),
-                             "in-progress");
+        return !field_equals(routine_read(r, "node.get", action->name, a), "drain", "in-progress");
     const struct value *group = routine_read_group(r, action->group, a);
     if (!old_is_at_rest(a, group) || value_get_map(group, "operation") != NULL)
         return is_stuck(r, action, value_get_map(group, "operation"), a);
     if (outcome_stayed(group) != NULL)
         action->setback = setback_of(r, "stayed-online", text_stayed(a, outcome_stayed(group)),
                                      ERROR_RESOURCE_FAILED);
-    else if (value_is_str(value_get(group, "state"), "Failed"))
+    else if (field_equals(group, "state", "Failed"))
         action->setback = (struct setback){"failed", "the group is Failed", ERROR_RESOURCE_FAILED};
     return true;
 }
@@ -172,18 +171,18 @@ static bool is_over(struct routine *r, struct action *action, struct arena *a)
         return is_stuck(r, action, answer, a);
     if (value_number(answer, "code") != 0)
         action->setback =
-            setback_of(r, tree_text_at(answer, "outcome"), tree_text_at(answer, "message"),
+            setback_of(r, value_text(answer, "outcome"), value_text(answer, "message"),
                        (uint32_t)value_number(answer, "code"));
     return true;
 }
 
 void action_show_notice(struct routine *r, struct action *action, const struct value *resource)
 {
-    const char *text = tree_text_at(value_get(resource, "notice"), "text");
+    const char *text = value_text(value_get(resource, "notice"), "text");
 
     if (text[0] == '\0' || strcmp(text, action->notice) == 0 ||
         !(value_is_true(resource, "awaits_check") ||
-          value_is_str(value_get(resource, "state"), "OnlinePending")))
+          field_equals(resource, "state", "OnlinePending")))
         return;
     action->notice = arena_printf(r->arena, "%s", text);
     routine_note(r, "waiting for %s: %s", action->name, text);
@@ -212,9 +211,9 @@ bool state_is_running(const char *state)
 
 bool group_runs_as_before(const struct value *group, const struct value *before)
 {
-    const char *state = tree_text_at(group, "state");
+    const char *state = value_text(group, "state");
 
-    return strcmp(state, "Online") == 0 || value_is_str(value_get(before, "state"), state);
+    return strcmp(state, "Online") == 0 || field_equals(before, "state", state);
 }
 
 bool routine_sees_operation(struct routine *r, struct arena *a)
@@ -227,13 +226,13 @@ bool routine_sees_operation(struct routine *r, struct arena *a)
 
 static bool is_awaited(const struct value *group, const struct value *before, bool same_owner)
 {
-    const char *state = tree_text_at(group, "state");
+    const char *state = value_text(group, "state");
 
     if (group == NULL || (strcmp(state, "Failed") == 0 && !value_is_true(group, "recovers")) ||
-        (strcmp(state, "Offline") == 0 && tree_text_at(group, "spare")[0] != '\0'))
+        (strcmp(state, "Offline") == 0 && value_text(group, "spare")[0] != '\0'))
         return false;
     return !group_runs_as_before(group, before) ||
-           (same_owner && strcmp(tree_text_at(group, "owner"), tree_text_at(before, "owner")) != 0);
+           (same_owner && strcmp(value_text(group, "owner"), value_text(before, "owner")) != 0);
 }
 
 void routine_await_groups(struct routine *r, const struct value *before, bool same_owner)
@@ -245,11 +244,11 @@ void routine_await_groups(struct routine *r, const struct value *before, bool sa
          passed < before->len && idle_ms < ROUTINE_PATIENCE_MS && r->halt.reason == NULL;) {
         struct arena a = {0};
         const struct value *was = &before->items[i];
-        const struct value *group = routine_read_group(r, tree_text_at(was, "name"), &a);
+        const struct value *group = routine_read_group(r, value_text(was, "name"), &a);
 
         if (is_awaited(group, was, same_owner)) {
-            bool starts = value_is_str(value_get(group, "state"), "Pending") &&
-                          !value_is_true(group, "may_still_run");
+            bool starts =
+                field_equals(group, "state", "Pending") && !value_is_true(group, "may_still_run");
 
             idle_ms += starts || routine_sees_operation(r, &a) ? 0 : ROUTINE_POLL_MS;
             passed = 0;

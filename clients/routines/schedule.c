@@ -21,7 +21,7 @@ static unsigned find_depth(const struct schedule *s, struct scheduled_group *g)
         return g != NULL ? g->depth : 0;
     g->depth = 1;
     VALUE_EACH (provider, value_get(g->view, "providers")) {
-        unsigned below = find_depth(s, schedule_group(s, tree_text_at(provider, "name")));
+        unsigned below = find_depth(s, schedule_group(s, value_text(provider, "name")));
 
         g->depth = below >= g->depth ? below + 1 : g->depth;
     }
@@ -31,7 +31,7 @@ static unsigned find_depth(const struct schedule *s, struct scheduled_group *g)
 static void add_after_providers(struct arena *a, struct scheduled_group *g, const struct value *all,
                                 const struct value *resource)
 {
-    if (resource == NULL || tree_find_named(&g->resources, tree_text_at(resource, "name")) != NULL)
+    if (resource == NULL || tree_find_named(&g->resources, value_text(resource, "name")) != NULL)
         return;
     VALUE_EACH (provider, value_get(resource, "providers"))
         add_after_providers(a, g, all, tree_find_named(all, text_value(a, provider)));
@@ -56,8 +56,8 @@ bool schedule_read(struct schedule *s)
         return false;
     const struct value *mode = cluster_management_mode(s->status);
     if (mode != NULL && !s->hands_over) {
-        s->routine.program->refuse(&s->routine, NULL, ERROR_INVALID_STATE,
-                                   tree_text_at(mode, "text"), tree_text_at(mode, "advice"));
+        s->routine.program->refuse(&s->routine, NULL, ERROR_INVALID_STATE, value_text(mode, "text"),
+                                   value_text(mode, "advice"));
         return false;
     }
     struct value list = tree_array_at(s->status, "groups");
@@ -69,7 +69,7 @@ bool schedule_read(struct schedule *s)
     for (uint32_t i = 0; i < list.len; i++) {
         struct scheduled_group *g = &s->groups[i];
 
-        g->name = tree_text_at(&list.items[i], "name");
+        g->name = value_text(&list.items[i], "name");
         if (!read_object(&s->routine, "group.get", g->name, &g->view))
             return false;
         struct value all = tree_array_at(g->view, "resources");
@@ -80,7 +80,7 @@ bool schedule_read(struct schedule *s)
     }
     tree_sort(&s->positions);
     for (struct scheduled_group *g = s->groups; g < s->groups + s->group_count; g++) {
-        g->set = schedule_group(s, tree_text_at(g->view, "set"));
+        g->set = schedule_group(s, value_text(g->view, "set"));
         find_depth(s, g);
     }
     return stop_record_read(&s->routine, &s->record);
@@ -109,10 +109,10 @@ bool schedule_keeps_offline(const struct schedule *s, const struct scheduled_gro
                             const struct value *object)
 {
     if (value_get(s->status, "modes") == NULL) /* COMPAT(978ad1f4): the daemon does not know. */
-        return schedule_is_touched(s, g) && value_is_str(value_get(g->view, "state"), "Offline") &&
-               value_is_str(value_get(g->view, "persistent"), "Offline");
+        return schedule_is_touched(s, g) && field_equals(g->view, "state", "Offline") &&
+               field_equals(g->view, "persistent", "Offline");
     if (object != g->view)
-        return value_is_str(value_get(object, "at_cluster_start"), "stays-offline");
+        return field_equals(object, "at_cluster_start", "stays-offline");
     return g->resources.len > 0 &&
            count_at_cluster_start(g->view, "stays-offline") == g->resources.len;
 }
@@ -128,7 +128,7 @@ void schedule_announce(struct schedule *s, const char *verb)
             names = arena_printf(s->routine.arena, "%s%s%s", names, count > 1 ? ", " : "", g->name);
     if (count > 0)
         routine_note(&s->routine, "cluster %s has %u group%s to %s: %s%s",
-                     tree_text_at(s->status, "name"), count, count == 1 ? "" : "s", verb, names,
+                     value_text(s->status, "name"), count, count == 1 ? "" : "s", verb, names,
                      count > NAMED_MAX ? ", ..." : "");
 }
 
@@ -141,7 +141,7 @@ struct scheduled_call *schedule_add(struct schedule *s, struct scheduled_group *
     s->calls[s->call_count] = (struct scheduled_call){
         .action = {.method =
                        arena_printf(a, "%s.%s", object == g->view ? "group" : "resource", verb),
-                   .name = tree_text_at(object, "name"),
+                   .name = value_text(object, "name"),
                    .group = g->name},
         .group = g,
         .entry = schedule_entry(s, g, object),

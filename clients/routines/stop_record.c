@@ -33,7 +33,7 @@ bool stop_record_read(struct routine *r, struct value *ret)
         if (!value_get_bin(item, "data", &data, &len) || len != sizeof number)
             continue;
         memcpy(&number, data, len);
-        tree_put(r->arena, ret, tree_text_at(item, "name"), tree_uint(le64toh(number)));
+        tree_put(r->arena, ret, value_text(item, "name"), tree_uint(le64toh(number)));
     }
     tree_sort(ret);
     return true;

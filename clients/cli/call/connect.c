@@ -107,11 +107,11 @@ void cli_learn_addresses(struct cli *cli, const struct value *nodes)
     if (nodes == NULL || nodes->type != VALUE_ARRAY)
         return;
     for (uint32_t i = 0; i < nodes->len && list->count < ADDRESS_LIST_MAX; i++) {
-        const char *text = tree_text_at(&nodes->items[i], "client_address");
+        const char *text = value_text(&nodes->items[i], "client_address");
         struct address *next = &list->items[list->count];
 
         if (text[0] == '\0')
-            text = tree_text_at(&nodes->items[i], "address");
+            text = value_text(&nodes->items[i], "address");
         /* A remote cluster's loopback address would lead to something else on this machine. */
         bool is_new = address_parse(text, 0, next) == 0 && !next->is_unix &&
                       (!address_is_loopback(next) || list->items[0].is_unix ||

@@ -3,17 +3,18 @@
 #include <stdlib.h>
 
 #include "base/text.h"
+#include "clients/common/answers.h"
 
 int64_t copy_score(const struct value *copy)
 {
-    const char *score = tree_text_at(copy, "score");
+    const char *score = value_text(copy, "score");
 
     return score[0] >= '0' && score[0] <= '9' ? strtoll(score, NULL, 10) : -1;
 }
 
 static bool is_standby(const struct value *copy)
 {
-    return value_is_str(value_get(copy, "role"), "unpromoted");
+    return field_equals(copy, "role", "unpromoted");
 }
 
 bool copy_is_behind(const struct value *copy)
@@ -33,7 +34,7 @@ bool copy_is_outscored(const struct value *resources, const struct value *copy)
 {
     VALUE_EACH (other, resources)
         if (is_standby(other) && copy_score(other) > copy_score(copy) &&
-            have_same_stem(tree_text_at(other, "name"), tree_text_at(copy, "name")))
+            have_same_stem(value_text(other, "name"), value_text(copy, "name")))
             return true;
     return false;
 }
@@ -41,8 +42,8 @@ bool copy_is_outscored(const struct value *resources, const struct value *copy)
 static bool set_is_outscored(const struct value *resources, const char *set, const char *node)
 {
     VALUE_EACH (copy, resources)
-        if (is_standby(copy) && name_equal(tree_text_at(copy, "owner"), node) &&
-            have_same_stem(tree_text_at(copy, "group"), set) && copy_is_outscored(resources, copy))
+        if (is_standby(copy) && name_equal(value_text(copy, "owner"), node) &&
+            have_same_stem(value_text(copy, "group"), set) && copy_is_outscored(resources, copy))
             return true;
     return false;
 }
@@ -53,9 +54,9 @@ bool failback_is_outscored(const struct value *groups, const struct value *resou
     if (value_get(group, "set") != NULL)
         return false;
     VALUE_EACH (p, value_get(group, "providers")) {
-        const char *name = tree_text_at(p, "name");
+        const char *name = value_text(p, "name");
 
-        if (!value_is_str(value_get(p, "kind"), "same-node"))
+        if (!field_equals(p, "kind", "same-node"))
             continue;
         if (value_is_true(p, "implied")
                 ? set_is_outscored(resources, name, node)

@@ -29,16 +29,16 @@ static bool find_in_node(struct arena *a, const struct value *node, struct obsta
 {
     const char *resume = arena_printf(a, "`holdfast node resume %s`", shell_operand(o->node).text);
 
-    if (value_is_str(value_get(node, "state"), "Paused"))
+    if (field_equals(node, "state", "Paused"))
         *o = (struct obstacle){o->node, "is paused", resume};
-    else if (!value_is_str(value_get(node, "state"), "Up"))
+    else if (!field_equals(node, "state", "Up"))
         *o = (struct obstacle){o->node, "is down",
                                arena_printf(a, "start holdfastd on %s", o->node)};
     else if (value_is_true(node, "leaving"))
         o->text = "is shutting down";
     else if (value_number(node, "quarantined_until_ms") != 0)
         *o = (struct obstacle){o->node, "is in quarantine", resume};
-    else if (value_is_str(value_get(node, "fencing"), "under-way"))
+    else if (field_equals(node, "fencing", "under-way"))
         o->text = "is being fenced";
     else if (node_log_waits(node))
         o->text = "has a stalled Raft log";
@@ -250,7 +250,7 @@ static const char *text_held(struct arena *a, const struct value *group)
         if (value_is_true(resource, "locked"))
             return arena_printf(a, "%s is %s; ", text_field(a, resource, "name"),
                                 text_locked(a, resource));
-    return value_is_str(value_get(placed, "cause"), "returned")
+    return field_equals(placed, "cause", "returned")
                ? "the group's last move failed, and was rolled back; "
                : "";
 }

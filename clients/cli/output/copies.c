@@ -14,7 +14,7 @@ bool member_is_unremarkable(const struct value *group)
     const struct value *spare = value_get(group, "spare");
 
     return spare != NULL && !value_is_true(group, "may_still_run") &&
-           value_is_str(value_get(group, "state"), spare->type == VALUE_STR ? "Offline" : "Online");
+           field_equals(group, "state", spare->type == VALUE_STR ? "Offline" : "Online");
 }
 
 void show_members(const struct cli *cli, struct arena *a, const struct value *set)

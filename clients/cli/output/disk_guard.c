@@ -7,7 +7,7 @@
 void disk_guard_print(struct arena *a, const struct value *guard, FILE *out)
 {
     VALUE_EACH (entry, value_get(guard, "cases"))
-        fprintf(out, "%s %s\n", value_is_str(value_get(entry, "mark"), "warning") ? "!" : " ",
+        fprintf(out, "%s %s\n", field_equals(entry, "mark", "warning") ? "!" : " ",
                 text_field(a, entry, "text"));
     VALUE_EACH (note, value_get(guard, "notes"))
         fprintf(out, "  %s\n", text_value(a, note));

@@ -17,6 +17,6 @@ const char *text_predicted(struct arena *a, const struct value *group)
 void predicted_fencing_print(struct arena *a, const struct value *answer, FILE *out)
 {
     VALUE_EACH (node, value_get(answer, "fencing"))
-        fprintf(out, "%s%s\n", value_is_str(value_get(node, "by"), "device") ? "" : "! ",
+        fprintf(out, "%s%s\n", field_equals(node, "by", "device") ? "" : "! ",
                 text_field(a, node, "text"));
 }

@@ -72,7 +72,7 @@ static void add_file(struct bug_report *r, const char *path, const struct bytes 
 /* COMPAT(level 4): such a node sends arguments and the services' logs unasked. */
 static bool is_unwanted(const struct bug_report *r, const struct value *record)
 {
-    const char *file = tree_text_at(record, "file");
+    const char *file = value_text(record, "file");
 
     if (strncmp(file, "services/", 9) == 0 || strncmp(file, "units/", 6) == 0)
         return !cli_has(r->cli, OPTION_WITH_OUTPUT);
@@ -84,7 +84,7 @@ static bool is_unwanted(const struct bug_report *r, const struct value *record)
 static void add_record(struct bug_report *r, const char *node, const struct value *record,
                        struct arena *a)
 {
-    const char *file = tree_text_at(record, "file");
+    const char *file = value_text(record, "file");
     struct bytes content = BYTES_INIT;
     const struct value *tree;
 
@@ -101,8 +101,8 @@ static void add_record(struct bug_report *r, const char *node, const struct valu
         add_file(r, "definition.toml", &content, cli_has(r->cli, OPTION_WITH_ARGUMENTS));
         r->has_definition = true;
     } else if (value_get(record, "reason") != NULL) {
-        note(r, node, tree_text_at(record, "reason"), tree_text_at(record, "subject"),
-             tree_text_at(record, "text"));
+        note(r, node, value_text(record, "reason"), value_text(record, "subject"),
+             value_text(record, "text"));
     }
     bytes_release(&content);
 }
@@ -143,7 +143,7 @@ void contents_add_part(struct bug_report *r, const char *node, const struct byte
     if (node == NULL && r->nodes.len == 0 && r->absent.len == 0)
         add_unasked_peers(r, record);
     if (node == NULL)
-        node = tree_text_at(record, "node");
+        node = value_text(record, "node");
     if (!value_has_str(&r->nodes, node)) {
         tree_append(&r->cli->arena, &r->nodes, kept_text(r, node));
         if (selects && is_plain)

@@ -113,7 +113,7 @@ static void take_piece(struct bug_report *r, struct transfer *first, struct tran
     size_t len;
 
     if (t->node == NULL)
-        t->node = arena_printf(&r->cli->arena, "%s", tree_text_at(answer, "node"));
+        t->node = arena_printf(&r->cli->arena, "%s", value_text(answer, "node"));
     VALUE_EACH (node, value_get(answer, "nodes"))
         if (node->type == VALUE_STR)
             add_transfer(r, first, node->str);

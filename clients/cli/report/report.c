@@ -162,7 +162,7 @@ static void print_summary(const struct bug_report *r, const char *path)
     VALUE_EACH (m, &r->missing) {
         const char *node = text_field(a, m, "node"), *subject = text_field(a, m, "subject");
 
-        if (value_is_str(value_get(m, "reason"), "size-limit") && ++cut > NOTES_SHOWN)
+        if (field_equals(m, "reason", "size-limit") && ++cut > NOTES_SHOWN)
             continue;
         if (text_is_known(node) && strcmp(node, subject) != 0)
             subject = arena_printf(a, "%s, %s", node, subject);

@@ -51,7 +51,7 @@ static const char *host_of(struct arena *a, const struct value *node)
 {
     struct address address = {0};
 
-    address_parse(tree_text_at(node, "address"), 0, &address);
+    address_parse(value_text(node, "address"), 0, &address);
     return arena_printf(a, "%s", address.host);
 }
 
@@ -79,7 +79,7 @@ static bool can_insert(struct roll *r, const char *placeholder, const char *text
 char **roll_command_for(struct roll *r, const struct value *node)
 {
     struct arena *a = &r->poll;
-    const char *name = tree_text_at(node, "name"), *host = host_of(a, node);
+    const char *name = value_text(node, "name"), *host = host_of(a, node);
     char **words = arena_alloc(a, (r->cli->rest_count + 1) * sizeof *words);
 
     if (!can_insert(r, "{node}", name) || !can_insert(r, "{address}", host))
@@ -108,7 +108,7 @@ bool roll_child_start(struct roll *r, const struct value *node)
         return true;
     if (cli_has(r->cli, OPTION_JSON))
         dup2(STDERR_FILENO, STDOUT_FILENO);
-    setenv("HOLDFAST_ROLL_NODE", tree_text_at(node, "name"), 1);
+    setenv("HOLDFAST_ROLL_NODE", value_text(node, "name"), 1);
     setenv("HOLDFAST_ROLL_ADDRESS", host_of(&r->poll, node), 1);
     keeper_run(parent, &r->signals, r->cli->rest[0], words);
 }

@@ -37,30 +37,25 @@ static bool is_ignored(struct roll *r, struct roll_finding f)
 static struct roll_finding about(struct roll *r, const char *reason, const char *kind,
                                  const struct value *object, const char *rest)
 {
-    const char *name = tree_text_at(object, "name");
+    const char *name = value_text(object, "name");
 
     return (struct roll_finding){
         FINDING_WAITS, reason, name, arena_printf(&r->poll, "%s %s %s", kind, name, rest),
         arena_printf(&r->poll, "`holdfast why %s`", shell_operand(name).text)};
 }
 
-static bool has(const struct value *object, const char *key, const char *text)
-{
-    return value_is_str(value_get(object, key), text);
-}
-
 /* ----------------------------------------------------------------- health */
 
 static bool node_is_healthy(struct roll *r, const struct value *node)
 {
-    const char *name = tree_text_at(node, "name");
+    const char *name = value_text(node, "name");
 
     if (roll_node_is_up(node))
-        return !has(node, "drain", "in-progress") ||
+        return !field_equals(node, "drain", "in-progress") ||
                roll_find(r, about(r, "node-draining", "node", node, "is being drained"));
     struct roll_finding f = about(r, "node-down", "node", node, "is not up");
     /* A disk witness is down while it moves away from a drained node. */
-    if (node == roll_current(r) || has(value_get(r->status, "witness"), "node", name))
+    if (node == roll_current(r) || field_equals(value_get(r->status, "witness"), "node", name))
         return roll_find(r, f);
     f.weight = FINDING_LASTS;
     if (!value_has_str(&r->record.pending, name))
@@ -71,24 +66,25 @@ static bool node_is_healthy(struct roll *r, const struct value *node)
 
 static bool item_is_harmless(struct roll *r, const struct value *item)
 {
-    const char *kind = tree_text_at(item, "kind");
+    const char *kind = value_text(item, "kind");
     struct value names = tree_array_at(item, "names");
     /* A set may need the drained node to reach its number of copies. */
-    bool is_expected = has(item, "kind", "copies-missing") && r->record.step != ROLL_RESUME &&
-                       value_is_true(roll_current(r), "paused");
+    bool is_expected = field_equals(item, "kind", "copies-missing") &&
+                       r->record.step != ROLL_RESUME && value_is_true(roll_current(r), "paused");
 
-    if (has(item, "kind", "copy-behind") || /* copy_is_current() waits for such a copy. */
-        (!has(item, "severity", "critical") && (is_expected || !roll_lists(blocking_kinds, kind))))
+    if (field_equals(item, "kind", "copy-behind") || /* copy_is_current() waits for such a copy. */
+        (!field_equals(item, "severity", "critical") &&
+         (is_expected || !roll_lists(blocking_kinds, kind))))
         return true;
     const char *subject = names.len > 0 ? text_value(&r->poll, &names.items[0]) : NULL;
-    return is_ignored(r, (struct roll_finding){FINDING_LASTS, kind, subject,
-                                               tree_text_at(item, "text"),
-                                               tree_text_at(item, "advice")});
+    return is_ignored(r,
+                      (struct roll_finding){FINDING_LASTS, kind, subject, value_text(item, "text"),
+                                            value_text(item, "advice")});
 }
 
 static bool group_is_at_rest(struct roll *r, const struct value *group)
 {
-    return !has(group, "state", "Pending") ||
+    return !field_equals(group, "state", "Pending") ||
            is_ignored(r, about(r, "group-pending", "group", group, "is starting or stopping"));
 }
 
@@ -96,20 +92,20 @@ static bool group_is_at_rest(struct roll *r, const struct value *group)
  * other standbys that stream in the attribute RESOURCE-status, which each start resets. */
 static bool copy_streams(struct roll *r, const struct value *copy)
 {
-    const char *name = tree_text_at(copy, "name");
+    const char *name = value_text(copy, "name");
     const char *key = arena_printf(&r->poll, "%.*s-status", (int)strcspn(name, "@"), name);
     const struct value *params =
         TREE_OF(TREE_PAIR("node", tree_find(copy, "owner")), TREE_PAIR("name", tree_text(key)));
 
     VALUE_EACH (item, value_get(roll_call(r, "attribute.list", false, params), "attributes"))
         if (value_is_true(item, "in_effect"))
-            return roll_lists("HS:potential,HS:async", tree_text_at(item, "value"));
+            return roll_lists("HS:potential,HS:async", value_text(item, "value"));
     return false;
 }
 
 static bool copy_is_current(struct roll *r, const struct value *copy)
 {
-    const char *score = tree_text_at(copy, "score");
+    const char *score = value_text(copy, "score");
 
     if (!copy_is_behind(copy) || (copy_is_outscored(&r->resources, copy) && copy_streams(r, copy)))
         return true;
@@ -142,9 +138,10 @@ bool roll_had_no_failure(struct roll *r)
                           TREE_PAIR("limit", tree_uint(EVENTS_LIMIT_MAX))));
 
     VALUE_EACH (e, events) {
-        const char *node = tree_text_at(e, "node");
-        bool is_changed = value_has_str(&r->record.done, node) ||
-                          (r->record.step == ROLL_RESUME && has(e, "node", r->record.node.name));
+        const char *node = value_text(e, "node");
+        bool is_changed =
+            value_has_str(&r->record.done, node) ||
+            (r->record.step == ROLL_RESUME && field_equals(e, "node", r->record.node.name));
 
         if (!is_changed || !event_is_failure(e))
             continue;
@@ -166,11 +163,11 @@ bool roll_can_spare(struct roll *r, const struct value *node)
     unsigned voters = (unsigned)value_number(r->status, "voters"), left = 0, standbys = 0;
 
     VALUE_EACH (n, &r->nodes) {
-        if (n == node || !roll_node_is_up(n) || !has(n, "log", "current") ||
+        if (n == node || !roll_node_is_up(n) || !field_equals(n, "log", "current") ||
             value_is_true(n, "disk_low") || value_is_true(n, "deviant"))
             continue;
-        left += has(n, "role", "voter");
-        standbys += has(n, "role", "standby");
+        left += field_equals(n, "role", "voter");
+        standbys += field_equals(n, "role", "standby");
     }
     if (left > voters / 2)
         return true;
@@ -181,7 +178,7 @@ bool roll_can_spare(struct roll *r, const struct value *node)
     f.weight = FINDING_LASTS;
     f.advice = "bring the other voters back, or add a node or a witness";
     if (voters > 1 || standbys == 0 ||
-        !has(roll_call(r, "cluster.get", false, NULL), "voters", "automatic"))
+        !field_equals(roll_call(r, "cluster.get", false, NULL), "voters", "automatic"))
         return roll_find(r, f);
     f.reason = "sole-voter";
     f.text = arena_printf(&r->poll,
@@ -196,15 +193,16 @@ bool roll_can_spare(struct roll *r, const struct value *node)
 
 static bool runs_on(const struct value *group, const struct value *node)
 {
-    return has(group, "owner", tree_text_at(node, "name")) && !has(group, "state", "Offline");
+    return field_equals(group, "owner", value_text(node, "name")) &&
+           !field_equals(group, "state", "Offline");
 }
 
 static bool find_staying(struct roll *r, const struct value *group, const struct value *node)
 {
-    const char *why = tree_text_at(group, "stays");
+    const char *why = value_text(group, "stays");
     struct roll_finding f =
         about(r, "group-stays", "group", group,
-              arena_printf(&r->poll, "cannot leave %s%s%s", tree_text_at(node, "name"),
+              arena_printf(&r->poll, "cannot leave %s%s%s", value_text(node, "name"),
                            why[0] != '\0' ? ": " : "", why));
 
     f.weight = FINDING_LASTS;
@@ -218,10 +216,10 @@ static bool find_staying(struct roll *r, const struct value *group, const struct
 static bool keeps_running(struct roll *r, const struct value *group, const struct value *after,
                           const struct value *node)
 {
-    if (!has(after, "state", "Offline") || value_get(group, "set") != NULL ||
-        !(has(group, "state", "Online") || has(group, "state", "PartialOnline")))
+    if (!field_equals(after, "state", "Offline") || value_get(group, "set") != NULL ||
+        !(field_equals(group, "state", "Online") || field_equals(group, "state", "PartialOnline")))
         return true;
-    const char *name = tree_text_at(node, "name");
+    const char *name = value_text(node, "name");
     struct roll_finding f = about(r, "group-offline", "group", group,
                                   arena_printf(&r->poll, "would stop if %s were drained", name));
 
@@ -236,19 +234,20 @@ bool roll_can_drain(struct roll *r, const struct value *node)
     unsigned flags = cli_has(r->cli, OPTION_WAIT_FOR_LOCKS) ? 0 : PAUSE_REMAIN;
     const struct value *step =
         TREE_OF(TREE_PAIR("method", tree_text("node.pause")),
-                TREE_PAIR("name", tree_text(tree_text_at(node, "name"))),
+                TREE_PAIR("name", tree_text(value_text(node, "name"))),
                 TREE_PAIR("drain", tree_bool(true)), TREE_PAIR("flags", tree_uint(flags)));
     const struct value steps = {.type = VALUE_ARRAY, .len = 1, .items = step};
 
-    if (value_number(node, "groups") == 0 || has(node, "drain", "in-progress"))
+    if (value_number(node, "groups") == 0 || field_equals(node, "drain", "in-progress"))
         return true;
     const struct value *answer =
         roll_call(r, "whatif.run", false, TREE_OF(TREE_PAIR("steps", steps)));
     struct value effects = tree_array_at(answer, "groups");
     /* A dry run that was cut short proves nothing. The real drain is checked in any case. */
-    for (uint32_t i = 0; answer != NULL && !has(answer, "end", "limit") && i < r->groups.len; i++) {
+    for (uint32_t i = 0;
+         answer != NULL && !field_equals(answer, "end", "limit") && i < r->groups.len; i++) {
         const struct value *group = &r->groups.items[i];
-        const struct value *after = tree_find_named(&effects, tree_text_at(group, "name"));
+        const struct value *after = tree_find_named(&effects, value_text(group, "name"));
 
         if (runs_on(group, node) && (after == NULL || runs_on(after, node)))
             return find_staying(r, after != NULL ? after : group, node);
@@ -260,7 +259,7 @@ bool roll_can_drain(struct roll *r, const struct value *node)
 
 bool roll_awaits_no_lock(struct roll *r, const struct value *node)
 {
-    const char *lock = tree_text_at(node, "drain_lock");
+    const char *lock = value_text(node, "drain_lock");
 
     if (!cli_has(r->cli, OPTION_WAIT_FOR_LOCKS) || !value_is_true(node, "paused"))
         return true;
@@ -289,7 +288,7 @@ bool roll_is_drained(struct roll *r, const struct value *node)
     VALUE_EACH (group, &r->groups)
         if (runs_on(group, node))
             return find_staying(r, group, node);
-    if (value_is_true(witness, "member") && has(witness, "host", tree_text_at(node, "name")))
+    if (value_is_true(witness, "member") && field_equals(witness, "host", value_text(node, "name")))
         return roll_find(r, about(r, "witness-moving", "node", node, "still runs the witness"));
     return true;
 }

@@ -65,10 +65,10 @@ const char *roll_boot_of(struct roll *r, const char *node)
     struct cli *cli = r->cli;
     const char *boot = "";
 
-    if (cli->addresses.items[0].is_unix && name_equal(node, tree_text_at(r->status, "node")))
+    if (cli->addresses.items[0].is_unix && name_equal(node, value_text(r->status, "node")))
         boot = r->boot;
     for (unsigned i = 0; boot[0] == '\0' && i < cli->addresses.count; i++) {
-        boot = tree_text_at(
+        boot = value_text(
             roll_call(r, "fence.watchdog", false, TREE_OF(TREE_PAIR("name", tree_text(node)))),
             "boot");
         if (cli->refused == ERROR_ACCESS_DENIED)

@@ -77,8 +77,8 @@ static bool decode(struct arena *a, const struct value *data, struct roll_record
 
     if (json == NULL || json_read(json, strlen(json), a, &map, &why) != 0)
         return false;
-    int step = roll_name_index(roll_step_names, tree_text_at(map, "step"));
-    int until = roll_name_index(roll_until_names, tree_text_at(map, "until"));
+    int step = roll_name_index(roll_step_names, value_text(map, "step"));
+    int until = roll_name_index(roll_until_names, value_text(map, "until"));
     if (step < 0 || until < 0)
         return false;
     *ret = (struct roll_record){.begun_ms = value_number(map, "begun_ms"),
@@ -91,8 +91,8 @@ static bool decode(struct arena *a, const struct value *data, struct roll_record
                                 .holder = tree_or_nil(value_get_map(map, "holder")),
                                 .index = value_number(map, "index"),
                                 .step = (enum roll_step)step,
-                                .node = {.name = tree_text_at(map, "node"),
-                                         .boot = tree_text_at(map, "boot"),
+                                .node = {.name = value_text(map, "node"),
+                                         .boot = value_text(map, "boot"),
                                          .incarnation = value_number(map, "incarnation"),
                                          .was_paused = value_is_true(map, "was_paused"),
                                          .was_avoided = value_is_true(map, "was_avoided"),
@@ -233,7 +233,7 @@ bool roll_is_free(struct roll *r)
 
     if (holder->type == VALUE_NIL)
         return true;
-    if (strcmp(tree_text_at(holder, "space"), pid_space(r)) == 0) {
+    if (strcmp(value_text(holder, "space"), pid_space(r)) == 0) {
         if (kill(pid, 0) != 0 && errno == ESRCH)
             return true;
     } else if (node->is_local) {
@@ -243,8 +243,8 @@ bool roll_is_free(struct roll *r)
             return true;
     }
     const char *text = arena_printf(&r->poll, "process %d on %s is running a roll", (int)pid,
-                                    tree_text_at(holder, "host"));
+                                    value_text(holder, "host"));
     return roll_find(
-        r, (struct roll_finding){FINDING_STOPS, "roll-running", tree_text_at(holder, "host"), text,
+        r, (struct roll_finding){FINDING_STOPS, "roll-running", value_text(holder, "host"), text,
                                  "wait for that process, or stop it; if it is gone, add --force"});
 }

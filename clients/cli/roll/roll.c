@@ -92,7 +92,7 @@ static int abort_roll(struct roll *r)
 static int select_nodes(struct roll *r)
 {
     const char *list = r->cli->options[OPTION_NODES];
-    const char *witness = tree_text_at(value_get(r->status, "witness"), "node");
+    const char *witness = value_text(value_get(r->status, "witness"), "node");
     struct roll_record *record = &r->record;
     struct arena *a = &r->cli->arena;
 
@@ -157,7 +157,7 @@ static int prepare(struct roll *r)
 static void find_own_node(struct roll *r)
 {
     for (uint32_t i = 0; r->record.until == UNTIL_REBOOT && i < r->nodes.len; i++) {
-        const char *name = tree_text_at(&r->nodes.items[i], "name");
+        const char *name = value_text(&r->nodes.items[i], "name");
 
         if (!value_has_str(&r->record.pending, name) || !roll_node_is_up(&r->nodes.items[i]))
             continue;
@@ -174,7 +174,7 @@ static bool can_finish(struct roll *r)
         (r->finding.weight != FINDING_WAITS || cli_has(r->cli, OPTION_DRY_RUN)))
         return false;
     VALUE_EACH (node, &r->nodes)
-        if (value_has_str(&r->record.pending, tree_text_at(node, "name")) &&
+        if (value_has_str(&r->record.pending, value_text(node, "name")) &&
             (!roll_can_spare(r, node) || !roll_can_drain(r, node) ||
              roll_command_for(r, node) == NULL))
             return false;
@@ -198,7 +198,7 @@ static int print_plan(struct roll *r)
 
         for (char **word = roll_command_for(r, node); word != NULL && *word != NULL; word++)
             text = arena_printf(a, strchr(*word, ' ') != NULL ? "%s '%s'" : "%s %s", text, *word);
-        r->record.node.name = tree_text_at(node, "name");
+        r->record.node.name = value_text(node, "name");
         roll_print(r, "plan", NULL, text);
         left = roll_without(a, &left, r->record.node.name);
     }

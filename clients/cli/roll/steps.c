@@ -44,7 +44,7 @@ const struct value *roll_next(const struct roll *r, const struct value *pending)
     /* This machine goes last, since its reboot kills this process. The leader goes late, so that
      * there is only one election. A paused node goes first: it may be that of an aborted roll. */
     VALUE_EACH (node, &r->nodes) {
-        const char *name = tree_text_at(node, "name");
+        const char *name = value_text(node, "name");
         int rank = 4 * (strcmp(name, r->own_node) == 0) + 2 * !value_is_true(node, "paused") +
                    value_is_true(node, "leader");
 
@@ -58,11 +58,11 @@ const struct value *roll_next(const struct roll *r, const struct value *pending)
 
 struct value roll_remaining(const struct roll *r, struct arena *a, const char *list)
 {
-    const char *witness = tree_text_at(value_get(r->status, "witness"), "node");
+    const char *witness = value_text(value_get(r->status, "witness"), "node");
     struct value names = TREE_ARRAY;
 
     VALUE_EACH (node, &r->nodes) {
-        const char *name = arena_printf(a, "%s", tree_text_at(node, "name"));
+        const char *name = arena_printf(a, "%s", value_text(node, "name"));
 
         if ((list == NULL || roll_lists(list, name)) && strcmp(name, witness) != 0 &&
             !value_has_str(&r->record.done, name))
@@ -163,13 +163,13 @@ static bool cancel_outscored_failback(struct roll *r)
     const char *node = r->record.node.name;
 
     VALUE_EACH (item, &r->groups) {
-        const char *name = tree_text_at(item, "name");
+        const char *name = value_text(item, "name");
 
         if (!failback_is_outscored(&r->groups, &r->resources, item, node))
             continue;
         const struct value *group =
             roll_call(r, "group.get", false, TREE_OF(TREE_PAIR("name", tree_text(name))));
-        if (group != NULL && !value_is_str(value_get(group, "drained_from"), node))
+        if (group != NULL && !field_equals(group, "drained_from", node))
             continue;
         if (group == NULL || !avoid_node(r) || !resume_node(r, RESUME_FAILBACK_NONE))
             return false;
@@ -178,7 +178,7 @@ static bool cancel_outscored_failback(struct roll *r)
             arena_printf(
                 &r->poll,
                 "group %s stays on %s, since another standby has a higher promotion score than %s",
-                name, tree_text_at(group, "owner"), node));
+                name, value_text(group, "owner"), node));
     }
     return true;
 }
@@ -201,7 +201,7 @@ static bool step_choose(struct roll *r)
     if (node == NULL)
         return roll_save(r, NULL);
     next.step = ROLL_DRAIN;
-    next.node.name = tree_text_at(node, "name");
+    next.node.name = value_text(node, "name");
     next.node.was_paused = value_is_true(node, "paused");
     node = roll_call(r, "node.get", false, TREE_OF(TREE_PAIR("name", tree_text(next.node.name))));
     next.node.was_avoided = value_number(value_get_map(node, "properties"), "AvoidPlacement") != 0;

@@ -25,9 +25,8 @@ struct value downtime_read_events(struct routine *r, uint64_t index)
                 return TREE_NIL;
             if (value_number(e, "index") < index)
                 return events;
-            if (value_is_str(value_get(e, "object"), "group") &&
-                state_is_running(tree_text_at(e, "from")) !=
-                    state_is_running(tree_text_at(e, "to")))
+            if (field_equals(e, "object", "group") &&
+                state_is_running(value_text(e, "from")) != state_is_running(value_text(e, "to")))
                 tree_append(a, &events, *e);
             before = number;
         }
@@ -44,7 +43,7 @@ struct value downtime_of(const struct value *events, uint64_t id, uint64_t first
         if (value_number(e, "id") != id)
             continue;
         uint64_t index = value_number(e, "index"), stamp_ms = value_number(e, "stamp_ms");
-        if (state_is_running(tree_text_at(e, "to"))) {
+        if (state_is_running(value_text(e, "to"))) {
             sum_ms += stopped_ms != 0 && stamp_ms > stopped_ms ? stamp_ms - stopped_ms : 0;
             stopped_ms = 0;
         } else if (index >= first && index < end) {

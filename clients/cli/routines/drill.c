@@ -68,12 +68,12 @@ static const struct value *find_in(const struct value *map, const char *list,
 {
     struct value items = tree_array_at(map, list);
 
-    return tree_find_named(&items, tree_text_at(group, "name"));
+    return tree_find_named(&items, value_text(group, "name"));
 }
 
 static bool is_on_node(const struct drill *d, const struct value *group)
 {
-    return name_equal(tree_text_at(group, "owner"), d->name);
+    return name_equal(value_text(group, "owner"), d->name);
 }
 
 /* The resume at the end would undo an operator's pause, or a quarantine. */
@@ -81,9 +81,9 @@ static int check_node(const struct drill *d, const struct value *status)
 {
     const char *why = arena_printf(&d->cli->arena, "holdfast why %s", shell_operand(d->name).text);
 
-    if (value_is_str(value_get(d->node, "state"), "Paused"))
+    if (field_equals(d->node, "state", "Paused"))
         return refuse(d, ERROR_CLUSTER_NODE_PAUSED, "the node is already paused", d->way_back);
-    if (!value_is_str(value_get(d->node, "state"), "Up") || value_is_true(d->node, "leaving"))
+    if (!field_equals(d->node, "state", "Up") || value_is_true(d->node, "leaving"))
         return refuse(d, ERROR_CLUSTER_NODE_DOWN, "the node is down or shutting down", why);
     if (value_number(d->node, "quarantined_until_ms") != 0)
         return refuse(d, ERROR_INVALID_STATE, "the node is in quarantine", why);
@@ -111,7 +111,7 @@ static int find_groups(struct drill *d, const struct value *status)
     d->before = TREE_ARRAY;
     VALUE_EACH (g, &groups) {
         const struct value *planned = find_in(d->plan, "groups", g);
-        const char *name = tree_text_at(g, "name"), *state = tree_text_at(g, "state");
+        const char *name = value_text(g, "name"), *state = value_text(g, "state");
         bool is_unsettled = !state_is_running(state) && strcmp(state, "Offline") != 0;
 
         if (value_is_true(planned, "ends_maintenance") || (is_on_node(d, g) && is_unsettled))
@@ -196,11 +196,11 @@ static const char *text_planned(const struct drill *d, const struct value *group
 
     if (effect == NULL)
         return "keeps running";
-    if (tree_text_at(effect, "stays")[0] != '\0')
+    if (value_text(effect, "stays")[0] != '\0')
         return arena_printf(a, "stays: %s", text_field(a, effect, "stays"));
-    if (!state_is_running(tree_text_at(effect, "state")))
+    if (!state_is_running(value_text(effect, "state")))
         return "stops until the node is resumed";
-    if (name_equal(tree_text_at(effect, "owner"), tree_text_at(group, "owner")))
+    if (name_equal(value_text(effect, "owner"), value_text(group, "owner")))
         return "restarts in place";
     return arena_printf(a, "moves to %s and back", text_field(a, effect, "owner"));
 }
@@ -276,7 +276,7 @@ static void observe_away(struct drill *d)
     struct arena *a = &d->cli->arena;
 
     VALUE_EACH (group, &d->before)
-        if (state_is_running(tree_text_at(find_in(d->plan, "groups", group), "state")))
+        if (state_is_running(value_text(find_in(d->plan, "groups", group), "state")))
             tree_append(a, &expected, *group);
     routine_await_groups(&d->routine, &expected, false);
     if (d->routine.halt.reason != NULL)
@@ -284,7 +284,7 @@ static void observe_away(struct drill *d)
     d->drained = drain_report_read(d->cli, d->name, NULL, NULL);
     stay_away(d);
     for (uint32_t i = 0; i < d->before.len && d->routine.halt.reason == NULL; i++) {
-        const char *name = tree_text_at(&d->before.items[i], "name");
+        const char *name = value_text(&d->before.items[i], "name");
 
         tree_append(a, &d->away, place_of(a, routine_read_group(&d->routine, name, a)));
     }
@@ -336,8 +336,8 @@ static bool has_fallen_behind(const struct drill *d, const struct value *resourc
         return false;
     VALUE_EACH (copy, resources)
         if (is_on_node(d, copy) && copy_is_behind(copy) &&
-            (group == NULL || value_is_str(value_get(copy, "group"), group)) &&
-            copy_score(tree_find_named(&d->resources_before, tree_text_at(copy, "name"))) >= 0)
+            (group == NULL || field_equals(copy, "group", group)) &&
+            copy_score(tree_find_named(&d->resources_before, value_text(copy, "name"))) >= 0)
             return true;
     return false;
 }
@@ -372,8 +372,7 @@ static void cancel_failback(struct drill *d)
     const struct value *node = routine_read(&d->routine, "node.get", d->name, a);
     struct call call;
 
-    if (!value_is_str(value_get(node, "state"), "Up") ||
-        value_number(node, "quarantined_until_ms") != 0)
+    if (!field_equals(node, "state", "Up") || value_number(node, "quarantined_until_ms") != 0)
         return;
     avoid_node(d);
     call_init(&call, "node.resume", true);
@@ -431,7 +430,7 @@ static const char *obstacle_to_failover(const struct drill *d, const struct valu
     struct arena *a = &d->cli->arena;
     bool quorum = true;
 
-    if (state_is_running(tree_text_at(&after, "state")))
+    if (state_is_running(value_text(&after, "state")))
         return NULL;
     if (value_get_bool(d->loss, "quorum", &quorum) && !quorum)
         return "it would stop after a real loss, because quorum would be lost";
@@ -458,7 +457,7 @@ static struct setback assess(const struct drill *d, uint32_t i, const struct val
 
     if (d->resume.index == 0 || d->routine.halt.reason != NULL)
         return (struct setback){"unfinished", NULL, ERROR_OPERATION_ABORTED};
-    bool is_replaced = is_copy && value_is_str(value_get(now, "spare"), "enough-copies");
+    bool is_replaced = is_copy && field_equals(now, "spare", "enough-copies");
     if (failure != NULL && stayed == NULL && (is_replaced || group_runs_as_before(now, before)))
         return (struct setback){"resource-failed", failure, ERROR_RESOURCE_FAILED};
     if (is_replaced)
@@ -469,19 +468,19 @@ static struct setback assess(const struct drill *d, uint32_t i, const struct val
             failure != NULL ? arena_printf(&d->cli->arena, "it does not run again; %s", failure)
                             : "it does not run again",
             ERROR_RESOURCE_FAILED};
-    if (has_fallen_behind(d, &d->resources, tree_text_at(before, "name")))
+    if (has_fallen_behind(d, &d->resources, value_text(before, "name")))
         return (struct setback){"copy-behind", "it runs again, but could not be promoted yet",
                                 ERROR_OPERATION_ABORTED};
-    bool is_back = name_equal(tree_text_at(now, "owner"), tree_text_at(before, "owner"));
+    bool is_back = name_equal(value_text(now, "owner"), value_text(before, "owner"));
     if (!is_back && !is_outscored(d, before))
         return (struct setback){
             "not-back",
-            tree_text_at(now, "drained_from")[0] != '\0'
+            value_text(now, "drained_from")[0] != '\0'
                 ? "it has not moved back yet, and will when the node can take it"
                 : "it has not moved back",
             ERROR_OPERATION_ABORTED};
     if (stayed != NULL)
-        return (struct setback){"stayed", tree_text_at(stayed, "text"), ERROR_OPERATION_ABORTED};
+        return (struct setback){"stayed", value_text(stayed, "text"), ERROR_OPERATION_ABORTED};
     if (!is_copy && !group_runs_as_before(away, before))
         return (struct setback){"down-while-away", "it did not run without the node",
                                 ERROR_RESOURCE_FAILED};
@@ -503,7 +502,7 @@ static struct value result_of(struct drill *d, uint32_t i, const struct value *e
     struct arena *a = &d->cli->arena;
     const struct value *before = &d->before.items[i];
     const struct value *away = i < d->away.len ? &d->away.items[i] : NULL;
-    const struct value *now = routine_read_group(&d->routine, tree_text_at(before, "name"), a);
+    const struct value *now = routine_read_group(&d->routine, value_text(before, "name"), a);
     uint64_t id = value_number(before, "id"), back = d->resume.index;
     struct setback verdict = assess(d, i, away, now);
     struct value result = tree_map_of(a, "name", tree_find(before, "name"));
@@ -549,28 +548,27 @@ static void print_results(struct cli *cli, const struct value *results)
     table_print(&t, cli);
     routine_say(cli, "A real loss adds the time until the node's lease expires, and any fencing.");
     VALUE_EACH (g, results)
-        if (tree_text_at(g, "text")[0] != '\0')
+        if (value_text(g, "text")[0] != '\0')
             routine_say(cli, "%c group %s%s: %s", value_is_true(g, "ok") ? ' ' : '!',
-                        tree_text_at(g, "name"),
-                        value_is_str(value_get(g, "reason"), "stayed") ? " stayed" : "",
-                        tree_text_at(g, "text"));
+                        value_text(g, "name"), field_equals(g, "reason", "stayed") ? " stayed" : "",
+                        value_text(g, "text"));
 }
 
 /* Get the command that helps with a group that has not passed. */
 static const char *advice_for(struct arena *a, const struct value *result,
                               const struct value *before, const struct first_failure *failure)
 {
-    const char *name = tree_text_at(result, "name");
+    const char *name = value_text(result, "name");
     const char *why = arena_printf(a, "holdfast why %s", shell_operand(name).text);
 
-    if (value_is_str(value_get(result, "reason"), "not-running"))
+    if (field_equals(result, "reason", "not-running"))
         return arena_printf(a, "%s; holdfast group online %s", why, shell_operand(name).text);
     if (failure->number != 0)
         return arena_printf(a, "%s; holdfast resource logs %s", why,
                             shell_operand_with(failure->resource, "--node", failure->node).text);
-    if (value_is_str(value_get(result, "reason"), "not-back"))
+    if (field_equals(result, "reason", "not-back"))
         return arena_printf(a, "%s; holdfast group move %s", why,
-                            shell_operand_with(name, "--to", tree_text_at(before, "owner")).text);
+                            shell_operand_with(name, "--to", value_text(before, "owner")).text);
     return why;
 }
 

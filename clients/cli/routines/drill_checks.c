@@ -15,16 +15,16 @@ void failure_watch_init(struct failure_watch *w, struct arena *a, const struct v
 /* A service that exits with status 0 has not failed, but it is just as gone. */
 static bool is_exit(const struct value *event)
 {
-    return value_is_str(value_get(event, "object"), "resource") &&
-           value_is_str(value_get(event, "cause"), "ended-itself");
+    return field_equals(event, "object", "resource") &&
+           field_equals(event, "cause", "ended-itself");
 }
 
 static void note_event(struct failure_watch *w, struct arena *a, const struct value *event)
 {
     if (!event_is_failure(event) && !is_exit(event))
         return;
-    const char *group = tree_text_at(event, "group");
-    const char *set = tree_text_at(tree_find_named(w->all, group), "set");
+    const char *group = value_text(event, "group");
+    const char *set = value_text(tree_find_named(w->all, group), "set");
     uint64_t number = value_number(event, "number");
 
     for (uint32_t i = 0; i < w->watched->len; i++) {
@@ -32,10 +32,10 @@ static void note_event(struct failure_watch *w, struct arena *a, const struct va
         struct first_failure *f = &w->of[i];
 
         if ((f->number != 0 && f->number <= number) ||
-            !(value_is_str(value_get(g, "name"), group) || value_is_str(value_get(g, "set"), set)))
+            !(field_equals(g, "name", group) || field_equals(g, "set", set)))
             continue;
-        *f = (struct first_failure){number, arena_printf(a, "%s", tree_text_at(event, "name")),
-                                    arena_printf(a, "%s", tree_text_at(event, "node")), NULL};
+        *f = (struct first_failure){number, arena_printf(a, "%s", value_text(event, "name")),
+                                    arena_printf(a, "%s", value_text(event, "node")), NULL};
         f->text = is_exit(event)
                       ? arena_printf(a, "resource %s exited on %s without a stop request",
                                      f->resource, f->node)
@@ -75,7 +75,7 @@ void failure_watch_update(struct failure_watch *w, struct routine *r)
 static const struct value *failing_device(const struct value *rows, uint64_t level)
 {
     VALUE_EACH (row, rows)
-        if (value_number(row, "level") == level && !value_is_str(value_get(row, "result"), "on"))
+        if (value_number(row, "level") == level && !field_equals(row, "result", "on"))
             return row;
     return NULL;
 }
@@ -98,7 +98,7 @@ const char *drill_fence_fault(struct cli *cli, const char *node)
     const struct value *row = failing_device(rows, value_number(&rows->items[0], "level"));
     const char *device = text_field(a, row, "device"), *text = text_field(a, row, "text");
 
-    if (value_is_str(value_get(row, "result"), "off"))
+    if (field_equals(row, "result", "off"))
         return arena_printf(a, "fence device %s reports that %s is off", device, node);
     return arena_printf(a, "fence device %s does not work: %s", device,
                         text_is_known(text) ? text : text_field(a, row, "result"));

@@ -403,7 +403,7 @@ static const struct value *read_resource(const struct hold *h)
 
 static bool is_of_driver(const struct value *lock)
 {
-    return value_is_str(value_get(lock, "holder"), "driver");
+    return field_equals(lock, "holder", "driver");
 }
 
 static bool has_releasable_lock(const struct value *resource)

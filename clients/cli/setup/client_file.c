@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/key_id.h"
 #include "clients/cli/call/call.h"
+#include "clients/common/answers.h"
 #include "clients/common/web_servers.h"
 #include "net/msgpack.h"
 
@@ -55,13 +56,13 @@ static bool server_read(const struct value *values, const struct value *node, st
     size_t len, asked_len, seen_len;
     const struct value *answer;
 
-    if (!value_get_bin(tree_find_named(values, tree_text_at(node, "name")), "data", &data, &len) ||
+    if (!value_get_bin(tree_find_named(values, value_text(node, "name")), "data", &data, &len) ||
         msgpack_read(data, len, a, &answer) != 0 ||
-        address_parse(tree_text_at(answer, "listen"), 0, &ret->listen) != 0 ||
-        !key_id_parse(tree_text_at(answer, "key"), &ret->key))
+        address_parse(value_text(answer, "listen"), 0, &ret->listen) != 0 ||
+        !key_id_parse(value_text(answer, "key"), &ret->key))
         return false;
     ret->is_issued = value_is_true(answer, "issued");
-    ret->name = ret->is_issued ? tree_text_at(answer, "name") : "";
+    ret->name = ret->is_issued ? value_text(answer, "name") : "";
     ret->is_running =
         value_get_bin(tree_find_named(values, WEB_SERVERS_QUESTION), "data", &asked, &asked_len) &&
         value_get_bin(answer, "question", &seen, &seen_len) && seen_len == asked_len &&
@@ -75,7 +76,7 @@ static bool all_have_answered(const struct value *values, const struct value *no
     VALUE_EACH (node, nodes) {
         struct server server;
 
-        if (!value_is_str(value_get(node, "state"), "Down") &&
+        if (!field_equals(node, "state", "Down") &&
             !(server_read(values, node, a, &server) && server.is_running))
             return false;
     }
@@ -109,8 +110,8 @@ static bool choose_address(const struct server *server, const struct value *node
     struct address of_node = {0};
     const char *host = server->listen.host;
 
-    if (address_parse(tree_text_at(node, "client_address"), 0, &of_node) != 0)
-        (void)address_parse(tree_text_at(node, "address"), 0, &of_node);
+    if (address_parse(value_text(node, "client_address"), 0, &of_node) != 0)
+        (void)address_parse(value_text(node, "address"), 0, &of_node);
     if (address_is_loopback(&server->listen) && !address_is_loopback(&of_node))
         return false;
     if (server->name[0] != '\0')
@@ -174,7 +175,7 @@ int client_file_begin(struct cli *cli, const char **ret_text)
 
         if (warning != NULL)
             warnings = arena_printf(&cli->arena, "%swarning: holdfast-web on %s %s\n", warnings,
-                                    tree_text_at(node, "name"), warning);
+                                    value_text(node, "name"), warning);
     }
     /* With --json, the report of a failure must be all that standard error has. */
     if (f.running > 0 || !cli_has(cli, OPTION_JSON))
@@ -189,7 +190,7 @@ int client_file_begin(struct cli *cli, const char **ret_text)
     *ret_text = arena_printf(&cli->arena,
                              "# For ClusAPI.dll. Keep this file secret: it has a token.\n"
                              "cluster = %s\n%s%s%s",
-                             tree_text_at(cluster, "name"), f.nodes, f.keys,
+                             value_text(cluster, "name"), f.nodes, f.keys,
                              f.has_authority ? "authority = system\n" : "");
     return CLI_DONE;
 }

@@ -101,10 +101,10 @@ static bool is_worth_adding(struct join *j, const struct value *all, const struc
 {
     VALUE_EACH (other, all)
         if ((other < interface || value_is_true(other, "carries_cluster")) &&
-            strcmp(tree_text_at(other, "adapter"), tree_text_at(interface, "adapter")) == 0)
+            strcmp(value_text(other, "adapter"), value_text(interface, "adapter")) == 0)
             return false;
     const struct value *network =
-        cli_read_quietly(j->cli, "network.get", tree_text_at(interface, "network"));
+        cli_read_quietly(j->cli, "network.get", value_text(interface, "network"));
     const struct value *members = value_get_array(network, "interfaces");
     return members != NULL && (j->founds || members->len > 1) &&
            value_number(network, "role") != NETWORK_ROLE_NONE;

@@ -219,7 +219,7 @@ static int find_invitation(struct cli *cli, const char **ret)
         return status;
     VALUE_EACH (one, list) {
         if (name_equal(text_field(a, one, "id"), cli->operand) ||
-            (value_is_str(value_get(one, "state"), "open") &&
+            (field_equals(one, "state", "open") &&
              name_equal(text_field(a, one, "name"), cli->operand))) {
             *ret = text_field(a, one, "id");
             found++;

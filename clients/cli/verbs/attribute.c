@@ -121,7 +121,7 @@ int run_attribute_delete(struct cli *cli)
         return status;
     VALUE_EACH (one, value_get(answer, "attributes"))
         if (text_is_known(text_field(&cli->arena, one, "node")) == cli_has(cli, OPTION_NODE) &&
-            value_is_str(value_get(one, "lifetime"), "reboot") == cli_has(cli, OPTION_TEMPORARY))
+            field_equals(one, "lifetime", "reboot") == cli_has(cli, OPTION_TEMPORARY))
             return delete_attribute(cli, name);
     cli_report(cli, arena_printf(&cli->arena, "attribute %s", subject(cli, name)), ERROR_NOT_FOUND,
                "no such attribute has this lifetime",

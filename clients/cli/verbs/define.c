@@ -193,7 +193,7 @@ static int plan_deletion(struct connection *c, struct planned *p)
     if (status != CLI_DONE)
         return status;
     struct value absent = tree_map_of(a, "state", tree_text("absent"));
-    p->toml.root = tree_map_of(a, "group", tree_map_of(a, tree_text_at(group, "name"), absent));
+    p->toml.root = tree_map_of(a, "group", tree_map_of(a, value_text(group, "name"), absent));
     p->risk_running_twice = cli_has(cli, OPTION_RISK_TWICE);
     return planned_make(&c->remote, p, true) ? CLI_DONE : c->status;
 }

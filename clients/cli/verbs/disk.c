@@ -47,8 +47,7 @@ int run_disk_test(struct cli *cli)
 
 static void show_release(struct cli *cli, const struct value *answer)
 {
-    const struct value *keys = value_get_array(answer, "keys");
-    const char *outcome = keys != NULL && keys->len > 0 ? "released" : "not reserved";
+    const char *outcome = tree_array_at(answer, "keys").len > 0 ? "released" : "not reserved";
 
     if (!value_is_true(answer, "supported"))
         outcome = "takes no reservations, and the cluster no longer counts it as reserved";

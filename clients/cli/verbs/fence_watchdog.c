@@ -53,8 +53,8 @@ static int begin(struct cli *cli, struct trial *t)
         return status;
     t->begun_ms = clock_boot_ms();
     t->boot = text_field(&cli->arena, answer, "boot");
-    value_get_uint(answer, "timeout_ms", &t->timeout_ms);
-    value_get_uint(answer, "lasts_ms", &t->lasts_ms);
+    t->timeout_ms = value_number(answer, "timeout_ms");
+    t->lasts_ms = value_number(answer, "lasts_ms");
     return CLI_DONE;
 }
 
@@ -68,11 +68,10 @@ static void look(struct cli *cli, struct trial *t)
     call_init(&call, "fence.watchdog", false);
     call_str(&call, "name", cli->operand);
     cli->quiet = true;
-    if (cli_call(cli, &call, NULL, &a, &answer) != CLI_DONE)
-        ;
-    else if (strcmp(text_field(&a, answer, "boot"), t->boot) == 0)
+    bool answered = cli_call(cli, &call, NULL, &a, &answer) == CLI_DONE;
+    if (answered && strcmp(text_field(&a, answer, "boot"), t->boot) == 0)
         t->alive_ms = asked_ms - t->begun_ms;
-    else
+    else if (answered)
         t->back_ms = clock_boot_ms() - t->begun_ms;
     cli->quiet = false;
     arena_release(&a);

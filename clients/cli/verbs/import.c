@@ -41,9 +41,9 @@ static const char *hand_over_command(struct cli *cli, const struct imported *res
 static void print_entries(struct cli *cli, const struct imported *result, enum fate fate)
 {
     VALUE_EACH (entry, &result->report) {
-        const char *id = tree_text_at(entry, "id"), *text = tree_text_at(entry, "text");
+        const char *id = value_text(entry, "id"), *text = value_text(entry, "text");
 
-        if (value_is_str(value_get(entry, "result"), fate_words[fate]))
+        if (field_equals(entry, "result", fate_words[fate]))
             fprintf(cli->io->err, "%-8s  %s%s%s\n", fate_words[fate], clean(cli, id),
                     id[0] != '\0' && text[0] != '\0' ? ": " : "", clean(cli, text));
     }

@@ -61,7 +61,7 @@ static int choose_members(struct invite *v)
         if (down && !any_up)
             add_member(v, cli_read_quietly(v->cli, "identity.get", NULL));
         VALUE_EACH (n, nodes) {
-            bool is_down = value_is_str(value_get(n, "state"), "Down");
+            bool is_down = field_equals(n, "state", "Down");
 
             any_up |= !is_down;
             if (is_for_node(v) && name_equal(value_text(n, "name"), v->name))
@@ -95,15 +95,15 @@ static int find_user(struct invite *v)
         if (has_name(v, entry))
             v->user = entry;
     if (v->role == NULL)
-        v->role = value_is_str(value_get(v->user, "access"), "full") ? "full" : "read";
+        v->role = field_equals(v->user, "access", "full") ? "full" : "read";
     return status;
 }
 
 static bool is_invited(const struct invite *v)
 {
     VALUE_EACH (one, cli_read_quietly(v->cli, "invitation.list", NULL))
-        if (has_name(v, one) && value_is_str(value_get(one, "state"), "open") &&
-            value_is_str(value_get(one, "role"), "node") == is_for_node(v))
+        if (has_name(v, one) && field_equals(one, "state", "open") &&
+            field_equals(one, "role", "node") == is_for_node(v))
             return true;
     return false;
 }

@@ -54,9 +54,8 @@ static void print_text(const struct cli *cli, struct arena *a, const char *text)
 
 static void print_logs(const struct cli *cli, struct arena *a, const struct value *logs)
 {
-    const char *text = "";
+    const char *text = value_text(logs, "text");
 
-    value_get_str(logs, "text", SIZE_MAX, &text);
     if (!cli_has(cli, OPTION_JSON)) {
         print_text(cli, a, text);
     } else if (!cli_has(cli, OPTION_FOLLOW)) {
@@ -74,11 +73,10 @@ static void report_elsewhere(const struct cli *cli, struct arena *a, const char 
 {
     const struct value *failed = value_get_map(logs, "failed_on");
     const char *node = text_field(a, failed, "node");
-    uint64_t stamp_ms = 0;
+    uint64_t stamp_ms = value_number(failed, "stamp_ms");
 
     if (failed == NULL || cli_has(cli, OPTION_NODE) || cli_has(cli, OPTION_JSON))
         return;
-    value_get_uint(failed, "stamp_ms", &stamp_ms);
     fprintf(cli->io->err,
             "! this log is from %s; the resource failed on %s %s: `holdfast resource logs %s`\n",
             text_field(a, logs, "node"), node, text_ago(a, clock_wall_ms(), stamp_ms),

@@ -7,25 +7,20 @@
 #include "clients/cli/output/output.h"
 #include "clients/cli/wait/wait.h"
 
-static bool is_in(const struct value *group, const char *state)
-{
-    return value_is_str(value_get(group, "state"), state);
-}
-
 static bool is_down(struct cli *cli, const struct value *group)
 {
     const char *spare;
 
     (void)cli;
-    return value_is_str(value_get(group, "persistent"), "Online") &&
+    return field_equals(group, "persistent", "Online") &&
            !value_get_str(group, "spare", SIZE_MAX, &spare) &&
-           (is_in(group, "Failed") || is_in(group, "Offline"));
+           (field_equals(group, "state", "Failed") || field_equals(group, "state", "Offline"));
 }
 
 static bool is_recovering(struct cli *cli, const struct value *group)
 {
     if (!is_down(cli, group))
-        return is_in(group, "Pending");
+        return field_equals(group, "state", "Pending");
     const struct value *whole =
         cli_read_quietly(cli, "group.get", text_field(&cli->arena, group, "name"));
 
@@ -59,7 +54,7 @@ static void report_continuation(const struct wait *w)
     const char *text = "the maintenance is on again", *advice = "holdfast cluster status";
 
     VALUE_EACH (item, value_get(cli_read_quietly(w->cli, "cluster.overview", NULL), "attention")) {
-        if (value_is_str(value_get(item, "kind"), "cluster-maintenance")) {
+        if (field_equals(item, "kind", "cluster-maintenance")) {
             value_get_str(item, "text", SIZE_MAX, &text);
             value_get_str(item, "advice", SIZE_MAX, &advice);
         }

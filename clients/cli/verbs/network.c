@@ -23,7 +23,7 @@ static const char *text_interfaces(struct arena *a, const struct value *network)
 
     VALUE_EACH (interface, value_get(network, "interfaces")) {
         count++;
-        up += value_is_str(value_get(interface, "state"), "Up");
+        up += field_equals(interface, "state", "Up");
     }
     return arena_printf(a, "%u of %u up", up, count);
 }

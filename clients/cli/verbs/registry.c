@@ -33,9 +33,7 @@ static const char *text_type(struct arena *a, uint64_t type)
 /* Decode the texts in `data`, each of which ends with a NUL. False if they are not UTF-16. */
 static bool texts_decode(struct arena *a, const struct value *data, struct value *ret)
 {
-    struct value *texts = arena_alloc(a, (data->len / 4 + 1) * sizeof *texts);
-
-    *ret = (struct value){.type = VALUE_ARRAY, .items = texts};
+    *ret = TREE_ARRAY;
     for (size_t at = 0, len; at < data->len; at += len + PROPLIST_UTF16) {
         len = proplist_text_len(data->bin + at, data->len - at, PROPLIST_UTF16);
         if (len == 0)
@@ -43,8 +41,7 @@ static bool texts_decode(struct arena *a, const struct value *data, struct value
         const char *text = proplist_text_to_utf8(data->bin + at, len, PROPLIST_UTF16, a);
         if (text == NULL)
             return false;
-        texts[ret->len++] =
-            (struct value){.type = VALUE_STR, .len = (uint32_t)strlen(text), .str = text};
+        tree_append(a, ret, tree_text(text));
     }
     return data->len % PROPLIST_UTF16 == 0;
 }
@@ -58,17 +55,17 @@ static struct value meaning_of(struct arena *a, const struct value *value)
     struct value meant = {.type = VALUE_UINT};
 
     if (data == NULL || data->type != VALUE_BIN)
-        return (struct value){.type = VALUE_NIL};
+        return TREE_NIL;
     if ((type == DWORD && data->len == 4) || (type == QWORD && data->len == 8)) {
         for (uint32_t i = data->len; i-- > 0;)
             meant.uint = meant.uint << 8 | data->bin[i];
         return meant;
     }
     if ((type != SZ && type != EXPAND_SZ && type != MULTI_SZ) || !texts_decode(a, data, &meant))
-        return (struct value){.type = VALUE_NIL};
+        return TREE_NIL;
     if (type == MULTI_SZ)
         return meant;
-    return meant.len > 0 ? meant.items[0] : (struct value){.type = VALUE_STR, .str = ""};
+    return meant.len > 0 ? meant.items[0] : tree_text("");
 }
 
 static int print_json(struct cli *cli, const struct value *key)
@@ -97,8 +94,7 @@ static void print_key(struct cli *cli, const struct value *key)
     VALUE_EACH (v, value_get(key, "values")) {
         struct value meant = meaning_of(a, v);
 
-        table_add(&t,
-                  value_is_str(value_get(v, "name"), "") ? "(default)" : text_field(a, v, "name"));
+        table_add(&t, field_equals(v, "name", "") ? "(default)" : text_field(a, v, "name"));
         table_add(&t, text_type(a, value_number(v, "type")));
         table_add(&t, meant.type != VALUE_NIL ? text_value(a, &meant) : text_field(a, v, "data"));
     }

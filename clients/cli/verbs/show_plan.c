@@ -56,9 +56,9 @@ static void print_difference(struct cli *cli, const struct planned *p, const str
 static const char *place_text(struct arena *a, const struct value *effect, const char *state,
                               const char *owner)
 {
-    if (tree_text_at(effect, state)[0] == '\0')
+    if (value_text(effect, state)[0] == '\0')
         return NULL;
-    if (tree_text_at(effect, owner)[0] == '\0')
+    if (value_text(effect, owner)[0] == '\0')
         return text_field(a, effect, state);
     return arena_printf(a, "%s on %s", text_field(a, effect, state), text_field(a, effect, owner));
 }

@@ -55,16 +55,13 @@ static const struct value_pair *preset_pair(struct arena *a, const struct proper
 {
     struct value_pair *pair = arena_alloc(a, sizeof *pair);
 
-    pair->key =
-        (struct value){.type = VALUE_STR, .len = (uint32_t)strlen(info->name), .str = info->name};
+    pair->key = tree_text(info->name);
     if (info->kind == SETTING_DWORD)
-        pair->value = (struct value){.type = VALUE_UINT, .uint = info->preset};
+        pair->value = tree_uint(info->preset);
     else if (info->kind == SETTING_MULTI_SZ)
-        pair->value = (struct value){.type = VALUE_ARRAY};
+        pair->value = TREE_ARRAY;
     else
-        pair->value = (struct value){.type = VALUE_STR,
-                                     .len = (uint32_t)strlen(info->preset_text),
-                                     .str = info->preset_text};
+        pair->value = tree_text(info->preset_text);
     return pair;
 }
 

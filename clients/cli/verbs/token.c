@@ -91,7 +91,7 @@ int run_token_list(struct cli *cli)
         return status;
     struct value tokens = TREE_ARRAY;
     VALUE_EACH (entry, value_get(answer, "entries"))
-        if (value_is_str(value_get(entry, "kind"), "token"))
+        if (field_equals(entry, "kind", "token"))
             tree_append(a, &tokens, *entry);
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, &tokens);

@@ -27,12 +27,12 @@ static void add_item(struct warnings *w, struct cli *cli, const struct value *st
                      const struct value *item)
 {
     struct arena *a = &cli->arena;
-    const struct warning one = {.urgent = !value_is_str(value_get(item, "severity"), "notice"),
+    const struct warning one = {.urgent = !field_equals(item, "severity", "notice"),
                                 .text = text_field(a, item, "text"),
                                 .remedy = text_or_null(a, item, "advice"),
                                 .does = text_or_null(a, item, "does")};
 
-    if (value_is_str(value_get(item, "kind"), "no-quorum"))
+    if (field_equals(item, "kind", "no-quorum"))
         warnings_add_no_quorum(w, cli, status, one);
     else
         warnings_add(w, one);

@@ -18,7 +18,7 @@ static void note(struct warnings *w, const char *text, const char *remedy)
 
 static bool is_down(const struct value *node)
 {
-    return value_is_str(value_get(node, "state"), "Down");
+    return field_equals(node, "state", "Down");
 }
 
 static void find_node(struct warnings *w, struct arena *a, const struct value *node)
@@ -35,9 +35,9 @@ static void find_node(struct warnings *w, struct arena *a, const struct value *n
     else if (node_log_waits(node))
         urge(w, arena_printf(a, "node %s: its Raft log is stalled", name),
              "check its disk, and TCP to and from the other nodes");
-    if (value_is_str(value_get(node, "drain"), "in-progress"))
+    if (field_equals(node, "drain", "in-progress"))
         note(w, arena_printf(a, "node %s is being drained", name), NULL);
-    if (value_is_str(value_get(node, "drain"), "failed"))
+    if (field_equals(node, "drain", "failed"))
         urge(w, arena_printf(a, "node %s could not be drained", name), why);
     if (until_ms != 0)
         urge(w,
@@ -51,7 +51,7 @@ static void find_votes(struct warnings *w, struct arena *a, const struct value *
     unsigned voters = 0, up = 0;
 
     VALUE_EACH (node, nodes) {
-        bool votes = value_is_str(value_get(node, "role"), "voter");
+        bool votes = field_equals(node, "role", "voter");
 
         voters += votes;
         up += votes && !is_down(node);

@@ -43,7 +43,7 @@ static const char *find_missing(struct arena *a, const struct value *survey,
     VALUE_EACH (m, members) {
         const char *name = text_field(a, m, "name"), *address = text_field(a, m, "address");
         if (!value_is_true(m, "dropped") || value_is_true(m, "reached") ||
-            !value_is_str(value_get(m, "role"), "voter") || lists_node(refusals, m))
+            !field_equals(m, "role", "voter") || lists_node(refusals, m))
             continue;
         if (strcmp(name, "-") == 0)
             name = arena_printf(a, "node %s", text_field(a, m, "id"));

@@ -50,16 +50,16 @@ static int read_status(struct setup *s)
     const struct value nodes = tree_array_at(s->status, "nodes");
     s->witness = value_get_map(s->status, "witness");
     s->member = s->witness != NULL ? tree_find_named(&nodes, WITNESS_NAME) : NULL;
-    s->hosts[0] = s->hosts[1] = tree_text_at(s->status, "node");
+    s->hosts[0] = s->hosts[1] = value_text(s->status, "node");
     s->node_count = 0;
     s->down = NULL;
     VALUE_EACH (node, &nodes) {
-        const char *name = tree_text_at(node, "name");
+        const char *name = value_text(node, "name");
 
         if (node == s->member)
             continue;
         s->node_count++;
-        if (value_is_str(value_get(node, "state"), "Down"))
+        if (field_equals(node, "state", "Down"))
             s->down = name;
         else if (strcmp(name, s->hosts[0]) != 0 && !value_is_true(node, "witness"))
             s->hosts[1] = name;
@@ -125,7 +125,7 @@ static int write_setting(struct setup *s, const char *text)
 static bool hosts_know(struct setup *s, const char *uuid)
 {
     for (unsigned i = 0; i < 2; i++)
-        if (!try_step(s, i, "status") || !value_is_str(value_get(s->answer, "uuid"), uuid))
+        if (!try_step(s, i, "status") || !field_equals(s->answer, "uuid", uuid))
             return false;
     return true;
 }
@@ -142,7 +142,7 @@ static bool is_idle(struct setup *s)
 static bool is_complete(struct setup *s)
 {
     return value_is_true(s->witness, "votes") && value_number(s->status, "voters_up") >= 3 &&
-           hosts_know(s, tree_text_at(s->witness, "uuid"));
+           hosts_know(s, value_text(s->witness, "uuid"));
 }
 
 /* An evicted member is no longer listed, but counts as a voter until Raft has removed it. */
@@ -151,7 +151,7 @@ static bool has_lost_vote(struct setup *s)
     uint64_t listed = 0;
 
     VALUE_EACH (node, value_get(s->status, "nodes"))
-        listed += value_is_str(value_get(node, "role"), "voter");
+        listed += field_equals(node, "role", "voter");
     return listed == value_number(s->status, "voters");
 }
 
@@ -184,7 +184,7 @@ static int evict(struct setup *s)
     const struct value *result;
     struct call call;
 
-    if (s->down != NULL && value_is_str(value_get(s->member, "role"), "voter"))
+    if (s->down != NULL && field_equals(s->member, "role", "voter"))
         return refuse(s,
                       arena_printf(&s->cli->arena,
                                    "%s is down, so quorum may depend on the witness", s->down),
@@ -199,11 +199,11 @@ static int evict(struct setup *s)
 static int remove_witness(const struct setup *from, bool is_inspected)
 {
     struct setup s = *from;
-    bool works = is_inspected || (tree_text_at(s.witness, "host")[0] != '\0' &&
-                                  tree_text_at(s.member, "trouble")[0] == '\0');
+    bool works = is_inspected || (value_text(s.witness, "host")[0] != '\0' &&
+                                  value_text(s.member, "trouble")[0] == '\0');
 
-    s.disk = tree_text_at(s.witness, "disk");
-    s.uuid = tree_text_at(s.witness, "uuid");
+    s.disk = value_text(s.witness, "disk");
+    s.uuid = value_text(s.witness, "uuid");
     int status = s.member != NULL ? evict(&s) : CLI_DONE;
     if (status == CLI_DONE)
         status = wait_until(&s, has_lost_vote, "the evicted witness still has its vote");
@@ -228,11 +228,11 @@ static int inspect(struct setup *s)
 
     if (status != CLI_DONE)
         return status;
-    const char *key = tree_text_at(s->answer, "key");
-    s->disk = tree_text_at(s->answer, "disk");
-    s->uuid = tree_text_at(s->answer, "uuid");
+    const char *key = value_text(s->answer, "key");
+    s->disk = value_text(s->answer, "disk");
+    s->uuid = value_text(s->answer, "uuid");
     status = step(s, 1, "inspect");
-    if (status == CLI_DONE && strcmp(key, tree_text_at(s->answer, "key")) != 0)
+    if (status == CLI_DONE && strcmp(key, value_text(s->answer, "key")) != 0)
         return refuse(s, "the nodes have different files " WITNESS_NAME ".key",
                       "copy the witness's key and certificate from one node to the other");
     return status;
@@ -246,7 +246,7 @@ static int test_port(struct setup *s)
         status = step(s, i, "listen");
         if (status != CLI_DONE)
             break;
-        s->address = tree_text_at(s->answer, "address");
+        s->address = value_text(s->answer, "address");
         status = step(s, 1 - i, "dial");
     }
     return status;
@@ -316,7 +316,7 @@ static int add_witness(struct setup *s)
         status = inspect(s);
     if (status != CLI_DONE)
         return status;
-    bool is_same = value_is_str(value_get(s->witness, "disk"), s->disk);
+    bool is_same = field_equals(s->witness, "disk", s->disk);
     bool keeps = value_is_true(s->witness, "member") && !cli_has(s->cli, OPTION_REPLACE);
     if (keeps && (!is_same || value_number(s->witness, "port") != s->port))
         return refuse(s, "the cluster has a witness with another disk or port",
@@ -338,7 +338,7 @@ static int show(const struct setup *s)
 {
     struct arena *a = &s->cli->arena;
     FILE *out = s->cli->io->out;
-    const char *host = tree_text_at(s->witness, "host");
+    const char *host = value_text(s->witness, "host");
 
     if (cli_has(s->cli, OPTION_JSON))
         return json_print_value(s->cli, s->witness != NULL ? s->witness : &TREE_NIL);

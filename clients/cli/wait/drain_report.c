@@ -22,24 +22,24 @@ static struct value entry_of(struct arena *a, const struct value *group, const c
 
 static bool is_about(const struct value *event, const struct value *group)
 {
-    return value_is_str(value_get(event, "object"), "group") &&
-           value_is_str(value_get(event, "name"), tree_text_at(group, "name"));
+    return field_equals(event, "object", "group") &&
+           field_equals(event, "name", value_text(group, "name"));
 }
 
 /* A drain that fails records an event for each group that stays, just before its own event. */
 static struct value entry_of_stayed(struct arena *a, const struct value *group,
                                     const struct value *events)
 {
-    const char *text = tree_text_at(group, "stays");
+    const char *text = value_text(group, "stays");
     bool has_failed = false;
 
     for (uint32_t i = events != NULL ? events->len : 0; i-- > 0;) {
         const struct value *e = &events->items[i];
 
-        has_failed |= value_is_str(value_get(e, "cause"), "drain-failed");
+        has_failed |= field_equals(e, "cause", "drain-failed");
         if (has_failed && is_about(e, group))
-            return entry_of(a, group, tree_text_at(e, "cause"),
-                            text[0] != '\0' ? text : tree_text_at(e, "cause_text"));
+            return entry_of(a, group, value_text(e, "cause"),
+                            text[0] != '\0' ? text : value_text(e, "cause_text"));
     }
     return entry_of(a, group, "drain-failed", text);
 }
@@ -51,9 +51,9 @@ static struct value entry_of_stopped(struct arena *a, const struct value *group,
     for (uint32_t i = events != NULL ? events->len : 0; i-- > 0;) {
         const struct value *e = &events->items[i];
 
-        if (is_about(e, group) && value_is_str(value_get(e, "to"), "Pending") &&
-            !value_is_str(value_get(e, "from"), "Pending"))
-            return entry_of(a, group, tree_text_at(e, "cause"), tree_text_at(e, "cause_text"));
+        if (is_about(e, group) && field_equals(e, "to", "Pending") &&
+            !field_equals(e, "from", "Pending"))
+            return entry_of(a, group, value_text(e, "cause"), value_text(e, "cause_text"));
     }
     return entry_of(a, group, "drain", "");
 }
@@ -64,12 +64,12 @@ static struct value entry_of_moved(struct arena *a, const struct value *group,
 {
     const struct value *first = NULL, *failure = NULL;
 
-    if (!value_is_str(value_get(group, "state"), "Failed"))
+    if (!field_equals(group, "state", "Failed"))
         return entry_of(a, group, NULL, NULL);
     VALUE_EACH (e, events) {
         if (first == NULL && is_about(e, group))
             first = e;
-        if (event_is_failure(e) && value_is_str(value_get(e, "group"), tree_text_at(group, "name")))
+        if (event_is_failure(e) && field_equals(e, "group", value_text(group, "name")))
             failure = e;
     }
     const struct value *before = value_get(first, "from");
@@ -91,10 +91,9 @@ static struct value read_stopped(struct cli *cli, const struct value *listed, ui
     if (status != CLI_DONE)
         return TREE_NIL;
     VALUE_EACH (g, all) {
-        const char *name = tree_text_at(g, "name");
+        const char *name = value_text(g, "name");
 
-        if (!value_is_str(value_get(g, "state"), "Offline") ||
-            !value_is_str(value_get(g, "persistent"), "Online") ||
+        if (!field_equals(g, "state", "Offline") || !field_equals(g, "persistent", "Online") ||
             value_number(g, "since_ms") < since_ms || value_get(g, "members") != NULL ||
             tree_find_named(listed, name) != NULL)
             continue;
@@ -119,7 +118,7 @@ struct value drain_report_read(struct cli *cli, const char *node, const struct v
         groups = value_get_array(cli_call_quietly(cli, &call), "groups");
     }
     VALUE_EACH (g, groups) {
-        if (name_equal(tree_text_at(g, "owner"), node))
+        if (name_equal(value_text(g, "owner"), node))
             tree_append(a, &stayed, entry_of_stayed(a, g, events));
         else
             tree_append(a, &moved, entry_of_moved(a, g, events));
@@ -159,7 +158,7 @@ void drain_report_print(struct cli *cli, const char *node, const struct value *r
     VALUE_EACH (group, value_get(report, "moved")) {
         const char *name = text_field(a, group, "name"), *owner = text_field(a, group, "owner");
 
-        if (value_is_str(value_get(group, "state"), "Failed"))
+        if (field_equals(group, "state", "Failed"))
             fprintf(out, "! group %s is Failed on %s: `holdfast why %s`\n", name, owner,
                     shell_operand(name).text);
         else if (++count <= SHOWN_MAX)

@@ -27,19 +27,14 @@ struct drain {
 
 static bool is_elsewhere(const struct drain *d, const struct value *group)
 {
-    const char *owner;
-
-    return !value_get_str(group, "owner", SIZE_MAX, &owner) || !name_equal(owner, d->name);
+    return !name_equal(value_text(group, "owner"), d->name);
 }
 
 /* Returns whether the group is still Pending, or will soon be started again automatically.
  * COMPAT(level 2): nodes of older versions do not send `recovers`. */
 static bool is_on_its_way(const struct value *group)
 {
-    bool recovers = false;
-
-    value_get_bool(group, "recovers", &recovers);
-    return value_is_str(value_get(group, "state"), "Pending") || recovers;
+    return field_equals(group, "state", "Pending") || value_is_true(group, "recovers");
 }
 
 /* Find a group that has left the node, but for which is_on_its_way() is still true on its new node.
@@ -55,7 +50,7 @@ static const struct value *find_on_its_way(const struct drain *d)
 static bool has_left(const struct drain *d, const char *group)
 {
     VALUE_EACH (item, d->left)
-        if (value_is_str(value_get(item, "name"), group))
+        if (field_equals(item, "name", group))
             return is_elsewhere(d, item);
     return false;
 }
@@ -76,7 +71,7 @@ static bool has_unready(const struct drain *d)
         bool tells_ready = true;
 
         value_get_bool(r, "tells_ready", &tells_ready);
-        if (!tells_ready && !value_is_str(value_get(r, "state"), "Offline") &&
+        if (!tells_ready && !field_equals(r, "state", "Offline") &&
             value_get_str(r, "group", SIZE_MAX, &group) && has_left(d, group))
             return true;
     }
@@ -122,7 +117,7 @@ static int read_drain(struct drain *d)
     call_init(&call, "node.get", false);
     call_str(&call, "name", d->name);
     status = cli_call(cli, &call, d->wait.about, &d->answers, &d->node);
-    if (status != CLI_DONE || !value_is_str(value_get(d->node, "drain"), "completed"))
+    if (status != CLI_DONE || !field_equals(d->node, "drain", "completed"))
         return status;
     call_init(&call, "why.get", false);
     call_str(&call, "name", d->name);
@@ -174,8 +169,7 @@ static int drain_left_outage(const struct drain *d, const struct value *group)
     struct cli *cli = d->wait.cli;
     struct arena *a = &cli->arena;
     const struct value *outcome = d->wait.outcome;
-    const char *name =
-        group != NULL ? tree_text_at(group, "name") : tree_text_at(outcome, "resource");
+    const char *name = group != NULL ? value_text(group, "name") : value_text(outcome, "resource");
     uint32_t code = (uint32_t)value_number(outcome, "code");
     const char *text =
         group != NULL ? arena_printf(a, "the drain has left group %s down: %s.",
@@ -194,19 +188,18 @@ static int drain_ended(const struct drain *d)
 {
     struct cli *cli = d->wait.cli;
     struct arena *a = &cli->arena;
-    bool is_complete = value_is_str(value_get(d->node, "drain"), "completed");
+    bool is_complete = field_equals(d->node, "drain", "completed");
     bool is_done =
         d->wait.stage == STAGE_DECIDED ? value_number(d->wait.outcome, "code") == 0 : is_complete;
 
     /* After a resume, or the loss of the node, the cluster no longer knows which groups left. */
-    if (!is_done && !is_complete && !value_is_str(value_get(d->node, "drain"), "failed"))
+    if (!is_done && !is_complete && !field_equals(d->node, "drain", "failed"))
         return drain_failed(d, "");
     struct value report = drain_report_read(cli, d->name, d->left, d->wait.outcome);
     /* COMPAT(level 4): the outcome is `done` even if a group has failed on its new node. */
     const struct value *down = drain_report_outage(&report);
     bool has_outage =
-        is_done ? down != NULL
-                : is_complete && value_is_str(value_get(d->wait.outcome, "fault"), "failed");
+        is_done ? down != NULL : is_complete && field_equals(d->wait.outcome, "fault", "failed");
     if (cli_has(cli, OPTION_JSON)) {
         json_print_value(cli, tree_merge(a, d->node, &report));
     } else {
@@ -247,8 +240,8 @@ static bool has_ended(struct drain *d)
 {
     if (d->wait.stage != STAGE_MISSING)
         return d->wait.stage == STAGE_DECIDED;
-    return !value_is_str(value_get(d->node, "drain"), "in-progress") &&
-           find_on_its_way(d) == NULL && (is_proved(d) || wait_is_late(&d->wait));
+    return !field_equals(d->node, "drain", "in-progress") && find_on_its_way(d) == NULL &&
+           (is_proved(d) || wait_is_late(&d->wait));
 }
 
 int cli_wait_drain(struct cli *cli, const char *node, uint64_t operation, uint64_t begun_ms)

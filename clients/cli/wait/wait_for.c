@@ -76,7 +76,7 @@ static bool has_node(const struct value *object, const char *node)
     VALUE_EACH (host, value_get(object, "runs_on"))
         if (host->type == VALUE_STR && name_equal(host->str, node))
             return true;
-    return name_equal(tree_text_at(object, "owner"), node);
+    return name_equal(value_text(object, "owner"), node);
 }
 
 static bool is_on(const struct goal *g, const struct value *object)

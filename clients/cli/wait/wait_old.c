@@ -13,10 +13,7 @@
 /* Returns whether the cluster is about to restart the object or to fail it over. */
 static bool recovers(const struct value *object)
 {
-    bool group = false;
-
-    value_get_bool(object, "recovers", &group);
-    return group || value_get_map(object, "recovery") != NULL;
+    return value_is_true(object, "recovers") || value_get_map(object, "recovery") != NULL;
 }
 
 /* Get the run of a resource that must stay Online for a while; otherwise 0. A resource must do so
@@ -26,14 +23,11 @@ static bool recovers(const struct value *object)
 static uint64_t unproved_life(const struct wait *w, const struct value *resource)
 {
     bool tells_ready = true;
-    uint64_t life = 0;
+    uint64_t life = value_number(resource, "operation");
 
     value_get_bool(resource, "tells_ready", &tells_ready);
-    value_get_uint(resource, "operation", &life);
-    return tells_ready || life < w->operation ||
-                   !value_is_str(value_get(resource, "state"), "Online")
-               ? 0
-               : life;
+    return tells_ready || life < w->operation || !field_equals(resource, "state", "Online") ? 0
+                                                                                            : life;
 }
 
 static uint64_t proof_ms(const struct wait *w)
@@ -63,9 +57,8 @@ static bool is_proved(struct wait *w, const struct value *object)
  * Pending: wait for that one, too, and take the state in which it finishes. */
 bool old_has_ended(struct wait *w, struct arena *a, const struct value *object)
 {
-    uint64_t running = 0;
+    uint64_t running = value_number(value_get(object, "operation"), "id");
 
-    value_get_uint(value_get_map(object, "operation"), "id", &running);
     if (strcmp(w->change->want, "Offline") == 0 && value_is_true(object, "may_still_run"))
         return false;
     if (!old_is_at_rest(a, object) || (running != 0 && running == w->operation))
@@ -74,6 +67,5 @@ bool old_has_ended(struct wait *w, struct arena *a, const struct value *object)
         return is_proved(w, object);
     /* A service that is Online on the wrong node must also stay Online for a while. Otherwise the
      * report would suggest that the service is safe on that node. */
-    return !recovers(object) &&
-           (value_is_str(value_get(object, "state"), "Failed") || is_proved(w, object));
+    return !recovers(object) && (field_equals(object, "state", "Failed") || is_proved(w, object));
 }

@@ -21,8 +21,8 @@ enum {
 static void put_speaker(const struct page *p, struct sheet *s)
 {
     const struct value *o = p->overview;
-    const char *leader = field_text(o, "leader");
-    const char *text = arena_printf(s->arena, "  as %s sees it", field_text(o, "node"));
+    const char *leader = value_text(o, "leader");
+    const char *text = arena_printf(s->arena, "  as %s sees it", value_text(o, "node"));
     bool is_old = p->lost != NULL || !value_is_true(o, "quorum");
     const char *state = !p->live ? "" : is_old ? "✖ not live" : "live";
 
@@ -33,7 +33,7 @@ static void put_speaker(const struct page *p, struct sheet *s)
         text = arena_printf(s->arena, "%s · %s leads", text, leader);
     text = arena_printf(s->arena, "%s · index %" PRIu64, text, value_number(o, "index"));
     sheet_line(s, 0);
-    sheet_put_within(s, INK_STRONG, field_text(o, "name"), s->width / 3);
+    sheet_put_within(s, INK_STRONG, value_text(o, "name"), s->width / 3);
     unsigned kept = sheet_measure(s, state) + 1;
     sheet_put_within(s, INK_FAINT, text, sheet_room(s) > kept ? sheet_room(s) - kept : 0);
     sheet_put_right(s, p->lost != NULL ? INK_BAD : INK_FAINT, state);
@@ -60,12 +60,12 @@ static void put_facts(const struct page *p, struct sheet *s)
                             value_number(counts, "nodes_up"), nodes, plural_s(nodes)));
     if (risk == NULL)
         return;
-    if (sheet_measure(s, field_text(risk, "text")) + 5 <= sheet_room(s))
+    if (sheet_measure(s, value_text(risk, "text")) + 5 <= sheet_room(s))
         sheet_put(s, INK_PLAIN, " · ");
     else
         sheet_line(s, 2);
     page_put_mark(p, field_mark(risk), s);
-    sheet_wrap(s, 4, INK_PLAIN, field_text(risk, "text"));
+    sheet_wrap(s, 4, INK_PLAIN, value_text(risk, "text"));
 }
 
 static void put_last_known(const struct page *p, struct sheet *s)
@@ -74,7 +74,7 @@ static void put_last_known(const struct page *p, struct sheet *s)
     const char *age = page_age(p, s->arena, value_get(o, "copy"), "as_of_ms");
 
     sheet_wrap(s, 2, INK_PLAIN,
-               arena_printf(s->arena, "Below is what %s last knew%s%s%s.", field_text(o, "node"),
+               arena_printf(s->arena, "Below is what %s last knew%s%s%s.", value_text(o, "node"),
                             age[0] != '\0' ? ", " : "", age, age[0] != '\0' ? " ago" : ""));
 }
 
@@ -89,10 +89,10 @@ void page_head(const struct page *p, struct sheet *s)
         sheet_line(s, 2);
         sheet_wrap(s, 2, INK_PLAIN,
                    arena_printf(s->arena, "Below is what %s reported %s ago.",
-                                field_text(o, "node"), page_age(p, s->arena, o, "now_ms")));
+                                value_text(o, "node"), page_age(p, s->arena, o, "now_ms")));
         return;
     }
-    put_verdict(p, field_mark(verdict), field_text(verdict, "text"), s);
+    put_verdict(p, field_mark(verdict), value_text(verdict, "text"), s);
     if (value_is_true(o, "quorum"))
         put_facts(p, s);
     else if (value_is_true(o, "past"))

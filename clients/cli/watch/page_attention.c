@@ -8,7 +8,7 @@
 static const char *command_line(struct arena *a, const struct value *action)
 {
     const struct value *params = value_get_map(action, "params");
-    const char *method = field_text(action, "method"), *name = field_text(params, "name");
+    const char *method = value_text(action, "method"), *name = value_text(params, "name");
     size_t noun = strcspn(method, ".");
     const char *switches = value_get(params, "flags") != NULL ? " --force" : "", *last_word = "";
 
@@ -29,10 +29,10 @@ static const char *command_line(struct arena *a, const struct value *action)
 
 static void put_details(const struct value *item, struct sheet *s)
 {
-    const char *does = field_text(item, "does"), *advice = field_text(item, "advice");
+    const char *does = value_text(item, "does"), *advice = value_text(item, "advice");
 
     sheet_line(s, 2);
-    sheet_wrap(s, 2, INK_PLAIN, field_text(item, "text"));
+    sheet_wrap(s, 2, INK_PLAIN, value_text(item, "text"));
     if (does[0] != '\0')
         sheet_wrap(s, 2, INK_PLAIN, arena_printf(s->arena, " Holdfast %s.", does));
     if (advice[0] != '\0') {
@@ -46,7 +46,7 @@ static void put_details(const struct value *item, struct sheet *s)
         if (strstr(advice, arena_printf(s->arena, "`%s`", command)) != NULL)
             continue;
         sheet_line(s, 2);
-        sheet_wrap(s, 4, INK_PLAIN, arena_printf(s->arena, "%s: ", field_text(action, "label")));
+        sheet_wrap(s, 4, INK_PLAIN, arena_printf(s->arena, "%s: ", value_text(action, "label")));
         sheet_wrap(s, 4, INK_STRONG, command);
     }
 }
@@ -54,12 +54,12 @@ static void put_details(const struct value *item, struct sheet *s)
 static void put_item(const struct page *p, const struct value *item, bool open, struct sheet *s)
 {
     const struct value *severity = value_get(item, "severity"), *names = field_list(item, "names");
-    const char *age = page_age(p, s->arena, item, "since_ms"), *title = field_text(item, "title");
-    struct target target = {.id = arena_printf(s->arena, "care %s", field_text(item, "key")),
+    const char *age = page_age(p, s->arena, item, "since_ms"), *title = value_text(item, "title");
+    struct target target = {.id = arena_printf(s->arena, "care %s", value_text(item, "key")),
                             .hint = title};
 
     if (names->len > 0 && names->items[0].type == VALUE_STR) {
-        target.kind = field_text(item, "object");
+        target.kind = value_text(item, "object");
         target.name = names->items[0].str;
     }
     sheet_line(s, 0);

@@ -11,13 +11,6 @@ static const struct {
     [MARK_OFF] = {"off", "–", INK_FAINT},
 };
 
-const char *field_text(const struct value *v, const char *key)
-{
-    const struct value *text = value_get(v, key);
-
-    return text != NULL && text->type == VALUE_STR ? text->str : "";
-}
-
 const struct value *field_list(const struct value *v, const char *key)
 {
     static const struct value empty = {.type = VALUE_ARRAY};

@@ -38,7 +38,7 @@ static unsigned at_most(unsigned n, unsigned most)
 static const struct value *risk_of(const struct page *p, const char *node)
 {
     VALUE_EACH (risk, value_get(page_risk(p), "nodes"))
-        if (value_is_str(value_get(risk, "name"), node))
+        if (field_equals(risk, "name", node))
             return field_mark(risk) != MARK_OFF ? risk : NULL;
     return NULL;
 }
@@ -50,7 +50,7 @@ static struct places places_of(const struct page *p, struct arena *a)
     struct places places = {arena_alloc(a, (nodes->len + 1) * sizeof *places.all), 0};
 
     VALUE_EACH (n, nodes) {
-        const char *name = field_text(n, "name");
+        const char *name = value_text(n, "name");
 
         places.all[places.count++] =
             (struct place){n, name, field_list(n, "groups"), risk_of(p, name), {0}};
@@ -71,8 +71,8 @@ static const char *state_text(const struct page *p, struct arena *a, const struc
     const char *age = page_age(p, a, v, "since_ms");
 
     if (p->lost != NULL || age[0] == '\0' || !value_is_true(p->overview, "quorum"))
-        return arena_printf(a, "%s%s", p->lost != NULL ? "last: " : "", field_text(v, "word"));
-    return arena_printf(a, "%s for %s", field_text(v, "word"), age);
+        return arena_printf(a, "%s%s", p->lost != NULL ? "last: " : "", value_text(v, "word"));
+    return arena_printf(a, "%s for %s", value_text(v, "word"), age);
 }
 
 static void put_place_name(const struct page *p, const struct place *at, unsigned most,
@@ -86,7 +86,7 @@ static void put_place_name(const struct page *p, const struct place *at, unsigne
     struct target target = {.kind = "node", .name = at->name};
     target.hint =
         arena_printf(s->arena, "%s: %s%s%s", at->name, state_text(p, s->arena, at->node),
-                     at->risk != NULL ? ". If it fails now: " : "", field_text(at->risk, "text"));
+                     at->risk != NULL ? ". If it fails now: " : "", value_text(at->risk, "text"));
     page_put_target(s, "at", target, INK_STRONG, at->name, most);
 }
 
@@ -101,7 +101,7 @@ static unsigned room_before(const struct sheet *s, const char *right)
 static void put_group_name(const struct page *p, const struct place *at, const struct value *group,
                            unsigned most, struct sheet *s)
 {
-    struct target target = {.kind = "group", .name = field_text(group, "name")};
+    struct target target = {.kind = "group", .name = value_text(group, "name")};
 
     target.hint = arena_printf(s->arena, "%s on %s: %s", target.name, at->name,
                                state_text(p, s->arena, group));
@@ -138,10 +138,10 @@ static void put_risk(const struct value *risk, const char *lead, struct sheet *s
 
     sheet_line(s, 2);
     sheet_wrap(s, 2, INK_FAINT, arena_printf(s->arena, "%s fails now:", lead));
-    if (sheet_measure(s, field_text(risk, "text")) + 3 > sheet_room(s))
+    if (sheet_measure(s, value_text(risk, "text")) + 3 > sheet_room(s))
         sheet_line(s, 1);
     sheet_wrap(s, 2, warns ? INK_WARNING : INK_FAINT,
-               arena_printf(s->arena, " %s%s", warns ? "▲ " : "", field_text(risk, "text")));
+               arena_printf(s->arena, " %s%s", warns ? "▲ " : "", value_text(risk, "text")));
 }
 
 /* ------------------------------------------------------------------ cards */
@@ -153,8 +153,8 @@ static void put_resources(const struct value *group, bool all, struct sheet *s)
 
     VALUE_EACH (resource, value_get(group, "resources")) {
         enum mark mark = field_mark(resource);
-        const char *text = field_text(resource, "name");
-        const char *replication = field_text(resource, "replication_text");
+        const char *text = value_text(resource, "name");
+        const char *replication = value_text(resource, "replication_text");
 
         if (value_is_true(resource, "maintenance"))
             text = arena_printf(s->arena, "%s (maintenance)", text);
@@ -163,7 +163,7 @@ static void put_resources(const struct value *group, bool all, struct sheet *s)
         else if (value_is_true(resource, "locked"))
             text = arena_printf(s->arena, "%s (locked)", text);
         else if (!all && replication[0] == '\0' &&
-                 (mark >= MARK_BUSY || !value_is_str(value_get(group, "word"), "Failed")))
+                 (mark >= MARK_BUSY || !field_equals(group, "word", "Failed")))
             continue;
         if (mark < MARK_OK || mark != field_mark(group))
             text = arena_printf(s->arena, "%s%s", mark == MARK_OK ? "" : mark_sign(mark), text);
@@ -181,7 +181,7 @@ static void put_group(const struct page *p, const struct place *at, const struct
                       enum density density, struct sheet *s)
 {
     enum mark mark = field_mark(group);
-    const char *right = field_text(group, "word");
+    const char *right = value_text(group, "word");
 
     if (mark == MARK_OFF)
         right = "Offline";
@@ -220,7 +220,7 @@ static const char *card_note(const struct page *p, struct arena *a, const struct
 
     if (at->node != NULL && field_mark(at->node) != MARK_OK)
         return field_mark(at->node) == MARK_CRITICAL ? state_text(p, a, at->node)
-                                                     : field_text(at->node, "word");
+                                                     : value_text(at->node, "word");
     if (value_is_true(at->node, "witness"))
         what = "witness";
     return value_is_true(at->node, "leader") ? arena_printf(a, "%s · leads", what) : what;
@@ -340,9 +340,9 @@ void page_places(const struct page *p, enum density density, struct sheet *s)
 static bool is_found(const struct page *p, const struct value *v)
 {
     VALUE_EACH (resource, value_get(v, "resources"))
-        if (strcasestr(field_text(resource, "name"), p->find) != NULL)
+        if (strcasestr(value_text(resource, "name"), p->find) != NULL)
             return true;
-    return strcasestr(field_text(v, "name"), p->find) != NULL;
+    return strcasestr(value_text(v, "name"), p->find) != NULL;
 }
 
 void page_found(const struct page *p, struct sheet *s)

@@ -3,6 +3,7 @@
 #define HOLDFAST_CLIENTS_CLI_WATCH_PAGE_PRIVATE_H
 
 #include "clients/cli/watch/page.h"
+#include "clients/common/answers.h"
 
 /* The worst comes first. */
 enum mark { MARK_CRITICAL, MARK_WARNING, MARK_BUSY, MARK_OK, MARK_OFF, MARK_COUNT };
@@ -15,8 +16,6 @@ enum density {
     DENSITY_COUNTS,    /* No cards: a number for each node. */
 };
 
-/* Get the text under `key`, or "". */
-const char *field_text(const struct value *v, const char *key);
 /* Get the array under `key`, or an empty one. */
 const struct value *field_list(const struct value *v, const char *key);
 enum mark field_mark(const struct value *v);

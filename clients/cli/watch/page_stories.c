@@ -13,26 +13,26 @@ static void put_mark(const struct value *v, struct sheet *s)
 
 static void put_effect(const char *place, const struct value *effect, struct sheet *s)
 {
-    const char *group = field_text(effect, "group");
+    const char *group = value_text(effect, "group");
 
     sheet_line(s, 2);
     put_mark(effect, s);
     page_put_target(s, place, (struct target){.kind = "group", .name = group, .hint = group},
                     INK_PLAIN, group, s->width / 2);
-    sheet_wrap(s, 4, INK_FAINT, arena_printf(s->arena, " %s", field_text(effect, "text")));
+    sheet_wrap(s, 4, INK_FAINT, arena_printf(s->arena, " %s", value_text(effect, "text")));
 }
 
 static void put_story(const struct page *p, const struct value *story, struct sheet *s)
 {
     const struct value *effects = field_list(story, "effects");
     const char *place = arena_printf(s->arena, "story %" PRIu64, value_number(story, "id"));
-    const char *title = field_text(story, "title"), *text = field_text(story, "text");
+    const char *title = value_text(story, "title"), *text = value_text(story, "text");
     const char *age = arena_printf(s->arena, "  %s ago", page_age(p, s->arena, story, "latest_ms"));
-    struct target target = {.id = place, .name = field_text(story, "name"), .hint = title};
+    struct target target = {.id = place, .name = value_text(story, "name"), .hint = title};
     uint64_t count = value_number(story, "count");
 
-    if (target.name[0] != '\0' && !value_is_str(value_get(story, "object"), "cluster"))
-        target.kind = field_text(story, "object");
+    if (target.name[0] != '\0' && !field_equals(story, "object", "cluster"))
+        target.kind = value_text(story, "object");
     sheet_line(s, 0);
     put_mark(story, s);
     page_put_target(s, place, target, INK_STRONG, title, s->width);

@@ -5,16 +5,6 @@
 #include "base/text.h"
 #include "clients/cli/output/output.h"
 
-/* Get `items` with space for one more than `count`. */
-static void *grown(struct arena *a, void *items, unsigned count, unsigned *size, size_t item_bytes)
-{
-    if (count < *size)
-        return items;
-    *size = *size == 0 ? 4 : 2 * *size;
-    void *more = arena_alloc(a, *size * item_bytes);
-    return count == 0 ? more : memcpy(more, items, count * item_bytes);
-}
-
 static const char *in_ascii(uint32_t c)
 {
     static const struct {
@@ -60,7 +50,7 @@ static struct line *last_line(const struct sheet *s)
 static void line_add(struct arena *a, struct line *l, struct span span)
 {
     assert(span.column >= l->width);
-    l->spans = grown(a, l->spans, l->count, &l->size, sizeof span);
+    l->spans = tree_grow(a, l->spans, l->count, sizeof span);
     l->spans[l->count++] = span;
     l->width = span.column + span.width;
 }
@@ -81,7 +71,7 @@ struct sheet sheet_like(const struct sheet *s, unsigned width)
 
 void sheet_line(struct sheet *s, unsigned indent)
 {
-    s->lines = grown(s->arena, s->lines, s->count, &s->size, sizeof *s->lines);
+    s->lines = tree_grow(s->arena, s->lines, s->count, sizeof *s->lines);
     s->lines[s->count++] = (struct line){0};
     sheet_skip_to(s, indent);
 }

@@ -25,7 +25,7 @@ struct span {
 
 struct line {
     struct span *spans; /* From left to right, with spaces between them. */
-    unsigned count, size;
+    unsigned count;
     unsigned width; /* The column at which the next text begins. */
 };
 
@@ -36,7 +36,7 @@ struct sheet {
     bool ascii;                  /* Signs become ASCII, and other characters beyond it `?`. */
     const struct target *target; /* For the texts that are put from now on. */
     struct line *lines;
-    unsigned count, size;
+    unsigned count;
 };
 
 /* Get an empty sheet of another width, otherwise like `s`. */

@@ -18,7 +18,7 @@ static void show_story(const struct cli *cli, struct arena *a, const struct valu
 
     fprintf(out, "%s  %s %s  (story %" PRIu64 ")\n", text_time(a, value_number(story, "latest_ms")),
             mark_sign(field_mark(story)), text_field(a, story, "title"), id);
-    if (field_text(story, "text")[0] != '\0')
+    if (value_text(story, "text")[0] != '\0')
         fprintf(out, "    %s\n", text_field(a, story, "text"));
     VALUE_EACH (effect, effects)
         fprintf(out, "    %s %s  %s\n", mark_sign(field_mark(effect)),

@@ -11,9 +11,9 @@
 
 static void plan_add(struct story *s, const struct value *of, const char *key, const char *text)
 {
-    uint64_t at_ms = 0;
+    uint64_t at_ms = value_number(of, key);
 
-    if (value_get_uint(of, key, &at_ms) && at_ms != 0 && s->plan_count < PLANS_MAX)
+    if (at_ms != 0 && s->plan_count < PLANS_MAX)
         s->plans[s->plan_count++] = (struct plan){at_ms, text};
 }
 
@@ -195,9 +195,8 @@ static bool helps_to_try(const struct story *s)
 
     return value_get_map(s->group, "operation") == NULL &&
            strcmp(text_persistent(s->a, s->group), "Online") == 0 &&
-           !value_is_str(value_get(s->group, "state"), "Online") &&
-           !value_is_str(value_get(s->group, "state"), "Pending") &&
-           !value_is_str(value_get(node, "state"), "Down") &&
+           !field_equals(s->group, "state", "Online") &&
+           !field_equals(s->group, "state", "Pending") && !field_equals(node, "state", "Down") &&
            (s->plan_count == 0 || s->plans[0].at_ms > s->now_ms + SOON_MS);
 }
 
@@ -250,12 +249,11 @@ void why_print_next(struct story *s)
     }
     operation = value_get_map(s->group, "next_operation");
     if (operation != NULL) {
+        const char *target = text_field(s->a, operation, "target");
+
         fprintf(s->out, "  then operation %s begins: %s%s%s\n", text_field(s->a, operation, "id"),
-                text_field(s->a, operation, "kind"),
-                text_is_known(text_field(s->a, operation, "target")) ? " to " : "",
-                text_is_known(text_field(s->a, operation, "target"))
-                    ? text_field(s->a, operation, "target")
-                    : "");
+                text_field(s->a, operation, "kind"), text_is_known(target) ? " to " : "",
+                text_is_known(target) ? target : "");
         printed++;
     }
     if (printed == 0)

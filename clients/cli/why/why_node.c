@@ -51,12 +51,10 @@ void why_print_lapse(const struct story *s, const struct value *node)
     const char *name = text_field(s->a, node, "name"), *state = text_field(s->a, node, "state");
     bool back = strcmp(state, "Up") == 0 || strcmp(state, "Paused") == 0;
     const struct value *why = value_get_map(lapse, "why");
-    uint64_t unheard_ms = 0, ms = 0;
+    uint64_t unheard_ms = value_number(lapse, "unheard_ms"), ms = value_number(lapse, "ms");
 
     if (lapse == NULL || lapse->type != VALUE_MAP)
         return;
-    value_get_uint(lapse, "unheard_ms", &unheard_ms);
-    value_get_uint(lapse, "ms", &ms);
     fprintf(s->out, "  %s lost its lease", name);
     if (unheard_ms != 0)
         fprintf(s->out, ": no renewal arrived for %" PRIu64 " ms", unheard_ms);
@@ -100,8 +98,7 @@ static const char *fencing_failures(const struct story *s, const struct value *n
         const struct value *cause = value_get(e, "cause");
         const char *text = text_field(s->a, e, "text");
 
-        if (!value_is_str(value_get(e, "object"), "node") ||
-            value_number(e, "id") != value_number(node, "id"))
+        if (!field_equals(e, "object", "node") || value_number(e, "id") != value_number(node, "id"))
             continue;
         if (value_is_str(cause, "fencing-begun") || value_is_str(cause, "node-up"))
             lines = "";
@@ -128,7 +125,7 @@ static void print_fencing_failed(const struct story *s, const struct value *node
                     ? ""
                     : " with the disk guard `wait`",
                 shell_operand(name).text);
-    else if (value_is_str(value_get(node, "state"), "Down"))
+    else if (field_equals(node, "state", "Down"))
         fputs("  The node's groups do not wait for fencing, since FencingRequired is off.\n",
               s->out);
     if (value_is_true(node, "fenceable"))
@@ -144,7 +141,7 @@ static void print_fencing(const struct story *s, const struct value *node)
         return;
     fprintf(s->out, "\nFencing: %s,\n  %s.\n%s", text_field(s->a, why, "cause_text"),
             text_command(s->a, why), fencing_failures(s, node));
-    if (value_is_str(value_get(node, "fencing"), "failed"))
+    if (field_equals(node, "fencing", "failed"))
         print_fencing_failed(s, node);
 }
 
@@ -152,11 +149,11 @@ static void print_node_status(const struct story *s, const struct value *node)
 {
     const struct value *status = value_get_array(node, "status");
     const char *drain = text_field(s->a, node, "drain");
-    uint64_t until_ms = 0;
+    uint64_t until_ms = value_number(node, "quarantined_until_ms");
 
     if (value_is_true(node, "leader"))
         fputs("The node is the Raft leader.\n", s->out);
-    if (value_is_true(node, "paused") && value_is_str(value_get(node, "cause"), "node-stopped"))
+    if (value_is_true(node, "paused") && field_equals(node, "cause", "node-stopped"))
         fputs("The node is shut down for maintenance.\n", s->out);
     if (value_is_true(node, "paused"))
         fputs("The node receives no groups until it is resumed.\n", s->out);
@@ -171,7 +168,7 @@ static void print_node_status(const struct story *s, const struct value *node)
         fputs("The node is shutting down: its groups are moving away.\n", s->out);
     if (value_has_str(status, "isolated"))
         fputs("The node's groups wait for it to come back (ResiliencyPeriod).\n", s->out);
-    if (value_get_uint(node, "quarantined_until_ms", &until_ms) && until_ms != 0)
+    if (until_ms != 0)
         fprintf(s->out,
                 "The node left the cluster %s time%s, and is in quarantine: that ends %s, or with "
                 "`holdfast node resume %s`.\n",
@@ -211,7 +208,7 @@ static void print_node_groups(const struct story *s)
 
 static bool drain_has_failed(const struct story *s, const struct value *node)
 {
-    return value_is_str(value_get(node, "drain"), "failed") && !story_is_past(s);
+    return field_equals(node, "drain", "failed") && !story_is_past(s);
 }
 
 void why_print_staying(const struct story *s, const struct value *node, const char *group)

@@ -24,9 +24,8 @@ static const char *wanted_state(const struct story *s, const struct value *resou
 static bool has_failed_lately(const struct story *s, const struct value *r)
 {
     const uint64_t lately_ms = UINT64_C(24) * 3600 * 1000;
-    uint64_t stamp_ms = 0;
+    uint64_t stamp_ms = value_number(value_get(r, "verdict"), "stamp_ms");
 
-    value_get_uint(value_get_map(r, "verdict"), "stamp_ms", &stamp_ms);
     return stamp_ms != 0 && stamp_ms + lately_ms > s->now_ms;
 }
 
@@ -78,12 +77,11 @@ static void print_former_failure(const struct story *s, const struct value *r)
 static void print_verdict(const struct story *s, const struct value *r)
 {
     const struct value *verdict = value_get_map(r, "verdict");
-    uint64_t restarts = 0;
+    uint64_t restarts = value_number(r, "restarts");
 
     if (verdict == NULL)
         return;
-    value_get_uint(r, "restarts", &restarts);
-    if (value_is_str(value_get(r, "state"), "Failed"))
+    if (field_equals(r, "state", "Failed"))
         fputs("    ", s->out);
     else
         print_former_failure(s, r);
@@ -165,7 +163,7 @@ static void print_output(struct story *s, const struct value *r)
 
 static bool is_starting(const struct value *r)
 {
-    return value_is_str(value_get(r, "state"), "OnlinePending") && !value_is_true(r, "waits_turn");
+    return field_equals(r, "state", "OnlinePending") && !value_is_true(r, "waits_turn");
 }
 
 static void print_readiness(const struct story *s, const struct value *r)
@@ -282,10 +280,10 @@ void why_print_resource(struct story *s, const struct value *r)
     print_verdict(s, r);
     if (is_starting(r))
         print_readiness(s, r);
-    if (is_starting(r) || value_is_str(value_get(r, "state"), "Failed") ||
+    if (is_starting(r) || field_equals(r, "state", "Failed") ||
         text_is_known(text_field(s->a, r, "obstacle")))
         print_output(s, r);
-    if (strcmp(wanted_state(s, r), "Online") == 0 && !value_is_str(value_get(r, "state"), "Online"))
+    if (strcmp(wanted_state(s, r), "Online") == 0 && !field_equals(r, "state", "Online"))
         print_needs(s, r);
     if (value_get_map(r, "notice") != NULL)
         fprintf(s->out, "    The resource's driver reports: %s.\n", text_notice(s->a, r));
@@ -328,8 +326,7 @@ static unsigned print_some_resources(struct story *s, const char *but, bool past
 
 void why_print_resources(struct story *s, const char *but)
 {
-    const struct value *resources = value_get_array(s->group, "resources");
-    uint32_t count = resources == NULL ? 0 : resources->len;
+    uint32_t count = tree_array_at(s->group, "resources").len;
     unsigned printed = print_some_resources(s, but, false);
 
     printed += print_some_resources(s, but, true);
