@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "clients/cli/routines/commands.h"
 
 /* Verbs of other tools (`there`), and the verbs of this command that do the same (`here`). If a
  * verb has several rows, take the first row with a `here` that is a verb of the noun. */

@@ -1,13 +1,8 @@
 #include <string.h>
 
 #include "clients/cli/cli.h"
-#include "clients/cli/report/report.h"
 #include "clients/cli/roll/roll.h"
-#include "clients/cli/routines/commands.h"
-#include "clients/cli/routines/lock.h"
 #include "clients/cli/verbs/attribute.h"
-#include "clients/cli/verbs/disk.h"
-#include "clients/cli/verbs/validate.h"
 
 #define WHATIF OPTION_STALE, OPTION_VERBOSE, OPTION_HORIZON
 #define CHANGES OPTION_IGNORE_LOCKED, OPTION_SET, OPTION_WAIT

@@ -4,7 +4,6 @@
 
 #include "clients/cli/call/properties.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/verbs/disk.h"
 
 enum { OPTION_WIDTH = 26, HELP_WIDTH = 70, SCREEN_WIDTH = 80 };
 

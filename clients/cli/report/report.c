@@ -1,5 +1,5 @@
-#include "clients/cli/report/report.h"
-
+/* `holdfast report`: gathers the nodes' parts (api/report.h) into one archive. The nodes redact,
+ * since only they know the secrets. The command adds nothing of its command line or environment. */
 #include <errno.h>
 #include <libgen.h>
 #include <sys/stat.h>

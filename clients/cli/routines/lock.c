@@ -1,7 +1,6 @@
-/* A lock for a command is short and renewed all the time, so it expires soon after this process is
- * killed. A service may have no permission but that for its own lock, so it reads nothing. */
-#include "clients/cli/routines/lock.h"
-
+/* `resource lock` and `resource unlock`. A lock for a command is short and renewed all the time, so
+ * it expires soon after this process is killed. A service may have no permission except for its own
+ * lock, so it reads nothing. */
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>

@@ -5,7 +5,6 @@
 #include "clients/cli/call/confirm.h"
 #include "clients/cli/output/locks.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/routines/commands.h"
 #include "clients/cli/routines/routine.h"
 #include "clients/routines/boot_wait.h"
 #include "clients/routines/hand_over.h"

@@ -2,7 +2,6 @@
 #include "base/version.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/routines/commands.h"
 
 enum { VERSION_TIMEOUT_MS = 5000 };
 

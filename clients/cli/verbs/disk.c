@@ -1,6 +1,4 @@
 /* `holdfast disk test` and `holdfast disk release`. */
-#include "clients/cli/verbs/disk.h"
-
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 

@@ -1,5 +1,4 @@
-#include "clients/cli/verbs/validate.h"
-
+/* `holdfast cluster validate`: shows the answer to cluster.validate. */
 #include "base/error.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"

@@ -5,7 +5,6 @@
 
 #include "clients/cli/output/output.h"
 #include "clients/cli/roll/roll.h"
-#include "clients/cli/routines/commands.h"
 #include "tests/unit/cli/fake.h"
 
 /* Every command that asks or changes, with --json. */
