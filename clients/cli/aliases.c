@@ -2,8 +2,6 @@
 
 #include <string.h>
 
-#include "base/text.h"
-
 /* Verbs of other tools (`there`), and the verbs of this command that do the same (`here`). If a
  * verb has several rows, take the first row with a `here` that is a verb of the noun. */
 static const struct {

@@ -6,8 +6,6 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/text.h"
-#include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 #include "clients/common/request.h"
 #include "net/client/login.h"

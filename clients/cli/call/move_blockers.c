@@ -6,7 +6,6 @@
 #include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "clients/cli/call/call.h"
-#include "clients/cli/output/locks.h"
 #include "clients/cli/output/output.h"
 
 /* Why one node cannot take a group. */

@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "base/text.h"
 #include "resources/schema/types.h"
 
 /* ----------------------------------------------------------------- tables */

@@ -4,7 +4,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/format/shell_quote.h"
 #include "clients/cli/roll/keeper.h"
 #include "clients/cli/roll/private.h"

@@ -2,7 +2,6 @@
 #include "base/format/shell_quote.h"
 #include "clients/cli/call/copy_scores.h"
 #include "clients/cli/call/settle.h"
-#include "clients/cli/output/locks.h"
 #include "clients/cli/roll/private.h"
 
 /* The attention items that hold a roll up, besides the critical ones. */

@@ -6,7 +6,6 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/format/shell_quote.h"
-#include "base/text.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 #include "net/client/exactly_once.h"

@@ -2,7 +2,6 @@
 
 #include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
-#include "clients/common/tree.h"
 
 static const struct {
     const char *sign;

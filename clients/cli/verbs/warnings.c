@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "clients/cli/call/call.h"
-#include "clients/common/tree.h"
 
 void warnings_add(struct warnings *w, struct warning one)
 {

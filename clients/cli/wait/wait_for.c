@@ -16,7 +16,6 @@
 #include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "clients/cli/call/call.h"
-#include "clients/cli/output/copies.h"
 #include "clients/cli/output/output.h"
 #include "net/client/exactly_once.h"
 

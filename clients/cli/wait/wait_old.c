@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/text.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/wait/wait.h"
 
@@ -26,8 +25,9 @@ static uint64_t unproved_life(const struct wait *w, const struct value *resource
     uint64_t life = value_number(resource, "operation");
 
     value_get_bool(resource, "tells_ready", &tells_ready);
-    return tells_ready || life < w->operation || !field_equals(resource, "state", "Online") ? 0
-                                                                                            : life;
+    if (tells_ready || life < w->operation)
+        return 0;
+    return field_equals(resource, "state", "Online") ? life : 0;
 }
 
 static uint64_t proof_ms(const struct wait *w)

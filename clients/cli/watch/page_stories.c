@@ -1,7 +1,6 @@
 /* The section of stories: one for each cause, with its effects on groups. */
 #include <inttypes.h>
 
-#include "base/format/duration.h"
 #include "clients/cli/watch/page_private.h"
 
 /* The badges of a story show how it went then, so a lost page leaves them as they are. */

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 #include "clients/common/answers.h"
 
