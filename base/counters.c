@@ -18,11 +18,12 @@ void counters_add(struct counters *t, uint32_t key)
 void counters_write(const struct counters *t, void (*write_key)(uint32_t key, struct sink *s),
                     struct sink *s)
 {
-    sink_map(s, t->used + (t->others != 0));
+    sink_map_begin(s);
     for (unsigned i = 0; i < t->used; i++) {
         write_key(t->keys[i], s);
         sink_uint(s, t->counts[i]);
     }
     if (t->others != 0)
         sink_kv_uint(s, "other", t->others);
+    sink_end(s);
 }

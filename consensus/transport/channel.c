@@ -76,7 +76,7 @@ static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
 {
     struct channel *c = data;
     const struct transport_config *config = &c->transport->config;
-    struct bytes params = BYTES_INIT;
+    struct message m;
 
     c->dial = NULL;
     if (code != 0) {
@@ -84,10 +84,9 @@ static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
         return;
     }
     c->conn = conn;
-    handshake_write_call(config, c->id, &params);
-    rpc_call(conn, "raft.connect", &params, RPC_HANDSHAKE_PATIENCE * config->connect_timeout_ms,
-             on_answer, c);
-    bytes_release(&params);
+    handshake_write_call(config, c->id, message_begin_map(&m));
+    message_call(conn, "raft.connect", &m, RPC_HANDSHAKE_PATIENCE * config->connect_timeout_ms,
+                 on_answer, c);
 }
 
 struct channel *channel_open(struct transport *t, uint32_t id, const char *known_address,

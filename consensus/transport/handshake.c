@@ -6,7 +6,6 @@
 #include "base/format/config_text.h"
 #include "consensus/storage/bootstrap_id.h"
 #include "consensus/storage/epoch.h"
-#include "net/msgpack.h"
 
 enum { TEXT_BYTES_MAX = 300, WIRE_RPC = 2 };
 
@@ -15,48 +14,41 @@ static uint64_t own_origin(const struct transport_config *c)
     return c->origin != NULL ? c->origin(c->data) : 0;
 }
 
-/* Begin the map with what both sides say of themselves. The caller adds `more` pairs. */
-static void write_self(const struct transport_config *c, uint32_t more, struct sink *s)
+/* Write the pairs with which caller and callee identify themselves. */
+static void write_self(const struct transport_config *c, struct sink *s)
 {
     const char *mark = c->mark != NULL ? c->mark(c->data) : NULL;
     const struct bytes *vouchers = c->vouchers != NULL ? c->vouchers(c->data) : NULL;
-    bool has_vouchers = vouchers != NULL && vouchers->len > 0;
 
-    sink_map(s, 3 + more + (mark != NULL) + has_vouchers);
     sink_kv_uint(s, "id", c->id);
     sink_kv_str(s, "disk", c->disk);
     sink_kv_uint(s, "origin", own_origin(c));
     if (mark != NULL)
         sink_kv_str(s, "mark", mark);
-    if (has_vouchers)
+    if (vouchers != NULL && vouchers->len > 0)
         sink_kv_bin(s, "vouchers", vouchers->data, vouchers->len);
 }
 
-void handshake_write_call(const struct transport_config *c, uint32_t to, struct bytes *out)
+void handshake_write_call(const struct transport_config *c, uint32_t to, struct sink *s)
 {
     const char *to_disk = c->disk_of != NULL ? c->disk_of(to, c->data) : NULL;
-    struct msgpack_sink m;
 
-    msgpack_sink_init(&m, out);
-    write_self(c, to_disk != NULL ? 7 : 6, &m.sink);
+    write_self(c, s);
     if (to_disk != NULL)
-        sink_kv_str(&m.sink, "to_disk", to_disk);
-    sink_kv_uint(&m.sink, "wire", WIRE_RPC);
-    sink_kv_str(&m.sink, "cluster", c->cluster);
-    sink_kv_uint(&m.sink, "epoch", c->epoch);
-    sink_kv_str(&m.sink, "address", c->address);
-    sink_kv_uint(&m.sink, "to", to);
-    sink_kv_uint(&m.sink, "founders", c->founders);
+        sink_kv_str(s, "to_disk", to_disk);
+    sink_kv_uint(s, "wire", WIRE_RPC);
+    sink_kv_str(s, "cluster", c->cluster);
+    sink_kv_uint(s, "epoch", c->epoch);
+    sink_kv_str(s, "address", c->address);
+    sink_kv_uint(s, "to", to);
+    sink_kv_uint(s, "founders", c->founders);
 }
 
 void handshake_write_answer(const struct transport_config *c, const struct value *call,
-                            struct bytes *out)
+                            struct sink *s)
 {
-    struct msgpack_sink m;
-
-    msgpack_sink_init(&m, out);
-    write_self(c, 1, &m.sink);
-    sink_kv_uint(&m.sink, "wire", handshake_keeps_rpc(call) ? WIRE_RPC : 1);
+    write_self(c, s);
+    sink_kv_uint(s, "wire", handshake_keeps_rpc(call) ? WIRE_RPC : 1);
 }
 
 bool handshake_keeps_rpc(const struct value *said)

@@ -15,9 +15,10 @@ struct handshake_caller {
     const char *address;
 };
 
-void handshake_write_call(const struct transport_config *c, uint32_t to, struct bytes *out);
+/* Add the pairs of the call, or of the answer to `call`, to an open map. */
+void handshake_write_call(const struct transport_config *c, uint32_t to, struct sink *s);
 void handshake_write_answer(const struct transport_config *c, const struct value *call,
-                            struct bytes *out);
+                            struct sink *s);
 /* Return whether the node that has `said` this call or answer knows wire 2. */
 bool handshake_keeps_rpc(const struct value *said);
 

@@ -133,7 +133,7 @@ const char *transport_accept(struct transport *t, struct rpc_conn *conn,
                              struct rpc_request *request, const struct value *params)
 {
     struct handshake_caller caller = {0};
-    struct bytes result = BYTES_INIT;
+    struct message m;
     const char *fault = NULL;
     uint32_t code = ERROR_NOT_READY;
 
@@ -146,9 +146,8 @@ const char *transport_accept(struct transport *t, struct rpc_conn *conn,
         rpc_close_after_writes(conn);
         return fault;
     }
-    handshake_write_answer(&t->config, params, &result);
-    rpc_reply(request, &result);
-    bytes_release(&result);
+    handshake_write_answer(&t->config, params, message_begin_map(&m));
+    message_reply(request, &m);
     inlet_open(t, conn, caller.id, caller.address, !handshake_keeps_rpc(params));
     outlets_hurry(t, caller.id);
     return NULL;

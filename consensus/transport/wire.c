@@ -239,7 +239,7 @@ void wire_write(const struct raft_message *m, struct bytes *out)
 
     assert(m->type != RAFT_INSTALL_SNAPSHOT);
     msgpack_sink_init(&s, out);
-    sink_map(&s.sink, count > 0 ? 2 : 1);
+    sink_map_begin(&s.sink);
     fields_write(m, &s.sink);
     if (count > 0)
         sink_kv_array(&s.sink, "entries", count * ITEMS_AN_ENTRY);
@@ -249,6 +249,7 @@ void wire_write(const struct raft_message *m, struct bytes *out)
         sink_uint(&s.sink, e->type);
         sink_bin(&s.sink, e->buf.base, e->buf.len);
     }
+    sink_end(&s.sink);
 }
 
 bool wire_read(const struct value *params, const struct wire_sender *from, struct raft_message *ret)
@@ -284,11 +285,12 @@ void wire_write_piece(const struct raft_message *m, size_t offset, size_t len, s
 
     assert(m->type == RAFT_INSTALL_SNAPSHOT && offset + len <= data->len);
     msgpack_sink_init(&s, out);
-    sink_map(&s.sink, offset == 0 ? 5 : 2);
+    sink_map_begin(&s.sink);
     if (offset == 0)
         head_write(m, &s.sink);
     sink_kv_uint(&s.sink, "offset", offset);
     sink_kv_bin(&s.sink, "data", (const uint8_t *)data->base + offset, len);
+    sink_end(&s.sink);
 }
 
 bool wire_read_head(const struct value *params, const struct wire_sender *from,

@@ -140,13 +140,14 @@ void rpc_reply_explained(struct rpc_request *r, uint32_t code, const char *messa
     if (out == NULL)
         return;
     msgpack_sink_init(&m, out);
-    sink_map(&m.sink, 5U + (explanation != NULL));
+    sink_map_begin(&m.sink);
     sink_kv_uint(&m.sink, "code", code);
     sink_kv_str(&m.sink, "name", error_name(code));
     sink_kv_str(&m.sink, "message", message != NULL ? message : error_text(code));
     reason_write(&reason, &m.sink);
     if (explanation != NULL)
         sink_kv_str(&m.sink, "explanation", explanation);
+    sink_end(&m.sink);
     sink_nil(&m.sink);
     rpc_out_queued(c);
 }

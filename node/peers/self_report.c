@@ -78,15 +78,12 @@ static const char *own_trouble(const struct self_report *e)
 static void write_misses(struct self_report *e, struct sink *s)
 {
     const struct cluster *c = replica_cluster(e->replica);
-    const char *names[NODES_MAX];
-    unsigned count = 0;
 
+    sink_kv_array_begin(s, "misses");
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
         if (n->id != e->self && find(e, n->id)->is_missed)
-            names[count++] = n->name;
-    sink_kv_array(s, "misses", count);
-    for (unsigned i = 0; i < count; i++)
-        sink_str(s, names[i]);
+            sink_str(s, n->name);
+    sink_end(s);
 }
 
 static void tell(struct self_report *e, struct said *s, uint64_t incarnation)

@@ -334,14 +334,11 @@ static void write_code(uint32_t code, struct sink *s)
 /* Write every cause, also with 0: a query sees the first lapse only as a rise from 0. */
 static void write_lapses(const struct metrics *m, struct sink *s)
 {
-    uint32_t count = 0;
-
-    for (enum cause cause = 0; cause < CAUSE_COUNT; cause++)
-        count += cause_is_lapse(cause);
-    sink_kv_map(s, "lapses", count);
+    sink_kv_map_begin(s, "lapses");
     for (enum cause cause = 0; cause < CAUSE_COUNT; cause++)
         if (cause_is_lapse(cause))
             sink_kv_uint(s, cause_name(cause), m->lapses[cause]);
+    sink_end(s);
 }
 
 void metrics_write_node(const struct metrics *m, struct sink *s)

@@ -43,8 +43,7 @@ void metrics_on_command(struct metrics *m, const struct cluster *c, bool live);
 /* The state was replaced by `c`. */
 void metrics_on_restored(struct metrics *m, const struct cluster *c);
 
-/* Write METRICS_NODE_PAIRS pairs of a map: the counts that are not those of one object. */
-enum { METRICS_NODE_PAIRS = 11 };
+/* Add the counters of the whole node to an open map. */
 void metrics_write_node(const struct metrics *m, struct sink *s);
 /* Write METRICS_GROUP_PAIRS pairs of a map: the counts of group `id`. */
 enum { METRICS_GROUP_PAIRS = 2 };
