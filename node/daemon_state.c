@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "net/msgpack.h"
 #include "net/rpc/rpc.h"
 #include "node/daemon_private.h"
 #include "node/host/notify.h"
@@ -321,19 +320,16 @@ static void on_digested(uint64_t position, uint64_t digest, void *data)
     const struct daemon *d = data;
     uint32_t leader = d->consensus != NULL ? consensus_leader(d->consensus) : 0;
     struct rpc_conn *conn;
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
     if (leader == 0 || leader == d->self || d->incarnation == 0 ||
         cluster_level(replica_cluster(d->replica)) < DIGEST_VOTE_LEVEL ||
         (conn = peers_get(d->peers, leader)) == NULL)
         return;
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 2);
-    sink_kv_uint(&m.sink, "position", position);
-    sink_kv_uint(&m.sink, "digest", digest);
-    rpc_notify(conn, "peer.digest", &params);
-    bytes_release(&params);
+    struct sink *s = message_begin_map(&m);
+    sink_kv_uint(s, "position", position);
+    sink_kv_uint(s, "digest", digest);
+    message_notify(conn, "peer.digest", &m);
 }
 
 static unsigned copy_holders(struct copy_holder ret[NODES_MAX], void *data)

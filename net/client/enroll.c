@@ -2,27 +2,25 @@
 
 #include "base/error.h"
 #include "base/memory.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 
 enum { CONNECT_MS = 2000, PROVE_MS = 6000 };
 
 uint32_t enroll_connect(const struct address *address, struct tls_key *key,
                         const struct credential *credential, struct client **ret, char **ret_why)
 {
-    struct bytes params = BYTES_INIT;
     const struct value *answer;
     const char *fault = NULL;
     struct client *client;
-    struct msgpack_sink m;
+    struct message m;
     struct arena a = {0};
     char where[300];
     uint32_t code = client_open_tls(address, key, CONNECT_MS, &client, ret_why);
 
     if (code != 0)
         return code;
-    msgpack_sink_init(&m, &params);
-    proof_sink_question(credential, &m.sink);
-    code = client_call(client, "identity.prove", &params, PROVE_MS, &a, &answer, &fault);
+    proof_sink_question(credential, message_begin(&m));
+    code = client_call(client, "identity.prove", message_bytes(&m), PROVE_MS, &a, &answer, &fault);
     if (code == 0) {
         fault = proof_refuse_member(credential, client_tls(client), answer);
         code = fault != NULL ? ERROR_ACCESS_DENIED : 0;
@@ -34,7 +32,7 @@ uint32_t enroll_connect(const struct address *address, struct tls_key *key,
                              fault != NULL && fault[0] != '\0' ? fault : error_text(code));
         client_close(client);
     }
-    bytes_release(&params);
+    message_release(&m);
     arena_release(&a);
     return code;
 }

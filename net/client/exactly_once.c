@@ -4,7 +4,6 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "net/msgpack.h"
 
 /* How long a call may be repeated if the node does not say it. */
 enum { FOR_MS = 30000 };
@@ -13,15 +12,11 @@ uint32_t once_ask(struct once *o, struct client *c, unsigned timeout_ms, struct 
                   const char **ret_message)
 {
     uint64_t now_ms = clock_boot_ms(), until_ms = 0, for_ms = FOR_MS;
-    struct bytes params = BYTES_INIT;
     const struct value *result;
-    struct msgpack_sink m;
 
     if (o->uncertain)
         return 0;
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 0);
-    uint32_t code = client_call(c, "cluster.time", &params, timeout_ms, a, &result, ret_message);
+    uint32_t code = client_call(c, "cluster.time", NULL, timeout_ms, a, &result, ret_message);
     if (code == 0) {
         value_get_uint(result, "until_ms", &until_ms);
         value_get_uint(result, "for_ms", &for_ms);
@@ -31,7 +26,6 @@ uint32_t once_ask(struct once *o, struct client *c, unsigned timeout_ms, struct 
     }
     o->until_ms = until_ms;
     o->give_up_ms = now_ms + for_ms;
-    bytes_release(&params);
     return code;
 }
 

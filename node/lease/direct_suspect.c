@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "node/lease/pulse_private.h"
 #include "node/peers/datagrams.h"
 
@@ -34,8 +34,7 @@ void pulse_suspect(struct pulse *p, const struct node *n)
     struct command cmd = {.kind = COMMAND_NODE_SUSPECT,
                           .node_suspect = {n->id, n->incarnation, n->renewed_seq}};
     struct member *m = pulse_member(p, n->id);
-    struct bytes encoded = BYTES_INIT;
-    struct msgpack_sink sink;
+    struct message encoded;
 
     if (m == NULL || m->suspect_proposed || !direct_has_contact(p, clock_boot_ms()))
         return;
@@ -45,10 +44,10 @@ void pulse_suspect(struct pulse *p, const struct node *n)
     m->suspect_proposed = true;
     log_info("pulse", "node %s is not renewing its lease: asking the voters to stop granting it",
              n->name);
-    msgpack_sink_init(&sink, &encoded);
-    command_write(&cmd, &sink.sink);
-    consensus_propose_urgent(p->consensus, encoded.data, encoded.len, &s->proposal);
-    bytes_release(&encoded);
+    command_write(&cmd, message_begin(&encoded));
+    const struct bytes *bytes = message_bytes(&encoded);
+    consensus_propose_urgent(p->consensus, bytes->data, bytes->len, &s->proposal);
+    message_release(&encoded);
 }
 
 /* Get the inquiry about `n`; NULL while the configuration changes. */

@@ -103,19 +103,16 @@ void lead_tell(const struct pulse *p, const struct renewal *r)
 {
     struct rpc_conn *conn = peers_get(p->peers, r->node);
     const struct node *n = cluster_node(pulse_state(p), r->node);
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
     if (conn == NULL)
         return;
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 4);
-    sink_kv_uint(&m.sink, "lease_ms", n != NULL ? n->life.lease_ms : 0);
-    sink_kv_uint(&m.sink, "incarnation", r->incarnation);
-    sink_kv_uint(&m.sink, "seq", r->seq);
-    sink_kv_uint(&m.sink, "position", consensus_position(p->consensus));
-    rpc_notify(conn, "peer.renewed", &params);
-    bytes_release(&params);
+    struct sink *s = message_begin_map(&m);
+    sink_kv_uint(s, "lease_ms", n != NULL ? n->life.lease_ms : 0);
+    sink_kv_uint(s, "incarnation", r->incarnation);
+    sink_kv_uint(s, "seq", r->seq);
+    sink_kv_uint(s, "position", consensus_position(p->consensus));
+    message_notify(conn, "peer.renewed", &m);
 }
 
 /* --------------------------------------------------------------------- pulses */
@@ -232,15 +229,14 @@ static void on_due(uv_timer_t *timer)
 {
     struct pulse *p = timer->data;
     struct command cmd = {.kind = COMMAND_TICK};
-    struct bytes encoded = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
     if (!consensus_is_leader(p->consensus))
         return;
-    msgpack_sink_init(&m, &encoded);
-    command_write(&cmd, &m.sink);
-    consensus_propose(p->consensus, encoded.data, encoded.len, encoded.len, NULL);
-    bytes_release(&encoded);
+    command_write(&cmd, message_begin(&m));
+    const struct bytes *bytes = message_bytes(&m);
+    consensus_propose(p->consensus, bytes->data, bytes->len, bytes->len, NULL);
+    message_release(&m);
 }
 
 void pulse_on_applied(struct pulse *p)

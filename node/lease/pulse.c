@@ -12,7 +12,6 @@
 #include "base/memory.h"
 #include "consensus/idle.h"
 #include "consensus/pending.h"
-#include "net/msgpack.h"
 #include "net/rpc/rpc.h"
 #include "node/lease/pulse_private.h"
 #include "node/peers/peers.h"
@@ -24,21 +23,18 @@ static void send_renewal(struct pulse *p, const struct renewal *r, struct eviden
                          uint32_t leader)
 {
     struct rpc_conn *conn = peers_get(p->peers, leader);
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
     if (conn == NULL)
         return;
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 6);
-    sink_kv_uint(&m.sink, "node", r->node);
-    sink_kv_uint(&m.sink, "incarnation", r->incarnation);
-    sink_kv_uint(&m.sink, "seq", r->seq);
-    sink_kv_uint(&m.sink, "flags", r->flags);
-    sink_kv_uint(&m.sink, "position", e.position);
-    sink_kv_bool(&m.sink, "owes", e.owes);
-    rpc_notify(conn, "peer.renew", &params);
-    bytes_release(&params);
+    struct sink *s = message_begin_map(&m);
+    sink_kv_uint(s, "node", r->node);
+    sink_kv_uint(s, "incarnation", r->incarnation);
+    sink_kv_uint(s, "seq", r->seq);
+    sink_kv_uint(s, "flags", r->flags);
+    sink_kv_uint(s, "position", e.position);
+    sink_kv_bool(s, "owes", e.owes);
+    message_notify(conn, "peer.renew", &m);
 }
 
 /* Ask the leader to renew the lease. COMPAT(level 2): the number of a renewal is the boot time at

@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "net/msgpack.h"
 #include "net/rpc/rpc.h"
 #include "node/config/config.h"
 #include "node/identity/keyring.h"
@@ -169,8 +168,7 @@ static void on_proved(uint32_t code, const char *message, const struct value *re
 {
     struct founder *o = data;
     const struct bootstrap_keys_config *c = &o->founding->config;
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
     if (o->conn == NULL || o->founding->closing)
         return;
@@ -184,22 +182,19 @@ static void on_proved(uint32_t code, const char *message, const struct value *re
         end_try(o, fault);
         return;
     }
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, PROOF_PAIRS + 4);
-    proof_sink_pairs(c->credential, member, &m.sink);
-    sink_kv_str(&m.sink, "cluster", c->config->cluster_given);
-    sink_kv_uint(&m.sink, "founders", c->founders);
-    sink_kv_uint(&m.sink, "id", c->self);
-    sink_kv_uint(&m.sink, "to", o->id);
-    rpc_call(o->conn, "peer.found", &params, CALL_MS, on_found, o);
-    bytes_release(&params);
+    struct sink *s = message_begin_map(&m);
+    proof_sink_pairs(c->credential, member, s);
+    sink_kv_str(s, "cluster", c->config->cluster_given);
+    sink_kv_uint(s, "founders", c->founders);
+    sink_kv_uint(s, "id", c->self);
+    sink_kv_uint(s, "to", o->id);
+    message_call(o->conn, "peer.found", &m, CALL_MS, on_found, o);
 }
 
 static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
 {
     struct founder *o = data;
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
     o->dial = NULL;
     if (code != 0) {
@@ -209,10 +204,8 @@ static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
         return;
     }
     o->conn = conn;
-    msgpack_sink_init(&m, &params);
-    proof_sink_question(o->founding->config.credential, &m.sink);
-    rpc_call(conn, "identity.prove", &params, CALL_MS, on_proved, o);
-    bytes_release(&params);
+    proof_sink_question(o->founding->config.credential, message_begin(&m));
+    message_call(conn, "identity.prove", &m, CALL_MS, on_proved, o);
 }
 
 static void dial(struct founder *o)

@@ -12,7 +12,6 @@
 #include <sys/random.h>
 
 #include "base/error.h"
-#include "net/msgpack.h"
 #include "node/identity/keyring.h"
 #include "node/peers/datagrams_private.h"
 
@@ -99,8 +98,7 @@ static void on_key(uint32_t code, const char *text, const struct value *result, 
 void contact_ask_key(struct link *l, bool works)
 {
     const struct contact *c = l->peer->contact;
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
     uint64_t now_ms = datagrams_now_ms(c->datagrams);
 
     if (works && l->datagrams.has_key && l->datagrams.ask_ms != UINT64_MAX)
@@ -108,11 +106,8 @@ void contact_ask_key(struct link *l, bool works)
     if (now_ms < l->datagrams.ask_ms || !draw_share(l->datagrams.share))
         return;
     l->datagrams.ask_ms = UINT64_MAX;
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 1);
-    sink_kv_bin(&m.sink, "share", l->datagrams.share, PACKET_KEY_BYTES);
-    rpc_call(l->conn, "peer.datagram_key", &params, 0, on_key, l);
-    bytes_release(&params);
+    sink_kv_bin(message_begin_map(&m), "share", l->datagrams.share, PACKET_KEY_BYTES);
+    message_call(l->conn, "peer.datagram_key", &m, 0, on_key, l);
 }
 
 /* ------------------------------------------------------------------- listener */
@@ -124,8 +119,7 @@ void datagrams_serve_key(struct datagrams *d, struct rpc_request *r, uint32_t fr
     const struct rpc_conn *conn = rpc_request_conn(r);
     struct packet_agreement a = {.nodes = {from, config->id}, .epoch = config->epoch};
     struct datagram_key key = {.number = ++d->key_number};
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
     if (!read_share(params, a.shares[PACKET_CALLER])) {
         rpc_reply_error(r, ERROR_INVALID_PARAMETER, "`share` must have 32 bytes");
@@ -138,11 +132,9 @@ void datagrams_serve_key(struct datagrams *d, struct rpc_request *r, uint32_t fr
     }
     contact_of(d, from)->offered = key;
     listeners_open(d);
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 3);
-    sink_kv_bin(&m.sink, "share", a.shares[PACKET_LISTENER], PACKET_KEY_BYTES);
-    sink_kv_uint(&m.sink, "number", key.number);
-    sink_kv_uint(&m.sink, "cookie", d->cookie);
-    rpc_reply(r, &result);
-    bytes_release(&result);
+    struct sink *s = message_begin_map(&m);
+    sink_kv_bin(s, "share", a.shares[PACKET_LISTENER], PACKET_KEY_BYTES);
+    sink_kv_uint(s, "number", key.number);
+    sink_kv_uint(s, "cookie", d->cookie);
+    message_reply(r, &m);
 }

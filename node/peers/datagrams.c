@@ -6,7 +6,6 @@
 
 #include "base/error.h"
 #include "base/memory.h"
-#include "net/msgpack.h"
 #include "node/peers/datagrams_private.h"
 
 enum {
@@ -87,18 +86,15 @@ static void on_answer(uint32_t code, const char *text, const struct value *resul
 
 static void link_send(struct link *l, enum datagram_kind kind, const void *payload, size_t len)
 {
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
     if (l->datagrams.unanswered == UNANSWERED_MAX)
         return;
     l->datagrams.unanswered++;
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 3);
-    write_message(&m.sink, kind, payload, len);
-    sink_kv_bool(&m.sink, "blocked", datagrams_are_blocked(l->peer->peers->datagrams, l->peer->id));
-    rpc_call(l->conn, "peer.datagram", &params, 0, on_answer, l);
-    bytes_release(&params);
+    struct sink *s = message_begin_map(&m);
+    write_message(s, kind, payload, len);
+    sink_kv_bool(s, "blocked", datagrams_are_blocked(l->peer->peers->datagrams, l->peer->id));
+    message_call(l->conn, "peer.datagram", &m, 0, on_answer, l);
 }
 
 void datagrams_serve_message(struct datagrams *d, struct rpc_request *r, uint32_t from,
@@ -106,8 +102,7 @@ void datagrams_serve_message(struct datagrams *d, struct rpc_request *r, uint32_
 {
     struct contact *c = contact_of(d, from);
     struct datagram_answer answer = {0};
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
     if (!receive(c, rpc_request_conn(r), params, &answer)) {
         rpc_reply_error(r, ERROR_INVALID_PARAMETER,
@@ -116,11 +111,8 @@ void datagrams_serve_message(struct datagrams *d, struct rpc_request *r, uint32_
     }
     if (value_is_true(params, "blocked"))
         d->blocked_until_ms = datagrams_now_ms(d) + BLOCKED_REPORT_MS;
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 2);
-    write_message(&m.sink, answer.kind, answer.payload, answer.len);
-    rpc_reply(r, &result);
-    bytes_release(&result);
+    write_message(message_begin_map(&m), answer.kind, answer.payload, answer.len);
+    message_reply(r, &m);
 }
 
 bool datagrams_are_blocked(const struct datagrams *d, uint32_t id)

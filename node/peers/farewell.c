@@ -21,7 +21,7 @@
 #include "base/os/reset_mark.h"
 #include "consensus/storage/epoch.h"
 #include "net/client/client.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "net/name_cache.h"
 #include "node/host/loop_priority.h"
 #include "node/host/notify.h"
@@ -70,30 +70,24 @@ static uint64_t shut_monitor(const struct config *config)
 {
     struct address address = {.is_unix = true};
     struct arena arena = {0};
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
     const struct value *result;
     const char *message;
     struct client *c = NULL;
     uint64_t incarnation = 0;
 
     snprintf(address.host, sizeof address.host, "%s/monitor.sock", config->data_dir);
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 1);
-    sink_kv_uint(&m.sink, "version", MONITOR_PROTOCOL_VERSION);
+    sink_kv_uint(message_begin_map(&m), "version", MONITOR_PROTOCOL_VERSION);
     if (client_open(&address, CALL_MS, &c, NULL) != 0 ||
-        client_call(c, "attach", &params, CALL_MS, &arena, &result, &message) != 0 ||
+        client_call(c, "attach", message_bytes(&m), CALL_MS, &arena, &result, &message) != 0 ||
         !value_get_uint(result, "incarnation", &incarnation))
         goto release;
-    bytes_clear(&params);
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 0);
-    if (client_call(c, "shutdown", &params, CALL_MS, &arena, &result, &message) != 0)
+    if (client_call(c, "shutdown", NULL, CALL_MS, &arena, &result, &message) != 0)
         log_warn("farewell", "holdfast-monitor did not answer the shutdown request");
 
 release:
     client_close(c);
-    bytes_release(&params);
+    message_release(&m);
     arena_release(&arena);
     return incarnation;
 }
@@ -178,7 +172,7 @@ static void write_hello(const struct speaker *self, uint32_t to, struct bytes *o
 /* Call `method` of one other node with the map `say`. Returns whether it has answered without an
  * error. If `method` is NULL, only say hello. */
 static bool tell(const struct speaker *self, const struct peers_file_entry *peer,
-                 const char *method, struct bytes *say)
+                 const char *method, const struct bytes *say)
 {
     struct arena arena = {0};
     struct bytes params = BYTES_INIT;
@@ -203,15 +197,12 @@ static void tell_anybody(const struct speaker *self, uint64_t incarnation)
 {
     struct peers_file_entry peers[NODES_MAX];
     unsigned count = peers_file_read(self->config->data_dir, peers), i = 0;
-    struct bytes say = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
-    msgpack_sink_init(&m, &say);
-    sink_map(&m.sink, 1);
-    sink_kv_uint(&m.sink, "incarnation", incarnation);
-    while (i < count && !tell(self, &peers[i], "peer.ended", &say))
+    sink_kv_uint(message_begin_map(&m), "incarnation", incarnation);
+    while (i < count && !tell(self, &peers[i], "peer.ended", message_bytes(&m)))
         i++;
-    bytes_release(&say);
+    message_release(&m);
     if (i < count)
         log_info("farewell",
                  "all services of this node (incarnation %" PRIu64 ") have stopped; notified %s",
@@ -253,8 +244,7 @@ void farewell_tell_trouble(const struct config *config, const char *what, const 
     uint64_t until_ms = clock_boot_ms() + ENOUGH_MS;
     struct peers_file_entry peers[NODES_MAX];
     unsigned count = peers_file_read(config->data_dir, peers);
-    struct bytes say = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
     struct joined member;
 
     if (self.disk != NULL && own_id_recall(config->data_dir, &member)) {
@@ -262,14 +252,12 @@ void farewell_tell_trouble(const struct config *config, const char *what, const 
          * nodes have it there. The others check that id against the folder's `identity`. */
         self.id = member.id != 0 ? member.id : config_self(config)->id;
         self.keyring = keyring_peek(config);
-        msgpack_sink_init(&m, &say);
-        sink_map(&m.sink, 1);
-        sink_trouble(&m.sink, what, why);
+        sink_trouble(message_begin_map(&m), what, why);
         for (unsigned i = 0; self.id != 0 && i < count && clock_boot_ms() < until_ms; i++)
             if (peers[i].id != self.id)
-                tell(&self, &peers[i], "peer.trouble", &say);
+                tell(&self, &peers[i], "peer.trouble", message_bytes(&m));
+        message_release(&m);
     }
-    bytes_release(&say);
     keyring_free(self.keyring);
     free(self.disk);
 }

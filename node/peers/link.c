@@ -9,7 +9,6 @@
 #include "base/memory.h"
 #include "consensus/storage/epoch.h"
 #include "groupmgr/groupmgr.h"
-#include "net/msgpack.h"
 #include "node/identity/keyring.h"
 #include "node/peers/private.h"
 
@@ -216,33 +215,29 @@ void link_say_hello(struct link *l)
     const struct peer *p = l->peer;
     const struct peers_config *c = &p->peers->config;
     bool claims = rpc_conn_tls(l->conn) != NULL;
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
-    msgpack_sink_init(&m, &params);
     l->told_until_ms = expiry_to_send(l);
-    sink_map_begin(&m.sink);
+    struct sink *s = message_begin_map(&m);
     if (l->told_until_ms != 0)
-        sink_kv_uint(&m.sink, "certificate_until_ms", l->told_until_ms);
-    sink_kv_str(&m.sink, "cluster", c->cluster);
-    sink_kv_uint(&m.sink, "id", c->id);
-    sink_kv_uint(&m.sink, "to", p->id);
-    sink_kv_str(&m.sink, "disk", c->disk);
+        sink_kv_uint(s, "certificate_until_ms", l->told_until_ms);
+    sink_kv_str(s, "cluster", c->cluster);
+    sink_kv_uint(s, "id", c->id);
+    sink_kv_uint(s, "to", p->id);
+    sink_kv_str(s, "disk", c->disk);
     if (!p->peers->hides_address)
-        sink_kv_str(&m.sink, "address", c->address);
-    sink_kv_uint(&m.sink, "lease_ms", c->lease_ms);
-    sink_kv_uint(&m.sink, "election_ms", c->election_ms);
-    sink_kv_uint(&m.sink, "level", c->level_max);
-    sink_kv_uint(&m.sink, "level_min", LEVEL_MIN);
-    sink_kv_uint(&m.sink, "epoch", c->epoch);
-    sink_kv_uint(&m.sink, "founders", c->founders);
-    sink_kv_uint(&m.sink, "origin", c->origin != NULL ? c->origin(c->data) : 0);
-    sink_kv_str(&m.sink, "version", p->peers->version);
+        sink_kv_str(s, "address", c->address);
+    sink_kv_uint(s, "lease_ms", c->lease_ms);
+    sink_kv_uint(s, "election_ms", c->election_ms);
+    sink_kv_uint(s, "level", c->level_max);
+    sink_kv_uint(s, "level_min", LEVEL_MIN);
+    sink_kv_uint(s, "epoch", c->epoch);
+    sink_kv_uint(s, "founders", c->founders);
+    sink_kv_uint(s, "origin", c->origin != NULL ? c->origin(c->data) : 0);
+    sink_kv_str(s, "version", p->peers->version);
     if (claims)
-        keyring_write_claim(c->keyring, &m.sink);
-    sink_end(&m.sink);
-    rpc_call(l->conn, "peer.hello", &params, HELLO_TIMEOUT_MS, hello_answered, l);
-    bytes_release(&params);
+        keyring_write_claim(c->keyring, s);
+    message_call(l->conn, "peer.hello", &m, HELLO_TIMEOUT_MS, hello_answered, l);
 }
 
 /* ------------------------------------------------------------------- dialling */

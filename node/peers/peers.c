@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "net/msgpack.h"
 #include "net/tls/check_own_certificate.h"
 #include "node/identity/keyring.h"
 #include "node/peers/datagrams_private.h"
@@ -181,17 +180,14 @@ void peers_judge(struct peers *ps)
 void peers_tell_keys(struct peers *ps)
 {
     for (const struct peer *p = ps->list; p != NULL; p = p->next) {
-        struct bytes params = BYTES_INIT;
-        struct msgpack_sink m;
+        struct message m;
 
         if (p->current == NULL || rpc_conn_tls(p->current->conn) == NULL)
             continue;
-        msgpack_sink_init(&m, &params);
-        sink_map(&m.sink, 1);
-        sink_str(&m.sink, "keys");
-        keyring_write_list(ps->config.keyring, rpc_conn_tls(p->current->conn), &m.sink);
-        rpc_notify(p->current->conn, "peer.listed", &params);
-        bytes_release(&params);
+        struct sink *s = message_begin_map(&m);
+        sink_str(s, "keys");
+        keyring_write_list(ps->config.keyring, rpc_conn_tls(p->current->conn), s);
+        message_notify(p->current->conn, "peer.listed", &m);
     }
 }
 

@@ -8,7 +8,6 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "net/housekeeping.h"
-#include "net/msgpack.h"
 #include "net/rpc/rpc.h"
 #include "node/peers/dial_queue.h"
 #include "node/peers/peers.h"
@@ -89,20 +88,17 @@ static void write_misses(struct self_report *e, struct sink *s)
 static void tell(struct self_report *e, struct said *s, uint64_t incarnation)
 {
     struct rpc_conn *conn = peers_get_in_turn(e->peers, s->id);
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
     if (conn == NULL || s->told == e->version + incarnation)
         return;
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 5);
-    sink_kv_uint(&m.sink, "incarnation", incarnation);
-    sink_kv_str(&m.sink, "text", e->own);
-    sink_kv_bool(&m.sink, "old_monitor", e->old_monitor);
-    sink_kv_str(&m.sink, "trouble", own_trouble(e) != NULL ? own_trouble(e) : "");
-    write_misses(e, &m.sink);
-    rpc_notify(conn, "peer.exposed", &params);
-    bytes_release(&params);
+    struct sink *out = message_begin_map(&m);
+    sink_kv_uint(out, "incarnation", incarnation);
+    sink_kv_str(out, "text", e->own);
+    sink_kv_bool(out, "old_monitor", e->old_monitor);
+    sink_kv_str(out, "trouble", own_trouble(e) != NULL ? own_trouble(e) : "");
+    write_misses(e, out);
+    message_notify(conn, "peer.exposed", &m);
     s->told = e->version + incarnation;
 }
 

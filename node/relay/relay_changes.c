@@ -168,16 +168,12 @@ static void proposal_done(struct proposal *p, uint32_t code)
 
 /* ----------------------------------------------------------------- forwarding */
 
-static void write_reply(struct bytes *out, const struct reply *reply, uint64_t now_ms)
+static void write_reply(struct sink *s, const struct reply *reply, uint64_t now_ms)
 {
-    struct msgpack_sink m;
-
-    msgpack_sink_init(&m, out);
-    sink_map(&m.sink, 4);
-    sink_kv_uint(&m.sink, "code", reply->code);
-    sink_kv_uint(&m.sink, "index", reply->index);
-    sink_kv_str(&m.sink, "detail", reply->detail);
-    sink_kv_uint(&m.sink, "now_ms", now_ms);
+    sink_kv_uint(s, "code", reply->code);
+    sink_kv_uint(s, "index", reply->index);
+    sink_kv_str(s, "detail", reply->detail);
+    sink_kv_uint(s, "now_ms", now_ms);
 }
 
 static bool read_reply(const struct value *v, struct reply *ret)
@@ -232,21 +228,18 @@ static void forward_done(uint32_t code, const char *message, const struct value 
 static void change_forward(struct change *ch, struct rpc_conn *conn, uint32_t leader)
 {
     struct forward *f = xcalloc(1, sizeof *f);
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 3);
-    sink_kv_bin(&m.sink, "command", ch->command.data, ch->command.len);
-    sink_kv_bool(&m.sink, "again", ch->uncertain);
-    sink_kv_uint(&m.sink, "until_ms", ch->until_ms);
+    struct sink *s = message_begin_map(&m);
+    sink_kv_bin(s, "command", ch->command.data, ch->command.len);
+    sink_kv_bool(s, "again", ch->uncertain);
+    sink_kv_uint(s, "until_ms", ch->until_ms);
     f->change = ch;
     f->leader = leader;
     ch->forward = f;
     ch->state = CHANGE_FORWARDED;
     ch->relay->forwards++;
-    rpc_call(conn, "peer.propose", &params, FORWARD_TIMEOUT_MS, forward_done, f);
-    bytes_release(&params);
+    message_call(conn, "peer.propose", &m, FORWARD_TIMEOUT_MS, forward_done, f);
 }
 
 static void change_encode(struct change *ch, const struct command *cmd)
@@ -448,11 +441,10 @@ struct forwarded {
 static void answer_forwarded(const struct relay *relay, struct rpc_request *request,
                              const struct reply *reply)
 {
-    struct bytes result = BYTES_INIT;
+    struct message m;
 
-    write_reply(&result, reply, relay_reached_ms(relay));
-    rpc_reply(request, &result);
-    bytes_release(&result);
+    write_reply(message_begin_map(&m), reply, relay_reached_ms(relay));
+    message_reply(request, &m);
 }
 
 static void forwarded_done(struct proposal *p, uint32_t code)

@@ -7,7 +7,6 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "groupmgr/state/level.h"
-#include "net/msgpack.h"
 #include "net/rpc/rpc.h"
 #include "node/peers/peers.h"
 #include "node/relay/private.h"
@@ -161,18 +160,14 @@ static void leader_barrier_done(uint32_t code, const char *message, const struct
 static void ask_leader(struct relay *relay, struct rpc_conn *conn, bool is_glance, bool is_quiet)
 {
     struct asked_barrier *b = xcalloc(1, sizeof *b);
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
+    struct sink *s = message_begin_map(&m);
 
     b->relay = relay;
     b->number = relay->barrier_number;
-    if (is_glance || is_quiet) {
-        msgpack_sink_init(&m, &params);
-        sink_map(&m.sink, 1);
-        sink_kv_bool(&m.sink, is_glance ? "glance" : "quiet", true);
-    }
-    rpc_call(conn, "peer.barrier", &params, BARRIER_TIMEOUT_MS, leader_barrier_done, b);
-    bytes_release(&params);
+    if (is_glance || is_quiet)
+        sink_kv_bool(s, is_glance ? "glance" : "quiet", true);
+    message_call(conn, "peer.barrier", &m, BARRIER_TIMEOUT_MS, leader_barrier_done, b);
 }
 
 void reads_start_barrier(struct relay *relay)
@@ -313,16 +308,12 @@ struct served_barrier {
 static void served_barrier_done(struct proposal *p, uint32_t code)
 {
     struct served_barrier *b = (struct served_barrier *)p;
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
     if (code == 0) {
-        msgpack_sink_init(&m, &result);
-        sink_map(&m.sink, 1);
-        sink_kv_uint(&m.sink, "position",
+        sink_kv_uint(message_begin_map(&m), "position",
                      b->position != 0 ? b->position : consensus_position(b->relay->consensus));
-        rpc_reply(b->request, &result);
-        bytes_release(&result);
+        message_reply(b->request, &m);
     } else {
         rpc_reply_error(b->request, code, NULL);
     }

@@ -201,7 +201,8 @@ uint32_t client_call(struct client *c, const char *method, const struct bytes *p
     }
     struct asking *asking = sim_calloc(1, sizeof *asking);
     *asking = (struct asking){.process = p, .method = method, .timeout_ms = timeout_ms};
-    bytes_append(&asking->params, params->data, params->len);
+    if (params != NULL)
+        bytes_append(&asking->params, params->data, params->len);
     struct rpc_dial_options options = {.handlers = &no_handlers, .data = asking};
     if (c->conn != NULL)
         rpc_call(c->conn, method, &asking->params, timeout_ms, answered, asking);
