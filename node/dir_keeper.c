@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/error.h"
 #include "base/log/log.h"
 #include "base/memory.h"
@@ -153,7 +154,7 @@ static void look(uv_work_t *work)
         keep_copied(k, copied_names[i], &k->copied[i]);
     if (may_be_old || !is_there(k, "marks", &st))
         tell(k, "marks", mark_store_restore(k->marks));
-    for (unsigned i = 0; i < sizeof key_names / sizeof key_names[0]; i++)
+    for (unsigned i = 0; i < COUNT(key_names); i++)
         keys_seen |= is_there(k, key_names[i], &st) ? 1U << i : 0;
     k->lacks_keys = (k->keys_seen & ~keys_seen) != 0;
     k->keys_seen |= keys_seen;

@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/value.h"
@@ -65,10 +66,10 @@ static uint32_t copy_parts(struct arena *a, const char *from, const char *to)
     static const char *const files[] = {"identity", "member", "epoch", "marks", "secured", "peers"};
     uint32_t code = 0;
 
-    for (size_t i = 0; code == 0 && i < sizeof dirs / sizeof dirs[0]; i++)
+    for (size_t i = 0; code == 0 && i < COUNT(dirs); i++)
         code = copy_dir(a, arena_printf(a, "%s/%s", from, dirs[i]),
                         arena_printf(a, "%s/%s", to, dirs[i]));
-    for (size_t i = 0; code == 0 && i < sizeof files / sizeof files[0]; i++)
+    for (size_t i = 0; code == 0 && i < COUNT(files); i++)
         code = copy_file(arena_printf(a, "%s/%s", from, files[i]),
                          arena_printf(a, "%s/%s", to, files[i]));
     return code != 0 ? code : small_file_sync(to);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/memory.h"
 
 #define BLANKS " \t\r\n\v\f"
@@ -60,7 +61,7 @@ static char *quoted(char *text)
     static const char *const marks[][2] = {
         {"\"", "\""}, {"'", "'"}, {"\u201C", "\u201D"}, {"\u201E", "\u201C"}, {"\u2018", "\u2019"}};
 
-    for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
+    for (size_t i = 0; i < COUNT(marks); i++) {
         const char *open = marks[i][0], *close = marks[i][1];
         if (strncmp(text, open, strlen(open)) != 0)
             continue;

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <inttypes.h>
 
+#include "base/array.h"
 #include "base/text.h"
 
 /* Reading stops at this amount, so that it can be multiplied without overflow. */
@@ -15,7 +16,6 @@ static const struct scale {
     const char *name;
     uint32_t ms;
 } scales[] = {{"ms", 1}, {"s", 1000}, {"min", 60000}, {"h", 3600000}, {"d", 86400000}};
-#define SCALES (sizeof scales / sizeof scales[0])
 
 static const struct scale *scale_of(enum measure_unit unit)
 {
@@ -27,7 +27,7 @@ static const struct scale *scale_find(const char *name)
 {
     if (name_equal(name, "m")) /* As in `replay --at -10m`. */
         name = "min";
-    for (size_t i = 0; i < SCALES; i++)
+    for (size_t i = 0; i < COUNT(scales); i++)
         if (name_equal(scales[i].name, name))
             return &scales[i];
     return NULL;
@@ -161,7 +161,7 @@ static const char *in_larger_unit(struct arena *a, const struct measure *m, int6
     const struct scale *own = scale_of(m->unit), *best = own;
     int64_t ms = number * own->ms;
 
-    for (const struct scale *s = own; s < scales + SCALES; s++)
+    for (const struct scale *s = own; s < scales + COUNT(scales); s++)
         if (ms % s->ms == 0)
             best = s;
     if (number == 0 || best == own)

@@ -26,15 +26,6 @@ static void number_put(uint8_t *at, size_t len, uint64_t number)
         at[i] = (uint8_t)number;
 }
 
-static uint64_t number_get(const uint8_t *at, size_t len)
-{
-    uint64_t number = 0;
-
-    for (size_t i = 0; i < len; i++)
-        number = number << 8 | at[i];
-    return number;
-}
-
 /* Split a chain into its vouchers. Returns how many there are, or -1 if it is malformed. */
 static int chain_split(const uint8_t *chain, size_t len, struct link links[VOUCHERS_MAX])
 {
@@ -43,7 +34,7 @@ static int chain_split(const uint8_t *chain, size_t len, struct link links[VOUCH
     for (size_t at = 0; at < len; at += links[count++].len) {
         if (count == VOUCHERS_MAX || len - at < LENGTH_BYTES)
             return -1;
-        links[count].len = number_get(chain + at, LENGTH_BYTES);
+        links[count].len = big_endian(chain + at, LENGTH_BYTES);
         at += LENGTH_BYTES;
         links[count].data = chain + at;
         if (links[count].len <= STATEMENT_BYTES || links[count].len > len - at ||
@@ -82,8 +73,8 @@ uint32_t voucher_append(struct bytes *chain, const struct voucher *v, const stru
 static struct voucher link_voucher(const struct link *link)
 {
     struct voucher v = {
-        .node = (uint32_t)number_get(link->data + AT_NODE, AT_INDEX - AT_NODE),
-        .index = number_get(link->data + AT_INDEX, STATEMENT_BYTES - AT_INDEX),
+        .node = (uint32_t)big_endian(link->data + AT_NODE, AT_INDEX - AT_NODE),
+        .index = big_endian(link->data + AT_INDEX, STATEMENT_BYTES - AT_INDEX),
     };
 
     memcpy(v.key.bytes, link->data + AT_KEY, KEY_ID_BYTES);

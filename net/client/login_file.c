@@ -135,15 +135,13 @@ bool login_take_list(struct login *l, const struct value *answer)
         return false;
     memset(taken.facts, 0, sizeof taken.facts);
     taken.facts[LOGIN_REACHED] = l->facts[LOGIN_REACHED];
-    for (uint32_t i = 0; i < nodes->len; i++) {
-        const struct value *node = &nodes->items[i], *keys = value_get_array(node, "keys");
-
+    VALUE_EACH (node, nodes) {
         add_field(&taken, LOGIN_NODE, node, "name");
         add_field(&taken, LOGIN_CLIENT_ADDRESS, node, "client_address");
         add_field(&taken, LOGIN_ADDRESS, node, "address");
-        for (uint32_t k = 0; keys != NULL && k < keys->len; k++) {
-            if (keys->items[k].type == VALUE_STR)
-                login_add(&taken, LOGIN_KEY, keys->items[k].str);
+        VALUE_EACH (key, value_get(node, "keys")) {
+            if (key->type == VALUE_STR)
+                login_add(&taken, LOGIN_KEY, key->str);
         }
     }
     if (taken.facts[LOGIN_KEY].count == 0)

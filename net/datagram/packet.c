@@ -4,6 +4,8 @@
 #include <gnutls/crypto.h>
 #include <string.h>
 
+#include "base/bytes.h"
+
 static uint8_t *put(uint8_t *at, uint64_t number, unsigned bytes)
 {
     while (bytes-- > 0)
@@ -13,11 +15,8 @@ static uint8_t *put(uint8_t *at, uint64_t number, unsigned bytes)
 
 static uint64_t take(const uint8_t **at, unsigned bytes)
 {
-    uint64_t number = 0;
-
-    while (bytes-- > 0)
-        number = number << 8 | *(*at)++;
-    return number;
+    *at += bytes;
+    return big_endian(*at - bytes, bytes);
 }
 
 static bool hmac(const void *key, size_t key_len, const void *data, size_t len,

@@ -1,5 +1,6 @@
 #include <assert.h>
 
+#include "base/array.h"
 #include "net/rpc/gate_private.h"
 
 enum {
@@ -269,7 +270,7 @@ void gate_sweep_start(struct rpc_gate *g)
 
     if (loop_timer_is_pending(&g->sweep))
         return;
-    for (size_t i = 0; i < sizeof limits_ms / sizeof limits_ms[0]; i++)
+    for (size_t i = 0; i < COUNT(limits_ms); i++)
         if (limits_ms[i] / 4 < ms)
             ms = limits_ms[i] / 4 + 1;
     loop_timer_start(&g->sweep, on_sweep, ms, ms);

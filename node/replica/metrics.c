@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <uthash.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/counters.h"
 #include "base/histogram.h"
@@ -277,8 +278,7 @@ void metrics_on_return(struct metrics *m, enum story_kind kind, uint64_t away_ms
         [STORY_RESUME] = AWAY_MOVE,     [STORY_FAILBACK] = AWAY_MOVE, [STORY_GIVE_WAY] = AWAY_MOVE,
         [STORY_RESTART] = AWAY_RESTART, [STORY_OUTAGE] = AWAY_NODE};
 
-    histogram_add(&m->away[kind < sizeof causes / sizeof causes[0] ? causes[kind] : AWAY_OTHER],
-                  MS(away_ms));
+    histogram_add(&m->away[kind < COUNT(causes) ? causes[kind] : AWAY_OTHER], MS(away_ms));
 }
 
 void metrics_on_command(struct metrics *m, const struct cluster *c, bool live)
