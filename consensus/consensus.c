@@ -420,6 +420,7 @@ void consensus_hold(struct consensus *c)
 
 void consensus_unhold(struct consensus *c)
 {
+    assert(c->handles_open > 0);
     c->handles_open--;
     if (c->closing)
         maybe_closed(c);

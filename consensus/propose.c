@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/invariant.h"
 #include "base/memory.h"
 #include "consensus/consensus_private.h"
 
@@ -63,6 +64,7 @@ void batch_finish(struct batch *b, uint32_t code)
 {
     struct consensus *c = b->consensus;
 
+    assert(c->waiting >= b->command_count + b->barrier_count);
     for (uint32_t i = 0; i < b->command_count; i++) {
         c->waiting--;
         if (b->requests[i] != NULL)
@@ -91,6 +93,7 @@ static void under_way_remove(struct consensus *c, struct batch *b)
         if (c->under_way_tail == &b->next)
             c->under_way_tail = at;
         c->under_way_work -= b->work;
+        INVARIANT(c->under_way != NULL || c->under_way_work == 0);
         if (c->queued != NULL && !c->closing)
             uv_idle_start(&c->hurry, consensus_on_hurry);
         return;
@@ -228,6 +231,7 @@ void proposals_flush(struct consensus *c)
         else
             batch_refuse(b, ERROR_NOT_READY);
     }
+    INVARIANT(c->queued == NULL || consensus_is_leader(c));
     c->is_congested = c->queued != NULL;
 }
 

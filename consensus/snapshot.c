@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/invariant.h"
 #include "base/log/log.h"
 #include "consensus/apply_queue.h"
 #include "consensus/consensus_private.h"
@@ -71,6 +72,7 @@ bool snapshot_has_room(struct consensus *c, size_t bytes)
 
 void image_make(struct consensus *c, struct bytes *image)
 {
+    INVARIANT(apply_queue_is_empty(&c->backlog));
     image_begin(image);
     c->callbacks.snapshot(image, c->data);
     image_end(image, c->position);

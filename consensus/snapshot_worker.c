@@ -12,6 +12,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/invariant.h"
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "base/os/fork_snapshot.h"
@@ -160,6 +161,7 @@ bool image_take(struct consensus *c)
     struct fork_snapshot *forked = c->forked;
 
     assert(c->prepared);
+    INVARIANT(c->taking == NULL);
     c->prepared = false;
     c->forked = NULL;
     if (c->callbacks.forking != NULL)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/invariant.h"
 #include "base/log/log.h"
 #include "consensus/apply_queue.h"
 #include "consensus/consensus_private.h"
@@ -41,6 +42,7 @@ static void apply_entry(struct consensus *c, const struct late_entry *e)
         c->callbacks.fatal("a committed Raft log entry is not readable by this version", c->data);
     struct batch *own = proposals_find(c, &h);
     assert(own == NULL || own->command_count == h.count);
+    INVARIANT(own == NULL || !own->applied);
     c->position++;
     c->arrived_ms = e->arrived_ms;
     if (h.stamp_ms > c->stamp_ms || c->stamp_ms - h.stamp_ms > proposals_setback_ms(c)) {

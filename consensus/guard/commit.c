@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/invariant.h"
 #include "base/memory.h"
 #include "consensus/guard/guard_private.h"
 
@@ -143,6 +144,8 @@ void guard_go_on_committing(struct guard *g)
     struct raft_message message = l->message; /* raft may change it. */
     raft_index before = commit_index(g);
     message.append_entries.leader_commit = portion(g, before, writable(g, l->target));
+    INVARIANT(message.append_entries.leader_commit <= g->told_commit &&
+              message.append_entries.leader_commit <= message.append_entries.prev_log_index);
     g->recv(g->io, &message);
     guard_count_applied(g);
     if (commit_index(g) == before)

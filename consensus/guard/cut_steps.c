@@ -13,6 +13,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/invariant.h"
 #include "base/memory.h"
 #include "consensus/guard/guard_private.h"
 
@@ -66,6 +67,7 @@ static void step_end(const struct cut_step *s)
         guard_die(g, "recording a Raft log truncation", RAFT_IOERR);
     if (s->state == CUT_FAILED)
         guard_die(g, "truncating the Raft log to match the leader's", RAFT_IOERR);
+    INVARIANT(s->recorded == NULL || acked_index(g->acked) < g->cut.index);
     g->cut.looked_ms = s->cut.looked_ms;
     g->cut.waited_ms = s->cut.waited_ms;
     if (s->recorded != NULL)
@@ -92,6 +94,7 @@ static void step_begin(struct guard *g, void (*recorded)(void *data), void *data
 {
     struct cut_step step = {.guard = g, .cut = g->cut, .recorded = recorded, .data = data};
 
+    INVARIANT(g->cut_step == NULL && g->cut.index != 0);
     if (g->loop == NULL) {
         step.work.data = &step;
         step_work(&step.work);

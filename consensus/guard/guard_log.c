@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/invariant.h"
 #include "base/memory.h"
 #include "consensus/guard/guard_private.h"
 #include "consensus/storage/heap.h"
@@ -142,9 +143,11 @@ static void append_done(struct raft_io_append *req, int status)
 
     writing_remove(g, a);
     if (a->call.gone) {
+        assert(g->cut.flying > 0 && g->cut.writing >= written);
         g->cut.flying--;
         g->cut.writing -= written;
     }
+    INVARIANT(a->last <= a->end); /* The acknowledged index is never too high. */
     g->wrote_ms = clock_boot_ms();
     if (status == 0) {
         histogram_add(&g->write_times, (clock_boot_ns() - a->began_ns) / 1000);
@@ -171,6 +174,7 @@ static void append_go(struct cut_call *call, bool cancelled)
         append_done(&a->req, RAFT_CANCELED);
         return;
     }
+    INVARIANT(g->cut.index == 0);
     g->cut.flying++;
     g->cut.writing += a->call.bytes;
     int rv = g->original.append(g->io, &a->req, a->entries, a->n, append_done);
@@ -216,6 +220,7 @@ int guard_append(struct raft_io *io, struct raft_io_append *req, const struct ra
     struct guarded_append *a = xcalloc(1, sizeof *a);
 
     assert(n > 0 && g->next_append > 0);
+    INVARIANT(!guard_term_is_unsaved(g));
     if (g->former_index != 0)
         commit_former(g, io->data);
     a->req.data = a;
@@ -411,6 +416,7 @@ static void put_done(struct raft_io_snapshot_put *req, int status)
         guard_die(g, "writing a snapshot", status);
     if (status == 0)
         g->stored_snapshot = p->index;
+    INVARIANT(!p->call.gone || (p->taken ? g->cut.taking : g->cut.flying) > 0);
     if (p->call.gone && p->taken)
         g->cut.taking--;
     else if (p->call.gone)
@@ -430,6 +436,7 @@ void guard_has_read(struct guard *g)
 {
     struct guarded_put *p = g->written;
 
+    INVARIANT(g->reading);
     g->reading = false;
     g->written = NULL;
     if (p != NULL)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/invariant.h"
 #include "base/memory.h"
 #include "consensus/guard/guard_private.h"
 #include "consensus/guard/split_entries.h"
@@ -658,6 +659,7 @@ int guard_send(struct guard *g, struct raft_io_send *req, const struct raft_mess
 {
     if (g->held || g->closed != NULL)
         return RAFT_NOCONNECTION;
+    INVARIANT(!guard_term_is_unsaved(g));
     req->cb = cb;
     return g->original.send(g->io, req, message, cb);
 }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/invariant.h"
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "base/os/dir_watch.h"
@@ -164,6 +165,7 @@ void guard_release_files(struct guard *g, uint64_t before, uint64_t from)
 
     if (k == NULL)
         return;
+    INVARIANT(!k->working);
     if (before != 0)
         kept_files_release_before(k->files, before);
     if (from != 0)
@@ -188,6 +190,7 @@ void guard_end_keeping(struct guard *g)
 
     if (k == NULL)
         return;
+    INVARIANT(!k->working);
     prepare(k, true);
     check(&k->work);
     if (k->looks)

@@ -17,6 +17,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/invariant.h"
 #include "base/memory.h"
 #include "consensus/guard/guard_private.h"
 
@@ -91,6 +92,7 @@ static void collect(struct guard *g, int wait_ms)
         w->failure = g->original.set_vote(g->io, g->stored_vote);
     if (w->failure != 0)
         guard_die(g, "writing the Raft term and vote", w->failure);
+    INVARIANT(w->term >= w->raft_term);
     w->is_unsaved = false;
     w->saved_term = w->raft_term;
 }
@@ -239,6 +241,7 @@ void guard_stop_term_writer(struct guard *g)
 
     if (w == NULL)
         return;
+    INVARIANT(w->held == NULL);
     shutdown(w->loop_fd, SHUT_WR);
     pthread_join(w->thread, NULL);
     close(w->loop_fd);

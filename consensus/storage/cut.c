@@ -2,6 +2,7 @@
 
 #include <assert.h>
 
+#include "base/invariant.h"
 #include "consensus/storage/segments.h"
 
 /* If two calls of cut_look() are further apart, this process stood still. */
@@ -56,6 +57,7 @@ static struct cut_call *take(struct cut *c)
 void cut_begin(struct cut *c, uint64_t index)
 {
     assert(c->index == 0 && index > 0);
+    INVARIANT(c->taking == 0);
     c->index = index;
     c->looked_ms = c->waited_ms = 0;
 }
@@ -99,6 +101,7 @@ enum cut_state cut_look(struct cut *c, uint64_t now_ms)
 void cut_end(struct cut *c)
 {
     assert(c->index != 0);
+    INVARIANT(c->flying == 0);
     c->index = 0;
     c->looked_ms = c->waited_ms = 0; /* Waiting for unclosed segments has its own time limit. */
 }

@@ -1,5 +1,7 @@
 #include "consensus/transport/inflight.h"
 
+#include "base/invariant.h"
+
 bool inflight_trim(struct inflight *u, struct raft_append_entries *a, bool is_busy)
 {
     raft_index prev = a->prev_log_index, last = prev + a->n_entries;
@@ -13,6 +15,7 @@ bool inflight_trim(struct inflight *u, struct raft_append_entries *a, bool is_bu
     if (last <= u->last)
         return false;
     unsigned known = (unsigned)(u->last - prev);
+    INVARIANT(known < a->n_entries);
     if (known > 0)
         a->prev_log_term = a->entries[known - 1].term;
     a->prev_log_index += known;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/invariant.h"
 #include "base/memory.h"
 #include "consensus/transport/handshake.h"
 #include "consensus/transport/inflight.h"
@@ -114,6 +115,7 @@ static void post(struct outlet *o, struct letter *l)
     struct transport *t = o->transport;
     struct raft_message *m = &l->message;
 
+    INVARIANT(has_room(o));
     if (o->loan.is_open) {
         if (!wire1_outbound_send(&o->loan, m, l->req))
             receipts_add(&t->receipts, l->req);
@@ -179,6 +181,7 @@ static void on_ready(struct rpc_conn *conn, void *data)
 {
     struct outlet *o = data;
 
+    INVARIANT(o->coming != NULL);
     disconnect(o, true);
     o->serving = o->coming;
     o->coming = NULL;
@@ -197,6 +200,7 @@ static void on_gone(struct channel *c, uv_stream_t *stream, void *data)
 {
     struct outlet *o = data;
 
+    INVARIANT(c == o->serving || c == o->coming);
     if (c == o->serving) {
         o->serving = NULL;
         disconnect(o, false);

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/invariant.h"
 #include "base/memory.h"
 
 struct receipt {
@@ -60,6 +61,7 @@ bool send_queue_take(struct send_queue *o, struct letter *ret)
 {
     struct letter *l = o->first;
 
+    INVARIANT((l == NULL) == (o->count == 0));
     if (l == NULL)
         return false;
     o->first = l->next;

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/invariant.h"
+
 void snapshot_receive_forget(struct snapshot_receive *a, const struct wire_sender *from)
 {
     if (a->from == NULL || a->from != from)
@@ -52,6 +54,7 @@ enum snapshot_receive_result snapshot_receive_add(struct snapshot_receive *a,
         return begun;
     if (a->from != from)
         return SNAPSHOT_RECEIVE_UNWANTED;
+    INVARIANT(a->filled < whole->len);
     if (offset != a->filled || len > whole->len - a->filled) {
         snapshot_receive_forget(a, from);
         return SNAPSHOT_RECEIVE_MALFORMED;

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/invariant.h"
 #include "base/memory.h"
 #include "consensus/transport/wire.h"
 #include "net/rpc/rpc.h"
@@ -28,6 +29,7 @@ static void send_next(struct snapshot_chunks *p)
     size_t len = left_of(p) < PIECE_BYTES ? left_of(p) : PIECE_BYTES;
     struct bytes params = BYTES_INIT;
 
+    INVARIANT(p->unanswered < (p->sent == 0 ? 1 : SNAPSHOT_CHUNKS_UNANSWERED_MAX));
     wire_write_piece(&p->snapshot, p->sent, len, &params);
     rpc_call(p->conn, "raft.snapshot", &params, PIECE_TIMEOUT_MS, on_answer, p);
     bytes_release(&params);

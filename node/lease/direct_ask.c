@@ -5,6 +5,7 @@
 #include <stddef.h>
 
 #include "base/clock.h"
+#include "base/invariant.h"
 #include "groupmgr/state/level.h"
 #include "node/lease/pulse_private.h"
 #include "node/peers/datagrams.h"
@@ -88,6 +89,7 @@ static void count_grant(struct pulse *p, uint32_t voter, const struct direct_ans
     uint64_t sent_ms = grants_note(&d->grants, voter, a);
     if (sent_ms == 0)
         return;
+    INVARIANT(sent_ms >= p->started_ms); /* Only requests of this process count. */
     if (sent_ms >= d->ungranted_ms)
         d->ungranted_ms = 0;
     pulse_extend_lease(p, sent_ms, (uint32_t)lease_ms);

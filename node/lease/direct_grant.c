@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/digest.h"
+#include "base/invariant.h"
 #include "consensus/pending.h"
 #include "node/lease/pulse_private.h"
 #include "node/peers/datagrams.h"
@@ -152,6 +153,7 @@ bool direct_report(struct pulse *p, struct direct_report *r)
     /* A former daemon may have granted a lease just before this one started. */
     uint64_t last_ms = m->granted_ms > p->started_ms ? m->granted_ms : p->started_ms;
 
+    INVARIANT(last_ms <= clock_boot_ms());
     r->silent_ms = is_disk_witness(p) ? UINT64_MAX : clock_boot_ms() - last_ms;
     return true;
 }

@@ -4,6 +4,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/invariant.h"
+
 /* ARP asks once a second, so the paths through one switch come back up to a second apart. */
 enum { HEALING_MS_MAX = 1500 };
 
@@ -11,6 +13,7 @@ static void copy_little_endian(uint8_t *to, const uint8_t *from, size_t size)
 {
     uint64_t word;
 
+    assert(size % sizeof word == 0);
     for (size_t at = 0; at < size; at += sizeof word) {
         memcpy(&word, from + at, sizeof word);
         word = htole64(word);
@@ -102,6 +105,7 @@ static uint64_t joint_majority(const struct grants *g)
 
 uint64_t grants_note(struct grants *g, uint32_t from, const struct direct_answer *a)
 {
+    INVARIANT(a->lease_ms != 0 || a->joint_ms != 0);
     if (a->lease_ms != 0)
         tally_note(&g->plain, from, a->configuration, a->sent_ms);
     tally_note(a->is_non_voter ? &g->non_voters : &g->voters, from, a->configuration, a->sent_ms);
@@ -139,12 +143,14 @@ void voter_history_note(struct voter_history *h, const struct voter_set *set, ui
         h->floor_ms = is_next ? h->since_ms : now_ms;
         h->since_ms = now_ms;
     }
+    INVARIANT(h->floor_ms <= h->since_ms && h->since_ms <= now_ms);
     h->applied = *set;
     h->applied.own_changes = own_changes; /* A promotion begins before its entry is appended. */
 }
 
 void contact_note(struct contact *c, uint64_t sent_ms, uint64_t now_ms, uint64_t gap_ms)
 {
+    INVARIANT(sent_ms <= now_ms);
     if (sent_ms <= c->last_ms)
         return;
     uint64_t away_ms = now_ms - c->last_ms;

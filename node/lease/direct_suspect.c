@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/invariant.h"
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "net/message.h"
@@ -120,6 +121,7 @@ bool direct_last_grant(struct pulse *p, const struct node *n, struct member *m, 
     const struct voter_history *voters = &p->direct.voters;
     uint64_t now = clock_boot_ms();
 
+    INVARIANT(n->suspicion != 0);
     if (q == NULL)
         return false;
     if (now >= q->next_ms)

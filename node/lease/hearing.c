@@ -2,6 +2,8 @@
  * nodes get up to 1.5 s to be heard again. */
 #include "node/lease/hearing.h"
 
+#include "base/invariant.h"
+
 void hearing_note_position(struct hearing *h, uint64_t position, uint64_t own)
 {
     if (position < h->awaited)
@@ -17,6 +19,7 @@ void hearing_note(struct hearing *h, const struct node *n, const struct renewal 
     /* A node that was cut off needs time to catch up: its silence is not lag. */
     uint64_t gap_ms = now_ms - h->at_ms, gap_ms_max = n->life.lease_ms / 4;
 
+    INVARIANT(h->at_ms <= now_ms);
     if (r->incarnation != n->incarnation)
         return;
     if (r->incarnation != h->last.incarnation)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/invariant.h"
 #include "base/log/log.h"
 #include "node/identity/keyring.h"
 #include "node/lease/pulse_private.h"
@@ -30,6 +31,8 @@ static void propose_death(struct pulse *p, const struct node *n, uint64_t silent
                                         .cause = CAUSE_NODE_LEASE_EXPIRED,
                                         .silent_ms = (uint32_t)silent_ms}};
 
+    INVARIANT(silent_ms > pulse_patience_ms(p, n));
+    INVARIANT(!n->life.direct || n->suspicion != 0);
     log_warn("pulse", "no lease renewal from node %s for %" PRIu64 " ms: proposing that it is down",
              n->name, silent_ms);
     pulse_member(p, n->id)->down_proposed = true;
@@ -192,6 +195,7 @@ static void propose_endings(struct pulse *p, uint64_t now)
 
         if (m == NULL || m->incarnation != n->incarnation || m->down_ms == 0 || m->ended_proposed)
             continue;
+        INVARIANT(m->down_ms <= now);
         uint64_t passed_ms = (now - m->down_ms) * 1000 / (1000 + CLOCK_DRIFT_PER_MILLE);
         if (passed_ms <= least_ms)
             continue;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/invariant.h"
 #include "base/memory.h"
 #include "groupmgr/state/level.h"
 #include "net/msgpack.h"
@@ -61,8 +62,10 @@ void lead_gather(struct pulse *p, const struct renewal *r, struct evidence e)
             return;
     }
     gather(p, r);
-    if (is_late(p, r))
-        propose_pulse(p, false);
+    if (!is_late(p, r))
+        return;
+    propose_pulse(p, false);
+    INVARIANT(p->tick_under_way || consensus_is_handing_over(p->consensus));
 }
 
 bool lead_is_gathered(const struct pulse *p, const struct node *n)
@@ -158,6 +161,7 @@ static unsigned list_heard(struct pulse *p, struct renewal ret[NODES_MAX])
         bool is_fresh = hearing_is_fresh(&m->hearing, n, now);
 
         r.flags = is_fresh ? hearing_flags(&m->hearing, n, p->rest.commit_ms) : RENEWAL_OLD;
+        INVARIANT(count < NODES_MAX);
         if (r.seq > n->heard_seq)
             ret[count++] = r;
         for (unsigned i = 0; is_fresh && i < p->gathered_count; i++)
@@ -175,6 +179,7 @@ static void append_pulse(struct pulse *p, bool rests)
     struct bytes encoded = BYTES_INIT;
     struct msgpack_sink m;
 
+    INVARIANT(!p->is_pulsing && (!rests || p->gathered_count == 0));
     if (consensus_is_handing_over(p->consensus))
         return; /* Gathered renewals are kept. */
     for (unsigned i = 0; i < p->gathered_count; i++)

@@ -19,6 +19,7 @@
 #include <inttypes.h>
 
 #include "base/clock.h"
+#include "base/invariant.h"
 #include "base/log/log.h"
 #include "node/lease/pulse_private.h"
 #include "node/peers/peers.h"
@@ -241,6 +242,7 @@ static void say_life(struct pulse *p, uint32_t lease_ms)
                                         .life = pulse_life_facts(p, lease_ms),
                                         .client_address = pulse_client_address(p)}};
 
+    INVARIANT(lease_ms != 0 && !p->life_under_way);
     p->life_under_way = true;
     pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, life_said);
 }

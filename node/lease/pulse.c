@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/invariant.h"
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "consensus/idle.h"
@@ -94,6 +95,7 @@ static void note_owing(struct pulse *p, uint64_t now)
 void pulse_renew(struct pulse *p, uint64_t now)
 {
     note_owing(p, now);
+    INVARIANT(p->phase != PULSE_MEMBER || !p->crashed); /* See pulse_on_crash(). */
     direct_ask(p, pulse_life_to_renew(p), now);
     if (direct_needs_log(p, now))
         renew_through_log(p, now);
@@ -135,6 +137,7 @@ void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms)
     uint64_t end_ms = sent_ms + lease_ms - lease_length_guard_ms(p, lease_ms);
     uint64_t now = clock_boot_ms();
 
+    INVARIANT(pulse_life(p) != 0 && sent_ms <= now);
     if (sent_ms >= p->direct.unleased_ms)
         p->direct.unleased_ms = 0;
     if (lease_ms > p->most_ms)

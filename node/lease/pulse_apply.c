@@ -4,6 +4,7 @@
  * the apply. After a restart or snapshot, it uses the apply time, which is later and therefore
  * safe. */
 #include "base/clock.h"
+#include "base/invariant.h"
 #include "base/log/log.h"
 #include "node/lease/pulse_private.h"
 
@@ -92,6 +93,7 @@ static void on_pulse(struct pulse *p, const struct command *cmd)
         heard(p, r->node, r->incarnation, arrived_ms(p));
         if (r->node == p->self && r->incarnation == pulse_life(p) &&
             pulse_sent_time(p, r->seq, &sent_ms)) {
+            INVARIANT(sent_ms <= arrived_ms(p)); /* s <= a, in the terms of pulse.h. */
             p->seen_ms = sent_ms;
             pulse_extend_lease(p, sent_ms, pulse_lease_ms(p));
         } else if (r->node != p->self && (r->flags & RENEWAL_TELL) != 0 && p->peers != NULL &&

@@ -102,6 +102,7 @@ static void say_resumed(struct pulse *p)
 
 void pulse_on_joined(struct pulse *p, bool resumed)
 {
+    INVARIANT(p->phase == PULSE_MEMBER && (resumed || p->lease_end_ms != 0));
     p->crashed = false;
     p->lapse_cause = CAUSE_NONE; /* The reason was sent with the attempt to join. */
     p->lapse_ms = 0;

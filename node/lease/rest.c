@@ -9,6 +9,7 @@
 #include "node/lease/rest.h"
 
 #include "base/clock.h"
+#include "base/invariant.h"
 #include "consensus/idle.h"
 #include "groupmgr/state/level.h"
 #include "node/lease/pulse_private.h"
@@ -120,6 +121,8 @@ void rest_before_proposal(void *data)
     if (p->rest.awake_term != consensus_term(p->consensus) ||
         (p->tick_under_way && clock_boot_ms() - p->rest.pulsed_ms > pulse_lease_ms(p) / 2))
         lead_pulse_now(p);
+    INVARIANT(p->rest.awake_term == consensus_term(p->consensus) ||
+              consensus_is_handing_over(p->consensus));
 }
 
 /* --------------------------------------------------------------- on every node */
