@@ -302,8 +302,9 @@ bool wire_read_head(const struct value *params, const struct wire_sender *from,
     size_t conf_len;
 
     if (!fields_read(params, from, &m) || m.type != RAFT_INSTALL_SNAPSHOT ||
-        m.install_snapshot.last_index == 0 || m.install_snapshot.last_term == 0 || total == 0 ||
-        total > CONSENSUS_STATE_BYTES_MAX || !value_get_bin(params, "conf", &conf, &conf_len) ||
+        m.install_snapshot.last_index == 0 || m.install_snapshot.last_index == UINT64_MAX ||
+        m.install_snapshot.last_term == 0 || total == 0 || total > CONSENSUS_STATE_BYTES_MAX ||
+        !value_get_bin(params, "conf", &conf, &conf_len) ||
         !conf_read(conf, conf_len, &m.install_snapshot.conf))
         return false;
     m.install_snapshot.data.len = total;

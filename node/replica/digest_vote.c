@@ -1,6 +1,6 @@
 #include "node/replica/digest_vote.h"
 
-#include <assert.h>
+#include "base/invariant.h"
 
 static struct ballot *ballot_of(struct digest_vote *c, uint64_t position)
 {
@@ -25,7 +25,7 @@ void digest_vote_begin(struct digest_vote *c, uint64_t position, uint32_t self, 
 {
     struct ballot *b = &c->ballots[c->next++ % BALLOTS_KEPT];
 
-    assert(position != 0 && ballot_of(c, position) == NULL);
+    INVARIANT(position != 0 && ballot_of(c, position) == NULL);
     b->position = position;
     b->count = 0;
     ballot_add(b, self, digest);
