@@ -135,7 +135,7 @@ static bool follows_crash(const char *dir)
 
 static void end_leftovers(const char *dir)
 {
-    unsigned count = orphans_end(dir);
+    unsigned count = orphans_kill(dir);
 
     if (count > 0)
         log_warn("monitor",
@@ -201,12 +201,12 @@ static int serve(const struct options *o, struct monitor_files *files, int ready
     uv_signal_t hangup;
     uv_loop_t loop;
 
-    self_spare();
-    self_open_many();
+    self_protect_from_oom();
+    self_raise_file_limit();
     realtime_enter();
     if (config.after_crash)
         end_leftovers(o->dir);
-    driven_end_leftovers(o->dir, files->lock_fd);
+    driven_release_leftovers(o->dir, files->lock_fd);
     credentials_remove_all(o->dir);
     uv_loop_init(&loop);
     if (host_open(&loop, &config, &host, message, sizeof message) != 0) {

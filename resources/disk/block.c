@@ -47,7 +47,7 @@ uint64_t block_sectors(const char *directory, struct arena *a)
     return strtoull(block_attribute(directory, "size", a), NULL, 10);
 }
 
-bool block_flushes(const char *directory, struct arena *a)
+bool block_has_write_cache(const char *directory, struct arena *a)
 {
     if (block_attribute(directory, "partition", a)[0] != '\0')
         directory = arena_printf(a, "%s/..", directory);
@@ -74,7 +74,7 @@ const char **block_logical_volumes(dev_t device, struct arena *a)
     return found;
 }
 
-/* LVM reserves these parts of a name for the legs. */
+/* LVM reserves "_rimage_" and "_mimage_" for the names of the legs. */
 bool block_is_on_lvm_raid(const char *directory, struct arena *a)
 {
     const char *name = block_attribute(directory, "dm/name", a);
@@ -94,7 +94,7 @@ dev_t block_number(const char *directory, struct arena *a)
                : 0;
 }
 
-static const char *canonical(const char *directory, struct arena *a)
+static const char *canonical_path(const char *directory, struct arena *a)
 {
     char path[PATH_MAX];
 
@@ -112,7 +112,7 @@ const char *block_node(const char *directory, struct arena *a)
 {
     const char *mapped =
         arena_printf(a, "/dev/mapper/%s", block_attribute(directory, "dm/name", a));
-    const char *usual = arena_printf(a, "/dev%s", strrchr(canonical(directory, a), '/'));
+    const char *usual = arena_printf(a, "/dev%s", strrchr(canonical_path(directory, a), '/'));
     dev_t device = block_number(directory, a);
 
     if (is_node_of(mapped, device))
@@ -134,11 +134,11 @@ bool block_is_partition(const char *directory, struct arena *a)
 }
 
 /* Append `directory` to a list with NULL after the last, unless it is there. */
-static void add_once(const char ***list, const char *directory, struct arena *a)
+static void append_unique(const char ***list, const char *directory, struct arena *a)
 {
     size_t count = 0;
 
-    directory = canonical(directory, a);
+    directory = canonical_path(directory, a);
     for (; *list != NULL && (*list)[count] != NULL; count++)
         if (strcmp((*list)[count], directory) == 0)
             return;
@@ -156,13 +156,13 @@ const char **block_above(const char *directory, struct arena *a)
 {
     const char **all = NULL;
 
-    add_once(&all, directory, a);
+    append_unique(&all, directory, a);
     for (size_t i = 0; all[i] != NULL; i++) {
         for (const char **one = block_list(all[i], "holders", a); *one != NULL; one++)
-            add_once(&all, *one, a);
+            append_unique(&all, *one, a);
         for (const char **one = block_list(all[i], ".", a); *one != NULL; one++)
             if (block_attribute(*one, "partition", a)[0] != '\0')
-                add_once(&all, *one, a);
+                append_unique(&all, *one, a);
     }
     return all;
 }
@@ -177,7 +177,7 @@ static void add_disks(const char ***disks, const char *directory, struct arena *
     if (block_attribute(directory, "partition", a)[0] != '\0')
         add_disks(disks, arena_printf(a, "%s/..", directory), a);
     else if (!is_layer || *below == NULL)
-        add_once(disks, directory, a);
+        append_unique(disks, directory, a);
     else
         for (; *below != NULL; below++)
             add_disks(disks, *below, a);
@@ -195,7 +195,7 @@ bool block_fills_disk(const char *directory, struct arena *a)
 {
     const char *disk = *block_disks(directory, a);
 
-    if (strcmp(disk, canonical(directory, a)) == 0)
+    if (strcmp(disk, canonical_path(directory, a)) == 0)
         return true;
     const char **all = block_above(disk, a);
     /* All else on the disk must lie on this partition. */

@@ -16,7 +16,7 @@ const char **block_list(const char *directory, const char *name, struct arena *a
 bool block_is_mapping(const char *directory, const char *prefix, struct arena *a);
 uint64_t block_sectors(const char *directory, struct arena *a); /* Of 512 bytes. */
 /* Return whether the kernel knows of a write cache. Otherwise it drops the device's flushes. */
-bool block_flushes(const char *directory, struct arena *a);
+bool block_has_write_cache(const char *directory, struct arena *a);
 /* List the topmost logical volumes of LVM that the device is, or lies on; NULL after the last. */
 const char **block_logical_volumes(dev_t device, struct arena *a);
 /* Return whether the device is a RAID or mirror volume of LVM, or lies on one. */

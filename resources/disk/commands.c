@@ -68,7 +68,7 @@ static unsigned find_paths(struct disk *d)
 
 /* Send over one path after the other, until the command succeeds. Repeating a command is safe, as
  * each names the keys that it expects. A conflict may concern only one unregistered path. */
-static enum disk_result send_any(struct disk *d, struct disk_command command)
+static enum disk_result send_on_any_path(struct disk *d, struct disk_command command)
 {
     enum disk_result result = DISK_UNAVAILABLE;
     bool conflict = false;
@@ -98,13 +98,13 @@ static enum disk_result send_registration(struct disk *d, unsigned path,
 
 enum disk_result disk_read_holder(struct disk *d, struct disk_holder *ret)
 {
-    return send_any(d, (struct disk_command){.action = DISK_READ_HOLDER, .holder = ret});
+    return send_on_any_path(d, (struct disk_command){.action = DISK_READ_HOLDER, .holder = ret});
 }
 
 enum disk_result disk_read_keys(struct disk *d, struct disk_keys *ret)
 {
     ret->has_repeats = false;
-    return send_any(d, (struct disk_command){.action = DISK_READ_KEYS, .keys = ret});
+    return send_on_any_path(d, (struct disk_command){.action = DISK_READ_KEYS, .keys = ret});
 }
 
 enum disk_result disk_register(struct disk *d, uint64_t key)
@@ -135,9 +135,9 @@ enum disk_result disk_unregister(struct disk *d, uint64_t key)
 
 /* LIO answers RESERVE and CLEAR of an unregistered path with "communication failure", not with a
  * conflict. Replacing the key by itself shows which it is. */
-static enum disk_result send_registered(struct disk *d, struct disk_command command)
+static enum disk_result send_as_registrant(struct disk *d, struct disk_command command)
 {
-    enum disk_result result = send_any(d, command);
+    enum disk_result result = send_on_any_path(d, command);
     struct disk copy = *d; /* Keeps the message. */
 
     if (result == DISK_UNAVAILABLE && (d->multipath || command.action == DISK_CLEAR) &&
@@ -148,13 +148,13 @@ static enum disk_result send_registered(struct disk *d, struct disk_command comm
 
 enum disk_result disk_reserve(struct disk *d, uint64_t key)
 {
-    return send_registered(
+    return send_as_registrant(
         d, (struct disk_command){.action = DISK_RESERVE, .key = key, .type = disk_type(d)});
 }
 
 enum disk_result disk_reserve_again(struct disk *d, struct disk_holder holder)
 {
-    return send_registered(
+    return send_as_registrant(
         d, (struct disk_command){.action = DISK_RESERVE, .key = holder.key, .type = holder.type});
 }
 
@@ -165,14 +165,14 @@ enum disk_result disk_preempt(struct disk *d, uint64_t key, uint64_t victim)
 
     /* A node that preempts its own key does not abort its own commands. */
     if (!d->cannot_abort && victim != key) {
-        enum disk_result result = send_any(d, command);
+        enum disk_result result = send_on_any_path(d, command);
 
         if (result != DISK_UNSUPPORTED)
             return result;
         d->cannot_abort = true;
     }
     command.action = DISK_PREEMPT;
-    return send_any(d, command);
+    return send_on_any_path(d, command);
 }
 
 /* The preempt unregisters all paths but one. On a map, the registration also tells multipathd that
@@ -198,5 +198,5 @@ enum disk_result disk_probe_write(struct disk *d, bool flushes)
 
 enum disk_result disk_clear(struct disk *d, uint64_t key)
 {
-    return send_registered(d, (struct disk_command){.action = DISK_CLEAR, .key = key});
+    return send_as_registrant(d, (struct disk_command){.action = DISK_CLEAR, .key = key});
 }

@@ -65,25 +65,26 @@ static unsigned find_paths(struct disk *d)
 }
 
 /* Without a command, probe the disk. */
-static enum disk_result send_to(struct disk *d, int fd, const struct disk_command *command)
+static enum disk_result send_or_probe(struct disk *d, int fd, const struct disk_command *command)
 {
     if (d->nvme)
         return command != NULL ? nvme_send(d, fd, command) : nvme_probe(d, fd);
     return command != NULL ? scsi_send(d, fd, command) : scsi_probe(d, fd);
 }
 
-static enum disk_result send_over(struct disk *d, unsigned path, const struct disk_command *command)
+static enum disk_result send_on_path(struct disk *d, unsigned path,
+                                     const struct disk_command *command)
 {
     const struct device *v = d->data;
 
     if (!d->multipath)
-        return send_to(d, v->fd, command);
+        return send_or_probe(d, v->fd, command);
     if (command != NULL && command->action == DISK_REGISTER)
         return multipath_register(d, command->other);
     int fd = open(v->paths[path], O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0)
         return fail_open(d, v->paths[path]);
-    enum disk_result result = send_to(d, fd, command);
+    enum disk_result result = send_or_probe(d, fd, command);
     close(fd);
     return result;
 }
@@ -95,7 +96,7 @@ static bool is_nvme(const char *directory, struct arena *a)
 
 /* Find the whole disk. The kernel would pass commands from a partition or a volume down to the
  * disk, and the reservation would lock out the users of the disk's other parts. */
-static enum disk_result locate(struct disk *d, dev_t *number, struct arena *a)
+static enum disk_result find_whole_disk(struct disk *d, dev_t *number, struct arena *a)
 {
     const char *named = block_directory(*number, a), *whole = *block_disks(named, a);
 
@@ -133,19 +134,19 @@ static enum disk_result locate(struct disk *d, dev_t *number, struct arena *a)
     return DISK_OK;
 }
 
-static enum disk_result probe(struct disk *d)
+static enum disk_result probe_disk(struct disk *d)
 {
     struct disk_holder holder;
     enum disk_result result = disk_fail(d, DISK_UNAVAILABLE, DISK_NO_PATH, d->path);
 
     for (unsigned i = 0, count = find_paths(d); i < count && result == DISK_UNAVAILABLE; i++)
-        result = send_over(d, i, NULL);
+        result = send_on_path(d, i, NULL);
     return result == DISK_OK ? disk_read_holder(d, &holder) : result;
 }
 
 enum disk_result disk_open(struct disk *d, const char *path)
 {
-    static const struct disk_transport transport = {find_paths, send_over};
+    static const struct disk_transport transport = {find_paths, send_on_path};
     struct stat s;
 
     *d = (struct disk){.transport = &transport};
@@ -161,17 +162,17 @@ enum disk_result disk_open(struct disk *d, const char *path)
     if (strlen(path) >= sizeof d->path)
         snprintf(d->path, sizeof d->path, "%s",
                  block_node(block_directory(v->number, &v->arena), &v->arena));
-    enum disk_result result = locate(d, &v->number, &v->arena);
+    enum disk_result result = find_whole_disk(d, &v->number, &v->arena);
     if (result == DISK_OK) {
         v->fd = open(d->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-        result = v->fd >= 0 ? probe(d) : fail_open(d, d->path);
+        result = v->fd >= 0 ? probe_disk(d) : fail_open(d, d->path);
     }
     if (result != DISK_OK)
         disk_close(d);
     return result;
 }
 
-/* Any disk may hang, so ask only those that may be the one. */
+/* Any disk may hang, so open only those whose WWID may match. */
 enum disk_result disk_open_id(struct disk *d, const char *id, unsigned skip)
 {
     struct arena a = {0};
@@ -214,8 +215,8 @@ enum disk_result disk_check_setup(struct disk *d)
                         : DISK_OK;
 }
 
-/* It takes a real block: qemu acknowledges a write of no blocks without asking the disk. */
-static enum disk_result write_back(struct disk *d, const char *path)
+/* The test writes a real block: qemu acknowledges a write of no blocks without asking the disk. */
+static enum disk_result rewrite_first_block(struct disk *d, const char *path)
 {
     _Alignas(4096) uint8_t block[BLOCK_BYTES_MAX];
     int fd = open(path, O_RDWR | O_DIRECT | O_CLOEXEC), size = 0;
@@ -244,7 +245,7 @@ enum disk_result disk_try_write(struct disk *d)
 
     /* The standby paths of an array can neither read nor write. */
     for (unsigned i = 0, count = find_paths(d); i < count && result != DISK_OK; i++) {
-        result = write_back(d, d->multipath ? v->paths[i] : d->path);
+        result = rewrite_first_block(d, d->multipath ? v->paths[i] : d->path);
         refused |= result == DISK_CONFLICT;
     }
     return result != DISK_OK && refused ? DISK_CONFLICT : result;

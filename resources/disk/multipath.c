@@ -52,7 +52,7 @@ const char **multipath_working(const char *directory, struct arena *a)
     return paths;
 }
 
-static enum disk_result lacks_tools(struct disk *d)
+static enum disk_result fail_missing_tools(struct disk *d)
 {
     return disk_fail(d, DISK_UNSUPPORTED,
                      "reservations on the multipath map %s need multipathd and mpathpersist. "
@@ -61,7 +61,7 @@ static enum disk_result lacks_tools(struct disk *d)
 }
 
 /* Get the reservation_key of the section that `at` lies in; NULL if none follows before `end`. */
-static const char *key_source(const char *at, const char *end)
+static const char *find_reservation_key(const char *at, const char *end)
 {
     static const char name[] = "\treservation_key ";
     const char *value = at != NULL ? strstr(at, name) : NULL;
@@ -80,13 +80,14 @@ enum disk_result multipath_check_setup(struct disk *d, const char *directory, st
     const char *wwid = strchr(block_attribute(directory, "dm/uuid", a), '-');
 
     if (r.status == TOOL_NOT_FOUND)
-        return lacks_tools(d);
+        return fail_missing_tools(d);
     if (r.status != 0 || wwid == NULL || strstr(r.output, "defaults {") == NULL)
         return disk_fail(
             d, DISK_UNAVAILABLE,
             "reservations on %s need multipathd, which does not answer (%s). Start multipathd",
-            d->path, tool_line(r, a));
-    const char *source = key_source(r.output, "\n}"), *maps = strstr(r.output, "\nmultipaths {");
+            d->path, tool_output_line(r, a));
+    const char *source = find_reservation_key(r.output, "\n}"),
+               *maps = strstr(r.output, "\nmultipaths {");
     if (source == NULL || strncmp(source, "file", 4) != 0)
         return disk_fail(
             d, DISK_UNSUPPORTED,
@@ -95,7 +96,7 @@ enum disk_result multipath_check_setup(struct disk *d, const char *directory, st
             "to the defaults section of /etc/multipath.conf, and run `multipathd reconfigure`",
             d->path);
     const char *heading = arena_printf(a, "\twwid \"%s\"", wwid + 1);
-    source = key_source(maps != NULL ? strstr(maps, heading) : NULL, "\n\t}");
+    source = find_reservation_key(maps != NULL ? strstr(maps, heading) : NULL, "\n\t}");
     if (source != NULL && strncmp(source, "file", 4) != 0)
         return disk_fail(d, DISK_UNSUPPORTED,
                          "%s has a reservation_key of its own, as for fence_mpath. Remove it from "
@@ -123,13 +124,13 @@ enum disk_result multipath_register(struct disk *d, uint64_t key)
     if (r.status > 0 && r.status != EXIT_ILLEGAL_REQUEST && r.status != TOOL_NOT_FOUND)
         r = tool_capture(argv, TOOL_MS, &a);
     if (r.status == TOOL_NOT_FOUND)
-        result = lacks_tools(d);
+        result = fail_missing_tools(d);
     else if (r.status != 0)
         result = disk_fail(
             d, r.status == EXIT_ILLEGAL_REQUEST ? DISK_UNSUPPORTED : DISK_UNAVAILABLE,
             "mpathpersist could not register a key on %s (%s). Check `multipath -ll`, and "
             "that multipathd runs with \"reservation_key file\" for this map",
-            d->path, tool_line(r, &a));
+            d->path, tool_output_line(r, &a));
     arena_release(&a);
     return result;
 }

@@ -24,7 +24,7 @@ enum { PATH_ERRORS = 3 }; /* A type of status. */
 enum { RESCAP_AT = 31, CAN_PERSIST = 1, CAN_WRITE_EXCLUSIVE = 2 };
 
 /* Returns the status, or a negative errno. */
-static int execute(int fd, struct nvme_passthru_cmd command, void *data, uint32_t len)
+static int execute_command(int fd, struct nvme_passthru_cmd command, void *data, uint32_t len)
 {
     int namespace_id = ioctl(fd, NVME_IOCTL_ID);
 
@@ -39,7 +39,7 @@ static int execute(int fd, struct nvme_passthru_cmd command, void *data, uint32_
     return status < 0 ? -errno : status & 0x7ff;
 }
 
-static enum disk_result conclude(struct disk *d, const char *what, int status)
+static enum disk_result result_from_status(struct disk *d, const char *what, int status)
 {
     if (status <= 0)
         return status == 0 ? DISK_OK : disk_fail_ioctl(d, what, -status);
@@ -56,17 +56,18 @@ static enum disk_result conclude(struct disk *d, const char *what, int status)
               : "Check the storage and the kernel's log");
 }
 
-static enum disk_result read_state(struct disk *d, int fd, const struct disk_command *c)
+static enum disk_result read_reservation_report(struct disk *d, int fd,
+                                                const struct disk_command *c)
 {
     _Alignas(4096) uint8_t data[16384] = {0};
     struct nvme_passthru_cmd report = {.opcode = REPORT, .cdw10 = sizeof data / 4 - 1, .cdw11 = 1};
     struct disk_holder holder;
     struct disk_keys keys;
-    int status = execute(fd, report, data, sizeof data);
+    int status = execute_command(fd, report, data, sizeof data);
 
     if (status == HOST_ID_FORMAT) { /* Host IDs have 64 bits, so the report is not extended. */
         report.cdw11 = 0;
-        status = execute(fd, report, data, sizeof data);
+        status = execute_command(fd, report, data, sizeof data);
     }
     if (status == 0 && !nvme_decode_report(data, sizeof data, report.cdw11 != 0,
                                            c->holder != NULL ? c->holder : &holder,
@@ -74,11 +75,12 @@ static enum disk_result read_state(struct disk *d, int fd, const struct disk_com
         return disk_fail(d, DISK_UNSUPPORTED,
                          "%s gave an invalid reservation report. Check it with `nvme resv-report`",
                          d->path);
-    return conclude(d, disk_action_name(c->action), status);
+    return result_from_status(d, disk_action_name(c->action), status);
 }
 
-static enum disk_result change(struct disk *d, int fd, const struct disk_command *c, uint8_t opcode,
-                               uint32_t action)
+static enum disk_result send_reservation_change(struct disk *d, int fd,
+                                                const struct disk_command *c, uint8_t opcode,
+                                                uint32_t action)
 {
     uint64_t keys[] = {htole64(c->key), htole64(c->other)};
     /* "Write exclusive" has the same number as in SCSI. */
@@ -86,8 +88,8 @@ static enum disk_result change(struct disk *d, int fd, const struct disk_command
 
     if (opcode == REGISTER && d->persists)
         command.cdw10 |= 3u << 30;
-    return conclude(d, disk_action_name(c->action),
-                    execute(fd, command, keys, opcode == RELEASE ? 8 : 16));
+    return result_from_status(d, disk_action_name(c->action),
+                              execute_command(fd, command, keys, opcode == RELEASE ? 8 : 16));
 }
 
 enum disk_result nvme_send(struct disk *d, int fd, const struct disk_command *c)
@@ -96,34 +98,36 @@ enum disk_result nvme_send(struct disk *d, int fd, const struct disk_command *c)
 
     switch (c->action) {
     case DISK_REGISTER: /* Not every target lets an unregistered host replace its key. */
-        result = change(d, fd, c, REGISTER, ADD_KEY);
-        return result == DISK_CONFLICT ? change(d, fd, c, REGISTER, REPLACE_KEY | IGNORE_KEY)
-                                       : result;
+        result = send_reservation_change(d, fd, c, REGISTER, ADD_KEY);
+        return result == DISK_CONFLICT
+                   ? send_reservation_change(d, fd, c, REGISTER, REPLACE_KEY | IGNORE_KEY)
+                   : result;
     case DISK_REPLACE_KEY:
-        return change(d, fd, c, REGISTER,
-                      c->key == 0     ? ADD_KEY
-                      : c->other == 0 ? REMOVE_KEY
-                                      : REPLACE_KEY);
+        return send_reservation_change(d, fd, c, REGISTER,
+                                       c->key == 0     ? ADD_KEY
+                                       : c->other == 0 ? REMOVE_KEY
+                                                       : REPLACE_KEY);
     case DISK_RESERVE:
-        return change(d, fd, c, ACQUIRE, RESERVE);
+        return send_reservation_change(d, fd, c, ACQUIRE, RESERVE);
     case DISK_PREEMPT:
-        return change(d, fd, c, ACQUIRE, PREEMPT);
+        return send_reservation_change(d, fd, c, ACQUIRE, PREEMPT);
     case DISK_PREEMPT_ABORT:
-        return change(d, fd, c, ACQUIRE, PREEMPT_ABORT);
+        return send_reservation_change(d, fd, c, ACQUIRE, PREEMPT_ABORT);
     case DISK_CLEAR:
-        return change(d, fd, c, RELEASE, CLEAR);
+        return send_reservation_change(d, fd, c, RELEASE, CLEAR);
     default:
-        return read_state(d, fd, c);
+        return read_reservation_report(d, fd, c);
     }
 }
 
 enum disk_result nvme_probe(struct disk *d, int fd)
 {
     _Alignas(4096) uint8_t data[4096] = {0};
-    int status = execute(fd, (struct nvme_passthru_cmd){.opcode = IDENTIFY}, data, sizeof data);
+    int status =
+        execute_command(fd, (struct nvme_passthru_cmd){.opcode = IDENTIFY}, data, sizeof data);
 
     if (status == 0 && (data[RESCAP_AT] & CAN_WRITE_EXCLUSIVE) == 0)
         return disk_fail(d, DISK_UNSUPPORTED, "%s takes no reservations", d->path);
     d->persists = (data[RESCAP_AT] & CAN_PERSIST) != 0;
-    return conclude(d, "read the capabilities", status);
+    return result_from_status(d, "read the capabilities", status);
 }

@@ -16,7 +16,7 @@
 #include "resources/disk/private.h"
 #include "resources/disk/tool.h"
 
-enum { PATHS_MAX = 64, LOOK_MS = 2, LAGGARD_MS = 5000 };
+enum { PATHS_MAX = 64, POLL_MS = 2, SLOW_PATH_MS = 5000 };
 enum path_result { PATH_RESCANNED, PATH_DENIED, PATH_SILENT }; /* The best comes first. */
 
 bool rescan_applies(const char *directory, struct arena *a)
@@ -57,7 +57,7 @@ static enum path_result rescan_paths(const char **paths, const char **ret_path, 
         running += children[count] > 0;
     }
     while (running > 0 && clock_boot_ms() < end_ms) {
-        poll(NULL, 0, LOOK_MS);
+        poll(NULL, 0, POLL_MS);
         for (unsigned i = 0; i < count; i++) {
             if (children[i] <= 0 || waitpid(children[i], &status, WNOHANG) != children[i])
                 continue;
@@ -67,7 +67,7 @@ static enum path_result rescan_paths(const char **paths, const char **ret_path, 
                 continue;
             best = (enum path_result)WEXITSTATUS(status);
             *ret_path = paths[i];
-            end_ms = clock_boot_ms() + LAGGARD_MS;
+            end_ms = clock_boot_ms() + SLOW_PATH_MS;
         }
     }
     for (unsigned i = 0; i < count; i++)
@@ -82,11 +82,11 @@ void rescan_align_caches(const char *directory, struct arena *a)
     bool has_cache = false;
 
     for (const char **path = paths; *path != NULL; path++)
-        has_cache |= block_flushes(*path, a);
+        has_cache |= block_has_write_cache(*path, a);
     for (const char **path = paths; has_cache && *path != NULL; path++) {
         const char *disk = *block_list(*path, "device/scsi_disk", a);
 
-        if (disk != NULL && !block_flushes(*path, a))
+        if (disk != NULL && !block_has_write_cache(*path, a))
             file_write_setting(arena_printf(a, "%s/cache_type", disk), "temporary write back");
     }
 }
@@ -116,7 +116,7 @@ static void resize_map(const char *map, uint64_t sectors, struct rescan *r, stru
         r->warning = arena_printf(a,
                                   "the map %s does not have its disk's size, and multipathd has "
                                   "not resized it (%s): check `multipath -ll`",
-                                  name, tool_line(resized, a));
+                                  name, tool_output_line(resized, a));
 }
 
 struct rescan rescan_disk(const char *directory, struct arena *a)
@@ -132,7 +132,7 @@ struct rescan rescan_disk(const char *directory, struct arena *a)
     if (result == PATH_SILENT)
         r.fault = arena_printf(
             a, "%s does not report its size: check the connection to the storage", node);
-    if (result == PATH_DENIED && !block_flushes(directory, a))
+    if (result == PATH_DENIED && !block_has_write_cache(directory, a))
         r.warning = arena_printf(a,
                                  "%s cannot be rescanned, so this node may not know of its write "
                                  "cache, and never flush it: let Holdfast write to /sys",
@@ -142,7 +142,7 @@ struct rescan rescan_disk(const char *directory, struct arena *a)
     rescan_align_caches(directory, a);
     if (block_sectors(fresh, a) != block_sectors(directory, a) && block_sectors(fresh, a) != 0)
         resize_map(directory, block_sectors(fresh, a), &r, a);
-    if (block_flushes(fresh, a) && !block_flushes(directory, a))
+    if (block_has_write_cache(fresh, a) && !block_has_write_cache(directory, a))
         TOOL_RUN(a, "multipathd", "reload", "map", block_attribute(directory, "dm/name", a));
     return r;
 }

@@ -6,15 +6,15 @@
 #include "base/format/shell_quote.h"
 #include "resources/disk/transport.h"
 
-/* A round is repeated only if another node or a path has interfered. */
+/* An attempt to take the disk is repeated only if another node or a path has interfered. */
 enum { ROUNDS_MAX = 8 };
 
-static bool is_foreign(uint64_t other, uint64_t key)
+static bool is_foreign_key(uint64_t other, uint64_t key)
 {
     return other == 0 || disk_key_tag(other) != disk_key_tag(key);
 }
 
-static const char *node_of(const struct disk *d)
+static const char *node_name(const struct disk *d)
 {
     return d->node != NULL ? d->node : "NODE";
 }
@@ -30,7 +30,7 @@ static enum disk_result refuse_foreign(struct disk *d, const char *verb, uint64_
                      "%s is %s by another group, cluster or program (key 0x%016" PRIx64
                      "). If nothing else uses the disk any more, run "
                      "`holdfast disk release %s --node %s --force`",
-                     d->path, verb, other, shell_path(d->path).text, shell_word(node_of(d)).text);
+                     d->path, verb, other, shell_path(d->path).text, shell_word(node_name(d)).text);
 }
 
 /* Read the holder, and refuse one that `key` must not preempt. */
@@ -40,7 +40,7 @@ static enum disk_result read_holder(struct disk *d, uint64_t key, struct disk_ho
 
     if (result != DISK_OK || holder->type == 0)
         return result;
-    if (is_foreign(holder->key, key))
+    if (is_foreign_key(holder->key, key))
         return refuse_foreign(d, "reserved", holder->key);
     if (holder->key > key)
         return disk_fail(d, DISK_SUPERSEDED,
@@ -49,11 +49,11 @@ static enum disk_result read_holder(struct disk *d, uint64_t key, struct disk_ho
                          "). If the cluster was restored from a backup, run "
                          "`holdfast disk release %s --node %s`",
                          d->path, disk_key_token(holder->key), disk_key_token(key),
-                         shell_path(d->path).text, shell_word(node_of(d)).text);
+                         shell_path(d->path).text, shell_word(node_name(d)).text);
     return DISK_OK;
 }
 
-static enum disk_result may_take(struct disk *d, uint64_t key, struct disk_holder *holder)
+static enum disk_result check_may_take(struct disk *d, uint64_t key, struct disk_holder *holder)
 {
     struct disk_keys keys;
 
@@ -68,9 +68,9 @@ static enum disk_result may_take(struct disk *d, uint64_t key, struct disk_holde
     /* Our reservation would let a foreign registrant write, and we must not remove its key. */
     result = disk_read_keys(d, &keys);
     for (unsigned i = 0; result == DISK_OK && i < keys.count; i++) {
-        if (is_foreign(keys.keys[i], key) && d->multipath)
+        if (is_foreign_key(keys.keys[i], key) && d->multipath)
             return refuse_foreign(d, "registered", keys.keys[i]);
-        d->is_exclusive |= is_foreign(keys.keys[i], key);
+        d->is_exclusive |= is_foreign_key(keys.keys[i], key);
     }
     return result;
 }
@@ -79,7 +79,7 @@ enum disk_result disk_may_take(struct disk *d, uint64_t key)
 {
     struct disk_holder holder;
 
-    return may_take(d, key, &holder);
+    return check_may_take(d, key, &holder);
 }
 
 /* Preempting the holder is not enough: a path that was down when its node changed keys still has
@@ -90,21 +90,21 @@ static enum disk_result remove_former_owners(struct disk *d, uint64_t key, uint6
     enum disk_result result = disk_read_keys(d, &keys);
 
     for (unsigned i = 0; result == DISK_OK && i < keys.count; i++)
-        if (!is_foreign(keys.keys[i], key) && keys.keys[i] < key && keys.keys[i] != spared)
+        if (!is_foreign_key(keys.keys[i], key) && keys.keys[i] < key && keys.keys[i] != spared)
             result = disk_preempt(d, key, keys.keys[i]);
     return result;
 }
 
 /* Reading `key` as the holder does not prove that this node can write: the registration may belong
  * to a session that is gone. Neither command registers a path that is not registered. */
-static enum disk_result prove_access(struct disk *d, struct disk_holder holder)
+static enum disk_result prove_registration(struct disk *d, struct disk_holder holder)
 {
     return d->multipath ? disk_replace_key(d, holder.key, holder.key)
                         : disk_reserve_again(d, holder);
 }
 
 /* Complete a take. DISK_CONFLICT: this node does not hold the disk yet. */
-static enum disk_result confirm(struct disk *d, uint64_t key, struct disk_holder holder)
+static enum disk_result confirm_reservation(struct disk *d, uint64_t key, struct disk_holder holder)
 {
     /* A target may keep "write exclusive", which is as safe, and works on a true single path. */
     bool is_safe =
@@ -112,12 +112,13 @@ static enum disk_result confirm(struct disk *d, uint64_t key, struct disk_holder
 
     if (holder.key != key || !is_safe)
         return DISK_CONFLICT;
-    enum disk_result result = prove_access(d, holder);
+    enum disk_result result = prove_registration(d, holder);
     return result == DISK_OK ? remove_former_owners(d, key, 0) : result;
 }
 
 /* Register, and try once to become the holder. `holder` is read again at the end. */
-static enum disk_result acquire(struct disk *d, uint64_t key, struct disk_holder *holder)
+static enum disk_result register_and_acquire(struct disk *d, uint64_t key,
+                                             struct disk_holder *holder)
 {
     enum disk_result result = disk_register(d, key);
 
@@ -154,11 +155,11 @@ static enum disk_result renew_lio_paths(struct disk *d, uint64_t key, struct dis
     enum disk_result result = disk_renew(d, key);
     if (result == DISK_OK)
         result = read_holder(d, key, holder);
-    return result == DISK_OK ? confirm(d, key, *holder) : result;
+    return result == DISK_OK ? confirm_reservation(d, key, *holder) : result;
 }
 
 /* Remove this node's registration, and keep the message. Only while another key holds the disk. */
-static void withdraw(const struct disk *d, uint64_t key)
+static void withdraw_registration(const struct disk *d, uint64_t key)
 {
     struct disk copy = *d;
 
@@ -168,24 +169,24 @@ static void withdraw(const struct disk *d, uint64_t key)
 enum disk_result disk_take(struct disk *d, uint64_t key, uint64_t *ret_former)
 {
     struct disk_holder holder = {0};
-    enum disk_result result = may_take(d, key, &holder);
+    enum disk_result result = check_may_take(d, key, &holder);
     uint64_t former = holder.key;
 
     if (result != DISK_OK)
         return result;
-    result = holder.type == disk_type(d) ? confirm(d, key, holder) : DISK_CONFLICT;
+    result = holder.type == disk_type(d) ? confirm_reservation(d, key, holder) : DISK_CONFLICT;
     for (unsigned round = 0; result == DISK_CONFLICT && round < ROUNDS_MAX; round++) {
         /* If a successor has caused the conflict, do not register again. */
         result = holder.key == key ? read_holder(d, key, &holder) : DISK_OK;
         if (result == DISK_OK)
-            result = acquire(d, key, &holder);
+            result = register_and_acquire(d, key, &holder);
         if (result == DISK_OK)
-            result = confirm(d, key, holder);
+            result = confirm_reservation(d, key, holder);
         if (result == DISK_OK)
             result = renew_lio_paths(d, key, &holder);
     }
     if (result == DISK_SUPERSEDED || result == DISK_FOREIGN)
-        withdraw(d, key);
+        withdraw_registration(d, key);
     if (result == DISK_CONFLICT)
         return disk_fail(
             d, result,
@@ -197,7 +198,7 @@ enum disk_result disk_take(struct disk *d, uint64_t key, uint64_t *ret_former)
     return result;
 }
 
-static enum disk_result check(struct disk *d, uint64_t key, struct disk_holder *holder)
+static enum disk_result check_holder(struct disk *d, uint64_t key, struct disk_holder *holder)
 {
     enum disk_result result = read_holder(d, key, holder);
 
@@ -219,7 +220,7 @@ enum disk_result disk_check(struct disk *d, uint64_t key)
 {
     struct disk_holder holder;
 
-    return check(d, key, &holder);
+    return check_holder(d, key, &holder);
 }
 
 /* A hypervisor may send RESERVE over another path than the holder's, which is refused although that
@@ -233,11 +234,11 @@ static bool may_write_by_other_path(struct disk *d, struct disk_holder holder)
 enum disk_result disk_verify(struct disk *d, uint64_t key)
 {
     struct disk_holder holder;
-    enum disk_result result = check(d, key, &holder);
+    enum disk_result result = check_holder(d, key, &holder);
 
     if (result != DISK_OK)
         return result;
-    result = prove_access(d, holder);
+    result = prove_registration(d, holder);
     if (result != DISK_CONFLICT)
         return result;
     if (may_write_by_other_path(d, holder))
@@ -258,7 +259,7 @@ static enum disk_result expect_holder(struct disk *d, uint64_t expected, struct 
 }
 
 /* A free disk is reserved first, so that nobody can take it without removing `key`. */
-static enum disk_result clear_as(struct disk *d, uint64_t key, struct disk_holder holder)
+static enum disk_result clear_with_key(struct disk *d, uint64_t key, struct disk_holder holder)
 {
     enum disk_result result = holder.type == 0 ? disk_reserve(d, key) : DISK_OK;
 
@@ -267,8 +268,8 @@ static enum disk_result clear_as(struct disk *d, uint64_t key, struct disk_holde
 
 /* CLEAR needs a registration. This node borrows the holder's key, or else the lowest one. A node
  * that takes the disk removes that key, so a paused release cannot open the new owner's disk. */
-static enum disk_result clear(struct disk *d, struct disk_holder holder,
-                              const struct disk_keys *keys)
+static enum disk_result clear_reservation(struct disk *d, struct disk_holder holder,
+                                          const struct disk_keys *keys)
 {
     uint64_t borrowed = holder.key != 0 ? holder.key : disk_key(disk_key_tag(keys->keys[0]), 1);
     enum disk_result result = disk_replace_key(d, 0, borrowed);
@@ -277,12 +278,12 @@ static enum disk_result clear(struct disk *d, struct disk_holder holder,
     if (result == DISK_OK || had_key)
         result = expect_holder(d, holder.key, &holder);
     if (result == DISK_OK) {
-        result = clear_as(d, borrowed, holder);
+        result = clear_with_key(d, borrowed, holder);
         for (unsigned i = 0; had_key && result == DISK_CONFLICT && i < keys->count; i++)
-            result = clear_as(d, keys->keys[i], holder);
+            result = clear_with_key(d, keys->keys[i], holder);
     }
     if (result == DISK_CONFLICT && !had_key)
-        withdraw(d, borrowed);
+        withdraw_registration(d, borrowed);
     return result;
 }
 
@@ -296,7 +297,7 @@ enum disk_result disk_release(struct disk *d, uint64_t holder)
         return result;
     result = expect_holder(d, holder, &found);
     if (result == DISK_OK)
-        result = clear(d, found, &keys);
+        result = clear_reservation(d, found, &keys);
     if (result != DISK_CONFLICT)
         return result;
     return disk_fail(d, result,

@@ -77,8 +77,8 @@ static enum disk_result explain_sense(struct disk *d, const struct request *r,
                      d->path, r->what, sense.key, sense.code, sense.qualifier, advice);
 }
 
-static enum disk_result conclude(struct disk *d, struct request *r, const sg_io_hdr_t *io,
-                                 struct scsi_sense sense)
+static enum disk_result result_from_status(struct disk *d, struct request *r, const sg_io_hdr_t *io,
+                                           struct scsi_sense sense)
 {
     bool writes = r->cdb[0] == WRITE || r->cdb[0] == SYNCHRONIZE_CACHE;
 
@@ -116,7 +116,7 @@ static enum disk_result conclude(struct disk *d, struct request *r, const sg_io_
     return DISK_OK;
 }
 
-static enum disk_result execute(struct disk *d, int fd, struct request *r)
+static enum disk_result execute_command(struct disk *d, int fd, struct request *r)
 {
     int direction = r->cdb[0] == RESERVE_OUT ? SG_DXFER_TO_DEV : SG_DXFER_FROM_DEV;
 
@@ -147,24 +147,25 @@ static enum disk_result execute(struct disk *d, int fd, struct request *r)
         /* A command that was slow to fail is not repeated: another path may do better. */
         if (!is_transient(&io, sense) || io.duration > RETRIES_MAX * RETRY_MS ||
             retries++ >= RETRIES_MAX)
-            return conclude(d, r, &io, sense);
+            return result_from_status(d, r, &io, sense);
         poll(NULL, 0, RETRY_MS);
     }
 }
 
-static struct request reserve_in(const char *what, uint8_t action, void *data, size_t len)
+static struct request reserve_in_request(const char *what, uint8_t action, void *data, size_t len)
 {
     return (struct request){
         what, {RESERVE_IN, action, [7] = (uint8_t)(len >> 8), (uint8_t)len}, data, len};
 }
 
-static enum disk_result read_state(struct disk *d, int fd, const struct disk_command *c)
+static enum disk_result read_holder_or_keys(struct disk *d, int fd, const struct disk_command *c)
 {
     uint8_t data[8192] = {0};
     bool keys = c->action == DISK_READ_KEYS;
-    struct request r = reserve_in(disk_action_name(c->action), keys ? READ_KEYS : READ_RESERVATION,
-                                  data, keys ? sizeof data : 24);
-    enum disk_result result = execute(d, fd, &r);
+    struct request r =
+        reserve_in_request(disk_action_name(c->action), keys ? READ_KEYS : READ_RESERVATION, data,
+                           keys ? sizeof data : 24);
+    enum disk_result result = execute_command(d, fd, &r);
 
     if (result != DISK_OK || (keys ? scsi_decode_keys(data, r.len, c->keys)
                                    : scsi_decode_holder(data, r.len, c->holder)))
@@ -174,7 +175,7 @@ static enum disk_result read_state(struct disk *d, int fd, const struct disk_com
                      d->path, r.what);
 }
 
-static enum disk_result ask(struct disk *d, int fd, enum disk_action action)
+static enum disk_result send_probe_command(struct disk *d, int fd, enum disk_action action)
 {
     uint8_t size[8];
     struct request r = {.what = disk_action_name(action), .cdb = {WRITE}}; /* Of no blocks. */
@@ -183,7 +184,7 @@ static enum disk_result ask(struct disk *d, int fd, enum disk_action action)
         r = (struct request){.what = r.what, .cdb = {SYNCHRONIZE_CACHE, [8] = 1}}; /* One block. */
     if (action == DISK_READ_SIZE)
         r = (struct request){r.what, {READ_CAPACITY}, size, sizeof size};
-    return execute(d, fd, &r);
+    return execute_command(d, fd, &r);
 }
 
 enum disk_result scsi_send(struct disk *d, int fd, const struct disk_command *c)
@@ -197,11 +198,11 @@ enum disk_result scsi_send(struct disk *d, int fd, const struct disk_command *c)
                         sizeof data};
 
     if (c->action == DISK_READ_HOLDER || c->action == DISK_READ_KEYS)
-        return read_state(d, fd, c);
+        return read_holder_or_keys(d, fd, c);
     if (c->action >= DISK_EMPTY_WRITE)
-        return ask(d, fd, c->action);
+        return send_probe_command(d, fd, c->action);
     memcpy(data, keys, sizeof keys);
-    return execute(d, fd, &r);
+    return execute_command(d, fd, &r);
 }
 
 enum disk_result scsi_probe(struct disk *d, int fd)
@@ -210,15 +211,15 @@ enum disk_result scsi_probe(struct disk *d, int fd)
     struct request identify = {
         "read the WWID", {INQUIRY, 1, 0x83, sizeof page >> 8}, page, sizeof page};
     struct request report =
-        reserve_in("read the capabilities", REPORT_CAPABILITIES, data, sizeof data);
+        reserve_in_request("read the capabilities", REPORT_CAPABILITIES, data, sizeof data);
     struct scsi_capabilities capabilities = {.types = ~0u};
-    enum disk_result result = execute(d, fd, &identify);
+    enum disk_result result = execute_command(d, fd, &identify);
 
     /* A disk may lack both commands, and yet take reservations. */
     if (result == DISK_OK)
         scsi_decode_id(page, identify.len, d->id);
     if (result != DISK_UNAVAILABLE)
-        result = execute(d, fd, &report);
+        result = execute_command(d, fd, &report);
     if (result == DISK_UNAVAILABLE)
         return result;
     if (result == DISK_OK)

@@ -16,7 +16,7 @@
 enum { OUTPUT_BYTES_MAX = 4 << 20, LINE_BYTES = 200, DYING_MS = 100 };
 
 /* A daemon's PATH may lack the directories of administrators' programs. */
-static _Noreturn void become(const char *const *argv, int output, pid_t parent, struct arena *a)
+static _Noreturn void exec_tool(const char *const *argv, int output, pid_t parent, struct arena *a)
 {
     const char *path = getenv("PATH");
 
@@ -31,7 +31,7 @@ static _Noreturn void become(const char *const *argv, int output, pid_t parent, 
 }
 
 /* Returns false if the output has not ended in time. */
-static bool collect(int fd, unsigned limit_ms, struct bytes *output)
+static bool read_output(int fd, unsigned limit_ms, struct bytes *output)
 {
     uint64_t end_ms = clock_boot_ms() + limit_ms, now_ms;
 
@@ -49,13 +49,13 @@ static bool collect(int fd, unsigned limit_ms, struct bytes *output)
     return false;
 }
 
-static struct tool_output await(pid_t child, int fd, unsigned limit_ms, struct arena *a)
+static struct tool_output wait_for_tool(pid_t child, int fd, unsigned limit_ms, struct arena *a)
 {
     struct tool_output r = {TOOL_NO_ANSWER, "timed out"};
     struct bytes output = BYTES_INIT;
     int status = -1;
 
-    if (collect(fd, limit_ms, &output)) {
+    if (read_output(fd, limit_ms, &output)) {
         while (waitpid(child, &status, 0) < 0 && errno == EINTR)
             continue;
         r.status = WIFEXITED(status) ? WEXITSTATUS(status) : TOOL_NO_ANSWER;
@@ -78,16 +78,16 @@ struct tool_output tool_capture(const char *const *argv, unsigned limit_ms, stru
         return (struct tool_output){TOOL_NO_ANSWER, strerror(errno)};
     pid_t child = fork();
     if (child == 0)
-        become(argv, ends[1], parent, a);
+        exec_tool(argv, ends[1], parent, a);
     struct tool_output r = {TOOL_NO_ANSWER, strerror(errno)};
     close(ends[1]);
     if (child > 0)
-        r = await(child, ends[0], limit_ms, a);
+        r = wait_for_tool(child, ends[0], limit_ms, a);
     close(ends[0]);
     return r;
 }
 
-const char *tool_line(struct tool_output r, struct arena *a)
+const char *tool_output_line(struct tool_output r, struct arena *a)
 {
     char *line = arena_alloc(a, strlen(r.output) + 1);
     size_t len = 0;

@@ -12,7 +12,7 @@
 
 /* A claim is a lock on one byte of a file that stays empty. Nodes that share /run but have a
  * network namespace each count as different machines. */
-static off_t byte_of(const char *name)
+static off_t lock_offset(const char *name)
 {
     struct stat network = {0};
 
@@ -36,7 +36,7 @@ static int open_claims(void)
 
 bool claim_take(const char *name)
 {
-    struct flock lock = {.l_type = F_WRLCK, .l_start = byte_of(name), .l_len = 1};
+    struct flock lock = {.l_type = F_WRLCK, .l_start = lock_offset(name), .l_len = 1};
     int fd = open_claims();
     int error = fd < 0 || fcntl(fd, F_OFD_SETLK, &lock) != 0 ? errno : 0;
 
@@ -48,7 +48,7 @@ bool claim_take(const char *name)
 
 bool claim_is_taken(const char *name)
 {
-    struct flock lock = {.l_type = F_WRLCK, .l_start = byte_of(name), .l_len = 1};
+    struct flock lock = {.l_type = F_WRLCK, .l_start = lock_offset(name), .l_len = 1};
     int fd = open_claims();
     bool taken = fd >= 0 && fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 

@@ -1,5 +1,5 @@
-/* Keeps two resources of one machine from managing the same thing. Without it the second one
- * would find the thing running, take it over, and stop it under the first. */
+/* Keeps two resources of one machine from managing the same object. Without a claim the second one
+ * would find the object running, take it over, and stop it under the first. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_CLAIM_H
 #define HOLDFAST_RESOURCES_DRIVER_CLAIM_H
 

@@ -21,7 +21,7 @@ struct exchange {
 };
 
 /* After a call on the socket has failed: pause, and return whether to repeat it. */
-static bool may_repeat(const struct exchange *x, short events)
+static bool wait_to_retry(const struct exchange *x, short events)
 {
     if ((errno != EAGAIN && errno != EINTR) || clock_boot_ms() >= x->end_ms ||
         (x->request->gives_up != NULL && x->request->gives_up()))
@@ -36,7 +36,7 @@ static bool connect_to_daemon(const struct exchange *x)
 
     snprintf(address.sun_path, sizeof address.sun_path, "%s", x->request->socket);
     while (connect(x->fd, (const struct sockaddr *)&address, sizeof address) != 0)
-        if (!may_repeat(x, 0))
+        if (!wait_to_retry(x, 0))
             return false;
     return true;
 }
@@ -59,7 +59,7 @@ static bool send_request(const struct exchange *x)
 
         if (len >= 0)
             sent += (size_t)len;
-        else if (!may_repeat(x, POLLOUT))
+        else if (!wait_to_retry(x, POLLOUT))
             break;
     }
     bool is_sent = sent == frame.len;
@@ -77,7 +77,7 @@ static const struct value *receive_response(const struct exchange *x, struct are
     while (scanned == MSGPACK_SCAN_MORE) {
         ssize_t len = recv(x->fd, bytes_reserve(&received, PIECE_BYTES), PIECE_BYTES, 0);
 
-        if (len < 0 && may_repeat(x, POLLIN))
+        if (len < 0 && wait_to_retry(x, POLLIN))
             continue;
         if (len <= 0)
             break;

@@ -40,22 +40,22 @@ static struct disk_report prediction;                /* Of could_start(). */
 
 /* ------------------------------------------------------------ to the monitor */
 
-/* Like vsnprintf(). The secrets are struck out before the text is cut: a part of one would not be
- * found afterwards. */
-__attribute__((format(printf, 3, 0))) static void format_struck(char *text, size_t size,
-                                                                const char *format, va_list list)
+/* Like vsnprintf(). The secrets are redacted before the text is truncated: a part of one would not
+ * be found afterwards. */
+__attribute__((format(printf, 3, 0))) static void format_redacted(char *text, size_t size,
+                                                                  const char *format, va_list list)
 {
     char *whole;
 
     if (vasprintf(&whole, format, list) < 0)
         abort(); /* No memory is left. */
-    char *struck = driver_secrets_struck(whole, false);
-    snprintf(text, size, "%s", struck);
-    free(struck);
+    char *redacted = driver_secrets_struck(whole, false);
+    snprintf(text, size, "%s", redacted);
+    free(redacted);
     free(whole);
 }
 
-static void send_news(enum driver_news news, uint32_t value, uint32_t code, const char *text)
+static void send_to_monitor(enum driver_news news, uint32_t value, uint32_t code, const char *text)
 {
     struct driver_message m = {.news = news, .number = answer.number, .value = value, .code = code};
 
@@ -69,7 +69,7 @@ enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const
     va_list arguments;
 
     va_start(arguments, format);
-    format_struck(answer.text, sizeof answer.text, format, arguments);
+    format_redacted(answer.text, sizeof answer.text, format, arguments);
     va_end(arguments);
     answer.code = code;
     answer_deviates = outcome == DRIVER_DONE && code != 0;
@@ -93,7 +93,7 @@ void driver_say_more(const char *format, ...)
     va_list arguments;
 
     va_start(arguments, format);
-    format_struck(answer.text + len, sizeof answer.text - len, format, arguments);
+    format_redacted(answer.text + len, sizeof answer.text - len, format, arguments);
     va_end(arguments);
 }
 
@@ -103,53 +103,53 @@ void driver_progress(uint32_t wait_ms, const char *format, ...)
     va_list arguments;
 
     va_start(arguments, format);
-    format_struck(text, sizeof text, format, arguments);
+    format_redacted(text, sizeof text, format, arguments);
     va_end(arguments);
-    send_news(DRIVER_PROGRESS, wait_ms, 0, text);
+    send_to_monitor(DRIVER_PROGRESS, wait_ms, 0, text);
 }
 
 void driver_report_pid(pid_t pid)
 {
-    send_news(DRIVER_PID, (uint32_t)pid, 0, "");
+    send_to_monitor(DRIVER_PID, (uint32_t)pid, 0, "");
 }
 
 void driver_report_embedded(bool failed, const char *text)
 {
-    char *struck = driver_secrets_struck(text, false);
+    char *redacted = driver_secrets_struck(text, false);
 
-    send_news(DRIVER_EMBEDDED, failed, 0, struck);
-    free(struck);
+    send_to_monitor(DRIVER_EMBEDDED, failed, 0, redacted);
+    free(redacted);
 }
 
-/* Send a fact, unless `last` shows that it was sent already. `text` may be NULL. */
-static void send_change(struct driver_message *last, enum driver_news news, uint32_t value,
-                        const char *text)
+/* Send a report, unless `last` shows that it was sent already. `text` may be NULL. */
+static void send_if_changed(struct driver_message *last, enum driver_news news, uint32_t value,
+                            const char *text)
 {
     struct driver_message m = {.news = news, .value = value};
-    char *struck = driver_secrets_struck(text != NULL ? text : "", false);
+    char *redacted = driver_secrets_struck(text != NULL ? text : "", false);
 
-    snprintf(m.text, sizeof m.text, "%s", struck);
+    snprintf(m.text, sizeof m.text, "%s", redacted);
     if (memcmp(&m, last, sizeof m) != 0)
-        send_news(news, value, 0, m.text);
+        send_to_monitor(news, value, 0, m.text);
     *last = m;
-    free(struck);
+    free(redacted);
 }
 
 void driver_report_locked(const char *reason)
 {
     static struct driver_message last;
 
-    send_change(&last, DRIVER_LOCKED, reason != NULL, reason);
+    send_if_changed(&last, DRIVER_LOCKED, reason != NULL, reason);
 }
 
 void driver_report_listening(void)
 {
-    send_news(DRIVER_LISTENS, 0, 0, "");
+    send_to_monitor(DRIVER_LISTENS, 0, 0, "");
 }
 
 void driver_report_unproved(void)
 {
-    send_news(DRIVER_UNPROVED, 0, 0, "");
+    send_to_monitor(DRIVER_UNPROVED, 0, 0, "");
 }
 
 void driver_report_notice(unsigned topic, enum notice_level level, const char *format, ...)
@@ -159,10 +159,10 @@ void driver_report_notice(unsigned topic, enum notice_level level, const char *f
 
     assert(topic < DRIVER_TOPICS);
     va_start(arguments, format);
-    format_struck(m.text, sizeof m.text, format, arguments);
+    format_redacted(m.text, sizeof m.text, format, arguments);
     va_end(arguments);
     if (memcmp(&m, &notices[topic], sizeof m) != 0)
-        send_news(DRIVER_NOTICE, topic, level, m.text);
+        send_to_monitor(DRIVER_NOTICE, topic, level, m.text);
     notices[topic] = m;
 }
 
@@ -173,23 +173,23 @@ void driver_drop_notice(unsigned topic)
 
 void driver_report_guard(struct driver *d, enum disk_guard guard, uint32_t flags, const char *why)
 {
-    char *struck = driver_secrets_struck(why, false);
+    char *redacted = driver_secrets_struck(why, false);
 
     if (machine_kind("") != MACHINE_PHYSICAL)
         flags |= DISK_FLAG_VIRTUAL;
     d->guard = guard;
     if (d->question != NULL)
-        prediction = (struct disk_report){guard, flags, arena_printf(&d->arena, "%s", struck)};
+        prediction = (struct disk_report){guard, flags, arena_printf(&d->arena, "%s", redacted)};
     else
-        send_news(DRIVER_GUARD, guard, flags, struck);
-    free(struck);
+        send_to_monitor(DRIVER_GUARD, guard, flags, redacted);
+    free(redacted);
 }
 
 void driver_report_suspendable(enum suspend_rating rating, const char *why)
 {
     static struct driver_message last; /* Drivers repeat the report with each check. */
 
-    send_change(&last, DRIVER_SUSPENDABLE, rating, why);
+    send_if_changed(&last, DRIVER_SUSPENDABLE, rating, why);
 }
 
 void driver_log(const char *format, ...)
@@ -200,7 +200,7 @@ void driver_log(const char *format, ...)
     va_list arguments;
 
     va_start(arguments, format);
-    format_struck(text, sizeof text, format, arguments);
+    format_redacted(text, sizeof text, format, arguments);
     va_end(arguments);
     clock_gettime(CLOCK_REALTIME, &now);
     strftime(when, sizeof when, "%FT%T", gmtime_r(&now.tv_sec, &parts));
@@ -209,13 +209,13 @@ void driver_log(const char *format, ...)
 
 /* Send the outcome before it is logged: the log's disk may hang. A call that is repeated every few
  * seconds is not logged. */
-static void finish(struct driver *d, enum driver_news news, enum driver_outcome outcome,
-                   bool is_repeated)
+static void finish_call(struct driver *d, enum driver_news news, enum driver_outcome outcome,
+                        bool is_repeated)
 {
     /* A call that succeeds may have got over a failure, whose code must not count. */
     bool is_plain = outcome == DRIVER_DONE && !answer_deviates;
 
-    send_news(news, outcome, is_plain ? 0 : answer.code, answer.text);
+    send_to_monitor(news, outcome, is_plain ? 0 : answer.code, answer.text);
     if (!is_repeated && (!is_plain || (answer_is_for_log && answer.text[0] != '\0')))
         driver_log("%s", answer.text);
     answer_is_for_log = answer_deviates = false;
@@ -254,14 +254,14 @@ void driver_wake_for_maintenance(void)
     wakes_for_maintenance = true;
 }
 
-static void note_maintenance(bool on)
+static void set_maintenance(bool on)
 {
     if (on != in_maintenance && wakes_for_maintenance)
         driver_wake_in(0);
     in_maintenance = on;
 }
 
-void driver_ask(enum driver_news request, struct driver_reply *ret)
+void driver_ask_monitor(enum driver_news request, struct driver_reply *ret)
 {
     union {
         struct driver_reply reply;
@@ -269,14 +269,14 @@ void driver_ask(enum driver_news request, struct driver_reply *ret)
     } got = {0};
 
     assert(serving);
-    send_news(request, 0, 0, "");
+    send_to_monitor(request, 0, 0, "");
     while (got.reply.verb != DRIVER_REPLY) {
         ssize_t n = recv(GUARDIAN_DRIVER_LINK, &got, sizeof got, 0);
 
         if (n == 0 || (n < 0 && errno != EINTR))
             _exit(0); /* The monitor is gone, and the guardian kills everything. */
         if (got.call.verb == DRIVER_MAINTENANCE)
-            note_maintenance(got.call.in_maintenance != 0);
+            set_maintenance(got.call.in_maintenance != 0);
     }
     *ret = got.reply;
 }
@@ -316,7 +316,7 @@ void driver_undo_timed_out(const struct driver *d, uint32_t stop_ms)
         holds_drop_one(d->holds, &old);
 }
 
-static uint32_t reserve_ms(const struct driver *d)
+static uint32_t kill_reserve_ms(const struct driver *d)
 {
     uint32_t part_ms = d->budget_ms / RESERVE_PARTS;
 
@@ -327,12 +327,12 @@ uint64_t driver_due_ms(const struct driver *d)
 {
     uint64_t end_ms = holds_lease_end_ms(d->holds), due_ms = end_ms + d->budget_ms;
 
-    return end_ms != 0 && clock_boot_ms() + reserve_ms(d) < due_ms ? due_ms : 0;
+    return end_ms != 0 && clock_boot_ms() + kill_reserve_ms(d) < due_ms ? due_ms : 0;
 }
 
 uint32_t driver_stop_ms(const struct driver *d, uint32_t stop_ms)
 {
-    uint64_t from_ms = clock_boot_ms() + reserve_ms(d), due_ms = driver_due_ms(d);
+    uint64_t from_ms = clock_boot_ms() + kill_reserve_ms(d), due_ms = driver_due_ms(d);
 
     return due_ms > from_ms && due_ms - from_ms < stop_ms ? (uint32_t)(due_ms - from_ms) : stop_ms;
 }
@@ -354,7 +354,7 @@ bool driver_ignores_locks(const struct driver *d)
 
 uint32_t driver_time_left_ms(const struct driver *d)
 {
-    uint64_t end_ms = holds_lease_end_ms(d->holds), from_ms = clock_boot_ms() + reserve_ms(d);
+    uint64_t end_ms = holds_lease_end_ms(d->holds), from_ms = clock_boot_ms() + kill_reserve_ms(d);
     uint32_t share_ms = holds_stop_share_ms(d->budget_ms), after_ms = d->kill_after_ms;
 
     if (end_ms == 0)
@@ -393,7 +393,7 @@ const char **driver_strings(struct driver *d, const char *name)
     return type_get_strings(d->type, d->properties, name, &d->call);
 }
 
-static const char *text_in(const struct value *order, const char *key)
+static const char *text_or_null(const struct value *order, const char *key)
 {
     const char *text = NULL;
 
@@ -402,13 +402,13 @@ static const char *text_in(const struct value *order, const char *key)
 }
 
 /* The first order says what the resource is. */
-static bool take_order(struct driver *d, const struct value *order, bool is_first)
+static bool apply_order(struct driver *d, const struct value *order, bool is_first)
 {
     d->newest = value_get(order, "properties");
     d->copy = copy_terms_read(order);
     d->instruction = value_get(order, "instruction");
-    d->destination = text_in(order, "destination");
-    d->destination_host = text_in(order, "destination_host");
+    d->destination = text_or_null(order, "destination");
+    d->destination_host = text_or_null(order, "destination_host");
     d->must_stop = value_is_true(order, "must_stop");
     d->heeds_locks = value_is_true(order, "heeds_locks");
     d->ignores_locks = value_is_true(order, "ignores_locks");
@@ -416,11 +416,11 @@ static bool take_order(struct driver *d, const struct value *order, bool is_firs
     if (!is_first)
         return true;
     d->properties = d->newest;
-    d->type_name = text_in(order, "type");
-    d->node = text_in(order, "node");
-    d->group = text_in(order, "group");
-    d->resource = text_in(order, "resource");
-    d->dir = text_in(order, "dir");
+    d->type_name = text_or_null(order, "type");
+    d->node = text_or_null(order, "node");
+    d->group = text_or_null(order, "group");
+    d->resource = text_or_null(order, "resource");
+    d->dir = text_or_null(order, "dir");
     d->id = value_number(order, "id");
     d->token = value_number(order, "token");
     d->run = value_number(order, "run");
@@ -433,8 +433,8 @@ static bool take_order(struct driver *d, const struct value *order, bool is_firs
     return d->type != NULL && d->dir != NULL && disk_order_read(order, &d->disk);
 }
 
-/* NULL if the order cannot be read. */
-static const struct value *order_at(const struct driver *d, uint64_t offset, struct arena *a)
+/* Get the order at `offset` in the file of holds; NULL if it cannot be read. */
+static const struct value *decode_order(const struct driver *d, uint64_t offset, struct arena *a)
 {
     struct bytes encoded = BYTES_INIT;
     const struct value *order;
@@ -445,11 +445,11 @@ static const struct value *order_at(const struct driver *d, uint64_t offset, str
     return read ? order : NULL;
 }
 
-static bool read_order(struct driver *d, uint64_t offset)
+static bool load_order(struct driver *d, uint64_t offset)
 {
-    const struct value *order = order_at(d, offset, &d->arena);
+    const struct value *order = decode_order(d, offset, &d->arena);
 
-    return order != NULL && take_order(d, order, offset == HOLDS_FIRST_ORDER);
+    return order != NULL && apply_order(d, order, offset == HOLDS_FIRST_ORDER);
 }
 
 /* ------------------------------------------------------------------- serving */
@@ -465,7 +465,7 @@ static enum driver_outcome refuse_release(void)
     return driver_fail(ERROR_NOT_SUPPORTED, "its type cannot be released while it runs");
 }
 
-static enum driver_outcome release(struct driver *d, const struct driver_ops *ops)
+static enum driver_outcome release_resource(struct driver *d, const struct driver_ops *ops)
 {
     if ((ops->release != NULL ? ops->release(d) : refuse_release()) != DRIVER_DONE)
         return DRIVER_STAYS_ONLINE;
@@ -477,24 +477,25 @@ static enum driver_outcome release(struct driver *d, const struct driver_ops *op
 
 /* A resource that stays online goes on as its first order says: later calls must not see the
  * instruction and the destination of a stop that is over. */
-static enum driver_outcome stop(struct driver *d, const struct driver_ops *ops, uint64_t order)
+static enum driver_outcome stop_resource(struct driver *d, const struct driver_ops *ops,
+                                         uint64_t order)
 {
     enum driver_outcome outcome;
 
-    if (!read_order(d, order))
+    if (!load_order(d, order))
         return driver_fail(ERROR_INVALID_DATA,
                            "the resource's driver cannot read the stop request");
-    bool releases = value_is_true(order_at(d, order, &d->call), "releases");
-    outcome = releases ? release(d, ops) : ops->offline(d);
+    bool releases = value_is_true(decode_order(d, order, &d->call), "releases");
+    outcome = releases ? release_resource(d, ops) : ops->offline(d);
     if (outcome == DRIVER_STAYS_ONLINE)
-        read_order(d, HOLDS_FIRST_ORDER);
+        load_order(d, HOLDS_FIRST_ORDER);
     return outcome;
 }
 
-static enum driver_outcome act(struct driver *d, const struct driver_ops *ops,
-                               enum copy_action action, uint64_t offset)
+static enum driver_outcome run_copy_action(struct driver *d, const struct driver_ops *ops,
+                                           enum copy_action action, uint64_t offset)
 {
-    const struct value *order = offset != 0 ? order_at(d, offset, &d->call) : NULL;
+    const struct value *order = offset != 0 ? decode_order(d, offset, &d->call) : NULL;
     const struct copy_terms terms = copy_terms_read(order);
 
     if (ops->act == NULL)
@@ -508,8 +509,8 @@ static enum driver_outcome act(struct driver *d, const struct driver_ops *ops,
     return ops->act(d, action);
 }
 
-static enum driver_outcome carry_out(struct driver *d, const struct driver_ops *ops,
-                                     const struct driver_call *call)
+static enum driver_outcome dispatch_call(struct driver *d, const struct driver_ops *ops,
+                                         const struct driver_call *call)
 {
     if (d->guard == DISK_GUARD_UNKNOWN && call->guard < DISK_GUARD_COUNT)
         d->guard = (enum disk_guard)call->guard;
@@ -521,13 +522,13 @@ static enum driver_outcome carry_out(struct driver *d, const struct driver_ops *
     case DRIVER_RESUME:
         return ops->resume != NULL ? ops->resume(d) : ops->find(d);
     case DRIVER_OFFLINE:
-        return stop(d, ops, call->order);
+        return stop_resource(d, ops, call->order);
     case DRIVER_PROMOTE:
-        return act(d, ops, COPY_PROMOTE, call->order);
+        return run_copy_action(d, ops, COPY_PROMOTE, call->order);
     case DRIVER_DEMOTE:
-        return act(d, ops, COPY_DEMOTE, call->order);
+        return run_copy_action(d, ops, COPY_DEMOTE, call->order);
     case DRIVER_NOTIFY:
-        return act(d, ops, COPY_NOTIFY, call->order);
+        return run_copy_action(d, ops, COPY_NOTIFY, call->order);
     case DRIVER_LOOKS_ALIVE:
     case DRIVER_IS_ALIVE:
         return ops->check(d, call->verb == DRIVER_IS_ALIVE);
@@ -537,8 +538,8 @@ static enum driver_outcome carry_out(struct driver *d, const struct driver_ops *
     }
 }
 
-/* Return whether the resource is online after `call` has ended with `outcome`. */
-static bool leaves_online(const struct driver_call *call, enum driver_outcome outcome)
+/* Return whether the resource is online after `call` has returned `outcome`. */
+static bool is_online_after(const struct driver_call *call, enum driver_outcome outcome)
 {
     if (call->verb == DRIVER_OFFLINE)
         return outcome == DRIVER_STAYS_ONLINE;
@@ -550,7 +551,7 @@ static bool leaves_online(const struct driver_call *call, enum driver_outcome ou
     return outcome == DRIVER_DONE;
 }
 
-static int serve(struct driver *d, const struct driver_ops *ops)
+static int serve_calls(struct driver *d, const struct driver_ops *ops)
 {
     struct driver_call call;
     enum driver_outcome outcome;
@@ -561,7 +562,7 @@ static int serve(struct driver *d, const struct driver_ops *ops)
         continue;
     watched[0] = (struct pollfd){.fd = GUARDIAN_DRIVER_LINK, .events = POLLIN};
     serving = true;
-    send_news(DRIVER_READY, 0, 0, "");
+    send_to_monitor(DRIVER_READY, 0, 0, "");
     for (;;) {
         bool wakes = online && ops->wake != NULL;
 
@@ -573,13 +574,13 @@ static int serve(struct driver *d, const struct driver_ops *ops)
             call = (struct driver_call){0};
             if (recv(GUARDIAN_DRIVER_LINK, &call, sizeof call, 0) <= 0)
                 return 0; /* The monitor is gone, and the guardian kills everything. */
-            note_maintenance(call.in_maintenance != 0);
+            set_maintenance(call.in_maintenance != 0);
             if (call.verb == DRIVER_WITHDRAW || call.verb == DRIVER_MAINTENANCE)
                 continue;
             answer.number = call.number;
-            outcome = carry_out(d, ops, &call);
-            online = leaves_online(&call, outcome);
-            finish(d, DRIVER_ANSWER, outcome, in_maintenance && call.verb == DRIVER_FIND);
+            outcome = dispatch_call(d, ops, &call);
+            online = is_online_after(&call, outcome);
+            finish_call(d, DRIVER_ANSWER, outcome, in_maintenance && call.verb == DRIVER_FIND);
         } else if (wakes) {
             if (ms_until_wake() == 0)
                 wake_ms = 0;
@@ -588,13 +589,13 @@ static int serve(struct driver *d, const struct driver_ops *ops)
             if (online)
                 arena_release(&d->call);
             else
-                finish(d, DRIVER_EVENT, outcome, false);
+                finish_call(d, DRIVER_EVENT, outcome, false);
         }
     }
 }
 
 /* Get a number that the guardian has put into the environment of a control. */
-static uint32_t passed(const char *name)
+static uint32_t number_from_environment(const char *name)
 {
     const char *text = getenv(name);
 
@@ -606,7 +607,7 @@ bool driver_may_be_provided(const struct driver *d, const char *path)
     return standby_may_be_provided(d->question, path);
 }
 
-static const struct driver_ops *variant_of(struct driver *d, const struct driver_ops *ops)
+static const struct driver_ops *select_ops(struct driver *d, const struct driver_ops *ops)
 {
     const struct driver_ops *variant = ops->variant != NULL ? ops->variant(d) : NULL;
 
@@ -633,14 +634,15 @@ static int answer_probe(struct driver *d, const struct driver_ops *ops)
         outcome = ops->probe(d, &found);
     else
         outcome = driver_fail(ERROR_NOT_SUPPORTED, "its type has no probe");
-    /* As from release(), this outcome says that something still ties the service to Holdfast. */
+    /* As from release_resource(), this outcome says that something still ties the service to
+     * Holdfast. */
     const char *word = outcome == DRIVER_STAYS_ONLINE ? "unreleased" : words[found];
     dprintf(to_daemon, "%s %s\n", is_managed ? "managed" : word,
             outcome != DRIVER_DONE ? answer.text : "");
     return 0;
 }
 
-static int answer_standby(struct driver *d, const struct driver_ops *ops)
+static int answer_could_start(struct driver *d, const struct driver_ops *ops)
 {
     /* program_run() writes to this descriptor, so no disk that is opened later may get it. */
     if (dup3(open("/dev/null", O_RDONLY | O_CLOEXEC), GUARDIAN_DRIVER_HOLDS, O_CLOEXEC) < 0 &&
@@ -649,17 +651,17 @@ static int answer_standby(struct driver *d, const struct driver_ops *ops)
     d->holds = -1;
     program_share_group();
     d->question = standby_read_question(&d->arena);
-    if (d->question == NULL || !take_order(d, d->question, true))
+    if (d->question == NULL || !apply_order(d, d->question, true))
         return 2;
-    ops = variant_of(d, ops);
+    ops = select_ops(d, ops);
     if (value_is_true(d->question, "probe"))
         return answer_probe(d, ops);
     bool has_failed = ops->could_start != NULL && ops->could_start(d) != DRIVER_DONE;
-    const char *lack = standby_lacks_secret(d->question, &d->call); /* No doubt may hide it. */
+    const char *lack = standby_lacks_secret(d->question, &d->call); /* It outranks a doubt. */
     if (lack == NULL && has_failed)
         lack = answer.text;
     lack = standby_with_checks(d->question, lack, &d->call);
-    /* COMPAT(level 3): a daemon that does not ask about the disk takes any output for a lack. */
+    /* COMPAT(level 3): a daemon that does not ask about the disk takes any output for a failure. */
     if (prediction.guard != DISK_GUARD_UNKNOWN && value_get(d->question, "disk") != NULL)
         standby_print_guard(&prediction);
     if (lack != NULL)
@@ -677,7 +679,7 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
     if (argc == 2 && strcmp(argv[1], "probe") == 0)
         _exit(0);
     if (argc == 2 && strcmp(argv[1], "could-start") == 0)
-        return answer_standby(&d, ops);
+        return answer_could_start(&d, ops);
     if (!serves && !controls && (argc < 2 || strcmp(argv[1], "clean-up") != 0)) {
         if (ops->command != NULL && argc >= 2)
             return ops->command(argc, argv);
@@ -688,17 +690,18 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
     fcntl(GUARDIAN_DRIVER_LINK, F_SETFD, FD_CLOEXEC);
     fcntl(GUARDIAN_DRIVER_HOLDS, F_SETFD, FD_CLOEXEC);
     signal(SIGPIPE, SIG_IGN);
-    if (!read_order(&d, HOLDS_FIRST_ORDER)) {
+    if (!load_order(&d, HOLDS_FIRST_ORDER)) {
         fprintf(stderr, "%s: received no request from holdfast-monitor\n", argv[0]);
         return 2;
     }
-    driver_secrets_recall(&d);
-    ops = variant_of(&d, ops);
+    driver_secrets_reload(&d);
+    ops = select_ops(&d, ops);
     if (serves)
-        return serve(&d, ops);
+        return serve_calls(&d, ops);
     d.copy.lists = NULL;
     if (controls)
-        return ops->control(&d, passed("HOLDFAST_CONTROL_FUNCTION"), passed("HOLDFAST_TIMEOUT_MS"));
+        return ops->control(&d, number_from_environment("HOLDFAST_CONTROL_FUNCTION"),
+                            number_from_environment("HOLDFAST_TIMEOUT_MS"));
     /* A guardian that is older than this program has left the kinds that it does not know. */
     if (holds_end(d.holds, true) && ops->clean_up != NULL)
         ops->clean_up(&d);

@@ -80,8 +80,8 @@ enum presence {
 struct driver_ops {
     /* Bring the resource online. If it runs already, take it over or fail: never double it. */
     enum driver_outcome (*online)(struct driver *d);
-    /* Go on looking after a resource that a former driver has brought online. Starts nothing. Takes
-     * over and holds what an administrator has restarted or mounted again in maintenance. */
+    /* Go on managing a resource that a former driver has brought online. Starts nothing. Takes over
+     * and holds what an administrator has restarted or mounted again in maintenance. */
     enum driver_outcome (*find)(struct driver *d);
     /* Like find(), after a suspension: also put back what holds_suspend() has taken away. The node
      * has its lease again, and no other node has run the resource. NULL: find() is called. */
@@ -138,11 +138,11 @@ enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const
     __attribute__((format(printf, 3, 4)));
 #define driver_fail(code, ...) driver_say(DRIVER_FAILED, code, __VA_ARGS__)
 /* Finish online() or offline() with success, but not as requested: the resource runs but has lost
- * state that it was to resume, or it has ended in another way than the chosen one. The operation
+ * state that it was to resume, or it has stopped in another way than the chosen one. The operation
  * fails with `code`, which is not 0. The text says what happened instead, and why. A monitor of
  * 0.1.0 (level 3) passes on only the text. */
 #define driver_deviate(code, ...) driver_say(DRIVER_DONE, code, __VA_ARGS__)
-/* Finish check() after driver_fail(), if the failure cannot pass: the service has exited, or the
+/* Finish check() after driver_fail(), if the failure is permanent: the service has exited, or the
  * disk is another node's. */
 enum driver_outcome driver_no_recheck(bool thorough);
 /* Have the text of the answer written to the resource's log, as that of a failure always is. */
@@ -150,17 +150,18 @@ void driver_log_answer(void);
 /* Append to the text of the answer. */
 void driver_say_more(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-/* Say what the call waits for now, and that the next message may take `wait_ms` plus
+/* Report what the call waits for now, and that the next message may take `wait_ms` plus
  * DRIVER_PATIENCE_MS. This counts as progress for PendingTimeout: call it once for each step, not
  * in a loop that may never finish. */
 void driver_progress(uint32_t wait_ms, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-void driver_report_pid(pid_t pid); /* The process to show to people; 0: none. */
-/* Report that something within the resource has failed, or is well again. */
+void driver_report_pid(pid_t pid); /* The process to show to users; 0: none. */
+/* Report that something within the resource has failed, or has recovered. */
 void driver_report_embedded(bool failed, const char *text);
 /* Lock the resource, so that calls without the flag do not stop it. `reason` is a clause such as
  * "libvirt is running a backup of the guest"; NULL unlocks. The lock outlasts the driver, so a new
- * one must report it again, or its end. It ends with the run. Repeats cost nothing. */
+ * one must report it again, or its removal. The lock does not outlast the run. Repeats cost
+ * nothing. */
 void driver_report_locked(const char *reason);
 /* In online() of a copy: ask for notifications. */
 void driver_report_listening(void);

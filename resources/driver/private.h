@@ -5,6 +5,6 @@
 #include "resources/driver/protocol.h"
 
 /* Send `request` to the monitor during a call, and wait for the reply. */
-void driver_ask(enum driver_news request, struct driver_reply *ret);
+void driver_ask_monitor(enum driver_news request, struct driver_reply *ret);
 
 #endif

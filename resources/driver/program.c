@@ -19,7 +19,7 @@
 #include "resources/driver/secrets.h"
 #include "resources/guardian/exec.h"
 
-enum { PROGRESS_MS = 60000, BUDGET_LOOK_MS = 50 };
+enum { PROGRESS_MS = 60000, BUDGET_POLL_MS = 50 };
 
 static bool shares_group;
 
@@ -28,8 +28,8 @@ void program_share_group(void)
     shares_group = true;
 }
 
-/* Replace this process by the program, which ends with `parent`. Returns only on failure. */
-static void execute(const struct program *p, pid_t parent)
+/* Replace this process by the program, which dies with `parent`. Returns only on failure. */
+static void exec_program(const struct program *p, pid_t parent)
 {
     static const char *const inherited[] = {EXEC_USER_VARIABLES, NULL};
 
@@ -46,48 +46,49 @@ static void execute(const struct program *p, pid_t parent)
     }
 }
 
-static _Noreturn void become(const struct program *p, int report, pid_t driver)
+static _Noreturn void exec_in_child(const struct program *p, int report, pid_t driver)
 {
     if (!shares_group)
         setpgid(0, 0);
     holds_note_program(GUARDIAN_DRIVER_HOLDS, getpid());
-    execute(p, driver);
+    exec_program(p, driver);
     int error = errno;
     _exit(write(report, &error, sizeof error) > 0 ? 127 : 126);
 }
 
 int program_become(const struct program *p)
 {
-    execute(p, getppid());
+    exec_program(p, getppid());
     driver_log("%s cannot be run: %s", p->argv[0], strerror(errno));
     return 127;
 }
 
 /* Return whether the child has exited by `end_ms`. */
-static bool ends_by(pid_t child, uint64_t end_ms)
+static bool wait_for_exit(pid_t child, uint64_t end_ms)
 {
     struct pollfd process = {.fd = pidfd_of(child), .events = POLLIN};
-    bool ended = false;
+    bool exited = false;
     uint64_t now_ms;
 
-    while (!ended && (now_ms = clock_boot_ms()) < end_ms) {
+    while (!exited && (now_ms = clock_boot_ms()) < end_ms) {
         /* Without the descriptor, poll every 10 ms. */
         uint64_t step_ms = process.fd < 0 ? 10 : 3600000;
         siginfo_t info = {0};
 
         poll(&process, 1, (int)(end_ms - now_ms < step_ms ? end_ms - now_ms : step_ms));
         waitid(P_PID, (id_t)child, &info, WEXITED | WNOHANG | WNOWAIT);
-        ended = info.si_pid != 0;
+        exited = info.si_pid != 0;
     }
     if (process.fd >= 0)
         close(process.fd);
-    return ended;
+    return exited;
 }
 
-/* Like ends_by(), and announce the wait and heed the budget if `p` asks for that. */
-static bool ends_in_time(const struct program *p, pid_t child, uint64_t end_ms, bool *overtaken)
+/* Like wait_for_exit(), and announce the wait and heed the budget if `p` asks for that. */
+static bool wait_with_progress(const struct program *p, pid_t child, uint64_t end_ms,
+                               bool *overtaken)
 {
-    uint64_t step_ms = p->within_budget != NULL ? BUDGET_LOOK_MS : PROGRESS_MS;
+    uint64_t step_ms = p->within_budget != NULL ? BUDGET_POLL_MS : PROGRESS_MS;
     uint64_t now_ms, announce_ms = 0;
 
     while (!*overtaken && (now_ms = clock_boot_ms()) < end_ms) {
@@ -95,7 +96,7 @@ static bool ends_in_time(const struct program *p, pid_t child, uint64_t end_ms, 
             driver_progress((uint32_t)(end_ms - now_ms), "%s", p->progress);
             announce_ms = now_ms + PROGRESS_MS;
         }
-        if (ends_by(child, end_ms - now_ms < step_ms ? end_ms : now_ms + step_ms))
+        if (wait_for_exit(child, end_ms - now_ms < step_ms ? end_ms : now_ms + step_ms))
             return true;
         *overtaken =
             p->within_budget != NULL && driver_budget_ends_before(p->within_budget, end_ms);
@@ -130,12 +131,12 @@ void program_read_log(off_t from, char tail[PROGRAM_TAIL_BYTES])
     for (ssize_t i = 0; i < n; i++)
         if (text[i] == '\0')
             text[i] = ' ';
-    char *struck = driver_secrets_struck(text, is_cut);
-    len = escapes_strip(struck, strlen(struck));
-    struck[len] = '\0';
+    char *redacted = driver_secrets_struck(text, is_cut);
+    len = escapes_strip(redacted, strlen(redacted));
+    redacted[len] = '\0';
     snprintf(tail, PROGRAM_TAIL_BYTES, "%.*s", PROGRAM_TAIL_BYTES - 1,
-             struck + (len < PROGRAM_TAIL_BYTES ? 0 : len - (PROGRAM_TAIL_BYTES - 1)));
-    free(struck);
+             redacted + (len < PROGRAM_TAIL_BYTES ? 0 : len - (PROGRAM_TAIL_BYTES - 1)));
+    free(redacted);
 }
 
 void program_run(const struct program *p, struct program_result *ret)
@@ -152,11 +153,11 @@ void program_run(const struct program *p, struct program_result *ret)
     }
     child = fork();
     if (child == 0)
-        become(p, report[1], driver);
+        exec_in_child(p, report[1], driver);
     ret->error = child < 0 ? errno : 0;
     close(report[1]);
     if (child > 0) {
-        ret->timed_out = !ends_in_time(p, child, end_ms, &ret->overtaken);
+        ret->timed_out = !wait_with_progress(p, child, end_ms, &ret->overtaken);
         if (ret->timed_out) {
             kill(-child, SIGKILL);
             kill(child, SIGKILL); /* The child may not have made its group yet. */

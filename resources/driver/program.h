@@ -56,8 +56,8 @@ void program_read_log(off_t from, char tail[PROGRAM_TAIL_BYTES]);
 /* Get the last line of the tail that begins with `prefix`, without the prefix. "" as the prefix
  * finds the last line that is not empty. Returns "" if there is none. */
 const char *program_last_line(const struct program_result *r, const char *prefix, struct arena *a);
-/* Describe the end: "exited with status 3", "was killed by signal 9", "did not end in time",
- * "cannot be run: No such file or directory". */
+/* Describe the result: "exited with status 3", "was killed by signal 9", "timed out", "cannot be
+ * run: No such file or directory". */
 const char *program_describe(const struct program_result *r, struct arena *a);
 
 #endif

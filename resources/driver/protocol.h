@@ -61,7 +61,7 @@ enum driver_news {
     DRIVER_EVENT,       /* An outcome as in DRIVER_ANSWER, but without a call. */
     DRIVER_PROGRESS,    /* value: how many ms may pass until the next message; text */
     DRIVER_PID,         /* value */
-    DRIVER_EMBEDDED,    /* value: 1 failed, 0 well again; text */
+    DRIVER_EMBEDDED,    /* value: 1 failed, 0 recovered; text */
     DRIVER_LOCKED,      /* value: 1 locked, 0 unlocked; text: the reason */
     DRIVER_NOTICE,      /* value: topic; code: enum notice_level; text, or "" to drop the notice */
     DRIVER_GUARD,       /* value, code, text: the members of struct disk_report */
@@ -90,7 +90,8 @@ struct driver_reply {
 };
 
 enum {
-    /* A driver that says nothing for this long in a call, beyond what it has announced, hangs. */
+    /* A driver counts as hung if it is silent for this long in a call, beyond the wait that it has
+     * announced. */
     DRIVER_PATIENCE_MS = 10000,
     /* After this many drivers in a row have crashed or hung, the resource fails. */
     DRIVER_TRIES_MAX = 3,

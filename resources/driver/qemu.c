@@ -16,7 +16,7 @@
 enum { TERM_MS = 2000, KILL_MS = 5000, REAP_MS = 300, REAP_STEP_MS = 10 };
 
 /* Copy the name from "guest=NAME,more", in which a comma of the name is doubled. */
-static void copy_name(const char *option, char name[GUEST_NAME_BYTES])
+static void parse_guest_name(const char *option, char name[GUEST_NAME_BYTES])
 {
     const char *at = strncmp(option, "guest=", 6) == 0 ? option + 6 : option;
     size_t len = 0;
@@ -41,7 +41,7 @@ static void read_command_line(struct qemu *q)
         return;
     while (getdelim(&word, &size, '\0', words) > 0) {
         if (strcmp(word, "-name") == 0 && getdelim(&word, &size, '\0', words) > 0)
-            copy_name(word, q->name);
+            parse_guest_name(word, q->name);
         else if (strcmp(word, "-uuid") == 0 && getdelim(&word, &size, '\0', words) > 0)
             snprintf(q->uuid, sizeof q->uuid, "%s", word);
     }
@@ -92,7 +92,7 @@ static int open_pid_file(const char *uri, const char *name)
 }
 
 /* Get the process that has locked the file; 0 if it cannot be seen, -1 if there is none. */
-static pid_t locker(int fd)
+static pid_t lock_holder_pid(int fd)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 
@@ -104,12 +104,12 @@ static pid_t locker(int fd)
 enum qemu_found qemu_find(const char *uri, const char *name, struct qemu *ret)
 {
     int file = open_pid_file(uri, name);
-    pid_t pid = locker(file);
+    pid_t pid = lock_holder_pid(file);
     struct hold hold;
 
     ret->fd = -1;
     /* The second check of the lock proves that the id was not reused before it was opened. */
-    if (hold_process_init(&hold, pid) && qemu_open(&hold, ret) && locker(file) != pid)
+    if (hold_process_init(&hold, pid) && qemu_open(&hold, ret) && lock_holder_pid(file) != pid)
         qemu_close(ret);
     if (file >= 0)
         close(file);

@@ -12,7 +12,7 @@
 static struct secrets secrets;
 static const char *directory;
 
-static void announce(struct driver *d, const char *dir)
+static void export_credentials_dir(struct driver *d, const char *dir)
 {
     for (const struct secret *s = secrets.first; s != NULL && directory == NULL; s = s->next)
         if (s->is_credential)
@@ -21,35 +21,36 @@ static void announce(struct driver *d, const char *dir)
         setenv("CREDENTIALS_DIRECTORY", directory, 1);
 }
 
-void driver_secrets_recall(struct driver *d)
+void driver_secrets_reload(struct driver *d)
 {
     const char *dir = secret_files_dir(d->dir, d->id, &d->arena);
 
-    if (credentials_recall(dir, &secrets))
-        announce(d, dir);
+    if (credentials_reload(dir, &secrets))
+        export_credentials_dir(d, dir);
 }
 
 /* Name the file to the monitor first: it may be on a file system that hangs. */
-static void report_reading(const char *value)
+static void report_secret_file(const char *value)
 {
     if (secret_path(value) != NULL)
         driver_progress(0, "the secret file %s", secret_path(value));
 }
 
-static bool read_property(struct driver *d, const struct type *t, const struct type_property *p)
+static bool read_secret_property(struct driver *d, const struct type *t,
+                                 const struct type_property *p)
 {
     const char *value;
 
     if (p->kind == TYPE_MULTI_SZ) {
         for (const char **item = driver_strings(d, p->name); *item != NULL; item++) {
-            report_reading(strchr(*item, '=') != NULL ? strchr(*item, '=') + 1 : "");
+            report_secret_file(strchr(*item, '=') != NULL ? strchr(*item, '=') + 1 : "");
             if (!secrets_read_credentials(&secrets, (const char *const[]){*item, NULL}))
                 return false;
         }
         return true;
     }
     value = type_get_text(t, d->properties, p->name, &d->call);
-    report_reading(value);
+    report_secret_file(value);
     return value[0] == '\0' || secrets_read(&secrets, p->name, value);
 }
 
@@ -60,7 +61,7 @@ const char *driver_secrets_read(struct driver *d, const struct type *t)
     for (const struct type_property *p = t->properties;
          done && p < t->properties + t->property_count; p++)
         if (p->secret && p->kind != TYPE_DWORD && type_has(t, d->properties, p->name))
-            done = read_property(d, t, p);
+            done = read_secret_property(d, t, p);
     return done ? NULL : secrets.why;
 }
 
@@ -74,12 +75,12 @@ enum driver_outcome driver_secrets_provide(struct driver *d, const struct type *
     bool done = driver_secrets_read(d, t) == NULL;
     /* A full disk must not keep the resource from starting; it takes no output either. */
     if (done)
-        log_secrets_note(
+        log_secrets_record(
             log_find(&d->call, arena_printf(&d->call, "%s/resources", d->dir), d->resource),
             &secrets);
     if (!done || (secrets.first != NULL && !credentials_write(dir, &secrets, reader)))
         return driver_fail(error_from_errno(errno), "%s", secrets.why);
-    announce(d, dir);
+    export_credentials_dir(d, dir);
     return DRIVER_DONE;
 }
 
@@ -95,5 +96,5 @@ const char *driver_credentials(void)
 
 char *driver_secrets_struck(const char *text, bool is_cut)
 {
-    return secrets_struck(&secrets, text, is_cut);
+    return secrets_redact_text(&secrets, text, is_cut);
 }

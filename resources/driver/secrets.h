@@ -20,10 +20,10 @@ const char *driver_secret(struct driver *d, const char *name);
 /* Get the $CREDENTIALS_DIRECTORY, which the programs that the driver runs have in their
  * environment. NULL if the property Secrets is empty. */
 const char *driver_credentials(void);
-/* Call secrets_struck() with the resource's secrets. */
+/* Call secrets_redact_text() with the resource's secrets. */
 char *driver_secrets_struck(const char *text, bool is_cut);
 
 /* For driver_main(): take over the secrets that a former driver has read. */
-void driver_secrets_recall(struct driver *d);
+void driver_secrets_reload(struct driver *d);
 
 #endif

@@ -1,4 +1,4 @@
-/* Looks for the programs that the shell commands of a resource need: a part of
+/* Checks for the programs that the shell commands of a resource need: a part of
  * standby_question.h. */
 #include <stdlib.h>
 #include <string.h>
@@ -6,18 +6,18 @@
 #include "resources/driver/standby_question.h"
 #include "resources/schema/types.h"
 
-struct inquiry {
+struct command_check {
     const struct value *question, *properties;
     const struct type *type;
     struct arena *a;
 };
 
-static bool has(const struct inquiry *q, const char *name)
+static bool has_property(const struct command_check *q, const char *name)
 {
     return type_find_property(q->type, name) != NULL && type_has(q->type, q->properties, name);
 }
 
-static const char *text(struct inquiry *q, const char *name)
+static const char *property_text(struct command_check *q, const char *name)
 {
     if (type_find_property(q->type, name) == NULL)
         return "";
@@ -25,13 +25,13 @@ static const char *text(struct inquiry *q, const char *name)
 }
 
 /* Get the service's PATH; NULL if it is not known. */
-static const char *search_path(struct inquiry *q)
+static const char *search_path(struct command_check *q)
 {
     const char *path = getenv("PATH");
 
-    if (has(q, "EnvironmentFiles"))
+    if (has_property(q, "EnvironmentFiles"))
         return NULL;
-    if (!has(q, "Environment") || q->type->is_container)
+    if (!has_property(q, "Environment") || q->type->is_container)
         return path;
     for (const char **v = type_get_strings(q->type, q->properties, "Environment", q->a); *v != NULL;
          v++)
@@ -39,14 +39,14 @@ static const char *search_path(struct inquiry *q)
     return path;
 }
 
-static const char *lack_of_permission(struct inquiry *q, const char *path)
+static const char *check_permission(struct command_check *q, const char *path)
 {
-    const char *user = q->type->is_container ? "" : text(q, "User");
+    const char *user = q->type->is_container ? "" : property_text(q, "User");
 
-    return standby_lacks_permission(q->question, path, user, text(q, "Group"), q->a);
+    return standby_lacks_permission(q->question, path, user, property_text(q, "Group"), q->a);
 }
 
-static const char *lack_in_path(struct inquiry *q, const char *name)
+static const char *check_search_path(struct command_check *q, const char *name)
 {
     static const char shell_words[] =
         " . : alias builtin case cd command eval exec exit export for if read return set source "
@@ -61,7 +61,7 @@ static const char *lack_in_path(struct inquiry *q, const char *name)
 
         if (directory[0] == '/' && standby_lacks_file(q->question, "", file, q->a) != NULL)
             continue;
-        denied = lack_of_permission(q, file); /* The shell goes on to the next directory. */
+        denied = check_permission(q, file); /* The shell goes on to the next directory. */
         if (denied == NULL)
             return NULL;
     }
@@ -69,7 +69,7 @@ static const char *lack_in_path(struct inquiry *q, const char *name)
 }
 
 /* Only a single command that begins with a plain word shows which program it needs. */
-static const char *lack_of_program(struct inquiry *q, const char *line)
+static const char *check_command_line(struct command_check *q, const char *line)
 {
     line += strspn(line, " \t");
     if (strncmp(line, "exec ", 5) == 0)
@@ -80,20 +80,20 @@ static const char *lack_of_program(struct inquiry *q, const char *line)
     if (word[0] == '\0' || word[0] == '-' || strpbrk(word, "\"'\\$`=<>&;|(){}[]*?~#!\n") != NULL)
         return NULL;
     if (strchr(word, '/') == NULL)
-        return lack_in_path(q, word);
+        return check_search_path(q, word);
     if (word[0] != '/')
-        word = arena_printf(q->a, "%s/%s", text(q, "CurrentDirectory"), word);
+        word = arena_printf(q->a, "%s/%s", property_text(q, "CurrentDirectory"), word);
     const char *lack = standby_lacks_program(q->question, word, q->a);
-    return lack != NULL ? lack : lack_of_permission(q, word);
+    return lack != NULL ? lack : check_permission(q, word);
 }
 
 const char *standby_lacks_command(const struct value *question, const char *property,
                                   struct arena *a)
 {
-    struct inquiry q = {question, value_get_map(question, "properties"),
-                        type_find(value_get(question, "type")->str), a};
+    struct command_check q = {question, value_get_map(question, "properties"),
+                              type_find(value_get(question, "type")->str), a};
 
-    return lack_of_program(&q, text(&q, property));
+    return check_command_line(&q, property_text(&q, property));
 }
 
 const char *standby_with_checks(const struct value *question, const char *lack, struct arena *a)

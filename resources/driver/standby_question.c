@@ -37,7 +37,7 @@ const struct value *standby_read_question(struct arena *a)
 }
 
 /* Like realpath(), but the path and the targets of its links need not exist. */
-static const char *resolve(const char *path, struct arena *a)
+static const char *resolve_links(const char *path, struct arena *a)
 {
     char *rest = arena_printf(a, "%s", path), target[PATH_MAX];
     const char *done = "";
@@ -79,11 +79,11 @@ bool standby_may_be_provided(const struct value *question, const char *path)
 
     if (path == NULL)
         return provided;
-    path = resolve(path, &a);
+    path = resolve_links(path, &a);
     provided = provided && !standby_is_system_program(path);
     VALUE_EACH (mount, value_get(question, "mounts"))
         if (!provided && mount->type == VALUE_STR)
-            provided = path_is_within(path, resolve(mount->str, &a));
+            provided = path_is_within(path, resolve_links(mount->str, &a));
     arena_release(&a);
     return provided;
 }

@@ -26,7 +26,8 @@
 #include "base/disk_guard.h"
 #include "base/value.h"
 
-/* The answer to a thorough question may begin with one of these. It is then a doubt, not a lack. */
+/* The answer to a thorough question may begin with one of these. It is then a warning (a "doubt"),
+ * not a reason why the start would fail (a "lack"). */
 #define STANDBY_UNCHECKED "unchecked=" /* Something has not answered. */
 #define STANDBY_UNSURE "unsure="   /* A check has failed, perhaps only for want of a provider. */
 #define STANDBY_SKIPPED "skipped=" /* A check would have changed the node. */
@@ -43,8 +44,9 @@ bool standby_is_system_program(const char *path);
  * stands for something without a path. */
 bool standby_may_be_provided(const struct value *question, const char *path);
 
-/* These functions get what this node lacks, in `a`; NULL if nothing, or if only a start can show
- * it. `what` names the path for operators. An empty or relative path lacks nothing. */
+/* These functions describe what is missing on this node, in `a`; NULL if nothing is, or if only a
+ * start can show it. `what` names the path for operators. An empty or relative path lacks
+ * nothing. */
 const char *standby_lacks_file(const struct value *question, const char *what, const char *path,
                                struct arena *a);
 const char *standby_lacks_program(const struct value *question, const char *path, struct arena *a);
@@ -56,7 +58,8 @@ const char *standby_lacks_user(const char *user, struct arena *a);
 /* For the shell command in a property. The question's type must be known. */
 const char *standby_lacks_command(const struct value *question, const char *property,
                                   struct arena *a);
-/* Get the graver of `lack`, which may be a doubt or NULL, and what the resource's checks lack. */
+/* Check ReadyCommand and CheckCommand, too. Returns the more serious of their problem and `lack`,
+ * which may be a mere warning or NULL. */
 const char *standby_with_checks(const struct value *question, const char *lack, struct arena *a);
 
 static inline bool standby_is_thorough(const struct value *question)

@@ -28,7 +28,7 @@ static bool load_softdog(bool dry_run)
     return result.error == 0 && result.status == 0;
 }
 
-static const char *without_softdog(struct driver *d, const char *why)
+static const char *describe_softdog_failure(struct driver *d, const char *why)
 {
     return arena_printf(&d->call, "%s, and `modprobe softdog` fails", why);
 }
@@ -42,7 +42,7 @@ static bool systemd_awaits_watchdog(struct driver *d)
     return r.status == 0 && r.output[0] >= '1' && r.output[0] <= '9';
 }
 
-static const char *predict(struct driver *d)
+static const char *predict_watchdog(struct driver *d)
 {
     const char *name = "auto", *device = NULL;
     enum self_fence how = SELF_FENCE_NONE;
@@ -59,21 +59,21 @@ static const char *predict(struct driver *d)
     if (list.count > 0)
         return NULL;
     if (list.softdog_helps)
-        return load_softdog(true) ? NULL : without_softdog(d, list.why);
+        return load_softdog(true) ? NULL : describe_softdog_failure(d, list.why);
     return arena_printf(&d->call, "%s", list.why);
 }
 
 /* A late renewal or a slow disk must not cost the resource its guard for the whole run. */
-static void ask_patiently(struct driver_reply *ret)
+static void request_watchdog(struct driver_reply *ret)
 {
     uint64_t until_ms = clock_boot_ms() + RETRIES_MS;
 
-    driver_ask(DRIVER_WATCHDOG, ret);
+    driver_ask_monitor(DRIVER_WATCHDOG, ret);
     if (ret->code == ERROR_RETRY)
         driver_progress(RETRIES_MS, "the node's watchdog");
     while (ret->code == ERROR_RETRY && clock_boot_ms() < until_ms) {
         poll(NULL, 0, RETRY_MS);
-        driver_ask(DRIVER_WATCHDOG, ret);
+        driver_ask_monitor(DRIVER_WATCHDOG, ret);
     }
 }
 
@@ -90,12 +90,12 @@ const char *driver_hold_watchdog(struct driver *d)
     if (d->disk.fencing == DISK_FENCING_AUTO && kind != MACHINE_PHYSICAL)
         return arena_printf(&d->call, "%s %s", d->node, unfit[kind]);
     if (d->question != NULL)
-        return predict(d);
-    ask_patiently(&reply);
+        return predict_watchdog(d);
+    request_watchdog(&reply);
     if (reply.code == ERROR_NOT_FOUND) {
         if (!load_softdog(false))
-            return without_softdog(d, reply.text);
-        ask_patiently(&reply);
+            return describe_softdog_failure(d, reply.text);
+        request_watchdog(&reply);
     }
     return reply.code == 0 ? NULL : arena_printf(&d->call, "%s", reply.text);
 }

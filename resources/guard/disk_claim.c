@@ -6,7 +6,7 @@
 #include "resources/disk/block.h"
 #include "resources/driver/claim.h"
 
-static const char *name_of(uint64_t device, uint64_t key, struct arena *a)
+static const char *claim_name(uint64_t device, uint64_t key, struct arena *a)
 {
     return arena_printf(a, "disk %" PRIu64 " %" PRIu64, device, key);
 }
@@ -20,12 +20,12 @@ dev_t disk_claim_number(dev_t device, struct arena *a)
 
 bool disk_claim_take(dev_t device, uint64_t key, struct arena *a)
 {
-    return claim_take(name_of(disk_claim_number(device, a), key, a));
+    return claim_take(claim_name(disk_claim_number(device, a), key, a));
 }
 
 bool disk_claim_has_key(const char *directory, uint64_t key, struct arena *a)
 {
-    return key != 0 && claim_is_taken(name_of(block_number(directory, a), key, a));
+    return key != 0 && claim_is_taken(claim_name(block_number(directory, a), key, a));
 }
 
 bool disk_claim_covers(const char *path, struct arena *a)
@@ -35,7 +35,7 @@ bool disk_claim_covers(const char *path, struct arena *a)
     if (stat(path, &s) != 0 || !S_ISBLK(s.st_mode))
         return false;
     for (const char **one = block_disks(block_directory(s.st_rdev, a), a); *one != NULL; one++)
-        if (claim_is_taken(name_of(block_number(*one, a), 0, a)))
+        if (claim_is_taken(claim_name(block_number(*one, a), 0, a)))
             return true;
-    return claim_is_taken(name_of(s.st_rdev, 0, a));
+    return claim_is_taken(claim_name(s.st_rdev, 0, a));
 }

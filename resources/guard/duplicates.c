@@ -27,7 +27,7 @@ struct identity {
     const char *member; /* Distinguishes the devices of one file system. */
 };
 
-static const struct tag *tag_of(const char *device)
+static const struct tag *find_tag(const char *device)
 {
     for (size_t i = 0; i < sizeof tags / sizeof tags[0]; i++)
         if (fnmatch(tags[i].pattern, device, 0) == 0 ||
@@ -36,7 +36,7 @@ static const struct tag *tag_of(const char *device)
     return NULL;
 }
 
-static const char *probed(blkid_probe probe, const char *name, struct arena *a)
+static const char *blkid_value(blkid_probe probe, const char *name, struct arena *a)
 {
     const char *value = "";
 
@@ -44,7 +44,7 @@ static const char *probed(blkid_probe probe, const char *name, struct arena *a)
     return arena_printf(a, "%s", value);
 }
 
-static struct identity identify(const char *node, const struct tag *tag, struct arena *a)
+static struct identity read_identity(const char *node, const struct tag *tag, struct arena *a)
 {
     blkid_probe probe = blkid_new_probe_from_filename(node);
     struct identity found = {"", "", ""};
@@ -54,8 +54,8 @@ static struct identity identify(const char *node, const struct tag *tag, struct 
     blkid_probe_enable_partitions(probe, 1);
     blkid_probe_set_partitions_flags(probe, BLKID_PARTS_ENTRY_DETAILS);
     if (blkid_do_safeprobe(probe) == 0)
-        found = (struct identity){probed(probe, tag->blkid_name, a), probed(probe, "UUID", a),
-                                  probed(probe, "UUID_SUB", a)};
+        found = (struct identity){blkid_value(probe, tag->blkid_name, a),
+                                  blkid_value(probe, "UUID", a), blkid_value(probe, "UUID_SUB", a)};
     blkid_free_probe(probe);
     return found;
 }
@@ -72,9 +72,9 @@ static bool udev_rules_out(dev_t device, const struct tag *tag, const char *valu
     if (file == NULL)
         return false;
     blkid_encode_string(value, line, sizeof line - 1);
-    const char *wanted = arena_printf(a, "E:%s=%s\n", tag->udev_name, line);
+    const char *expected = arena_printf(a, "E:%s=%s\n", tag->udev_name, line);
     while (!found && fgets(line, sizeof line, file) != NULL)
-        found = strcmp(line, wanted) == 0;
+        found = strcmp(line, expected) == 0;
     fclose(file);
     return !found;
 }
@@ -113,7 +113,7 @@ static bool is_other_disk(dev_t own, dev_t other, struct arena *a)
 static const char *find_duplicate(const char *name, dev_t number, const struct tag *tag,
                                   struct arena *a)
 {
-    const struct identity own = identify(name, tag, a);
+    const struct identity own = read_identity(name, tag, a);
     struct stat file;
 
     if (own.value[0] == '\0')
@@ -123,7 +123,7 @@ static const char *find_duplicate(const char *name, dev_t number, const struct t
             udev_rules_out(file.st_rdev, tag, own.value, a) ||
             !is_other_disk(number, file.st_rdev, a))
             continue;
-        const struct identity other = identify(*node, tag, a);
+        const struct identity other = read_identity(*node, tag, a);
         bool is_member = strcmp(own.uuid, other.uuid) == 0 && strcmp(own.member, other.member) != 0;
 
         if (strcmp(own.value, other.value) == 0 && !is_member)
@@ -135,7 +135,7 @@ static const char *find_duplicate(const char *name, dev_t number, const struct t
 enum driver_outcome duplicates_check(struct driver *d, const char *node, dev_t number)
 {
     const char *device = driver_text(d, "Device");
-    const struct tag *tag = tag_of(device);
+    const struct tag *tag = find_tag(device);
     const char *other = tag != NULL ? find_duplicate(node, number, tag, &d->call) : NULL;
 
     if (other == NULL)

@@ -11,7 +11,7 @@
 #include "resources/guard/disk_claim.h"
 #include "resources/os/watchdog_list.h"
 
-static bool predicts(const struct driver *d)
+static bool is_prediction(const struct driver *d)
 {
     return d->question != NULL;
 }
@@ -28,19 +28,19 @@ bool guard_wants_reservation(const struct driver *d)
 }
 
 /* A prediction has no token, and no tag before the group has its first disk. */
-static uint64_t key_of(const struct driver *d)
+static uint64_t reservation_key(const struct driver *d)
 {
-    return disk_key(predicts(d) && d->disk.key_tag == 0 ? 1 : d->disk.key_tag, d->token);
+    return disk_key(is_prediction(d) && d->disk.key_tag == 0 ? 1 : d->disk.key_tag, d->token);
 }
 
-static uint32_t flags_of(const struct disk *disk)
+static uint32_t disk_flags(const struct disk *disk)
 {
     return (disk->persists ? 0U : DISK_FLAG_FORGETS) |
            (disk->cannot_abort ? DISK_FLAG_NO_ABORT : 0U) |
            (disk->multipath ? DISK_FLAG_MULTIPATH : 0U);
 }
 
-static enum driver_outcome refuse(const struct disk *disk, enum disk_result result)
+static enum driver_outcome refuse_start(const struct disk *disk, enum disk_result result)
 {
     if (result == DISK_UNAVAILABLE || result == DISK_CONFLICT)
         return driver_fail(ERROR_IO_DEVICE, "%s", disk->error);
@@ -53,7 +53,7 @@ static enum driver_outcome refuse(const struct disk *disk, enum disk_result resu
 
 /* ------------------------------------------------- disks of other resources */
 
-static bool will_be_held(struct driver *d, const char *directory)
+static bool is_dependency_disk(struct driver *d, const char *directory)
 {
     const struct value *disks = value_get_array(d->question, "disks");
     struct stat s;
@@ -71,16 +71,17 @@ static bool will_be_held(struct driver *d, const char *directory)
 
 /* Return whether a "Physical Disk" of this group holds the disk on this node. Its key may be older
  * than this start's: a group can get a new token while it runs. */
-static bool is_held_below(struct driver *d, const char *directory, struct disk_holder holder)
+static bool is_held_by_disk_resource(struct driver *d, const char *directory,
+                                     struct disk_holder holder)
 {
-    if (predicts(d))
-        return will_be_held(d, directory);
+    if (is_prediction(d))
+        return is_dependency_disk(d, directory);
     return disk_key_tag(holder.key) == d->disk.key_tag &&
            disk_claim_has_key(directory, holder.key, &d->call);
 }
 
-static enum disk_result open_whole(struct driver *d, const char *directory, struct disk *disk,
-                                   struct disk_holder *holder)
+static enum disk_result open_and_read_holder(struct driver *d, const char *directory,
+                                             struct disk *disk, struct disk_holder *holder)
 {
     const char *node = block_node(directory, &d->call);
     struct stat s;
@@ -97,16 +98,18 @@ static enum disk_result open_whole(struct driver *d, const char *directory, stru
 /* ------------------------------------------------------------------ planning */
 
 /* Plan for the open disk, which no other resource holds. */
-static enum disk_result plan_own(struct driver *d, struct guard *g, struct disk_holder holder)
+static enum disk_result plan_own_reservation(struct driver *d, struct guard *g,
+                                             struct disk_holder holder)
 {
     if (!g->is_mounted) {
         enum disk_result result = disk_check_setup(&g->disk);
 
         g->takes_disk = result == DISK_OK;
-        g->is_groups = disk_key_tag(holder.key) == disk_key_tag(key_of(d));
-        return g->takes_disk && !g->is_groups ? disk_may_take(&g->disk, key_of(d)) : result;
+        g->is_groups = disk_key_tag(holder.key) == disk_key_tag(reservation_key(d));
+        return g->takes_disk && !g->is_groups ? disk_may_take(&g->disk, reservation_key(d))
+                                              : result;
     }
-    if (holder.key == key_of(d))
+    if (holder.key == reservation_key(d))
         return disk_verify(&g->disk, holder.key);
     g->why = arena_printf(&d->call,
                           "%s was mounted already, and can be reserved only by a start that finds "
@@ -121,20 +124,21 @@ static enum disk_result plan_reservation(struct driver *d, struct guard *g)
     struct disk_holder holder = {0};
 
     for (const char **one = block_disks(directory, &d->call); *one != NULL; one++) {
-        enum disk_result result = open_whole(d, *one, &g->disk, &holder);
+        enum disk_result result = open_and_read_holder(d, *one, &g->disk, &holder);
 
         if (result != DISK_OK)
             return result;
-        if (is_held_below(d, *one, holder))
-            result = predicts(d) ? disk_check_setup(&g->disk) : disk_verify(&g->disk, holder.key);
+        if (is_held_by_disk_resource(d, *one, holder))
+            result =
+                is_prediction(d) ? disk_check_setup(&g->disk) : disk_verify(&g->disk, holder.key);
         else if (block_fills_disk(directory, &d->call))
-            result = plan_own(d, g, holder);
+            result = plan_own_reservation(d, g, holder);
         else
             unheld = arena_printf(&d->call, "%s%s%s", unheld != NULL ? unheld : "",
                                   unheld != NULL ? " and one for " : "", g->disk.path);
         if (result != DISK_OK)
             return result;
-        g->flags |= flags_of(&g->disk);
+        g->flags |= disk_flags(&g->disk);
     }
     if (unheld != NULL)
         g->why = arena_printf(&d->call,
@@ -152,17 +156,17 @@ static enum driver_outcome check_unreserved(struct driver *d, struct guard *g)
 
     for (const char **one = block_disks(block_directory(g->device, &d->call), &d->call);
          *one != NULL; one++) {
-        if (open_whole(d, *one, &g->disk, &holder) != DISK_OK || holder.type == 0 ||
-            is_held_below(d, *one, holder))
+        if (open_and_read_holder(d, *one, &g->disk, &holder) != DISK_OK || holder.type == 0 ||
+            is_held_by_disk_resource(d, *one, holder))
             continue;
-        if (disk_may_take(&g->disk, key_of(d)) != DISK_FOREIGN)
+        if (disk_may_take(&g->disk, reservation_key(d)) != DISK_FOREIGN)
             return driver_fail(ERROR_BUSY,
                                "%s is still reserved for this group, but %s. To use the disk "
                                "without a reservation, run `holdfast disk release %s --node %s`",
                                g->disk.path, g->why, shell_path(g->disk.path).text,
                                shell_word(d->node).text);
         if (d->disk.fencing != DISK_FENCING_NONE)
-            return refuse(&g->disk, DISK_FOREIGN);
+            return refuse_start(&g->disk, DISK_FOREIGN);
         g->doubt = arena_printf(&d->call, "%s", g->disk.error);
     }
     return DRIVER_DONE;
@@ -182,7 +186,7 @@ enum driver_outcome guard_plan(struct driver *d, struct guard *g)
     if (result == DISK_UNSUPPORTED)
         g->why = arena_printf(&d->call, "%s", g->disk.error);
     else if (result != DISK_OK)
-        return refuse(&g->disk, result);
+        return refuse_start(&g->disk, result);
     if (g->why == NULL)
         return DRIVER_DONE;
     g->takes_disk = false;
@@ -201,7 +205,7 @@ enum driver_outcome guard_plan(struct driver *d, struct guard *g)
 /* ------------------------------------------------------------------ applying */
 
 /* Guests that passed `disk test` may have migrated to one host since, and share its initiator. */
-static bool has_holders_key(struct disk *disk)
+static bool shares_initiator_with_holder(struct disk *disk)
 {
     struct disk_holder holder;
 
@@ -211,20 +215,20 @@ static bool has_holders_key(struct disk *disk)
 
 static enum driver_outcome apply_reservation(struct driver *d, struct guard *g)
 {
-    if (g->takes_disk && !predicts(d)) {
+    if (g->takes_disk && !is_prediction(d)) {
         driver_progress(INT32_MAX, "the reservation of %s", g->disk.path);
         /* A take that fails may have had effect, so no other guard follows it. */
-        enum disk_result result = disk_take(&g->disk, key_of(d), NULL);
+        enum disk_result result = disk_take(&g->disk, reservation_key(d), NULL);
         if (result != DISK_OK)
-            return refuse(&g->disk, result);
-        g->flags = flags_of(&g->disk);
+            return refuse_start(&g->disk, result);
+        g->flags = disk_flags(&g->disk);
     }
     /* No guard is better, so the text is the WWID, by which the nodes' disks are compared. The
      * disks below a volume have resources of their own. */
     bool is_whole = block_fills_disk(block_directory(g->device, &d->call), &d->call);
     driver_report_guard(d, DISK_GUARD_RESERVATION, g->flags, is_whole ? g->disk.id : "");
-    if (g->takes_disk && predicts(d) && value_is_true(d->question, "runs_elsewhere") &&
-        has_holders_key(&g->disk))
+    if (g->takes_disk && is_prediction(d) && value_is_true(d->question, "runs_elsewhere") &&
+        shares_initiator_with_holder(&g->disk))
         return driver_fail(ERROR_NOT_SUPPORTED,
                            STANDBY_RISK "%s cannot tell this node from the owner, so a failover "
                                         "would lock nobody out: move one of these virtual machines "

@@ -30,7 +30,7 @@ static pid_t child;
 static int answer = -1; /* The child's output: its `found`. */
 static struct finding found;
 
-static bool becomes_claimed(struct driver *d, const char *directory, uint64_t key)
+static bool wait_for_claim(struct driver *d, const char *directory, uint64_t key)
 {
     uint64_t end_ms = clock_boot_ms() + DRIVER_PATIENCE_MS;
 
@@ -61,10 +61,10 @@ static enum disk_result check_disk(struct driver *d, const char *directory, bool
         snprintf(found.free_disk, sizeof found.free_disk, "%s", block_node(directory, &d->call));
         return DISK_OK;
     }
-    /* The "Physical Disk" below may have an older key. Its claim lapses while its driver is being
-     * replaced. */
+    /* The "Physical Disk" below may have an older key. Its claim is absent while its driver is
+     * being replaced. */
     if (holder.key < key && disk_key_tag(holder.key) == d->disk.key_tag &&
-        becomes_claimed(d, directory, holder.key))
+        wait_for_claim(d, directory, holder.key))
         key = holder.key;
     if (!thorough && (disk->multipath || disk->nvme))
         return disk_check(disk, key);
@@ -74,7 +74,8 @@ static enum disk_result check_disk(struct driver *d, const char *directory, bool
     return result == DISK_OK ? disk_probe_write(disk, thorough) : result;
 }
 
-static _Noreturn void ask(struct driver *d, dev_t device, bool thorough, int output)
+static _Noreturn void check_disks_and_exit(struct driver *d, dev_t device, bool thorough,
+                                           int output)
 {
     const char *top = block_directory(device, &d->call);
     bool is_volume = !block_is_partition(top, &d->call) && !block_fills_disk(top, &d->call);
@@ -98,7 +99,7 @@ static _Noreturn void ask(struct driver *d, dev_t device, bool thorough, int out
     _exit(write(STDOUT_FILENO, &found, sizeof found) < 0);
 }
 
-static void begin(struct driver *d, dev_t device, bool thorough)
+static void start_check_process(struct driver *d, dev_t device, bool thorough)
 {
     int ends[2];
 
@@ -106,7 +107,7 @@ static void begin(struct driver *d, dev_t device, bool thorough)
         return;
     child = fork();
     if (child == 0)
-        ask(d, device, thorough, ends[1]);
+        check_disks_and_exit(d, device, thorough, ends[1]);
     close(ends[1]);
     if (child > 0)
         answer = ends[0];
@@ -114,7 +115,7 @@ static void begin(struct driver *d, dev_t device, bool thorough)
         close(ends[0]);
 }
 
-static void collect(int wait_ms)
+static void read_check_result(int wait_ms)
 {
     if (answer < 0 || poll(&(struct pollfd){.fd = answer, .events = POLLIN}, 1, wait_ms) <= 0 ||
         read(answer, &found, sizeof found) < 0)
@@ -125,7 +126,7 @@ static void collect(int wait_ms)
 }
 
 /* A "File System" has its own check of writes. With `none`, another program may reserve. */
-static bool is_due(const struct driver *d, bool thorough)
+static bool needs_check(const struct driver *d, bool thorough)
 {
     return d->guard == DISK_GUARD_RESERVATION ||
            (thorough && d->disk.fencing != DISK_FENCING_NONE && d->type == type_find("disk"));
@@ -133,11 +134,11 @@ static bool is_due(const struct driver *d, bool thorough)
 
 enum driver_outcome holder_check(struct driver *d, dev_t device, bool thorough)
 {
-    collect(0);
-    warnings_review();
-    if (is_due(d, thorough) && answer < 0 && found.loss[0] == '\0') {
-        begin(d, device, thorough);
-        collect(ANSWER_MS);
+    read_check_result(0);
+    warnings_drop_resolved();
+    if (needs_check(d, thorough) && answer < 0 && found.loss[0] == '\0') {
+        start_check_process(d, device, thorough);
+        read_check_result(ANSWER_MS);
     }
     if (found.free_disk[0] != '\0')
         driver_report_notice(

@@ -1,9 +1,9 @@
 /* Checks that this node still holds the disks below a resource, and that they take its writes.
  * Never registers a key.
  *
- * Only an answer that says so counts as a loss. A command can hang for minutes while a target fails
- * over, and a driver that hung with it would fail a service that is merely waiting. So a child
- * process asks, and an answer that is late counts in a later check. */
+ * The reservation counts as lost only if the disk's answer says so. A command can hang for minutes
+ * while a target fails over, and a driver that hung with it would fail a service that is merely
+ * waiting. So a child process asks, and an answer that is late counts in a later check. */
 #ifndef HOLDFAST_RESOURCES_GUARD_HOLDER_CHECK_H
 #define HOLDFAST_RESOURCES_GUARD_HOLDER_CHECK_H
 

@@ -1,5 +1,5 @@
-/* Asks LVM. Blocks: in a start for TOOL_MS each time, and in could_start() for so short a time in
- * all that the check can still answer. Results live as long as the call. */
+/* Runs LVM's commands. Blocks: in a start for TOOL_MS each time, and in could_start() for so short
+ * a time in all that the check can still answer. Results live as long as the call. */
 #ifndef HOLDFAST_RESOURCES_GUARD_LVM_H
 #define HOLDFAST_RESOURCES_GUARD_LVM_H
 

@@ -24,13 +24,13 @@ struct table {
     bool has_changed;
 };
 
-static long long number_in(struct table *t, const char *directory, const char *name)
+static long long attribute_number(struct table *t, const char *directory, const char *name)
 {
     return strtoll(block_attribute(directory, name, &t->driver->call), NULL, 10);
 }
 
 /* Returns 0 or an errno. `entry` may be NULL for a deletion. */
-static int change(struct table *t, int operation, int number, blkid_partition entry)
+static int change_partition(struct table *t, int operation, int number, blkid_partition entry)
 {
     struct blkpg_partition p = {.pno = number};
     struct blkpg_ioctl_arg argument = {.op = operation, .datalen = sizeof p, .data = &p};
@@ -52,14 +52,14 @@ static enum driver_outcome remove_outdated(struct table *t)
     struct arena *a = &t->driver->call;
 
     for (const char **one = block_list(t->disk, ".", a); *one != NULL; one++) {
-        int number = (int)number_in(t, *one, "partition");
+        int number = (int)attribute_number(t, *one, "partition");
         blkid_partition entry = blkid_partlist_get_partition_by_partno(t->entries, number);
 
-        if (number == 0 ||
-            (entry != NULL && blkid_partition_get_start(entry) == number_in(t, *one, "start")))
+        if (number == 0 || (entry != NULL &&
+                            blkid_partition_get_start(entry) == attribute_number(t, *one, "start")))
             continue;
         if (*block_list(*one, "holders", a) != NULL ||
-            change(t, BLKPG_DEL_PARTITION, number, NULL) == EBUSY)
+            change_partition(t, BLKPG_DEL_PARTITION, number, NULL) == EBUSY)
             return driver_say(DRIVER_NOT_HERE, ERROR_BUSY,
                               "another node has moved or deleted the partition %s, but this node "
                               "has it open: close what lies on it, and run `partprobe %s`",
@@ -76,15 +76,16 @@ static void add_or_resize(struct table *t)
         int number = blkid_partition_get_partno(entry);
         const char **one = block_list(t->disk, ".", &t->driver->call);
 
-        while (*one != NULL && number_in(t, *one, "partition") != number)
+        while (*one != NULL && attribute_number(t, *one, "partition") != number)
             one++;
         if (!blkid_partition_is_extended(entry) &&
-            (*one == NULL || number_in(t, *one, "size") != blkid_partition_get_size(entry)))
-            change(t, *one == NULL ? BLKPG_ADD_PARTITION : BLKPG_RESIZE_PARTITION, number, entry);
+            (*one == NULL || attribute_number(t, *one, "size") != blkid_partition_get_size(entry)))
+            change_partition(t, *one == NULL ? BLKPG_ADD_PARTITION : BLKPG_RESIZE_PARTITION, number,
+                             entry);
     }
 }
 
-static void wait_for_names(struct driver *d, const char *disk)
+static void wait_for_udev(struct driver *d, const char *disk)
 {
     driver_progress(TOOL_MS, "udev to name the partitions of %s", block_node(disk, &d->call));
     TOOL_RUN(&d->call, "udevadm", "settle", "--timeout=30");
@@ -124,13 +125,13 @@ static enum driver_outcome refresh_map(struct driver *d, const char *map)
     if (r.status > 0)
         r = tool_capture(argv, TOOL_MS, a);
     if (count_partitions(map, &part, a) > count)
-        wait_for_names(d, map);
+        wait_for_udev(d, map);
     if (r.status == 0 || r.status == TOOL_NOT_FOUND)
         return DRIVER_DONE;
     return driver_fail(ERROR_IO_DEVICE,
                        "this node's partitions of %s may be outdated, and `kpartx -u` has failed "
                        "(%s): close what lies on them",
-                       name, tool_line(r, a));
+                       name, tool_output_line(r, a));
 }
 
 enum driver_outcome partitions_refresh(struct driver *d, const char *disk)
@@ -140,7 +141,7 @@ enum driver_outcome partitions_refresh(struct driver *d, const char *disk)
 
     if (multipath_is_map(disk, &d->call))
         return refresh_map(d, disk);
-    if (number_in(&t, disk, "ext_range") <= 1 ||
+    if (attribute_number(&t, disk, "ext_range") <= 1 ||
         strcmp(block_attribute(disk, "loop/partscan", &d->call), "0") == 0)
         return DRIVER_DONE; /* The kernel keeps no partitions of it. */
     blkid_probe probe = blkid_new_probe_from_filename(block_node(disk, &d->call));
@@ -156,6 +157,6 @@ enum driver_outcome partitions_refresh(struct driver *d, const char *disk)
         add_or_resize(&t);
     blkid_free_probe(probe);
     if (t.has_changed)
-        wait_for_names(d, disk);
+        wait_for_udev(d, disk);
     return outcome;
 }

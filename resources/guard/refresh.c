@@ -30,7 +30,7 @@ enum driver_outcome refresh_disks(struct driver *d, const char *directory)
 
 /* A mapping learns of a write cache only with a new table, and LVM loads none that is unchanged.
  * The table of LUKS2 names a key that only cryptsetup had, so it cannot be loaded again. */
-static void reload(struct driver *d, const char *directory)
+static void reload_mapping(struct driver *d, const char *directory)
 {
     static const char script[] = "dmsetup table --showkeys \"$0\" | dmsetup load \"$0\" && "
                                  "dmsetup resume --noflush --nolockfs \"$0\"";
@@ -40,9 +40,9 @@ static void reload(struct driver *d, const char *directory)
     driver_progress(TOOL_MS, "the reload of %s", node);
     struct tool_output r =
         TOOL_RUN(a, "sh", "-c", script, block_attribute(directory, "dm/name", a));
-    if (block_flushes(directory, a))
+    if (block_has_write_cache(directory, a))
         return;
-    driver_log("%s was not reloaded: %s", node, tool_line(r, a));
+    driver_log("%s was not reloaded: %s", node, tool_output_line(r, a));
     warnings_raise(
         TOPIC_FLUSHES, NULL,
         arena_printf(a,
@@ -60,19 +60,21 @@ static void restore_flushes(struct driver *d, const char *directory)
     struct arena *a = &d->call;
     bool has_cache = false;
 
-    if (block_attribute(directory, "dm/name", a)[0] == '\0' || block_flushes(directory, a) ||
+    if (block_attribute(directory, "dm/name", a)[0] == '\0' ||
+        block_has_write_cache(directory, a) ||
         strcmp(block_attribute(directory, "ro", a), "1") == 0)
         return;
     for (const char **below = block_list(directory, "slaves", a); *below != NULL; below++) {
         restore_flushes(d, *below);
-        has_cache |= block_flushes(*below, a);
+        has_cache |= block_has_write_cache(*below, a);
     }
     if (has_cache)
-        reload(d, directory);
+        reload_mapping(d, directory);
 }
 
 /* A "Physical Disk" below has refreshed its disk, which other resources may be using by now. */
-static bool is_left_to_disk(struct driver *d, const char *disk, enum refresh_scope scope)
+static bool is_refreshed_by_disk_resource(struct driver *d, const char *disk,
+                                          enum refresh_scope scope)
 {
     return scope == REFRESH_BELOW && disk_claim_covers(block_node(disk, &d->call), &d->call);
 }
@@ -86,7 +88,7 @@ enum driver_outcome refresh_storage(struct driver *d, dev_t device, enum refresh
     enum driver_outcome outcome;
 
     for (const char **disk = block_disks(directory, &d->call); *disk != NULL; disk++)
-        if (!is_left_to_disk(d, *disk, scope) &&
+        if (!is_refreshed_by_disk_resource(d, *disk, scope) &&
             ((outcome = refresh_disks(d, *disk)) != DRIVER_DONE ||
              (outcome = partitions_refresh(d, *disk)) != DRIVER_DONE))
             return outcome;
@@ -105,7 +107,7 @@ enum driver_outcome refresh_foresee(struct driver *d, dev_t device, enum refresh
          *disk != NULL; disk++)
         if (partitions_refresh(d, *disk) != DRIVER_DONE)
             return DRIVER_NOT_HERE;
-    return volumes_foresee(d, device, scope);
+    return volumes_predict_refresh(d, device, scope);
 }
 
 bool refresh_resizes(dev_t device, struct arena *a)

@@ -56,7 +56,7 @@ static enum disk_result open_disk(struct step *s)
                      disks[1] != NULL ? ", and then for each other disk below it," : "");
 }
 
-static const char *find_use(struct step *s)
+static const char *find_lasting_use(struct step *s)
 {
     const char *use = use_find(s->directory, &s->arena);
 
@@ -67,7 +67,7 @@ static const char *find_use(struct step *s)
     return use;
 }
 
-static enum disk_result read_state(struct step *s)
+static enum disk_result read_holder_and_keys(struct step *s)
 {
     enum disk_result result = disk_read_holder(&s->disk, &s->holder);
 
@@ -75,7 +75,7 @@ static enum disk_result read_state(struct step *s)
 }
 
 /* The claims last until the process exits. Those on the lower devices of a stack fail. */
-static enum disk_result claim(struct step *s)
+static enum disk_result claim_devices(struct step *s)
 {
     struct disk *d = &s->disk;
 
@@ -87,7 +87,7 @@ static enum disk_result claim(struct step *s)
         (void)open(block_node(*one, &s->arena), O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
     /* Unwritten data of an earlier run must meet the disk while that still refuses this node. */
     use_drop_caches(s->directory, &s->arena);
-    enum disk_result result = read_state(s);
+    enum disk_result result = read_holder_and_keys(s);
     if (result != DISK_OK || s->action == DISK_STEP_RELEASE ||
         s->holder.key == value_number(s->order, "holder"))
         return result;
@@ -98,7 +98,7 @@ static enum disk_result claim(struct step *s)
                      d->path);
 }
 
-static enum disk_result take(struct step *s)
+static enum disk_result take_and_write(struct step *s)
 {
     enum disk_result result = disk_take(&s->disk, value_number(s->order, "key"), NULL);
 
@@ -128,12 +128,12 @@ static enum disk_result prove_locked_out(struct step *s)
                          : "The storage does not enforce reservations");
 }
 
-static enum disk_result release(struct step *s)
+static enum disk_result release_and_verify(struct step *s)
 {
     enum disk_result result = disk_release(&s->disk, value_number(s->order, "holder"));
 
     if (result == DISK_OK)
-        result = read_state(s);
+        result = read_holder_and_keys(s);
     if (result != DISK_OK || (s->holder.type == 0 && s->keys.count == 0))
         return result;
     return disk_fail(&s->disk, DISK_CONFLICT,
@@ -141,7 +141,7 @@ static enum disk_result release(struct step *s)
                      s->disk.path);
 }
 
-static enum disk_result run(struct step *s)
+static enum disk_result run_step(struct step *s)
 {
     enum disk_result result = open_disk(s);
 
@@ -149,24 +149,24 @@ static enum disk_result run(struct step *s)
         result = disk_check_setup(&s->disk);
     if (result != DISK_OK)
         return result;
-    s->use = find_use(s);
+    s->use = find_lasting_use(s);
     if (s->action == DISK_STEP_INSPECT || s->action == DISK_STEP_INSPECT_FOR_TAKE)
-        return read_state(s);
-    if ((result = claim(s)) != DISK_OK)
+        return read_holder_and_keys(s);
+    if ((result = claim_devices(s)) != DISK_OK)
         return result;
     switch (s->action) {
     case DISK_STEP_TAKE:
-        return take(s);
+        return take_and_write(s);
     case DISK_STEP_LOCKED_OUT:
         return prove_locked_out(s);
     case DISK_STEP_RELEASE:
-        return release(s);
+        return release_and_verify(s);
     default:
         return disk_fail(&s->disk, DISK_INVALID, "the step is unknown. Upgrade this node");
     }
 }
 
-static enum disk_place place_of(struct step *s, const struct value *device)
+static enum disk_place locate_device(struct step *s, const struct value *device)
 {
     struct arena *a = &s->arena;
     const char *path = device->type == VALUE_STR ? machine_resolve(device->str, a) : NULL;
@@ -201,7 +201,7 @@ static void write_answer(struct step *s, enum disk_result result, struct sink *t
         sink_uint(to, s->keys.keys[i]);
     sink_kv_array(to, "places", others != NULL ? others->len : 0);
     for (uint32_t i = 0; others != NULL && i < others->len; i++)
-        sink_uint(to, place_of(s, &others->items[i]));
+        sink_uint(to, locate_device(s, &others->items[i]));
 }
 
 int disk_step_main(int argc, char **argv)
@@ -218,7 +218,7 @@ int disk_step_main(int argc, char **argv)
     /* The daemon that would kill this process may have crashed. */
     alarm((unsigned)(value_number(s.order, "limit_ms") / 1000) + 1);
     s.action = value_number(s.order, "action");
-    write_answer(&s, run(&s), message_begin(&m));
+    write_answer(&s, run_step(&s), message_begin(&m));
     struct bytes answer = message_take(&m);
     bool is_sent = fwrite(answer.data, 1, answer.len, stdout) == answer.len && fflush(stdout) == 0;
     bytes_release(&answer);

@@ -38,7 +38,7 @@ const char *use_find_array(const char *directory, struct arena *a)
 }
 
 /* Get the one of `stack` that `path` leads to. Asks no file server, which may hang. */
-static const char *device_at(const char *path, const char **stack, struct arena *a)
+static const char *find_device_in_stack(const char *path, const char **stack, struct arena *a)
 {
     struct statx x;
 
@@ -56,19 +56,19 @@ static const char *find_writer(const char **stack, struct arena *a)
     struct stat s;
 
     for (const char **link = block_list("/proc/[0-9]*", "fd", a); *link != NULL; link++)
-        if ((device = device_at(*link, stack, a)) != NULL && lstat(*link, &s) == 0 &&
+        if ((device = find_device_in_stack(*link, stack, a)) != NULL && lstat(*link, &s) == 0 &&
             (s.st_mode & S_IWUSR) != 0)
             return arena_printf(a, "process %ld has %s open for writing",
                                 strtol(*link + strlen("/proc/"), NULL, 10), block_node(device, a));
     return NULL;
 }
 
-static const char *find_loop(const char **stack, struct arena *a)
+static const char *find_loop_device(const char **stack, struct arena *a)
 {
     for (const char **one = block_list("/sys", "block", a); *one != NULL; one++) {
         const char *file = block_attribute(*one, "loop/backing_file", a);
 
-        if (strncmp(file, "/dev/", 5) == 0 && device_at(file, stack, a) != NULL)
+        if (strncmp(file, "/dev/", 5) == 0 && find_device_in_stack(file, stack, a) != NULL)
             return arena_printf(a, "%s is attached to %s", block_node(*one, a), file);
     }
     return NULL;
@@ -99,7 +99,7 @@ const char *use_find(const char *directory, struct arena *a)
             use =
                 arena_printf(a, "%s is mounted, or in another exclusive use", block_node(*one, a));
     if (use == NULL)
-        use = find_loop(stack, a);
+        use = find_loop_device(stack, a);
     return use != NULL ? use : find_writer(stack, a);
 }
 

@@ -24,13 +24,13 @@ struct volume {
     bool is_needed;      /* The resource's device lies on it. */
     bool is_removed;     /* LVM knows its group, but not the volume. */
     bool has_namesake;   /* LVM has a plain volume with the mapping's name. */
-    const char *trouble; /* Why it cannot be refreshed, or NULL. */
+    const char *error;   /* Why it cannot be refreshed, or NULL. */
 };
 
 struct volumes {
     struct driver *driver;
     struct volume *items;
-    unsigned count, room;
+    unsigned count, capacity;
 };
 
 static const char *mapped_path(const char *directory, struct arena *a)
@@ -39,7 +39,7 @@ static const char *mapped_path(const char *directory, struct arena *a)
 }
 
 /* Compare a UUID that LVM has printed with the start of `bare`, which has no dashes. */
-static bool is_id(const char *printed, const char *bare)
+static bool uuid_matches(const char *printed, const char *bare)
 {
     const char *at = bare;
 
@@ -50,7 +50,7 @@ static bool is_id(const char *printed, const char *bare)
 }
 
 /* A hidden part of another volume, such as the mirror of a pvmove, is refreshed with that. */
-static bool is_inner(const char *directory, const char *uuid, struct arena *a)
+static bool is_inner_volume(const char *directory, const char *uuid, struct arena *a)
 {
     const char *group = arena_printf(a, "%.*s", PREFIX_BYTES + ID_BYTES, uuid);
 
@@ -68,14 +68,14 @@ static bool is_unlisted_volume(const struct volumes *all, const char *directory)
     for (unsigned i = 0; i < all->count; i++)
         if (strcmp(all->items[i].uuid, uuid) == 0)
             return false;
-    return block_is_mapping(directory, "LVM-", a) && !is_inner(directory, uuid, a);
+    return block_is_mapping(directory, "LVM-", a) && !is_inner_volume(directory, uuid, a);
 }
 
-static void add(struct volumes *all, const char *directory, bool is_needed)
+static void add_volume(struct volumes *all, const char *directory, bool is_needed)
 {
     struct arena *a = &all->driver->call;
 
-    if (all->count < all->room && is_unlisted_volume(all, directory))
+    if (all->count < all->capacity && is_unlisted_volume(all, directory))
         all->items[all->count++] =
             (struct volume){block_directory(block_number(directory, a), a),
                             block_attribute(directory, "dm/uuid", a), mapped_path(directory, a),
@@ -84,7 +84,7 @@ static void add(struct volumes *all, const char *directory, bool is_needed)
 
 /* After a pvmove to this physical volume, this node's mappings still lie on another disk, which the
  * group may no longer have. Returns false if LVM does not answer. */
-static bool add_group_of(struct volumes *all, const char *physical)
+static bool add_volume_group(struct volumes *all, const char *physical)
 {
     struct driver *d = all->driver;
     const char **one = block_list("/sys", "block", &d->call);
@@ -102,8 +102,9 @@ static bool add_group_of(struct volumes *all, const char *physical)
         r++;
     for (; r < found.rows + found.count && *one != NULL; one++)
         if (is_unlisted_volume(all, *one) &&
-            is_id(r->fields[PV_GROUP], block_attribute(*one, "dm/uuid", &d->call) + PREFIX_BYTES))
-            add(all, *one, false);
+            uuid_matches(r->fields[PV_GROUP],
+                         block_attribute(*one, "dm/uuid", &d->call) + PREFIX_BYTES))
+            add_volume(all, *one, false);
     return found.status != TOOL_NO_ANSWER;
 }
 
@@ -114,20 +115,20 @@ static bool find_volumes(struct volumes *all, dev_t device, enum refresh_scope s
     const char **above = block_above(block_directory(device, a), a);
 
     for (const char **one = block_list("/sys", "block", a); *one != NULL; one++)
-        all->room++;
-    all->items = arena_alloc(a, (all->room + 1) * sizeof *all->items);
+        all->capacity++;
+    all->items = arena_alloc(a, (all->capacity + 1) * sizeof *all->items);
     for (const char **one = block_logical_volumes(device, a); *one != NULL; one++)
-        add(all, *one, true);
+        add_volume(all, *one, true);
     for (const char **one = above; scope == REFRESH_ABOVE && *one != NULL; one++)
-        add(all, *one, false);
+        add_volume(all, *one, false);
     for (const char **one = above; scope == REFRESH_ABOVE && *one != NULL; one++)
-        if (!add_group_of(all, *one))
+        if (!add_volume_group(all, *one))
             return false;
     return true;
 }
 
 /* Names mislead: LVM would refresh a new volume of the same name, and leave the old mapping. */
-static void identify(struct volume *v, const struct lvm_report *known)
+static void match_volume_by_uuid(struct volume *v, const struct lvm_report *known)
 {
     const char *name = v->path;
 
@@ -135,9 +136,9 @@ static void identify(struct volume *v, const struct lvm_report *known)
         return;
     v->path = NULL;
     for (const struct lvm_row *r = known->rows; r < known->rows + known->count; r++) {
-        bool is_of_group = is_id(r->fields[VG_UUID], v->uuid + PREFIX_BYTES);
+        bool is_of_group = uuid_matches(r->fields[VG_UUID], v->uuid + PREFIX_BYTES);
 
-        if (is_of_group && is_id(r->fields[LV_UUID], v->uuid + PREFIX_BYTES + ID_BYTES))
+        if (is_of_group && uuid_matches(r->fields[LV_UUID], v->uuid + PREFIX_BYTES + ID_BYTES))
             v->path = r->fields[LV_PATH];
         v->is_removed |= is_of_group;
         v->has_namesake |=
@@ -145,11 +146,12 @@ static void identify(struct volume *v, const struct lvm_report *known)
     }
     v->is_removed &= v->path == NULL;
     if (v->path == NULL)
-        v->trouble = v->is_removed ? "it was removed" : "LVM does not find it";
+        v->error = v->is_removed ? "it was removed" : "LVM does not find it";
 }
 
 /* Refresh those of `count` volumes that LVM knows. In could_start(), only try that. */
-static struct tool_output change(struct driver *d, const struct volume *items, unsigned count)
+static struct tool_output run_lvchange_refresh(struct driver *d, const struct volume *items,
+                                               unsigned count)
 {
     const char **argv = arena_alloc(&d->call, (count + 5) * sizeof *argv), **next = argv;
 
@@ -176,15 +178,15 @@ static void rescan_grown_disks(const struct volumes *all)
         bool is_of_group = false;
 
         for (unsigned i = 0; i < all->count; i++)
-            is_of_group |= is_id(r->fields[PV_GROUP], all->items[i].uuid + PREFIX_BYTES);
+            is_of_group |= uuid_matches(r->fields[PV_GROUP], all->items[i].uuid + PREFIX_BYTES);
         if (is_of_group && stat(r->fields[PV_NAME], &s) == 0 &&
             strtoull(r->fields[PV_SIZE], NULL, 10) > strtoull(r->fields[DEVICE_SIZE], NULL, 10))
             refresh_disks(d, block_directory(s.st_rdev, &d->call));
     }
 }
 
-/* Refresh the volumes, and note the trouble of each. Returns TOOL_NOT_FOUND, TOOL_NO_ANSWER or 0.
- */
+/* Refresh the volumes, and record the error of each. Returns TOOL_NOT_FOUND, TOOL_NO_ANSWER or
+ * 0. */
 static int refresh_all(struct volumes *all, dev_t device, enum refresh_scope scope)
 {
     struct driver *d = all->driver;
@@ -198,37 +200,37 @@ static int refresh_all(struct volumes *all, dev_t device, enum refresh_scope sco
     if (known.status == TOOL_NOT_FOUND || known.status == TOOL_NO_ANSWER)
         return known.status;
     for (unsigned i = 0; i < all->count; i++)
-        identify(&all->items[i], &known);
-    struct tool_output r = change(d, all->items, all->count);
+        match_volume_by_uuid(&all->items[i], &known);
+    struct tool_output r = run_lvchange_refresh(d, all->items, all->count);
     if (r.status <= 0)
         return r.status;
     if (d->question == NULL)
         rescan_grown_disks(all);
     for (struct volume *v = all->items; v < all->items + all->count; v++) {
-        if ((r = change(d, v, 1)).status == TOOL_NO_ANSWER)
+        if ((r = run_lvchange_refresh(d, v, 1)).status == TOOL_NO_ANSWER)
             return r.status;
         /* LVM refreshes no RAID that has lost a disk. A RAID is active on one node only, so this
          * node's mapping is current. */
         if (r.status != 0 && !block_is_on_lvm_raid(v->directory, &d->call))
-            v->trouble = tool_line(r, &d->call);
+            v->error = tool_output_line(r, &d->call);
         else if (r.status != 0 && d->question == NULL)
             driver_log("%s is not refreshed; its RAID may be degraded: %s", v->path,
-                       tool_line(r, &d->call));
+                       tool_output_line(r, &d->call));
     }
     return 0;
 }
 
-static enum driver_outcome refuse(struct driver *d, const struct volume *v)
+static enum driver_outcome refuse_stale_volume(struct driver *d, const struct volume *v)
 {
     return driver_say(DRIVER_NOT_HERE, ERROR_IO_DEVICE,
                       "this node's mapping of %s may be outdated, and cannot be refreshed (%s): %s",
-                      mapped_path(v->directory, &d->call), v->trouble,
+                      mapped_path(v->directory, &d->call), v->error,
                       v->is_removed ? "close what lies on it, and remove it with `dmsetup remove`"
                                     : ADVICE);
 }
 
 /* dmsetup works also if LVM does not know the volume. */
-static bool deactivate(struct driver *d, const struct volume *v)
+static bool deactivate_volume(struct driver *d, const struct volume *v)
 {
     struct arena *a = &d->call;
     const char *path = mapped_path(v->directory, a);
@@ -238,8 +240,8 @@ static bool deactivate(struct driver *d, const struct volume *v)
         return false;
     if (v->has_namesake && LVM_RUN(d, "lvchange", "-ay", path).status == 0)
         return true;
-    const char *text = arena_printf(a, "%s was deactivated, because it cannot be refreshed (%s)",
-                                    path, v->trouble);
+    const char *text =
+        arena_printf(a, "%s was deactivated, because it cannot be refreshed (%s)", path, v->error);
     if (v->is_removed)
         driver_log("%s", text);
     else
@@ -263,13 +265,14 @@ enum driver_outcome volumes_refresh(struct driver *d, dev_t device, enum refresh
     for (unsigned i = all.count; i-- > 0;) { /* Upper volumes come last in the list. */
         const struct volume *v = &all.items[i];
 
-        if (v->trouble != NULL && (v->is_needed || !deactivate(d, v)))
-            return refuse(d, v);
+        if (v->error != NULL && (v->is_needed || !deactivate_volume(d, v)))
+            return refuse_stale_volume(d, v);
     }
     return DRIVER_DONE;
 }
 
-enum driver_outcome volumes_foresee(struct driver *d, dev_t device, enum refresh_scope scope)
+enum driver_outcome volumes_predict_refresh(struct driver *d, dev_t device,
+                                            enum refresh_scope scope)
 {
     struct volumes all = {.driver = d};
 
@@ -278,8 +281,8 @@ enum driver_outcome volumes_foresee(struct driver *d, dev_t device, enum refresh
     for (const struct volume *v = all.items; v < all.items + all.count; v++) {
         bool is_held = v->is_needed || *block_list(v->directory, "holders", &d->call) != NULL;
 
-        if (v->trouble != NULL && (is_held || !v->is_removed))
-            return refuse(d, v);
+        if (v->error != NULL && (is_held || !v->is_removed))
+            return refuse_stale_volume(d, v);
     }
     return DRIVER_DONE;
 }

@@ -16,7 +16,7 @@ void warnings_raise(enum warning_topic topic, const char *until, const char *tex
     driver_report_notice(topic, NOTICE_WARNING, "%s", text);
 }
 
-void warnings_review(void)
+void warnings_drop_resolved(void)
 {
     for (unsigned topic = 0; topic < DRIVER_TOPICS; topic++) {
         glob_t found = {0};

@@ -1,12 +1,14 @@
-/* The notices of "Physical Disk" and "File System". Some end once the administrator has acted. */
+/* The notices of "Physical Disk" and "File System". Some are dropped once the administrator has
+ * acted. */
 #ifndef HOLDFAST_RESOURCES_GUARD_WARNINGS_H
 #define HOLDFAST_RESOURCES_GUARD_WARNINGS_H
 
 enum warning_topic { TOPIC_NAME, TOPIC_OUTDATED, TOPIC_FLUSHES, TOPIC_FREE_DISK };
 
-/* Log and show a warning. It ends when a file matches the glob `until`; NULL: with the resource. */
+/* Log and show a warning. It is dropped when a file matches the glob `until`; NULL: when the
+ * resource stops. */
 void warnings_raise(enum warning_topic topic, const char *until, const char *text);
-/* Drop the warnings that have ended. Does not block. */
-void warnings_review(void);
+/* Drop the warnings whose glob matches now. Does not block. */
+void warnings_drop_resolved(void);
 
 #endif

@@ -4,7 +4,7 @@
  * Output: each guardian adds a watch on its log, for one write, to the monitor's inotify(7). The
  * monitor thus never touches the file.
  *
- * Tasks: the controller pids is often not to be had (cgroup_limits.h). So the monitor follows the
+ * Tasks: the controller pids is often not available (cgroup_limits.h). So the monitor follows the
  * number of all tasks of the machine. Whenever that has grown by much, each guardian counts its
  * own. A service that forks too much gets further than its limit, by what it forks meanwhile. */
 #include <linux/sockios.h>
@@ -19,12 +19,12 @@
 
 enum {
     TICK_MS = 50,
-    TASKS_SHARE = 4,     /* A service may have this part of the tasks that there can be, */
-    TASKS_MAX_MIN = 512, /* but at least so many. */
+    TASKS_SHARE = 4,     /* A service may have this fraction of the machine's task limit, */
+    TASKS_MAX_MIN = 512, /* but at least this many. */
     COUNTS_TO_MAX = 8,   /* How often guardians count while a service grows to its limit. */
 };
 
-static uint64_t least_with(uint64_t least, const char *path)
+static uint64_t min_with_file(uint64_t least, const char *path)
 {
     uint64_t number;
 
@@ -38,12 +38,12 @@ static uint32_t find_tasks_max(void)
 
     if (getrlimit(RLIMIT_NPROC, &limit) == 0 && limit.rlim_cur < least)
         least = limit.rlim_cur;
-    least = least_with(least, "/proc/sys/kernel/pid_max");
-    least = least_with(least, "/proc/sys/kernel/threads-max");
+    least = min_with_file(least, "/proc/sys/kernel/pid_max");
+    least = min_with_file(least, "/proc/sys/kernel/threads-max");
     return least / TASKS_SHARE > TASKS_MAX_MIN ? (uint32_t)(least / TASKS_SHARE) : TASKS_MAX_MIN;
 }
 
-static uint16_t machine_tasks(void)
+static uint16_t count_machine_tasks(void)
 {
     struct sysinfo info = {0};
 
@@ -53,7 +53,7 @@ static uint16_t machine_tasks(void)
 
 /* Any order cancels a start, and a guardian that reads nothing must keep space for the order to
  * kill. */
-static bool may_be_asked(const struct guardian *g)
+static bool can_take_check_order(const struct guardian *g)
 {
     int unread;
 
@@ -65,10 +65,10 @@ static void on_tick(void *data)
 {
     struct guardians *gs = data;
     struct guardians_watch *w = &gs->watch;
-    uint16_t tasks = machine_tasks();
+    uint16_t tasks = count_machine_tasks();
     int grown = (int)w->grown + (int16_t)(tasks - w->tasks);
 
-    guardians_look_at_mounts(gs, false);
+    guardians_poll_mounts(gs, false);
     w->tasks = tasks;
     w->grown = grown > 0 ? (unsigned)grown : 0;
     if (gs->count == 0)
@@ -77,17 +77,17 @@ static void on_tick(void *data)
         return;
     w->grown = 0;
     for (struct guardian *g = gs->first; g != NULL; g = g->next)
-        if (may_be_asked(g))
-            guardian_say(g, GUARDIAN_COUNT_TASKS, 0);
+        if (can_take_check_order(g))
+            guardian_send_order(g, GUARDIAN_COUNT_TASKS, 0);
 }
 
-static void pass_on(struct guardians *gs, int watch)
+static void notify_log_watcher(struct guardians *gs, int watch)
 {
     for (struct guardian *g = gs->first; g != NULL; g = g->next) {
         if (g->log_watch != watch || g->ended)
             continue;
         g->log_watch = 0;
-        guardian_say(g, GUARDIAN_LOOK_AT_LOG, 0);
+        guardian_send_order(g, GUARDIAN_CHECK_LOG, 0);
         return;
     }
     if (watch > gs->watch.unclaimed)
@@ -95,7 +95,7 @@ static void pass_on(struct guardians *gs, int watch)
 }
 
 /* Each watch has one event, so the queue does not overflow. Events of files have no names. */
-static void on_written(uv_poll_t *poll, int status, int events)
+static void on_log_written(uv_poll_t *poll, int status, int events)
 {
     struct guardians *gs = poll->data;
     struct inotify_event event;
@@ -104,15 +104,16 @@ static void on_written(uv_poll_t *poll, int status, int events)
     (void)events;
     for (unsigned i = 0; i < 64 && read(gs->watch.logs, &event, sizeof event) == sizeof event; i++)
         if ((event.mask & IN_MODIFY) != 0)
-            pass_on(gs, event.wd);
+            notify_log_watcher(gs, event.wd);
 }
 
-/* The kernel counts watches upwards. A needless check does no harm. */
-void guardian_watches(struct guardian *g, int watch)
+/* The kernel numbers watches upwards, so an unclaimed event may have been for this one. A needless
+ * check does no harm. */
+void guardian_set_log_watch(struct guardian *g, int watch)
 {
     g->log_watch = watch;
     if (watch <= g->all->watch.unclaimed)
-        guardian_say(g, GUARDIAN_LOOK_AT_LOG, 0);
+        guardian_send_order(g, GUARDIAN_CHECK_LOG, 0);
 }
 
 void guardians_watch_init(struct guardians *gs)
@@ -128,14 +129,14 @@ void guardians_watch_begin(struct guardians *gs)
     struct guardians_watch *w = &gs->watch;
 
     if (!loop_timer_is_pending(&w->tick)) {
-        w->tasks = machine_tasks();
+        w->tasks = count_machine_tasks();
         loop_timer_start(&w->tick, on_tick, TICK_MS, TICK_MS);
     }
     if (w->logs >= 0 || (w->logs = inotify_init1(IN_CLOEXEC | IN_NONBLOCK)) < 0)
         return;
     uv_poll_init(gs->loop, &w->poll, w->logs);
     w->poll.data = gs;
-    uv_poll_start(&w->poll, UV_READABLE, on_written);
+    uv_poll_start(&w->poll, UV_READABLE, on_log_written);
     gs->open_handles++;
 }
 

@@ -56,7 +56,7 @@ static bool refuse_while_suspended(struct child *w, const struct guardian_reques
     bool stops = r->order == GUARDIAN_STOP_SOFTLY || r->order == GUARDIAN_TERMINATE;
 
     if (stops)
-        child_abandon(w, "it was frozen when its stop began");
+        child_kill_suspended(w, "it was frozen when its stop began");
     return stops || starts_command(r);
 }
 
@@ -70,11 +70,11 @@ static void obey(struct child *w, const struct guardian_request *r, const int fd
         return;
     case GUARDIAN_SUSPEND:
     case GUARDIAN_RESUME:
-        child_obey_suspension(w, r);
+        child_on_suspension_order(w, r);
         return;
     case GUARDIAN_RUN:
         if (r->command == GUARDIAN_STOP)
-            child_run_beside(w, GUARDIAN_STOP);
+            child_run_side_command(w, GUARDIAN_STOP);
         else if (w->plan->driver != NULL && w->main == 0)
             child_start_main(w);
         return;
@@ -85,7 +85,7 @@ static void obey(struct child *w, const struct guardian_request *r, const int fd
         child_run_check(w, r, fds[0]);
         return;
     case GUARDIAN_DROP:
-        child_drop(w, (enum guardian_command)r->command);
+        child_cancel_command(w, (enum guardian_command)r->command);
         return;
     case GUARDIAN_KILL_DRIVER:
         if (w->main != 0)
@@ -95,7 +95,7 @@ static void obey(struct child *w, const struct guardian_request *r, const int fd
     case GUARDIAN_GO_ON:
         w->stopping = r->order == GUARDIAN_STOP_SOFTLY;
         /* After lease expiry there is no time to replace a driver that has got SIGSTOP. */
-        if (w->plan->driver != NULL && w->main != 0 && child_is_too_late(w))
+        if (w->plan->driver != NULL && w->main != 0 && child_lease_has_expired(w))
             kill(w->main, SIGCONT);
         return;
     case GUARDIAN_TERMINATE:
@@ -109,10 +109,10 @@ static void obey(struct child *w, const struct guardian_request *r, const int fd
         w->undo_limit_ms = r->undo_ms;
         return;
     case GUARDIAN_COUNT_TASKS:
-        child_count_tasks(w);
+        child_check_task_count(w);
         return;
-    case GUARDIAN_LOOK_AT_LOG:
-        child_look_at_log(w);
+    case GUARDIAN_CHECK_LOG:
+        child_check_log_rate(w);
         return;
     case GUARDIAN_REST:
     case GUARDIAN_LOOK_OUT:
@@ -169,8 +169,8 @@ static void take_signals(struct child *w)
 /* Get the timeout for poll(). */
 static int patience_ms(const struct child *w)
 {
-    const uint64_t times[] = {w->undo_ms, w->output.look_ms, w->notify.send_ms, w->notify.stall_ms,
-                              w->suspension.look_ms};
+    const uint64_t times[] = {w->undo_ms, w->output.next_check_ms, w->notify.send_ms,
+                              w->notify.stall_ms, w->suspension.next_check_ms};
     uint64_t now_ms = clock_boot_ms(), first_ms = UINT64_MAX;
 
     for (size_t i = 0; i < sizeof times / sizeof times[0]; i++)
@@ -183,7 +183,7 @@ static int patience_ms(const struct child *w)
     return first_ms - now_ms < WAIT_MS_MAX ? (int)(first_ms - now_ms) : WAIT_MS_MAX;
 }
 
-bool child_has_undone(const struct child *w)
+bool child_clean_up_is_over(const struct child *w)
 {
     return w->undo_ms != 0 && (w->beside[GUARDIAN_STOP] == 0 || clock_boot_ms() >= w->undo_ms);
 }
@@ -192,18 +192,18 @@ bool child_has_undone(const struct child *w)
 static bool enforce_lease(struct child *w)
 {
     if (child_is_suspended(w)) {
-        if (child_lease_is_over(w))
-            child_abandon(w, "its SuspendTimeout has passed");
+        if (child_deadline_has_passed(w))
+            child_kill_suspended(w, "its SuspendTimeout has passed");
     } else if (child_may_suspend(w)) {
-        if (child_lease_is_over(w))
+        if (child_deadline_has_passed(w))
             child_suspend(w);
-    } else if (child_lease_is_over(w)) {
+    } else if (child_deadline_has_passed(w)) {
         w->killing = true;
         w->at_once |= !w->plan->one_shot;
         child_kill_known(w); /* Kill first: a notified monitor may take the CPU. */
         child_send_event(w, GUARDIAN_EXPIRED, w->stopping, 0);
     } else {
-        child_note_lease_end(w);
+        child_record_lease_expiry(w);
     }
     return !w->killing;
 }
@@ -229,21 +229,21 @@ static void serve(struct child *w)
         if (!enforce_lease(w))
             break;
         if (fds[6].revents != 0)
-            child_abandon(w, "another node on this machine has started it");
+            child_kill_suspended(w, "another node on this machine has started it");
         if (fds[3].revents != 0 && read(w->timer, &times, sizeof times) == sizeof times)
             w->armed_ms = 0; /* The timer fired early, or for an outdated deadline. */
         take_signals(w);
         if (w->exec >= 0 && fds[2].revents != 0)
-            child_main_reported(w);
+            child_read_exec_result(w);
         if (w->exec < 0)
-            child_hear_service(w, false);
-        if ((!child_reap(w) && w->plan->driver == NULL && !w->remains) || child_has_undone(w))
+            child_read_sd_notify(w, false);
+        if ((!child_reap(w) && w->plan->driver == NULL && !w->remains) || child_clean_up_is_over(w))
             break;
-        if (w->output.look_ms != 0 && clock_boot_ms() >= w->output.look_ms)
-            child_look_at_log(w);
+        if (w->output.next_check_ms != 0 && clock_boot_ms() >= w->output.next_check_ms)
+            child_check_log_rate(w);
         if (fds[0].revents != 0)
             listen_to_monitor(w, true);
-        child_follow_suspension(w);
+        child_advance_suspension(w);
     }
 }
 
@@ -261,11 +261,11 @@ static void undo(struct child *w)
     while (listen_to_monitor(w, false)) /* The lease may have expired during the killing. */
         continue;
     if (in_order || w->at_once || !has_run || w->undo_limit_ms == 0 ||
-        w->plan->commands[GUARDIAN_STOP] == NULL || child_lease_is_over(w))
+        w->plan->commands[GUARDIAN_STOP] == NULL || child_deadline_has_passed(w))
         return;
     w->killing = false;
     w->undo_ms = clock_boot_ms() + w->undo_limit_ms;
-    child_run_beside(w, GUARDIAN_STOP);
+    child_run_side_command(w, GUARDIAN_STOP);
     serve(w);
     child_kill_everything(w);
 }
@@ -319,8 +319,8 @@ static void begin(struct child *w)
         successor_announce(w->plan->identity);
     if (w->plan->only_undo) {
         w->at_once = !prepare(w);
-        child_look_at_log(w);
-    } else if (has_log && child_is_too_late(w)) {
+        child_check_log_rate(w);
+    } else if (has_log && child_lease_has_expired(w)) {
         child_send_event(w, GUARDIAN_NOT_STARTED, STAGE_FORK, ECANCELED);
     } else if (has_log && !is_cancelled(w)) {
         if (prepare(w))
@@ -346,7 +346,7 @@ static void close_inherited(const struct guardian_plan *plan, const struct guard
     _Static_assert(PID_NAMESPACE_FDS == 2, "the first places are the namespace's");
     if (b->space != NULL)
         pid_namespace_fds(b->space, keep);
-    self_close_all_but(keep, sizeof keep / sizeof keep[0]);
+    self_close_fds_except(keep, sizeof keep / sizeof keep[0]);
 }
 
 _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guardian_birth *b)
@@ -382,10 +382,10 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
     else
         child_kill_everything(&w);
     /* The group may run elsewhere by now, where STOP could harm it. */
-    w.at_once |= child_is_suspended(&w) && child_is_too_late(&w);
+    w.at_once |= child_is_suspended(&w) && child_lease_has_expired(&w);
     w.suspension = (struct child_suspension){.successor = w.suspension.successor};
     if (plan->driver != NULL)
-        child_undo_driven(&w);
+        child_clean_up_driven(&w);
     else
         undo(&w);
     if (plan->driver == NULL || holds_are_empty(plan->driver->holds_fd))

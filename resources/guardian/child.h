@@ -1,5 +1,5 @@
-/* The state of a guardian process, as that process has it. Private to child.c and
- * child_*.c. No libuv, and nothing that waits for a disk once the service runs. */
+/* The state of a guardian, inside the guardian process. Private to child.c and child_*.c. No libuv,
+ * and nothing that waits for a disk once the service runs. */
 #ifndef HOLDFAST_RESOURCES_GUARDIAN_CHILD_H
 #define HOLDFAST_RESOURCES_GUARDIAN_CHILD_H
 
@@ -16,7 +16,7 @@ struct child_notify {
     char address[16];
     bool ready;
     char status[GUARDIAN_TEXT_BYTES];
-    uint64_t extended_ms; /* End of an extension that the monitor has not heard of. */
+    uint64_t extended_ms; /* End of a timeout extension that is not reported yet. */
     uint64_t send_ms;     /* When to send updates to the monitor. */
     uint64_t reported_ms;
     uint64_t stall_ms; /* When WATCHDOG=1 is overdue. */
@@ -26,15 +26,15 @@ struct child_output {
     int watcher;      /* The monitor's inotify(7); -1: none. */
     uint64_t size;    /* Of the log, at the last check. */
     uint64_t surplus; /* Bytes beyond the allowed rate. */
-    uint64_t looked_ms;
-    uint64_t look_ms; /* When to check again; 0: when the monitor says so. */
+    uint64_t checked_ms;
+    uint64_t next_check_ms; /* When to check again; 0: when the monitor says so. */
 };
 
 struct child_suspension {
     uint32_t allowed_ms; /* The limit of the next suspension; 0: the service is killed instead. */
     uint32_t limit_ms;   /* Of the present suspension; 0: there is none. */
-    uint64_t look_ms;    /* When to check the freeze or the thaw again; 0: never. */
-    unsigned looks;
+    uint64_t next_check_ms; /* When to check the freeze or the thaw again; 0: never. */
+    unsigned polls;
     uint64_t number, incarnation; /* Of the last order to suspend or resume. */
     bool resumes;                 /* That was an order to resume, and is not answered yet. */
     int successor;                /* successor_listen() */
@@ -47,7 +47,7 @@ struct child {
     int link, signals, log;
     int timer; /* -1: none. */
     uint64_t armed_ms;
-    bool rests; /* The guardian is no lookout: lease_end.h. */
+    bool rests; /* The guardian relies on the shared lease timer: lease_end.h. */
     int exec;   /* Pipe that reports whether the main process became the shell; -1: that is
                  * known. */
     pid_t main; /* 0 once it has exited. */
@@ -55,14 +55,14 @@ struct child {
     /* The program for which the shell waited when it got the stop signal; 0: none. */
     pid_t behind_shell;
     pid_t beside[GUARDIAN_COMMAND_COUNT]; /* All but MAIN; 0: not running. */
-    pid_t dropped[GUARDIAN_COMMAND_COUNT];    /* The last ones that child_drop() has killed. */
+    pid_t dropped[GUARDIAN_COMMAND_COUNT];    /* The last cancelled command of each kind. */
     uint64_t numbers[GUARDIAN_COMMAND_COUNT]; /* Of the last request for a control or a check. */
     const char *cgroup; /* Of version 2, with all processes of the service; NULL: none. */
     struct cgroup_limits limits;
     struct child_notify notify;
     struct child_output output;
     struct child_suspension suspension;
-    struct secrets secrets; /* Struck out of the service's STATUS. */
+    struct secrets secrets; /* Redacted from the service's STATUS. */
     uint32_t tasks_max;
     bool remains;    /* A one-shot command has succeeded, and is not undone yet. */
     bool stopping;   /* When the main process exits, the others may go on for a while. */
@@ -80,7 +80,7 @@ struct child {
 void child_send_event(const struct child *w, enum guardian_news news, int value, int detail);
 void child_send(const struct child *w, const struct guardian_message *m);
 /* Return whether the STOP that runs after a kill has finished or has had its time. */
-bool child_has_undone(const struct child *w);
+bool child_clean_up_is_over(const struct child *w);
 
 /* child_start.c */
 
@@ -90,8 +90,8 @@ void child_start_main(struct child *w);
 /* Remove the cgroups that child_start_main() has made. No process may be left. */
 void child_remove_cgroups(struct child *w);
 /* Read from the pipe whether the main process has become the shell, or why it could not. */
-void child_main_reported(struct child *w);
-void child_run_beside(struct child *w, enum guardian_command command);
+void child_read_exec_result(struct child *w);
+void child_run_side_command(struct child *w, enum guardian_command command);
 /* Fork a process for `order`, which has the command and what is special to it. Returns the process
  * id, or -1 with errno. */
 pid_t child_spawn(const struct child *w, struct exec_order order);
@@ -103,10 +103,10 @@ pid_t child_spawn(const struct child *w, struct exec_order order);
 ssize_t child_receive(const struct child *w, struct guardian_request *ret, int ret_fds[2]);
 void child_run_control(struct child *w, const struct guardian_request *r, const int fds[2]);
 void child_run_check(struct child *w, const struct guardian_request *r, int fd);
-/* Report the end of a command that ran beside the service. */
-void child_report_end(const struct child *w, enum guardian_command command, int status);
-/* Kill a control or a check, if it runs. Its end is not reported. */
-void child_drop(struct child *w, enum guardian_command command);
+/* Report the exit of a command that ran beside the service. */
+void child_report_exit(const struct child *w, enum guardian_command command, int status);
+/* Kill a control or a check, if it runs. Its exit is not reported. */
+void child_cancel_command(struct child *w, enum guardian_command command);
 
 /* child_kill.c */
 
@@ -116,7 +116,7 @@ bool child_reap(struct child *w);
 /* Send the stop signal, as soon as the main process can take it. */
 void child_terminate(struct child *w);
 /* Kill the process group of a command, if it runs. */
-void child_kill_beside(const struct child *w, enum guardian_command command);
+void child_kill_side_command(const struct child *w, enum guardian_command command);
 bool child_wait_for_child(int timeout_ms);
 /* Kill the process groups that this guardian has started, and the cgroup, each with one call.
  * Nearly always, these are all processes of the service. */
@@ -129,19 +129,19 @@ void child_release(struct child *w);
 
 /* child_lease.c */
 
-/* Set the guardian's own timer, unless the alarm is enough. Returns the alarm, which the caller
- * must wait for, too; -1 if it rings already. A renewal moves the deadline without a message, so
- * the timer may fire for an outdated one. It uses CLOCK_BOOTTIME, and so fires at once when a
- * suspended machine wakes up. */
+/* Set the guardian's own lease timer, unless the shared one (the alarm) is enough. Returns the
+ * alarm, which the caller must wait for, too; -1 if it rings already. A renewal moves the deadline
+ * without a message, so the timer may fire for an outdated one. It uses CLOCK_BOOTTIME, and so
+ * fires at once when a suspended machine wakes up. */
 int child_watch_lease(struct child *w);
-bool child_lease_is_over(const struct child *w);
+bool child_deadline_has_passed(const struct child *w);
 /* Get when a copy that may be promoted must be killed, by clock_boot_ms(); UINT64_MAX: never. */
 uint64_t child_role_deadline(const struct child *w);
-/* If the lease has expired, record when, for the driver: holds_note_lease_end(). */
-void child_note_lease_end(const struct child *w);
+/* If the lease has expired, record when, for the driver: holds_record_lease_expiry(). */
+void child_record_lease_expiry(const struct child *w);
 /* True if the lease has expired before the service began, because the disk held up the guardian. A
  * budget is for stopping a service, not for starting one. */
-bool child_is_too_late(const struct child *w);
+bool child_lease_has_expired(const struct child *w);
 
 /* child_suspension.c: each may set `killing`. */
 
@@ -152,32 +152,32 @@ static inline bool child_is_suspended(const struct child *w)
 bool child_may_suspend(const struct child *w);
 void child_suspend(struct child *w);
 /* Kill a service that is suspended or was to be, without STOP. */
-void child_abandon(struct child *w, const char *why);
-/* Take an order to suspend or resume. */
-void child_obey_suspension(struct child *w, const struct guardian_request *r);
+void child_kill_suspended(struct child *w, const char *why);
+/* Handle an order to suspend or resume. */
+void child_on_suspension_order(struct child *w, const struct guardian_request *r);
 /* Confirm the freeze, or thaw the service, if that is due. */
-void child_follow_suspension(struct child *w);
+void child_advance_suspension(struct child *w);
 
 /* child_holds.c */
 
-/* Like undo(), for a driven resource whose processes are gone. */
-void child_undo_driven(struct child *w);
+/* Release the holds of a driven resource whose processes are gone, and run its clean-up. */
+void child_clean_up_driven(struct child *w);
 
 /* child_abuse.c: each may send GUARDIAN_EXCEEDED and set `killing`. */
 
 /* Begin to watch the log, which is open now. */
 void child_watch_log(struct child *w);
-void child_look_at_log(struct child *w);
-void child_count_tasks(struct child *w);
+void child_check_log_rate(struct child *w);
+void child_check_task_count(struct child *w);
 /* Notify the monitor if the service has hit a limit of its cgroups. */
-void child_remark_limits(const struct child *w);
+void child_report_limit_hits(const struct child *w);
 
 /* child_sd_notify.c */
 
 /* Open the socket for sd_notify(3); false with errno. */
 bool child_open_notify(struct child *w);
-/* Read some of the service's messages, and send the monitor what is due; with `now`, all that is
- * new. */
-void child_hear_service(struct child *w, bool now);
+/* Read a batch of the service's sd_notify(3) messages, and send the monitor a summary if one is
+ * due; with `now`, without waiting for that. */
+void child_read_sd_notify(struct child *w, bool now);
 
 #endif

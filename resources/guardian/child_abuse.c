@@ -16,12 +16,12 @@ enum {
     BURST_S = 8, /* A service may be this many seconds of output ahead of its rate. */
     /* Pauses between checks of a log that keeps growing: usually, while it is a second ahead
      * of its rate, and if it cannot be watched. */
-    LOOK_MS = 50,
-    LOOK_MS_SURPLUS = 10,
-    LOOK_MS_UNWATCHED = 500,
+    CHECK_MS = 50,
+    CHECK_MS_SURPLUS = 10,
+    CHECK_MS_UNWATCHED = 500,
 };
 
-static void exceed(struct child *w, struct guardian_message *m)
+static void kill_for_abuse(struct child *w, struct guardian_message *m)
 {
     m->news = GUARDIAN_EXCEEDED;
     w->killing = true;
@@ -42,11 +42,11 @@ static uint64_t log_size(const struct child *w)
 void child_watch_log(struct child *w)
 {
     w->output.size = log_size(w);
-    w->output.looked_ms = clock_boot_ms() - LOOK_MS;
+    w->output.checked_ms = clock_boot_ms() - CHECK_MS;
 }
 
-/* Have the monitor woken by the next write, once; false if that cannot be. */
-static bool await_write(struct child *w)
+/* Have the monitor woken by the next write, once; false if the log cannot be watched. */
+static bool watch_next_write(struct child *w)
 {
     char path[32];
     int watch;
@@ -60,35 +60,35 @@ static bool await_write(struct child *w)
 
 /* Take from the surplus what the rate has allowed since the last check, and add what was written.
  * In this order, so that a long silence earns nothing. */
-static void reckon(struct child *w, uint64_t now_ms)
+static void update_output_surplus(struct child *w, uint64_t now_ms)
 {
     struct child_output *o = &w->output;
     uint64_t per_ms = ((uint64_t)w->plan->output_mib_s << 20) / 1000, size = log_size(w);
-    uint64_t past_ms = now_ms - o->looked_ms;
+    uint64_t past_ms = now_ms - o->checked_ms;
 
     o->surplus = o->surplus / per_ms > past_ms ? o->surplus - past_ms * per_ms : 0;
     o->surplus += size >= o->size ? size - o->size : size; /* A smaller log was rotated. */
     o->size = size;
-    o->looked_ms = now_ms;
+    o->checked_ms = now_ms;
 }
 
-void child_look_at_log(struct child *w)
+void child_check_log_rate(struct child *w)
 {
     struct child_output *o = &w->output;
     uint64_t now_ms = clock_boot_ms(), burst_mib = (uint64_t)w->plan->output_mib_s * BURST_S;
-    bool is_soon = now_ms - o->looked_ms < LOOK_MS;
+    bool is_soon = now_ms - o->checked_ms < CHECK_MS;
     struct guardian_message m = {0};
 
     if (w->plan->output_mib_s == 0)
         return;
     /* Watch first and measure afterwards, so that no write is missed. */
     if (is_soon || w->undo_ms != 0)
-        o->look_ms = now_ms + LOOK_MS;
+        o->next_check_ms = now_ms + CHECK_MS;
     else
-        o->look_ms = await_write(w) ? 0 : now_ms + LOOK_MS_UNWATCHED;
-    reckon(w, now_ms);
-    if (o->surplus >> 20 >= w->plan->output_mib_s && o->look_ms != 0)
-        o->look_ms = now_ms + LOOK_MS_SURPLUS;
+        o->next_check_ms = watch_next_write(w) ? 0 : now_ms + CHECK_MS_UNWATCHED;
+    update_output_surplus(w, now_ms);
+    if (o->surplus >> 20 >= w->plan->output_mib_s && o->next_check_ms != 0)
+        o->next_check_ms = now_ms + CHECK_MS_SURPLUS;
     if (o->surplus >> 20 < burst_mib)
         return;
     snprintf(m.text, sizeof m.text,
@@ -96,10 +96,10 @@ void child_look_at_log(struct child *w)
              o->surplus >> 20, w->plan->output_mib_s,
              w->plan->driver == NULL ? " (OutputMax)" : "");
     o->surplus = 0;
-    exceed(w, &m);
+    kill_for_abuse(w, &m);
 }
 
-void child_count_tasks(struct child *w)
+void child_check_task_count(struct child *w)
 {
     struct guardian_message m = {0};
     struct tree tree = {0};
@@ -116,10 +116,10 @@ void child_count_tasks(struct child *w)
     snprintf(m.text, sizeof m.text,
              "the service forks too much: %zu processes and threads; the limit is %" PRIu32 "%s",
              count, w->tasks_max, w->plan->driver == NULL ? " (TasksMax)" : "");
-    exceed(w, &m);
+    kill_for_abuse(w, &m);
 }
 
-void child_remark_limits(const struct child *w)
+void child_report_limit_hits(const struct child *w)
 {
     struct guardian_message m = {.news = GUARDIAN_REMARK};
 

@@ -7,10 +7,10 @@
 
 ssize_t child_receive(const struct child *w, struct guardian_request *ret, int ret_fds[2])
 {
-    _Alignas(struct cmsghdr) char room[CMSG_SPACE(2 * sizeof(int))];
+    _Alignas(struct cmsghdr) char buffer[CMSG_SPACE(2 * sizeof(int))];
     struct iovec body = {ret, sizeof *ret};
     struct msghdr m = {
-        .msg_iov = &body, .msg_iovlen = 1, .msg_control = room, .msg_controllen = sizeof room};
+        .msg_iov = &body, .msg_iovlen = 1, .msg_control = buffer, .msg_controllen = sizeof buffer};
     ssize_t n = recvmsg(w->link, &m, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
     struct cmsghdr *rights = n > 0 ? CMSG_FIRSTHDR(&m) : NULL;
 
@@ -22,12 +22,13 @@ ssize_t child_receive(const struct child *w, struct guardian_request *ret, int r
 
 /* The order may have waited in the socket while this process was frozen. Also, a service with a
  * budget outlives the lease, but only in order to stop. */
-static bool may_begin(const struct child *w, const struct guardian_control *c)
+static bool may_start_control(const struct child *w, const struct guardian_control *c)
 {
-    return c->output >= 0 && clock_boot_ms() < c->until_ms && !child_is_too_late(w) && !w->killing;
+    return c->output >= 0 && clock_boot_ms() < c->until_ms && !child_lease_has_expired(w) &&
+           !w->killing;
 }
 
-void child_report_end(const struct child *w, enum guardian_command command, int status)
+void child_report_exit(const struct child *w, enum guardian_command command, int status)
 {
     if (command == GUARDIAN_STOP)
         child_send_event(w, GUARDIAN_RAN, status, (int)command);
@@ -45,13 +46,13 @@ void child_run_control(struct child *w, const struct guardian_request *r, const 
     const struct guardian_control control = {r->code, r->until_ms, fds[0], fds[1]};
     const struct exec_order order = {
         .command = GUARDIAN_CONTROL, .control = &control, .report = -1};
-    pid_t pid = may_begin(w, &control) ? child_spawn(w, order) : -1;
+    pid_t pid = may_start_control(w, &control) ? child_spawn(w, order) : -1;
 
     w->numbers[GUARDIAN_CONTROL] = r->number;
     if (pid > 0)
         w->beside[GUARDIAN_CONTROL] = pid;
     else
-        child_report_end(w, GUARDIAN_CONTROL, GUARDIAN_NOT_RUN);
+        child_report_exit(w, GUARDIAN_CONTROL, GUARDIAN_NOT_RUN);
 }
 
 void child_run_check(struct child *w, const struct guardian_request *r, int fd)
@@ -59,22 +60,23 @@ void child_run_check(struct child *w, const struct guardian_request *r, int fd)
     const struct exec_order order = {
         .command = (enum guardian_command)r->command, .check = r, .check_fd = fd, .report = -1};
 
-    child_drop(w, order.command); /* A probe that has reported its failure may not have exited. */
+    child_cancel_command(
+        w, order.command); /* A probe that has reported its failure may not have exited. */
     w->numbers[order.command] = r->number;
     pid_t pid = child_spawn(w, order);
     if (pid > 0)
         w->beside[order.command] = pid;
     else
-        child_report_end(w, order.command, 127 << 8);
+        child_report_exit(w, order.command, 127 << 8);
 }
 
 /* The process is forgotten at once: it runs no more code of its own, but may hang in the kernel,
  * and the next one must not wait for that. */
-void child_drop(struct child *w, enum guardian_command command)
+void child_cancel_command(struct child *w, enum guardian_command command)
 {
     if (w->beside[command] == 0)
         return;
-    child_kill_beside(w, command);
+    child_kill_side_command(w, command);
     w->dropped[command] = w->beside[command];
     w->beside[command] = 0;
 }

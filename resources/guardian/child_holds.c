@@ -10,11 +10,11 @@
 
 enum {
     CLEAN_UP_MS = 2000, /* Time for a driver's clean-up that no hold asks for. */
-    CLEAN_UP_LOOK_MS = 50,
+    CLEAN_UP_POLL_MS = 50,
 };
 
 /* Release all that the driver holds, however long that takes. No driver may run. */
-static void end_holds(const struct child *w)
+static void release_holds(const struct child *w)
 {
     int fd = w->plan->driver->holds_fd;
     struct hold mount;
@@ -29,7 +29,7 @@ static void end_holds(const struct child *w)
 
 /* Release a mount that the clean-up has come to hold, once its share of the budget is over. The
  * clean-up may be frozen, or wait for that very file system. */
-static void end_late_mount(const struct child *w)
+static void release_overdue_mount(const struct child *w)
 {
     int fd = w->plan->driver->holds_fd;
     uint64_t end_ms = holds_lease_end_ms(fd);
@@ -41,13 +41,13 @@ static void end_late_mount(const struct child *w)
 }
 
 /* Wait for the clean-up a little. Returns false if `due_ms` has come. */
-static bool wait_before(uint64_t due_ms)
+static bool wait_for_clean_up(uint64_t due_ms)
 {
     uint64_t now_ms = clock_boot_ms();
 
     if (now_ms >= due_ms)
         return false;
-    child_wait_for_child((int)MIN(due_ms - now_ms, CLEAN_UP_LOOK_MS));
+    child_wait_for_child((int)MIN(due_ms - now_ms, CLEAN_UP_POLL_MS));
     return true;
 }
 
@@ -57,39 +57,39 @@ static bool wait_before(uint64_t due_ms)
  *
  * There is one exception. Under a lease an agent may start a crashed primary, to demote it cleanly.
  * Such a clean-up is killed when the role's budget is over, and another one follows. */
-static void clean_up(struct child *w, uint32_t limit_ms)
+static void run_clean_up(struct child *w, uint32_t limit_ms)
 {
     bool in_time = true;
 
     w->killing = false;
     w->undo_ms = clock_boot_ms() + limit_ms;
-    child_note_lease_end(w);
+    child_record_lease_expiry(w);
     bool has_lease = holds_lease_end_ms(w->plan->driver->holds_fd) == 0;
-    child_run_beside(w, GUARDIAN_STOP);
-    while (in_time && !w->killing && child_reap(w) && !child_has_undone(w)) {
-        in_time = wait_before(has_lease ? child_role_deadline(w) : UINT64_MAX);
-        child_note_lease_end(w);
-        end_late_mount(w);
-        child_look_at_log(w);
-        child_count_tasks(w);
+    child_run_side_command(w, GUARDIAN_STOP);
+    while (in_time && !w->killing && child_reap(w) && !child_clean_up_is_over(w)) {
+        in_time = wait_for_clean_up(has_lease ? child_role_deadline(w) : UINT64_MAX);
+        child_record_lease_expiry(w);
+        release_overdue_mount(w);
+        child_check_log_rate(w);
+        child_check_task_count(w);
     }
     child_kill_everything(w);
-    end_holds(w);
+    release_holds(w);
     if (!in_time)
-        clean_up(w, limit_ms);
+        run_clean_up(w, limit_ms);
 }
 
-void child_undo_driven(struct child *w)
+void child_clean_up_driven(struct child *w)
 {
     const struct guardian_driver *driver = w->plan->driver;
     bool has_run = w->main_group != 0 || w->plan->only_undo;
     struct hold hold;
 
-    end_holds(w);
+    release_holds(w);
     if (holds_find(driver->holds_fd, HOLD_UNDO, &hold))
-        clean_up(w, hold.undo.limit_ms != 0 ? hold.undo.limit_ms : CLEAN_UP_MS);
+        run_clean_up(w, hold.undo.limit_ms != 0 ? hold.undo.limit_ms : CLEAN_UP_MS);
     else if ((has_run && !w->at_once) || !holds_are_empty(driver->holds_fd))
-        clean_up(w, CLEAN_UP_MS);
+        run_clean_up(w, CLEAN_UP_MS);
     if (holds_are_empty(driver->holds_fd))
         unlink(driver->holds_path);
 }

@@ -19,7 +19,7 @@
  * for processes anyway: while a service keeps forking, its processes keep dying, too. */
 enum { KILL_ROUNDS_BLIND = 8 };
 
-void child_kill_beside(const struct child *w, enum guardian_command command)
+void child_kill_side_command(const struct child *w, enum guardian_command command)
 {
     if (w->beside[command] != 0) {
         kill(-w->beside[command], SIGKILL);
@@ -30,11 +30,11 @@ void child_kill_beside(const struct child *w, enum guardian_command command)
 /* Kill what the main process left behind when it stopped gracefully, but spare STOP. Checks
  * have nothing to check any more, and may never exit on their own. Other processes get
  * SIGTERM, but never twice: many programs treat a second SIGTERM as a request to hurry. */
-static void terminate_rest(const struct child *w)
+static void terminate_leftovers(const struct child *w)
 {
     struct tree tree = {0};
 
-    child_kill_beside(w, GUARDIAN_CHECK);
+    child_kill_side_command(w, GUARDIAN_CHECK);
     tree_collect(&tree, getpid(), NULL, 0);
     for (size_t i = 0; i < tree.count; i++) {
         const struct tree_process *p = &tree.processes[i];
@@ -56,7 +56,7 @@ static bool is_shell(pid_t pid)
 
 /* Get the only child of `pid` if that is still the shell, as with a command line without `exec`;
  * else 0. The shell dies of the stop signal at once, so its status says nothing about the stop. */
-static pid_t find_behind_shell(pid_t pid)
+static pid_t find_shell_child(pid_t pid)
 {
     struct tree tree = {0};
     unsigned count = 0;
@@ -78,40 +78,40 @@ void child_terminate(struct child *w)
 {
     if (w->remains) {
         w->remains = false;
-        terminate_rest(w);
+        terminate_leftovers(w);
         return;
     }
     w->terminated = true;
     /* Before the main process runs the shell, it may have no group yet, and the signal would be
-     * lost: child_main_reported() sends it later. */
+     * lost: child_read_exec_result() sends it later. */
     if (w->main == 0 || w->exec >= 0)
         return;
-    w->behind_shell = find_behind_shell(w->main);
+    w->behind_shell = find_shell_child(w->main);
     kill(-w->main_group, w->plan->stop_signal != 0 ? w->plan->stop_signal : SIGTERM);
 }
 
-static void main_ended(struct child *w, int status)
+static void on_main_exited(struct child *w, int status)
 {
     if (w->exec >= 0)
-        child_main_reported(w);
+        child_read_exec_result(w);
     w->main = 0;
-    child_hear_service(w, true);
-    child_remark_limits(w);
+    child_read_sd_notify(w, true);
+    child_report_limit_hits(w);
     child_send_event(w, GUARDIAN_EXITED, status, 0);
     if (w->plan->driver != NULL)
         return; /* The monitor decides whether another driver follows. */
     if (w->stopping && !w->killing)
-        terminate_rest(w);
+        terminate_leftovers(w);
     else if (w->plan->one_shot && status == 0)
         w->remains = true;
     else
         w->killing = true;
 }
 
-static void ended(struct child *w, pid_t pid, int status)
+static void on_child_exited(struct child *w, pid_t pid, int status)
 {
     if (pid == w->main) {
-        main_ended(w, status);
+        on_main_exited(w, status);
         return;
     }
     if (pid == w->behind_shell) {
@@ -122,7 +122,7 @@ static void ended(struct child *w, pid_t pid, int status)
         if (w->beside[i] != pid)
             continue;
         w->beside[i] = 0;
-        child_report_end(w, (enum guardian_command)i, status);
+        child_report_exit(w, (enum guardian_command)i, status);
         if (i == GUARDIAN_STOP && w->remains && status == 0)
             child_terminate(w);
         else if (i == GUARDIAN_STOP && w->remains)
@@ -130,8 +130,8 @@ static void ended(struct child *w, pid_t pid, int status)
     }
 }
 
-/* Return whether the main process's group ends with it. */
-static bool takes_its_group_along(const struct child *w, const siginfo_t *end)
+/* Return whether the main process's group must be killed when that process exits. */
+static bool group_dies_with_main(const struct child *w, const siginfo_t *end)
 {
     if (w->plan->one_shot && end->si_code == CLD_EXITED && end->si_status == 0)
         return false;
@@ -152,12 +152,12 @@ bool child_reap(struct child *w)
         if (info.si_pid == 0)
             return true;
         /* Until the main process is reaped, no other group can have its number. */
-        if (info.si_pid == w->main && takes_its_group_along(w, &info))
+        if (info.si_pid == w->main && group_dies_with_main(w, &info))
             kill(-w->main_group, SIGKILL);
         if (info.si_pid == w->main && w->plan->driver != NULL)
-            holds_end_program(w->plan->driver->holds_fd);
+            holds_kill_program(w->plan->driver->holds_fd);
         if (waitpid(info.si_pid, &status, __WALL) == info.si_pid)
-            ended(w, info.si_pid, status);
+            on_child_exited(w, info.si_pid, status);
     }
 }
 
@@ -179,7 +179,7 @@ void child_kill_known(const struct child *w)
         realtime_hasten(w->main);
     }
     for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++)
-        child_kill_beside(w, (enum guardian_command)i);
+        child_kill_side_command(w, (enum guardian_command)i);
     if (w->cgroup != NULL)
         cgroup_kill(w->cgroup);
     cgroup_limits_lift_cpu(&w->limits);
@@ -195,13 +195,13 @@ void child_kill_everything(struct child *w)
     int wait_ms = KILL_ROUND_MS;
     /* If the main process was reaped, child_kill_known() spares its group, whose number may belong
      * to another group now. So look for processes at once. */
-    bool look = w->main == 0;
+    bool must_scan = w->main == 0;
 
     child_kill_known(w);
     while (child_reap(w)) {
-        if (!look && child_wait_for_child(wait_ms) && ++blind < KILL_ROUNDS_BLIND)
+        if (!must_scan && child_wait_for_child(wait_ms) && ++blind < KILL_ROUNDS_BLIND)
             continue;
-        look = false;
+        must_scan = false;
         blind = 0;
         tree_kill(&tree, getpid(), NULL, 0);
         if (w->cgroup != NULL)
@@ -222,13 +222,13 @@ void child_release(struct child *w)
     if (w->main != 0)
         kill(w->main, SIGKILL);
     for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++)
-        child_kill_beside(w, (enum guardian_command)i);
+        child_kill_side_command(w, (enum guardian_command)i);
     while (child_reap(w) && w->main != 0)
         child_wait_for_child(KILL_ROUND_MS);
     tree_collect(&tree, getpid(), NULL, 0);
     for (size_t i = 0; i < tree.count; i++)
         if (tree.processes[i].parent == getpid())
-            released_mark(tree.processes[i].pid);
+            released_record_daemon(tree.processes[i].pid);
     tree_release(&tree);
     /* The next monitor would kill all that is left in the resource's cgroup. */
     if (w->cgroup != NULL)

@@ -13,17 +13,17 @@ enum {
     LEASE_GRACE_MS = 8,
     /* The guardian wakes up this long before the deadline, to check whether the deadline was moved
      * to an earlier time. That happens when more services run (lease.h). */
-    LEASE_LOOK_MS = 250,
-    RING_MS = 10, /* A lookout rings the alarm when the end is this near. */
+    LEASE_POLL_MS = 250,
+    RING_MS = 10, /* A guardian with its own timer fires the shared one this early. */
     /* If the monitor has not begun to stop a driven resource or a one-shot command this long after
      * the end of the lease, it is frozen. The guardian then acts, so that the budget is left for
      * the clean-up. */
     UNDO_GRACE_MS = 100,
-    STOP_LOOK_MS = 50, /* How often the guardian polls a driver's stop while the alarm rings. */
+    STOP_POLL_MS = 50, /* How often the guardian polls a driver's stop while the alarm rings. */
 };
 
-/* Get the end of the lease; 0: it does not bind this service. */
-static uint64_t binding_end_ms(const struct child *w)
+/* Get when the lease expires; 0: it is not enforced for this service. */
+static uint64_t enforced_expiry_ms(const struct child *w)
 {
     if (w->deadline == NULL || w->suspension.allowed_ms == GUARDIAN_CONTINUES)
         return 0;
@@ -31,7 +31,7 @@ static uint64_t binding_end_ms(const struct child *w)
 }
 
 /* Get how long after the end of the lease the guardian leaves the service to the monitor. */
-static uint32_t leeway_ms(const struct child *w)
+static uint32_t monitor_grace_ms(const struct child *w)
 {
     const struct guardian_driver *driver = w->plan->driver;
     uint32_t budget_ms = w->plan->budget_ms;
@@ -53,7 +53,7 @@ static uint32_t leeway_ms(const struct child *w)
 uint64_t child_role_deadline(const struct child *w)
 {
     const struct guardian_driver *driver = w->plan->driver;
-    uint64_t at_ms = binding_end_ms(w);
+    uint64_t at_ms = enforced_expiry_ms(w);
     struct hold hold;
 
     if (at_ms == 0 || driver == NULL || !driver->promotable ||
@@ -65,13 +65,13 @@ uint64_t child_role_deadline(const struct child *w)
 /* Get when the guardian must kill or freeze everything without an order of the monitor; 0: never. A
  * service with a budget is not stopped gracefully then: that would be the task of the monitor,
  * which is frozen or not given the CPU. */
-static uint64_t own_deadline(const struct child *w)
+static uint64_t guardian_deadline_ms(const struct child *w)
 {
-    uint64_t at_ms = binding_end_ms(w);
+    uint64_t at_ms = enforced_expiry_ms(w);
 
     if (at_ms == 0)
         return 0;
-    at_ms += leeway_ms(w) + LEASE_GRACE_MS;
+    at_ms += monitor_grace_ms(w) + LEASE_GRACE_MS;
     return child_is_suspended(w) ? at_ms : MIN(at_ms, child_role_deadline(w));
 }
 
@@ -82,7 +82,7 @@ int child_watch_lease(struct child *w)
 
     if (w->timer < 0)
         return -1;
-    /* Ask in this order: if the alarm is silent, the end that is read afterwards is covered. */
+    /* Read in this order: if the alarm has not fired, it covers the expiry that is read next. */
     rings = lease_end_rings(w->deadline);
     end_ms = atomic_load(&w->deadline->at_ms);
     if (!rings && !w->rests && end_ms != 0 && clock_boot_ms() + RING_MS >= end_ms) {
@@ -90,43 +90,43 @@ int child_watch_lease(struct child *w)
         rings = true;
     }
     if (rings)
-        at_ms = own_deadline(w);
+        at_ms = guardian_deadline_ms(w);
     else if (!w->rests)
         at_ms = end_ms;
     /* No timer would wake this guardian if a lease that is not enforced began to be. */
     if (rings && at_ms == 0)
-        at_ms = clock_boot_ms() + LEASE_LOOK_MS;
-    if (rings && w->stopping && w->plan->driver != NULL && at_ms > clock_boot_ms() + STOP_LOOK_MS)
-        at_ms = clock_boot_ms() + STOP_LOOK_MS;
+        at_ms = clock_boot_ms() + LEASE_POLL_MS;
+    if (rings && w->stopping && w->plan->driver != NULL && at_ms > clock_boot_ms() + STOP_POLL_MS)
+        at_ms = clock_boot_ms() + STOP_POLL_MS;
     /* A monitor that is frozen now may have ordered a promotion in the lease's last moment. */
     if (rings && !w->stopping && !child_is_suspended(w) && w->plan->driver != NULL &&
         w->plan->driver->promotable)
         at_ms = MIN(at_ms, clock_boot_ms() + LEASE_GRACE_MS);
     if (at_ms != w->armed_ms)
         lease_end_arm(w->timer,
-                      at_ms > clock_boot_ms() + LEASE_LOOK_MS ? at_ms - LEASE_LOOK_MS : at_ms);
+                      at_ms > clock_boot_ms() + LEASE_POLL_MS ? at_ms - LEASE_POLL_MS : at_ms);
     w->armed_ms = at_ms;
     return rings ? -1 : w->deadline->alarm;
 }
 
-bool child_lease_is_over(const struct child *w)
+bool child_deadline_has_passed(const struct child *w)
 {
-    uint64_t at_ms = own_deadline(w);
+    uint64_t at_ms = guardian_deadline_ms(w);
 
     return at_ms != 0 && clock_boot_ms() >= at_ms;
 }
 
-void child_note_lease_end(const struct child *w)
+void child_record_lease_expiry(const struct child *w)
 {
-    uint64_t at_ms = binding_end_ms(w);
+    uint64_t at_ms = enforced_expiry_ms(w);
 
     if (w->plan->driver != NULL && at_ms != 0 && clock_boot_ms() >= at_ms + LEASE_GRACE_MS)
-        holds_note_lease_end(w->plan->driver->holds_fd, at_ms);
+        holds_record_lease_expiry(w->plan->driver->holds_fd, at_ms);
 }
 
-bool child_is_too_late(const struct child *w)
+bool child_lease_has_expired(const struct child *w)
 {
-    uint64_t at_ms = binding_end_ms(w);
+    uint64_t at_ms = enforced_expiry_ms(w);
 
     return at_ms != 0 && clock_boot_ms() >= at_ms;
 }

@@ -1,4 +1,4 @@
-/* Listens to what a service says by sd_notify(3), and keeps its watchdog. A service may send
+/* Receives a service's sd_notify(3) messages, and runs its software watchdog. A service may send
  * without pause, so the monitor gets only a summary, a few times a second at most. */
 #include <linux/sockios.h>
 #include <stddef.h>
@@ -18,7 +18,7 @@
 
 enum {
     REPORT_MS = 50,
-    MESSAGES_A_TURN = 64, /* Then the guardian checks the lease again. */
+    MESSAGES_PER_BATCH = 64, /* Then the guardian checks the lease again. */
     /* Send nothing while the monitor has left this much unread: the space is for the exit
      * report. */
     UNREAD_BYTES_MAX = 16384,
@@ -42,9 +42,9 @@ bool child_open_notify(struct child *w)
     return true;
 }
 
-/* Believe the service's processes, and users who could signal its main process anyway: a
- * short-lived sender may be gone by now. */
-static bool is_believed(const struct child *w, const struct ucred *sender)
+/* Trust the service's processes, and users who could signal its main process anyway: a short-lived
+ * sender may be gone by now. */
+static bool is_trusted_sender(const struct child *w, const struct ucred *sender)
 {
     pid_t pid = sender->pid;
     char path[32];
@@ -59,7 +59,7 @@ static bool is_believed(const struct child *w, const struct ucred *sender)
     return pid == getpid();
 }
 
-static void hear_line(struct child *w, char *line, uint64_t now_ms)
+static void handle_notify_line(struct child *w, char *line, uint64_t now_ms)
 {
     static const char extend[] = "EXTEND_TIMEOUT_USEC=";
     struct child_notify *n = &w->notify;
@@ -73,10 +73,10 @@ static void hear_line(struct child *w, char *line, uint64_t now_ms)
         n->ready = true;
         n->stall_ms = fed_ms;
     } else if (strncmp(line, "STATUS=", 7) == 0) {
-        char *struck = secrets_struck(&w->secrets, line + 7, false);
+        char *redacted = secrets_redact_text(&w->secrets, line + 7, false);
 
-        snprintf(n->status, sizeof n->status, "%.*s", (int)sizeof n->status - 1, struck);
-        free(struck);
+        snprintf(n->status, sizeof n->status, "%.*s", (int)sizeof n->status - 1, redacted);
+        free(redacted);
     } else if (strncmp(line, extend, sizeof extend - 1) == 0) {
         uint64_t ms = strtoull(line + sizeof extend - 1, NULL, 10) / 1000;
 
@@ -91,7 +91,7 @@ static void hear_line(struct child *w, char *line, uint64_t now_ms)
 
 /* Returns false if no message was waiting. There is space for the credentials alone, so the kernel
  * closes descriptors that come along; that also answers BARRIER=1. */
-static bool hear_one(struct child *w)
+static bool receive_notification(struct child *w)
 {
     char text[4096], *rest = text;
     union {
@@ -113,9 +113,9 @@ static bool hear_one(struct child *w)
     memcpy(&sender, control.bytes + CMSG_LEN(0), sizeof sender);
     /* A message that was too long may end in a part of a secret. */
     text[(m.msg_flags & MSG_TRUNC) != 0 ? len - SECRET_PIECE_BYTES_MAX : len] = '\0';
-    if (is_believed(w, &sender))
+    if (is_trusted_sender(w, &sender))
         while (rest != NULL)
-            hear_line(w, strsep(&rest, "\n"), clock_boot_ms());
+            handle_notify_line(w, strsep(&rest, "\n"), clock_boot_ms());
     return true;
 }
 
@@ -142,14 +142,14 @@ static void send_summary(struct child *w, uint64_t now_ms)
     n->send_ms = n->extended_ms = 0;
 }
 
-void child_hear_service(struct child *w, bool now)
+void child_read_sd_notify(struct child *w, bool now)
 {
     struct child_notify *n = &w->notify;
     uint64_t now_ms;
 
     if (n->socket < 0)
         return;
-    for (unsigned i = 0; i < MESSAGES_A_TURN && hear_one(w); i++)
+    for (unsigned i = 0; i < MESSAGES_PER_BATCH && receive_notification(w); i++)
         continue;
     now_ms = clock_boot_ms();
     if (n->send_ms != 0 && (now || now_ms >= n->send_ms))

@@ -26,7 +26,7 @@ int child_open_log(const struct guardian_plan *plan)
         dir = open(plan->log_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
         flock(dir, LOCK_EX); /* Lets only one service at a time choose a name. */
         path = log_name(&a, plan->log_dir, plan->name);
-        log_take(path, plan->id);
+        log_assign_owner(path, plan->id);
     }
     int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
     int errnum = errno;
@@ -122,7 +122,7 @@ void child_start_main(struct child *w)
     w->killing = true;
 }
 
-void child_main_reported(struct child *w)
+void child_read_exec_result(struct child *w)
 {
     struct guardian_message m;
     ssize_t n = read(w->exec, &m, sizeof m);
@@ -131,13 +131,13 @@ void child_main_reported(struct child *w)
     w->exec = -1;
     if (n == 0) {
         if (w->plan->secrets != NULL && w->plan->notify)
-            credentials_recall(w->plan->secrets_dir, &w->secrets);
+            credentials_reload(w->plan->secrets_dir, &w->secrets);
         child_send_event(w, GUARDIAN_STARTED, w->main_group, 0);
         if (w->terminated)
             child_terminate(w);
         if (w->plan->watchdog_ms != 0)
             w->notify.stall_ms = clock_boot_ms() + w->plan->watchdog_ms;
-        child_look_at_log(w);
+        child_check_log_rate(w);
         return;
     }
     if (n == sizeof m)
@@ -147,7 +147,7 @@ void child_main_reported(struct child *w)
     w->killing = w->at_once = true;
 }
 
-void child_run_beside(struct child *w, enum guardian_command command)
+void child_run_side_command(struct child *w, enum guardian_command command)
 {
     pid_t pid;
 

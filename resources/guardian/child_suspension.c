@@ -19,10 +19,11 @@
 enum {
     /* How long a process may stay in its system call. It runs no code of its own meanwhile. */
     CONFIRM_MS = 500,
-    CONFIRM_LOOK_MS = 10,
-    /* A seal holds the kernel's lock of cgroups for a while, so other guardians freeze first. */
-    LOOKS_BEFORE_SEAL = 2,
-    WRAPPER_LOOKS = 12, /* The pause doubles each time, so they cover 40 s. */
+    CONFIRM_POLL_MS = 10,
+    /* holds_seal() holds the kernel's lock of cgroups for a while, so other guardians freeze
+     * first. */
+    POLLS_BEFORE_SEAL = 2,
+    WRAPPER_POLLS = 12, /* The pause doubles each time, so they cover 40 s. */
 };
 
 bool child_may_suspend(const struct child *w)
@@ -31,7 +32,7 @@ bool child_may_suspend(const struct child *w)
            w->cgroup != NULL && !w->stopping && !w->killing;
 }
 
-void child_abandon(struct child *w, const char *why)
+void child_kill_suspended(struct child *w, const char *why)
 {
     struct guardian_message m = {.news = GUARDIAN_ABANDONED};
 
@@ -42,7 +43,7 @@ void child_abandon(struct child *w, const char *why)
 }
 
 /* A process may have been killed before it entered the cgroup. */
-static bool is_killed(const struct child *w, pid_t pid)
+static bool was_killed(const struct child *w, pid_t pid)
 {
     for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++)
         if (w->dropped[i] == pid)
@@ -51,7 +52,7 @@ static bool is_killed(const struct child *w, pid_t pid)
 }
 
 /* `su` and `sudo` may move their command into the cgroup of a login session. */
-static bool has_strays(const struct child *w)
+static bool has_processes_outside_cgroup(const struct child *w)
 {
     struct tree tree = {0};
     bool found = false;
@@ -61,13 +62,13 @@ static bool has_strays(const struct child *w)
     for (size_t i = 0; i < tree.count && !found; i++) {
         pid_t pid = tree.processes[i].pid;
 
-        found = tree.processes[i].below && !is_killed(w, pid) && cgroup_lacks(w->cgroup, pid);
+        found = tree.processes[i].below && !was_killed(w, pid) && cgroup_lacks(w->cgroup, pid);
     }
     tree_release(&tree);
     return found;
 }
 
-static void freeze(struct child *w)
+static void freeze_service(struct child *w)
 {
     enum freeze_result result = cgroup_freeze(w->cgroup);
     struct child_suspension *s = &w->suspension;
@@ -75,18 +76,19 @@ static void freeze(struct child *w)
     if (w->plan->driver != NULL) {
         result = freeze_worse(result, holds_suspend(w->plan->driver->holds_fd));
         /* The driver's last system call may still add an address. */
-        if (w->main != 0 || s->looks < LOOKS_BEFORE_SEAL)
+        if (w->main != 0 || s->polls < POLLS_BEFORE_SEAL)
             result = freeze_worse(result, FREEZE_PENDING);
-        if (s->looks >= LOOKS_BEFORE_SEAL && !holds_seal(w->plan->driver->holds_fd))
+        if (s->polls >= POLLS_BEFORE_SEAL && !holds_seal(w->plan->driver->holds_fd))
             result = FREEZE_FAILED;
     }
     if (result == FREEZE_FAILED)
-        child_abandon(w, "it could not be frozen");
-    else if (has_strays(w))
-        child_abandon(w, "one of its processes has left its cgroup, and could not be frozen");
-    else if (result == FREEZE_PENDING && ++s->looks > CONFIRM_MS / CONFIRM_LOOK_MS)
-        child_abandon(w, "one of its processes hung in the kernel, and could not be frozen");
-    s->look_ms = result == FREEZE_PENDING ? clock_boot_ms() + CONFIRM_LOOK_MS : 0;
+        child_kill_suspended(w, "it could not be frozen");
+    else if (has_processes_outside_cgroup(w))
+        child_kill_suspended(w,
+                             "one of its processes has left its cgroup, and could not be frozen");
+    else if (result == FREEZE_PENDING && ++s->polls > CONFIRM_MS / CONFIRM_POLL_MS)
+        child_kill_suspended(w, "one of its processes hung in the kernel, and could not be frozen");
+    s->next_check_ms = result == FREEZE_PENDING ? clock_boot_ms() + CONFIRM_POLL_MS : 0;
 }
 
 static void signal_service(const struct child *w, int signal_number)
@@ -97,7 +99,7 @@ static void signal_service(const struct child *w, int signal_number)
         kill(-w->main_group, signal_number);
 }
 
-static void report(const struct child *w, enum guardian_news news)
+static void report_suspension(const struct child *w, enum guardian_news news)
 {
     child_send_event(w, news, 0, (int)w->suspension.number);
 }
@@ -107,7 +109,7 @@ void child_suspend(struct child *w)
     struct child_suspension *s = &w->suspension;
 
     s->limit_ms = s->allowed_ms;
-    s->looks = 0;
+    s->polls = 0;
     s->resumes = false;
     if (w->plan->driver != NULL && w->main != 0)
         kill(w->main, SIGKILL);
@@ -116,20 +118,20 @@ void child_suspend(struct child *w)
     signal_service(w, SIGSTOP);
     /* The suspension would falsify the timeouts of controls and checks. */
     for (unsigned i = GUARDIAN_CONTROL; i < GUARDIAN_COMMAND_COUNT; i++)
-        child_drop(w, (enum guardian_command)i);
-    freeze(w);
+        child_cancel_command(w, (enum guardian_command)i);
+    freeze_service(w);
     if (w->killing)
         return;
     signal_service(w, SIGCONT);
     w->notify.stall_ms = 0;
     s->successor = successor_listen(w->plan->identity);
-    report(w, GUARDIAN_SUSPENDED);
+    report_suspension(w, GUARDIAN_SUSPENDED);
 }
 
 /* The monitor writes the incarnation before the time, so read them in the other order. */
 static bool has_lease(const struct child *w)
 {
-    return !child_is_too_late(w) &&
+    return !child_lease_has_expired(w) &&
            atomic_load(&w->deadline->incarnation) == w->suspension.incarnation;
 }
 
@@ -140,49 +142,49 @@ static void continue_wrappers(struct child *w)
     struct child_suspension *s = &w->suspension;
 
     tree_continue_parents(getpid(), w->main_group);
-    s->look_ms =
-        ++s->looks < WRAPPER_LOOKS ? clock_boot_ms() + ((uint64_t)CONFIRM_LOOK_MS << s->looks) : 0;
+    s->next_check_ms =
+        ++s->polls < WRAPPER_POLLS ? clock_boot_ms() + ((uint64_t)CONFIRM_POLL_MS << s->polls) : 0;
 }
 
-static void thaw(struct child *w)
+static void thaw_service(struct child *w)
 {
     struct child_suspension *s = &w->suspension;
 
     s->resumes = false;
     if (!has_lease(w)) {
-        report(w, GUARDIAN_SUSPENDED);
+        report_suspension(w, GUARDIAN_SUSPENDED);
         return;
     }
     if (!cgroup_thaw(w->cgroup) ||
         (w->plan->driver != NULL && !holds_thaw(w->plan->driver->holds_fd))) {
-        child_abandon(w, "it could not be thawed");
+        child_kill_suspended(w, "it could not be thawed");
         return;
     }
     successor_close(w->plan->identity, s->successor);
     s->successor = -1;
-    s->looks = s->limit_ms = 0;
-    s->look_ms = w->plan->driver == NULL ? clock_boot_ms() + CONFIRM_LOOK_MS : 0;
+    s->polls = s->limit_ms = 0;
+    s->next_check_ms = w->plan->driver == NULL ? clock_boot_ms() + CONFIRM_POLL_MS : 0;
     if (w->plan->watchdog_ms != 0)
         w->notify.stall_ms = clock_boot_ms() + w->plan->watchdog_ms;
-    report(w, GUARDIAN_RESUMED);
+    report_suspension(w, GUARDIAN_RESUMED);
 }
 
-void child_follow_suspension(struct child *w)
+void child_advance_suspension(struct child *w)
 {
     const struct child_suspension *s = &w->suspension;
-    bool is_due = s->look_ms != 0 && clock_boot_ms() >= s->look_ms;
+    bool is_due = s->next_check_ms != 0 && clock_boot_ms() >= s->next_check_ms;
 
     if (w->killing)
         return;
     if (child_is_suspended(w) && s->resumes && (w->plan->driver == NULL || w->main == 0))
-        thaw(w);
+        thaw_service(w);
     else if (is_due && child_is_suspended(w))
-        freeze(w);
+        freeze_service(w);
     else if (is_due)
         continue_wrappers(w);
 }
 
-void child_obey_suspension(struct child *w, const struct guardian_request *r)
+void child_on_suspension_order(struct child *w, const struct guardian_request *r)
 {
     struct child_suspension *s = &w->suspension;
 
@@ -192,9 +194,9 @@ void child_obey_suspension(struct child *w, const struct guardian_request *r)
     if (child_is_suspended(w) || w->killing)
         return;
     if (s->resumes)
-        report(w, GUARDIAN_RESUMED);
+        report_suspension(w, GUARDIAN_RESUMED);
     else if (child_may_suspend(w))
         child_suspend(w);
     else
-        child_abandon(w, "it could not be frozen");
+        child_kill_suspended(w, "it could not be frozen");
 }

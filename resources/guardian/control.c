@@ -15,14 +15,16 @@
 enum { UNREAD_BYTES_MAX = 16384 };
 
 /* Send an order with one or two descriptors. */
-static bool send_with(const struct guardian *g, struct guardian_request *r, const int *fds,
-                      size_t size)
+static bool send_order_with_fds(const struct guardian *g, struct guardian_request *r,
+                                const int *fds, size_t size)
 {
-    _Alignas(struct cmsghdr) char room[CMSG_SPACE(2 * sizeof *fds)] = {0};
+    _Alignas(struct cmsghdr) char buffer[CMSG_SPACE(2 * sizeof *fds)] = {0};
     struct iovec body = {r, sizeof *r};
-    struct msghdr m = {
-        .msg_iov = &body, .msg_iovlen = 1, .msg_control = room, .msg_controllen = CMSG_SPACE(size)};
-    struct cmsghdr *rights = (struct cmsghdr *)(void *)room;
+    struct msghdr m = {.msg_iov = &body,
+                       .msg_iovlen = 1,
+                       .msg_control = buffer,
+                       .msg_controllen = CMSG_SPACE(size)};
+    struct cmsghdr *rights = (struct cmsghdr *)(void *)buffer;
     int unread;
 
     assert(g->pid != 0);
@@ -44,13 +46,13 @@ bool guardian_control(struct guardian *g, const struct guardian_control *control
                                  .until_ms = control->until_ms};
 
     assert(g->plan.commands[GUARDIAN_CONTROL] != NULL);
-    return send_with(g, &r, fds, sizeof fds);
+    return send_order_with_fds(g, &r, fds, sizeof fds);
 }
 
 void guardian_kill_control(struct guardian *g)
 {
     g->control_number++; /* The exit report may be on the way already. */
-    guardian_say(g, GUARDIAN_DROP, GUARDIAN_CONTROL);
+    guardian_send_order(g, GUARDIAN_DROP, GUARDIAN_CONTROL);
 }
 
 bool guardian_check(struct guardian *g, enum guardian_command command,
@@ -68,7 +70,7 @@ bool guardian_check(struct guardian *g, enum guardian_command command,
         return false;
     bool is_sent =
         dprintf(fd, "%s%c%s%c%s%c", check->tcp, 0, check->http, 0, check->command, 0) > 0 &&
-        send_with(g, &r, &fd, sizeof fd);
+        send_order_with_fds(g, &r, &fd, sizeof fd);
     close(fd);
     g->checks[command].done = is_sent ? done : NULL;
     g->checks[command].data = data;
@@ -78,6 +80,6 @@ bool guardian_check(struct guardian *g, enum guardian_command command,
 void guardian_kill_check(struct guardian *g, enum guardian_command command)
 {
     if (g->checks[command].done != NULL)
-        guardian_say(g, GUARDIAN_DROP, (int)command);
+        guardian_send_order(g, GUARDIAN_DROP, (int)command);
     g->checks[command].done = NULL;
 }

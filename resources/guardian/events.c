@@ -1,4 +1,4 @@
-/* Hears the messages of guardians, in the monitor, and passes them on as events. */
+/* Receives the messages of guardians, in the monitor, and passes them on as events. */
 #include <errno.h>
 #include <sys/socket.h>
 
@@ -7,17 +7,17 @@
 #include "resources/guardian/private.h"
 #include "resources/os/foreign_text.h"
 
-static void hear_not_started(struct guardian *g, const struct guardian_message *m)
+static void on_not_started(struct guardian *g, const struct guardian_message *m)
 {
     uint32_t code = m->value == STAGE_CGROUP ? ERROR_NOT_SUPPORTED : error_from_errno(m->detail);
     char text[512];
 
-    guardian_describe_stage(&g->plan, m, text, sizeof text);
+    guardian_describe_start_error(&g->plan, m, text, sizeof text);
     if (g->events->not_started != NULL)
         g->events->not_started(code, text, g->data);
 }
 
-static void hear_about_service(struct guardian *g, const struct guardian_message *m)
+static void on_service_message(struct guardian *g, const struct guardian_message *m)
 {
     const struct guardian_events *events = g->events;
     const struct guardian_notice notice = {m->value != 0, (uint32_t)m->detail, m->text};
@@ -39,14 +39,14 @@ static void hear_about_service(struct guardian *g, const struct guardian_message
         events->exited_behind_shell(m->value, g->data);
 }
 
-static void hear_suspension(struct guardian *g, const struct guardian_message *m)
+static void on_suspension_message(struct guardian *g, const struct guardian_message *m)
 {
     enum suspension_news news = m->news == GUARDIAN_SUSPENDED ? SUSPENSION_FROZEN
                                 : m->news == GUARDIAN_RESUMED ? SUSPENSION_RESUMED
                                                               : SUSPENSION_ABANDONED;
 
     if (news == SUSPENSION_ABANDONED)
-        guardian_discharge(g);
+        guardian_clear_lease_duty(g);
     else if ((uint32_t)m->detail != g->suspension_number)
         return;
     if (g->events->suspension != NULL)
@@ -54,7 +54,7 @@ static void hear_suspension(struct guardian *g, const struct guardian_message *m
 }
 
 /* A probe that fails reports that itself, before the guardian reports its exit. */
-static void hear_checked(struct guardian *g, const struct guardian_message *m)
+static void on_check_result(struct guardian *g, const struct guardian_message *m)
 {
     guardian_checked done = g->checks[m->item].done;
 
@@ -64,19 +64,19 @@ static void hear_checked(struct guardian *g, const struct guardian_message *m)
     done(m->value, m->text, g->checks[m->item].data);
 }
 
-static void hear(struct guardian *g, const struct guardian_message *m)
+static void dispatch_message(struct guardian *g, const struct guardian_message *m)
 {
     /* The first message says that the command has begun or never will: the start is over. */
     pace_end(&g->all->pace, &g->turn);
     switch (m->news) {
     case GUARDIAN_STARTED:
-        guardian_assign(g);
-        guardians_look_at_mounts(g->all, true);
+        guardian_assign_lease_duty(g);
+        guardians_poll_mounts(g->all, true);
         if (g->events->started != NULL)
             g->events->started(m->value, g->data);
         return;
     case GUARDIAN_NOT_STARTED:
-        hear_not_started(g, m);
+        on_not_started(g, m);
         return;
     case GUARDIAN_EXITED:
         if (g->events->exited != NULL)
@@ -91,45 +91,45 @@ static void hear(struct guardian *g, const struct guardian_message *m)
             g->events->controlled(m->value, g->data);
         return;
     case GUARDIAN_CHECKED:
-        hear_checked(g, m);
+        on_check_result(g, m);
         return;
     case GUARDIAN_EXPIRED:
         log_error("guardian",
                   "guardian process %d killed its service: the lease expired, and the monitor %s",
                   (int)g->pid, m->value != 0 ? "had not stopped it in time" : "did not react");
-        guardian_discharge(g);
+        guardian_clear_lease_duty(g);
         if (g->events->expired != NULL)
             g->events->expired(g->data);
         return;
     case GUARDIAN_SUSPENDED:
     case GUARDIAN_RESUMED:
     case GUARDIAN_ABANDONED:
-        hear_suspension(g, m);
+        on_suspension_message(g, m);
         return;
     case GUARDIAN_GONE:
         g->said_gone = true;
         return;
     case GUARDIAN_WATCHES:
-        guardian_watches(g, m->value);
+        guardian_set_log_watch(g, m->value);
         return;
     default:
-        hear_about_service(g, m);
+        on_service_message(g, m);
         return;
     }
 }
 
-bool guardian_hear_one(struct guardian *g)
+bool guardian_receive_message(struct guardian *g)
 {
     struct guardian_message m;
     ssize_t n = recv(g->fd, &m, sizeof m, MSG_DONTWAIT);
 
-    /* If the guardian has ended without reading an order, recv() fails once with ECONNRESET before
+    /* If the guardian has exited without reading an order, recv() fails once with ECONNRESET before
      * it returns the guardian's last messages. */
     if (n < 0 && errno == ECONNRESET)
         n = recv(g->fd, &m, sizeof m, MSG_DONTWAIT);
     if (n == sizeof m) {
         foreign_text_sanitize(m.text, sizeof m.text);
-        hear(g, &m);
+        dispatch_message(g, &m);
         return true;
     }
     /* If the guardian has exited, reap() handles that: waitpid() gives the status, and returns
@@ -146,6 +146,6 @@ void guardian_on_readable(uv_poll_t *poll, int status, int events)
 
     (void)status;
     (void)events;
-    while (guardian_hear_one(g))
+    while (guardian_receive_message(g))
         continue;
 }

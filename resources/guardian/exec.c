@@ -29,25 +29,26 @@
 #include "resources/schema/control.h"
 #include "resources/schema/rlimits.h"
 
-static _Noreturn void child_report(const struct exec_order *o, const struct guardian_message *m)
+static _Noreturn void report_failure_and_exit(const struct exec_order *o,
+                                              const struct guardian_message *m)
 {
     char text[512];
 
     if (o->report >= 0 && write(o->report, m, sizeof *m) > 0)
         _exit(127);
     /* Only MAIN has a pipe to report to: the other commands write to the log. */
-    guardian_describe_stage(o->plan, m, text, sizeof text);
+    guardian_describe_start_error(o->plan, m, text, sizeof text);
     dprintf(2, "holdfast: %s\n", text);
     _exit(127);
 }
 
-static _Noreturn void child_fail(const struct exec_order *o, enum guardian_stage stage,
-                                 unsigned item)
+static _Noreturn void fail_at_stage(const struct exec_order *o, enum guardian_stage stage,
+                                    unsigned item)
 {
     const struct guardian_message m = {
         .news = GUARDIAN_NOT_STARTED, .value = (int32_t)stage, .detail = errno, .item = item};
 
-    child_report(o, &m);
+    report_failure_and_exit(o, &m);
 }
 
 /* exec() removes signal handlers, but ignored signals stay ignored. The service must
@@ -64,7 +65,7 @@ static void child_reset_signals(void)
 
 /* Take away the capabilities that a monitor without root was given for locked memory and real-time
  * priority. Other ambient capabilities stay: an administrator meant the services to have them. */
-static void child_drop_ambient(void)
+static void child_drop_capabilities(void)
 {
     prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_LOWER, CAP_IPC_LOCK, 0, 0);
     prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_LOWER, CAP_SYS_NICE, 0, 0);
@@ -89,7 +90,7 @@ static void child_export_main_pid(pid_t main)
         putenv(entry);
 }
 
-static void child_take_control(const struct guardian_control *c)
+static void child_set_up_control(const struct guardian_control *c)
 {
     static char code[40], function[40], time[48];
     uint64_t now_ms = clock_boot_ms();
@@ -120,18 +121,18 @@ static void child_run_driver(const struct exec_order *o)
     dup2(link, GUARDIAN_DRIVER_LINK);
     dup2(holds, GUARDIAN_DRIVER_HOLDS);
     execl(program, program, verbs[o->command], o->plan->name, (char *)NULL);
-    child_fail(&moved, STAGE_SHELL, 0);
+    fail_at_stage(&moved, STAGE_SHELL, 0);
 }
 
 /* If guardian and monitor are both killed, the kernel still kills at least this process. */
-static void child_end_with_guardian(const struct exec_order *o)
+static void child_die_with_guardian(const struct exec_order *o)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != o->guardian)
         _exit(127);
 }
 
-static void child_probe(const struct exec_order *o, const char *text, bool is_http)
+static void child_run_probe(const struct exec_order *o, const char *text, bool is_http)
 {
     struct guardian_message m = {
         .news = GUARDIAN_CHECKED, .detail = (int32_t)o->check->number, .item = o->command};
@@ -152,7 +153,7 @@ static void child_probe(const struct exec_order *o, const char *text, bool is_ht
 
 /* Run the probes of a check, and get the plan for its command. Probes are no part of the service:
  * its limits must not make them fail. */
-static const struct guardian_plan *child_check(const struct exec_order *o)
+static const struct guardian_plan *child_run_probes(const struct exec_order *o)
 {
     static struct guardian_plan plan;
 
@@ -163,9 +164,9 @@ static const struct guardian_plan *child_check(const struct exec_order *o)
     if (tcp == MAP_FAILED)
         _exit(127);
     const char *http = tcp + strlen(tcp) + 1, *command = http + strlen(http) + 1;
-    child_end_with_guardian(o);
-    child_probe(o, tcp, false);
-    child_probe(o, http, true);
+    child_die_with_guardian(o);
+    child_run_probe(o, tcp, false);
+    child_run_probe(o, http, true);
     if (command[0] == '\0')
         _exit(0);
     plan = *o->plan;
@@ -187,9 +188,9 @@ static void child_warn(const struct exec_order *o, const char *text)
     send(o->link, &m, sizeof m, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-/* Only the start fails for a bad file. A file that is edited later must neither fail the check of a
- * healthy service, nor prevent STOP, which may be all that can undo the service. */
-static void child_load_files(const struct exec_order *o)
+/* Only the start fails for a bad environment file. A file that is edited later must neither fail
+ * the check of a healthy service, nor prevent STOP, which may be all that can undo the service. */
+static void child_load_environment_files(const struct exec_order *o)
 {
     const char *const *files = o->plan->environment_files;
 
@@ -202,7 +203,7 @@ static void child_load_files(const struct exec_order *o)
         if (!loaded && optional && m.detail == ENOENT)
             continue;
         if (!loaded && o->command == GUARDIAN_MAIN)
-            child_report(o, &m);
+            report_failure_and_exit(o, &m);
         if (m.text[0] != '\0' && (!loaded || o->command == GUARDIAN_MAIN))
             child_warn(o, m.text);
     }
@@ -228,7 +229,7 @@ static void child_check_script(const struct exec_order *o, const char *command)
 }
 
 /* Return whether `command` redirects to `device` with a single ">". */
-static bool truncates(const char *command, const char *device)
+static bool truncates_device(const char *command, const char *device)
 {
     for (const char *at = strchr(command, '>'); at != NULL; at = strchr(at, '>')) {
         size_t arrows = strspn(at, ">");
@@ -252,8 +253,8 @@ static void child_check_scripts(const struct exec_order *o)
         if (command == NULL)
             continue;
         /* The standard output of CONTROL is a pipe. */
-        if (truncates(command, "/dev/stderr") ||
-            (i != GUARDIAN_CONTROL && truncates(command, "/dev/stdout")))
+        if (truncates_device(command, "/dev/stderr") ||
+            (i != GUARDIAN_CONTROL && truncates_device(command, "/dev/stdout")))
             child_warn(o, "a command has >/dev/stdout or >/dev/stderr, which empties the "
                           "resource's log; use >&1 or >&2");
         child_check_script(o, command);
@@ -281,12 +282,12 @@ static void child_provide_secrets(const struct exec_order *o)
         credentials_write(plan->secrets_dir, &s, &reader)) {
         /* A full disk must not keep the service from starting; it takes no output either. */
         if (plan->log_dir != NULL)
-            log_secrets_note(log_find(&s.arena, plan->log_dir, plan->name), &s);
+            log_secrets_record(log_find(&s.arena, plan->log_dir, plan->name), &s);
         return;
     }
     m.detail = errno;
     snprintf(m.text, sizeof m.text, "%s", s.why);
-    child_report(o, &m);
+    report_failure_and_exit(o, &m);
 }
 
 static void child_export_notify(const struct exec_order *o)
@@ -301,26 +302,28 @@ static void child_export_notify(const struct exec_order *o)
         setenv("WATCHDOG_USEC", usec, 1);
 }
 
-/* Comes before the change of user, who may not raise a limit or enter a cgroup. */
-static void child_limit(const struct exec_order *o)
+/* Call this before the change of user, since the new user may not raise a limit or enter a
+ * cgroup. */
+static void child_apply_limits(const struct exec_order *o)
 {
     for (unsigned i = 0; i < LIMIT_COUNT; i++)
         if (!cgroup_limits_enter(o->limits, (enum cgroup_limit)i) && o->command != GUARDIAN_STOP)
-            child_fail(o, STAGE_CGROUP, i);
+            fail_at_stage(o, STAGE_CGROUP, i);
     for (unsigned i = 0; i < o->plan->rlimit_count; i++)
         if (setrlimit(o->plan->rlimits[i].resource, &o->plan->rlimits[i].limit) != 0)
-            child_fail(o, STAGE_RLIMIT, i);
+            fail_at_stage(o, STAGE_RLIMIT, i);
 }
 
-static void child_become(const struct exec_order *o)
+static void child_switch_user(const struct exec_order *o)
 {
     const struct guardian_plan *plan = o->plan;
     gid_t group = 0;
 
     if (plan->group != NULL && (!exec_find_group(plan->group, &group) || setgid(group) != 0))
-        child_fail(o, STAGE_GROUP, 0);
-    if (plan->user != NULL && !exec_become(plan->user, plan->group != NULL ? &group : NULL))
-        child_fail(o, STAGE_USER, 0);
+        fail_at_stage(o, STAGE_GROUP, 0);
+    if (plan->user != NULL &&
+        !exec_become_user_and_group(plan->user, plan->group != NULL ? &group : NULL))
+        fail_at_stage(o, STAGE_USER, 0);
 }
 
 _Noreturn void exec_command(struct exec_order *o)
@@ -329,10 +332,10 @@ _Noreturn void exec_command(struct exec_order *o)
 
     setsid();
     realtime_leave();
-    self_spare_no_more();
-    self_open_many_no_more();
+    self_restore_oom_score();
+    self_restore_file_limit();
     if (o->check != NULL)
-        o->plan = child_check(o);
+        o->plan = child_run_probes(o);
     const struct guardian_plan *plan = o->plan;
     if (o->cgroup != NULL)
         cgroup_enter(o->cgroup);
@@ -344,22 +347,22 @@ _Noreturn void exec_command(struct exec_order *o)
     child_export_main_pid(o->main);
     if (o->check != NULL)
         putenv((char *)(uintptr_t)EXEC_CHECK_VARIABLE);
-    child_load_files(o);
+    child_load_environment_files(o);
     if (o->control != NULL)
-        child_take_control(o->control);
+        child_set_up_control(o->control);
     child_provide_secrets(o);
     child_export_notify(o);
-    child_limit(o);
-    child_become(o);
+    child_apply_limits(o);
+    child_switch_user(o);
     if (chdir(plan->directory) != 0)
-        child_fail(o, STAGE_DIRECTORY, 0);
-    child_end_with_guardian(o); /* A change of user resets that setting. */
+        fail_at_stage(o, STAGE_DIRECTORY, 0);
+    child_die_with_guardian(o); /* A change of user resets that setting. */
     close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);
     child_reset_signals();
-    child_drop_ambient();
+    child_drop_capabilities();
     if (plan->driver != NULL)
         child_run_driver(o);
     child_check_scripts(o);
     execl("/bin/sh", "sh", "-c", plan->commands[o->command], (char *)NULL);
-    child_fail(o, STAGE_SHELL, 0);
+    fail_at_stage(o, STAGE_SHELL, 0);
 }

@@ -37,7 +37,7 @@ _Noreturn void exec_command(struct exec_order *o);
  * services may take long. */
 bool exec_become_user(const char *user);
 /* Like exec_become_user(); `group`, unless it is NULL, replaces the user's first one. */
-bool exec_become(const char *user, const gid_t *group);
+bool exec_become_user_and_group(const char *user, const gid_t *group);
 /* Look up a group, after a fork; false with errno, ENOENT if there is none. */
 bool exec_find_group(const char *group, gid_t *ret);
 

@@ -33,7 +33,7 @@ static struct posix_acl_xattr_entry acl_entry(uint16_t tag, mode_t permissions, 
 
 /* Opening /dev/stdout or /dev/stderr checks the permissions of the log. An ACL lets `user` write,
  * but not read what earlier runs have logged. An administrator's own ACL is left alone. */
-static void let_reopen_log(uid_t user)
+static void grant_log_write_access(uid_t user)
 {
     static const char name[] = "system.posix_acl_access";
     const struct posix_acl_xattr_entry writer = acl_entry(ACL_USER, ACL_WRITE, user);
@@ -58,7 +58,7 @@ static void let_reopen_log(uid_t user)
     fsetxattr(STDERR_FILENO, name, &acl, sizeof acl, 0);
 }
 
-bool exec_become(const char *user, const gid_t *group)
+bool exec_become_user_and_group(const char *user, const gid_t *group)
 {
     const struct passwd *account;
     gid_t gid;
@@ -71,7 +71,7 @@ bool exec_become(const char *user, const gid_t *group)
         return false;
     }
     gid = group != NULL ? *group : account->pw_gid;
-    let_reopen_log(account->pw_uid);
+    grant_log_write_access(account->pw_uid);
     /* Without root, a process can only stay the user that it is. */
     bool is_already = account->pw_uid == geteuid() && geteuid() != 0;
     if (!is_already && (initgroups(account->pw_name, gid) != 0 || setgid(gid) != 0 ||
@@ -85,5 +85,5 @@ bool exec_become(const char *user, const gid_t *group)
 
 bool exec_become_user(const char *user)
 {
-    return exec_become(user, NULL);
+    return exec_become_user_and_group(user, NULL);
 }

@@ -48,14 +48,14 @@ static uint32_t choose_space(struct guardians *gs, const struct guardian_plan *p
     uint32_t code;
     int error;
 
-    if (is_enclosed(gs, plan) && (gs->space == NULL || pid_namespace_init(gs->space) == 0)) {
+    if (is_enclosed(gs, plan) && (gs->space == NULL || pid_namespace_init_pid(gs->space) == 0)) {
         pid_namespace_close(gs->space);
         gs->space = NULL;
         code = pid_namespace_open(gs->dir, gs->lock_fd, &gs->space, why, size);
         if (code != 0)
             return code;
     }
-    error = gs->space == NULL ? 0 : pid_namespace_aim(gs->space, is_enclosed(gs, plan));
+    error = gs->space == NULL ? 0 : pid_namespace_set_for_forks(gs->space, is_enclosed(gs, plan));
     return error == 0 ? 0 : explain_errno(error, why, size);
 }
 
@@ -108,7 +108,7 @@ static uint32_t guardian_fork(struct guardian *g, char *why, size_t size)
 
 aim_outside:
     if (g->all->space != NULL)
-        pid_namespace_aim(g->all->space, false); /* The next fork checks for errors. */
+        pid_namespace_set_for_forks(g->all->space, false); /* The next fork checks for errors. */
 close_link:
     if (link[0] >= 0)
         close(link[0]);
@@ -149,7 +149,7 @@ static void guardian_on_turn(struct turn *t)
         if (g->events->not_started != NULL)
             g->events->not_started(rc, text, g->data);
     }
-    guardian_end(g);
+    guardian_report_gone(g);
 }
 
 struct guardian *guardian_start(struct guardians *gs, const struct guardian_plan *plan,
@@ -186,7 +186,7 @@ static void guardian_send(struct guardian *g, const struct guardian_request *r)
         log_warn("guardian", "guardian process %d is stalled; dropped a request", (int)g->pid);
 }
 
-void guardian_say(struct guardian *g, enum guardian_order order, int command)
+void guardian_send_order(struct guardian *g, enum guardian_order order, int command)
 {
     guardian_send(g, &(struct guardian_request){.order = (int32_t)order, .command = command});
 }
@@ -195,12 +195,12 @@ void guardian_run(struct guardian *g, enum guardian_command command)
 {
     assert((command == GUARDIAN_MAIN ? g->plan.driver != NULL : command == GUARDIAN_STOP) &&
            g->plan.commands[command] != NULL);
-    guardian_say(g, GUARDIAN_RUN, (int)command);
+    guardian_send_order(g, GUARDIAN_RUN, (int)command);
 }
 
 void guardian_kill_driver(struct guardian *g)
 {
-    guardian_say(g, GUARDIAN_KILL_DRIVER, 0);
+    guardian_send_order(g, GUARDIAN_KILL_DRIVER, 0);
 }
 
 void guardian_set_undo(struct guardian *g, uint32_t undo_ms)
@@ -220,13 +220,13 @@ void guardian_stop(struct guardian *g, bool terminate)
     /* The guardian notes this, too, but perhaps only after the driver has begun its stop. */
     if (g->plan.driver != NULL && end_ms != 0 && clock_boot_ms() >= end_ms &&
         g->suspension_ms != GUARDIAN_CONTINUES)
-        holds_note_lease_end(g->plan.driver->holds_fd, end_ms);
-    guardian_say(g, terminate ? GUARDIAN_TERMINATE : GUARDIAN_STOP_SOFTLY, 0);
+        holds_record_lease_expiry(g->plan.driver->holds_fd, end_ms);
+    guardian_send_order(g, terminate ? GUARDIAN_TERMINATE : GUARDIAN_STOP_SOFTLY, 0);
 }
 
 void guardian_go_on(struct guardian *g)
 {
-    guardian_say(g, GUARDIAN_GO_ON, 0);
+    guardian_send_order(g, GUARDIAN_GO_ON, 0);
 }
 
 void guardian_allow_suspension(struct guardian *g, uint32_t limit_ms)
@@ -258,8 +258,8 @@ void guardian_resume(struct guardian *g)
 
 static void order_kill(struct guardian *g, enum guardian_order order)
 {
-    guardian_say(g, order, 0);
-    guardian_discharge(g);
+    guardian_send_order(g, order, 0);
+    guardian_clear_lease_duty(g);
     /* Holds are outside the namespace and the cgroup: if the guardian was stopped by a signal,
      * nothing else would release them. */
     if (g->plan.driver != NULL && g->pid != 0 && !g->lost && !g->ended)
@@ -278,7 +278,7 @@ void guardian_kill_at_once(struct guardian *g)
 
 void guardian_release(struct guardian *g)
 {
-    guardian_say(g, GUARDIAN_RELEASE, 0);
+    guardian_send_order(g, GUARDIAN_RELEASE, 0);
 }
 
 /* Undo a SIGSTOP. These processes block SIGCONT, so it does not disturb one that runs. */
@@ -287,8 +287,8 @@ static void wake_all(const struct guardians *gs)
     for (const struct guardian *g = gs->first; g != NULL; g = g->next)
         if (g->pid != 0 && !g->lost && !g->ended)
             kill(g->pid, SIGCONT);
-    if (gs->space != NULL && pid_namespace_init(gs->space) != 0)
-        kill(pid_namespace_init(gs->space), SIGCONT);
+    if (gs->space != NULL && pid_namespace_init_pid(gs->space) != 0)
+        kill(pid_namespace_init_pid(gs->space), SIGCONT);
 }
 
 /* The waker also needs this handler to repeat: the kernel suspends a timer whose signal is

@@ -54,7 +54,7 @@ void lease_end_arm(int timer, uint64_t at_ms)
     timerfd_settime(timer, TFD_TIMER_ABSTIME, &at, NULL);
 }
 
-static void arm_alarm_and_waker(const struct lease_end *d, uint64_t at_ms)
+static void arm_shared_timers(const struct lease_end *d, uint64_t at_ms)
 {
     struct itimerspec at = timer_setting(at_ms);
 
@@ -73,10 +73,10 @@ void lease_end_set(struct lease_end *d, uint64_t at_ms)
     if (at_ms == before_ms)
         return;
     if (is_earlier)
-        arm_alarm_and_waker(d, at_ms);
+        arm_shared_timers(d, at_ms);
     atomic_store(&d->at_ms, at_ms);
     if (!is_earlier)
-        arm_alarm_and_waker(d, at_ms);
+        arm_shared_timers(d, at_ms);
 }
 
 void lease_end_ring(const struct lease_end *d)

@@ -1,10 +1,10 @@
-/* Chooses the guardians that watch the lease with timers of their own (lease_end.h). */
+/* Chooses the lookouts: guardians that watch the lease with their own timers (lease_end.h). */
 #include "resources/guardian/private.h"
 
-/* One would do. More make up for a lookout that is frozen, or waits in the kernel. */
+/* One guardian with its own timer would do. More make up for one that is frozen or blocked. */
 enum { LOOKOUTS = 4 };
 
-void guardian_assign(struct guardian *g)
+void guardian_assign_lease_duty(struct guardian *g)
 {
     if (g->duty != DUTY_NOT_YET)
         return;
@@ -13,11 +13,11 @@ void guardian_assign(struct guardian *g)
         g->duty = DUTY_LOOKS_OUT;
     } else {
         g->duty = DUTY_RESTS;
-        guardian_say(g, GUARDIAN_REST, 0);
+        guardian_send_order(g, GUARDIAN_REST, 0);
     }
 }
 
-static void on_relief(uv_timer_t *timer)
+static void on_replace_lookouts(uv_timer_t *timer)
 {
     struct guardians *gs = timer->data;
 
@@ -26,16 +26,17 @@ static void on_relief(uv_timer_t *timer)
             continue;
         gs->lookouts++;
         g->duty = DUTY_LOOKS_OUT;
-        guardian_say(g, GUARDIAN_LOOK_OUT, 0);
+        guardian_send_order(g, GUARDIAN_LOOK_OUT, 0);
     }
 }
 
-/* Relieve it from the loop: when the lease expires, all guardians are discharged in a row. */
-void guardian_discharge(struct guardian *g)
+/* Choose the replacement later, from the loop: when the lease expires, this is called for all
+ * guardians in a row. */
+void guardian_clear_lease_duty(struct guardian *g)
 {
     if (g->duty == DUTY_LOOKS_OUT) {
         g->all->lookouts--;
-        uv_timer_start(&g->all->relief, on_relief, 0, 0);
+        uv_timer_start(&g->all->relief, on_replace_lookouts, 0, 0);
     }
     g->duty = DUTY_OVER;
 }

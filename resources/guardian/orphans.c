@@ -37,7 +37,7 @@ static void read_environment(const char *pid, struct bytes *ret)
 /* Return whether `dir` is the same directory for process `pid` as for this one. In a container the
  * same path leads to the directory of another node. A service may have changed its root to one that
  * lacks the path: in that case, use the nearest ancestor process that sees the path. */
-static bool shares_dir(pid_t pid, const char *dir)
+static bool sees_same_dir(pid_t pid, const char *dir)
 {
     struct stat own, other;
 
@@ -55,10 +55,10 @@ static bool shares_dir(pid_t pid, const char *dir)
     return true;
 }
 
-/* Kill all processes that have the mark in their environment and share the directory. Returns how
- * many. `mark` is the variable's text between two 0 bytes: the first ends the previous variable,
- * and the second ends this variable. */
-static unsigned kill_marked(const char *mark, size_t len, const char *dir)
+/* Kill all processes that have the variable in their environment and share the directory. Returns
+ * how many. `variable` is its text between two 0 bytes: the first ends the previous variable, and
+ * the second ends this variable. */
+static unsigned kill_with_variable(const char *variable, size_t len, const char *dir)
 {
     struct bytes environment = BYTES_INIT;
     const struct dirent *entry;
@@ -69,8 +69,9 @@ static unsigned kill_marked(const char *mark, size_t len, const char *dir)
         if (!isdigit((unsigned char)entry->d_name[0]) || atoi(entry->d_name) == getpid())
             continue;
         read_environment(entry->d_name, &environment);
-        if (memmem(environment.data, environment.len, mark, len) == NULL ||
-            !shares_dir(atoi(entry->d_name), dir) || released_covers(atoi(entry->d_name)))
+        if (memmem(environment.data, environment.len, variable, len) == NULL ||
+            !sees_same_dir(atoi(entry->d_name), dir) ||
+            released_includes_process(atoi(entry->d_name)))
             continue;
         kill(atoi(entry->d_name), SIGKILL);
         count++;
@@ -81,18 +82,18 @@ static unsigned kill_marked(const char *mark, size_t len, const char *dir)
     return count;
 }
 
-unsigned orphans_end(const char *dir)
+unsigned orphans_kill(const char *dir)
 {
-    char *mark = xasprintf("_%s=%s", ORPHANS_MARK, dir);
-    size_t len = strlen(mark) + 1;
+    char *variable = xasprintf("_%s=%s", ORPHANS_MARK, dir);
+    size_t len = strlen(variable) + 1;
     unsigned first, left;
 
-    mark[0] = '\0';
-    first = left = kill_marked(mark, len, dir);
+    variable[0] = '\0';
+    first = left = kill_with_variable(variable, len, dir);
     for (unsigned i = 0; left > 0 && i < ROUNDS_MAX; i++) {
         usleep(ROUND_US);
-        left = kill_marked(mark, len, dir);
+        left = kill_with_variable(variable, len, dir);
     }
-    free(mark);
+    free(variable);
     return first;
 }

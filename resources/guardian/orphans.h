@@ -2,17 +2,17 @@
  * services exist only if that monitor and its guardians were killed at once on a machine that
  * allows no PID namespace (pid_namespace.h).
  *
- * Services are recognized by a mark in their environment, which their children inherit. A process
- * that clears its environment is not found. Services of nodes in containers are spared, even if
- * their directory has the same path. Any thread. */
+ * Services are recognized by a variable in their environment, which their children inherit. A
+ * process that clears its environment is not found. Services of nodes in containers are spared,
+ * even if their directory has the same path. Any thread. */
 #ifndef HOLDFAST_RESOURCES_LEFTOVER_H
 #define HOLDFAST_RESOURCES_LEFTOVER_H
 
 /* Environment variable that holds the monitor's directory. */
 #define ORPHANS_MARK "HOLDFAST_FOLDER"
 
-/* Kill all processes that have the mark of `dir`, an absolute path without symbolic links. Call it
+/* Kill all processes whose variable names `dir`, an absolute path without symbolic links. Call it
  * only before this monitor starts anything. Returns how many there were. */
-unsigned orphans_end(const char *dir);
+unsigned orphans_kill(const char *dir);
 
 #endif

@@ -40,22 +40,22 @@
 #endif
 
 enum {
-    RESERVED_PIDS = 300,   /* After the highest process id, Linux goes on with this one. */
-    NUMBERS_LEAST = 32768, /* Assumed pid_max if it cannot be read. */
-    NUMBER_TRIES = 1000,
+    RESERVED_PIDS = 300,     /* After the highest process id, Linux goes on with this one. */
+    PID_MAX_DEFAULT = 32768, /* Assumed pid_max if it cannot be read. */
+    PID_TRIES = 1000,
     SUBMOUNTS_MAX = 32,
     /* When the monitor dies, guardians stop their services and clean up. PID 1 gives them this long
      * before it kills all. */
     GUARDIANS_MS = 100,
-    LOOK_MS = 5,
+    POLL_MS = 5,
 };
 
 enum {
-    LIFE,     /* Pipe whose other end only PID 1 has open: it closes when PID 1 exits. */
-    PIDS,     /* The PID namespace of the services. */
-    OWN_PIDS, /* The PID namespace of the monitor. */
-    MOUNTS,   /* The mount namespace of the services. */
-    PROC,     /* /proc of the monitor, which has the process ids outside. */
+    INIT_PIPE, /* Pipe whose other end only PID 1 has open: it closes when PID 1 exits. */
+    PIDS,      /* The PID namespace of the services. */
+    OWN_PIDS,  /* The PID namespace of the monitor. */
+    MOUNTS,    /* The mount namespace of the services. */
+    PROC,      /* /proc of the monitor, which has the process ids outside. */
     FD_COUNT
 };
 
@@ -63,14 +63,14 @@ struct pid_namespace {
     const char *dir;
     pid_t init; /* PID 1 of the namespace; 0 once reaped. */
     unsigned numbers;
-    bool aimed; /* Last `inside` of pid_namespace_aim(). */
+    bool aimed; /* Last `inside` of pid_namespace_set_for_forks(). */
     int fds[FD_COUNT];
 };
 
 /* --------------------------------------------------------------- process ids */
 
 /* Get this process's id outside the namespace. `proc` is the /proc of the outer namespace. */
-static pid_t number_outside(int proc)
+static pid_t pid_outside(int proc)
 {
     char text[24];
     ssize_t n = readlinkat(proc, "self", text, sizeof text - 1);
@@ -91,7 +91,7 @@ static bool is_taken_outside(int proc, pid_t pid)
 
 /* Like _Fork(), but with chosen process ids (0: any). As with _Fork(), the kernel writes the
  * child's thread id to the place where the C library keeps it. */
-static pid_t fork_as(uint64_t flags, pid_t inside, pid_t outside)
+static pid_t fork_with_pids(uint64_t flags, pid_t inside, pid_t outside)
 {
     const pid_t numbers[] = {inside, outside}; /* The innermost namespace first. */
     struct clone_args args = {.flags = flags, .exit_signal = SIGCHLD};
@@ -111,19 +111,19 @@ static pid_t fork_as(uint64_t flags, pid_t inside, pid_t outside)
 /* Fork a child that has the same process id inside and outside the namespace. The id must be free
  * on both sides. Try ids that lie far apart: where many services run, neighbouring ids are mostly
  * taken, and each attempt takes time. */
-static pid_t fork_same(int proc, unsigned numbers)
+static pid_t fork_with_same_pid(int proc, unsigned numbers)
 {
     enum { PRIME = 7919 };
-    pid_t self = number_outside(proc);
+    pid_t self = pid_outside(proc);
     unsigned range = numbers - RESERVED_PIDS;
 
-    for (unsigned i = 0; self > 0 && i < NUMBER_TRIES; i++) {
+    for (unsigned i = 0; self > 0 && i < PID_TRIES; i++) {
         pid_t number = (pid_t)(RESERVED_PIDS + ((unsigned)self + i) * PRIME % range), pid;
 
         /* Looking is cheaper than a fork that fails. */
         if (is_taken_outside(proc, number) || kill(number, 0) == 0)
             continue;
-        pid = fork_as(0, number, number);
+        pid = fork_with_pids(0, number, number);
         if (pid >= 0 || errno != EEXIST)
             return pid;
     }
@@ -132,12 +132,12 @@ static pid_t fork_same(int proc, unsigned numbers)
 }
 
 /* Get how many process ids the machine has. */
-static unsigned count_numbers(void)
+static unsigned read_pid_max(void)
 {
     uint64_t count = 0;
 
     file_read_number("/proc/sys/kernel/pid_max", &count);
-    return count > UINT64_C(2) * RESERVED_PIDS ? (unsigned)count : NUMBERS_LEAST;
+    return count > UINT64_C(2) * RESERVED_PIDS ? (unsigned)count : PID_MAX_DEFAULT;
 }
 
 /* --------------------------------------------------------------------- /proc */
@@ -154,7 +154,7 @@ struct proc_mount {
 };
 
 /* Lines of mountinfo: "id parent device root POINT options [shared:n]... - type source OPTIONS". */
-static void take_mount(struct proc_mount *m, char *line)
+static void collect_proc_mount(struct proc_mount *m, char *line)
 {
     char point[128], *after = strstr(line, " - "), *option;
 
@@ -180,7 +180,7 @@ static void take_mount(struct proc_mount *m, char *line)
 }
 
 /* Returns 0 or an errno. */
-static int each_mount(void (*take)(struct proc_mount *m, char *line), struct proc_mount *m)
+static int for_each_mount(void (*visit)(struct proc_mount *m, char *line), struct proc_mount *m)
 {
     FILE *f = fopen("/proc/self/mountinfo", "re");
     char *line = NULL;
@@ -189,7 +189,7 @@ static int each_mount(void (*take)(struct proc_mount *m, char *line), struct pro
     if (f == NULL)
         return errno;
     while (getline(&line, &size, f) > 0)
-        take(m, line);
+        visit(m, line);
     free(line);
     fclose(f);
     return 0;
@@ -200,7 +200,7 @@ static int each_mount(void (*take)(struct proc_mount *m, char *line), struct pro
 static int mount_proc(void)
 {
     struct proc_mount m = {.count = 0};
-    int error = each_mount(take_mount, &m);
+    int error = for_each_mount(collect_proc_mount, &m);
 
     if (error != 0)
         return error;
@@ -218,7 +218,7 @@ static int mount_proc(void)
     return 0;
 }
 
-static void take_root(struct proc_mount *m, char *line)
+static void check_root_mount(struct proc_mount *m, char *line)
 {
     char point[8];
 
@@ -227,10 +227,10 @@ static void take_root(struct proc_mount *m, char *line)
 }
 
 /* Get whether the machine's mounts are shared. Returns 0 or an errno. */
-static int look_at_root(bool *ret_shared)
+static int read_root_propagation(bool *ret_shared)
 {
     struct proc_mount m = {.count = 0};
-    int error = each_mount(take_root, &m);
+    int error = for_each_mount(check_root_mount, &m);
 
     *ret_shared = m.count != 0;
     return error;
@@ -239,7 +239,7 @@ static int look_at_root(bool *ret_shared)
 /* --------------------------------------------------------------------- PID 1 */
 
 /* The step at which the start of PID 1 failed; the monitor logs it. */
-enum stage { STAGE_READY, STAGE_CLONE, STAGE_PROC, STAGE_NUMBERS, STAGE_ROOT };
+enum stage { STAGE_READY, STAGE_CLONE, STAGE_PROC, STAGE_PIDS, STAGE_ROOT };
 
 struct init_report {
     int stage, error;
@@ -247,7 +247,7 @@ struct init_report {
 
 /* Let the kernel give new processes ids far from those that the machine uses now. Fails on kernels
  * that cannot do that, which is harmless. */
-static void choose_numbers(int proc, unsigned numbers)
+static void choose_pid_range(int proc, unsigned numbers)
 {
     FILE *f = fopen("/proc/sys/kernel/ns_last_pid", "we");
 
@@ -255,20 +255,20 @@ static void choose_numbers(int proc, unsigned numbers)
         return;
     fprintf(f, "%u",
             RESERVED_PIDS +
-                ((unsigned)number_outside(proc) + numbers / 2) % (numbers - RESERVED_PIDS));
+                ((unsigned)pid_outside(proc) + numbers / 2) % (numbers - RESERVED_PIDS));
     fclose(f);
 }
 
 /* Test what guardians will do: fork with a chosen id, and enter the mount namespace. Entering a
  * mount namespace switches to the namespace's root directory, which must be the monitor's. */
-static struct init_report try_it(int proc, unsigned numbers)
+static struct init_report test_namespace(int proc, unsigned numbers)
 {
     struct stat before, after;
     int status, mounts;
-    pid_t pid = fork_same(proc, numbers);
+    pid_t pid = fork_with_same_pid(proc, numbers);
 
     if (pid < 0)
-        return (struct init_report){STAGE_NUMBERS, errno};
+        return (struct init_report){STAGE_PIDS, errno};
     if (pid == 0) {
         mounts = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
         _exit(stat("/", &before) == 0 && setns(mounts, CLONE_NEWNS) == 0 &&
@@ -297,7 +297,7 @@ static bool is_dead(const char *pid)
 
 /* Return whether processes other than PID 1 live. Dead guardians do not count: they are children of
  * the monitor, and if the monitor is dead they may never be reaped. */
-static bool others_live(void)
+static bool has_other_processes(void)
 {
     const struct dirent *entry;
     bool found = false;
@@ -315,11 +315,11 @@ static bool others_live(void)
     return found;
 }
 
-static _Noreturn void end_all(const sigset_t *signals)
+static _Noreturn void kill_all_and_exit(const sigset_t *signals)
 {
-    const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
+    const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
 
-    for (unsigned ms = 0; others_live(); ms += LOOK_MS) {
+    for (unsigned ms = 0; has_other_processes(); ms += POLL_MS) {
         if (ms >= GUARDIANS_MS)
             kill(-1, SIGKILL);
         sigtimedwait(signals, NULL, &pause);
@@ -328,11 +328,11 @@ static _Noreturn void end_all(const sigset_t *signals)
     _exit(0);
 }
 
-/* Main function of PID 1. The lock's descriptor and the pipe LIFE stay open in it. The kernel sends
+/* Main function of PID 1. The lock's descriptor and INIT_PIPE stay open in it. The kernel sends
  * SIGTERM when the monitor dies. */
-static _Noreturn void init_live(int report, int proc, unsigned numbers)
+static _Noreturn void init_main(int report, int proc, unsigned numbers)
 {
-    struct init_report word = {STAGE_READY, 0};
+    struct init_report result = {STAGE_READY, 0};
     sigset_t signals;
     int got = 0;
 
@@ -342,16 +342,16 @@ static _Noreturn void init_live(int report, int proc, unsigned numbers)
     sigemptyset(&signals);
     sigaddset(&signals, SIGCHLD);
     sigaddset(&signals, SIGTERM);
-    word.error = mount_proc();
-    if (word.error != 0)
-        word.stage = STAGE_PROC;
+    result.error = mount_proc();
+    if (result.error != 0)
+        result.stage = STAGE_PROC;
     else
-        word = try_it(proc, numbers);
-    if (word.stage == STAGE_READY)
-        choose_numbers(proc, numbers);
+        result = test_namespace(proc, numbers);
+    if (result.stage == STAGE_READY)
+        choose_pid_range(proc, numbers);
     /* The monitor waits for this message. If writing fails, the monitor has died, perhaps before
      * PR_SET_PDEATHSIG took effect. */
-    if (write(report, &word, sizeof word) != sizeof word || word.stage != STAGE_READY)
+    if (write(report, &result, sizeof result) != sizeof result || result.stage != STAGE_READY)
         _exit(1);
     close(report);
     close(proc);
@@ -360,13 +360,13 @@ static _Noreturn void init_live(int report, int proc, unsigned numbers)
         got = sigwaitinfo(&signals, NULL);
         reap_all();
     }
-    end_all(&signals);
+    kill_all_and_exit(&signals);
 }
 
 /* ------------------------------------------------------------------- opening */
 
 /* Write why PID 1 could not be started, with a remedy. Returns the error code. */
-static uint32_t explain(const struct init_report *w, char *why, size_t size)
+static uint32_t describe_init_failure(const struct init_report *w, char *why, size_t size)
 {
     static const char root[] =
         "run holdfastd as root, and set the User property for unprivileged services";
@@ -375,7 +375,7 @@ static uint32_t explain(const struct init_report *w, char *why, size_t size)
     } stages[] = {
         [STAGE_CLONE] = {"create a PID namespace", root},
         [STAGE_PROC] = {"mount /proc for a PID namespace", root},
-        [STAGE_NUMBERS] = {"choose process ids", "Linux 5.5 and root are needed"},
+        [STAGE_PIDS] = {"choose process ids", "Linux 5.5 and root are needed"},
     };
 
     if (w->stage == STAGE_ROOT) {
@@ -394,24 +394,24 @@ static uint32_t explain(const struct init_report *w, char *why, size_t size)
     return error_from_errno(w->error);
 }
 
-static pid_t fork_init(int lock_fd, int life, int report, int proc, unsigned numbers)
+static pid_t fork_init(int lock_fd, int init_pipe, int report, int proc, unsigned numbers)
 {
-    const int keep[] = {lock_fd, life, report, proc};
+    const int keep[] = {lock_fd, init_pipe, report, proc};
     sigset_t all, before;
     pid_t pid;
 
     sigfillset(&all);
     sigprocmask(SIG_SETMASK, &all, &before);
-    pid = fork_as(CLONE_NEWPID | CLONE_NEWNS, 0, 0);
+    pid = fork_with_pids(CLONE_NEWPID | CLONE_NEWNS, 0, 0);
     if (pid == 0) {
-        self_close_all_but(keep, COUNT(keep));
-        init_live(report, proc, numbers);
+        self_close_fds_except(keep, COUNT(keep));
+        init_main(report, proc, numbers);
     }
     sigprocmask(SIG_SETMASK, &before, NULL);
     return pid;
 }
 
-static int open_of(const struct pid_namespace *ns, const char *name)
+static int open_init_namespace(const struct pid_namespace *ns, const char *name)
 {
     char path[48];
 
@@ -423,32 +423,32 @@ static int open_of(const struct pid_namespace *ns, const char *name)
  * or has lost all that it ran. */
 static struct init_report start_init(struct pid_namespace *ns, int lock_fd)
 {
-    struct init_report word = {STAGE_CLONE, 0};
-    int life[2], report[2];
+    struct init_report result = {STAGE_CLONE, 0};
+    int init_pipe[2], report[2];
 
-    if (pipe2(life, O_CLOEXEC | O_NONBLOCK) != 0)
+    if (pipe2(init_pipe, O_CLOEXEC | O_NONBLOCK) != 0)
         return (struct init_report){STAGE_CLONE, errno};
-    ns->fds[LIFE] = life[0];
+    ns->fds[INIT_PIPE] = init_pipe[0];
     if (pipe2(report, O_CLOEXEC) != 0) {
-        word.error = errno;
-        close(life[1]);
-        return word;
+        result.error = errno;
+        close(init_pipe[1]);
+        return result;
     }
-    ns->init = fork_init(lock_fd, life[1], report[1], ns->fds[PROC], ns->numbers);
-    word.error = errno;
-    close(life[1]);
+    ns->init = fork_init(lock_fd, init_pipe[1], report[1], ns->fds[PROC], ns->numbers);
+    result.error = errno;
+    close(init_pipe[1]);
     close(report[1]);
     if (ns->init < 0)
         ns->init = 0;
-    else if (read(report[0], &word, sizeof word) != sizeof word)
-        word = (struct init_report){STAGE_CLONE, ECHILD};
+    else if (read(report[0], &result, sizeof result) != sizeof result)
+        result = (struct init_report){STAGE_CLONE, ECHILD};
     close(report[0]);
-    return word;
+    return result;
 }
 
 /* Check whether this machine may have a namespace at all. Returns 0, or an error code with cause
  * and remedy in `why`. */
-static uint32_t check_machine(char *why, size_t size)
+static uint32_t check_namespace_support(char *why, size_t size)
 {
     bool shared = false;
     int error;
@@ -459,7 +459,7 @@ static uint32_t check_machine(char *why, size_t size)
                  "capability, or make the container exit when holdfastd exits, as tini does");
         return ERROR_NOT_SUPPORTED;
     }
-    error = look_at_root(&shared);
+    error = read_root_propagation(&shared);
     if (error != 0) {
         snprintf(why, size, "/proc/self/mountinfo cannot be read: %s", strerror(error));
         return error_from_errno(error);
@@ -485,23 +485,23 @@ uint32_t pid_namespace_open(const char *dir, int lock_fd, struct pid_namespace *
                             size_t size)
 {
     struct pid_namespace *ns;
-    struct init_report word;
-    uint32_t code = check_machine(why, size);
+    struct init_report result;
+    uint32_t code = check_namespace_support(why, size);
 
     if (code != 0)
         return code;
     ns = xmalloc(sizeof *ns);
     *ns =
-        (struct pid_namespace){.dir = dir, .numbers = count_numbers(), .fds = {-1, -1, -1, -1, -1}};
+        (struct pid_namespace){.dir = dir, .numbers = read_pid_max(), .fds = {-1, -1, -1, -1, -1}};
     ns->fds[PROC] = open("/proc", O_PATH | O_DIRECTORY | O_CLOEXEC);
     ns->fds[OWN_PIDS] = open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC);
-    word = start_init(ns, lock_fd);
-    if (word.stage != STAGE_READY) {
-        code = explain(&word, why, size);
+    result = start_init(ns, lock_fd);
+    if (result.stage != STAGE_READY) {
+        code = describe_init_failure(&result, why, size);
         goto close;
     }
-    ns->fds[PIDS] = open_of(ns, "pid");
-    ns->fds[MOUNTS] = open_of(ns, "mnt");
+    ns->fds[PIDS] = open_init_namespace(ns, "pid");
+    ns->fds[MOUNTS] = open_init_namespace(ns, "mnt");
     if (ns->fds[OWN_PIDS] < 0 || ns->fds[PIDS] < 0 || ns->fds[MOUNTS] < 0) {
         code = error_from_errno(errno);
         snprintf(why, size, "the services' PID namespace cannot be opened: %s", strerror(errno));
@@ -523,7 +523,7 @@ void pid_namespace_close(struct pid_namespace *ns)
 {
     if (ns == NULL)
         return;
-    pid_namespace_aim(ns, false);
+    pid_namespace_set_for_forks(ns, false);
     if (ns->init != 0) {
         kill(ns->init, SIGKILL);
         while (waitpid(ns->init, NULL, __WALL) < 0 && errno == EINTR)
@@ -539,7 +539,7 @@ void pid_namespace_close(struct pid_namespace *ns)
 
 /* ------------------------------------------------------------ for the monitor */
 
-pid_t pid_namespace_init(const struct pid_namespace *ns)
+pid_t pid_namespace_init_pid(const struct pid_namespace *ns)
 {
     return ns->init;
 }
@@ -548,7 +548,7 @@ bool pid_namespace_is_dying(const struct pid_namespace *ns)
 {
     char byte;
 
-    return ns->init == 0 || read(ns->fds[LIFE], &byte, 1) == 0;
+    return ns->init == 0 || read(ns->fds[INIT_PIPE], &byte, 1) == 0;
 }
 
 void pid_namespace_reaped(struct pid_namespace *ns)
@@ -556,7 +556,7 @@ void pid_namespace_reaped(struct pid_namespace *ns)
     ns->init = 0;
 }
 
-int pid_namespace_aim(struct pid_namespace *ns, bool inside)
+int pid_namespace_set_for_forks(struct pid_namespace *ns, bool inside)
 {
     if (ns->aimed == inside)
         return 0;
@@ -575,7 +575,7 @@ int pid_namespace_enter(const struct pid_namespace *ns)
 
 pid_t pid_namespace_fork(const struct pid_namespace *ns)
 {
-    return fork_same(ns->fds[PROC], ns->numbers);
+    return fork_with_same_pid(ns->fds[PROC], ns->numbers);
 }
 
 void pid_namespace_fds(const struct pid_namespace *ns, int ret[PID_NAMESPACE_FDS])

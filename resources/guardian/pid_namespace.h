@@ -34,7 +34,7 @@
 struct pid_namespace;
 
 /* Make the namespace. Returns 0, or an error code with cause and remedy in `why`. PID 1 becomes a
- * child of the caller and holds `lock_fd` (-1: none) open. `dir` is borrowed: the mark of
+ * child of the caller and holds `lock_fd` (-1: none) open. `dir` is borrowed: the marker file of
  * base/os/init_marker.h goes there. */
 uint32_t pid_namespace_open(const char *dir, int lock_fd, struct pid_namespace **ret, char *why,
                             size_t size);
@@ -42,7 +42,7 @@ uint32_t pid_namespace_open(const char *dir, int lock_fd, struct pid_namespace *
 void pid_namespace_close(struct pid_namespace *ns);
 
 /* PID 1 of the namespace, which inherits services whose guardian was killed; 0 once reaped. */
-pid_t pid_namespace_init(const struct pid_namespace *ns);
+pid_t pid_namespace_init_pid(const struct pid_namespace *ns);
 /* Return whether PID 1 was killed: then nothing can be started in the namespace, and the kernel is
  * killing all that runs there. */
 bool pid_namespace_is_dying(const struct pid_namespace *ns);
@@ -53,11 +53,11 @@ void pid_namespace_reaped(struct pid_namespace *ns);
 /* Put the next forks of this process into the namespace (`inside`), or where the process itself is.
  * Returns 0 or an errno. After an error, do not fork.
  *
- * Aim outside again before the loop goes on. A process that aims inside cannot get a thread, not
- * even one of the kernel's own for io_uring. libuv 1.45 and later change their epoll set through
- * io_uring, which needs such a thread when the set is locked, as while lsof reads it. libuv aborts
- * if that fails. */
-int pid_namespace_aim(struct pid_namespace *ns, bool inside);
+ * Switch back to outside before the loop goes on. A process whose forks go inside cannot get a
+ * thread, not even one of the kernel's own for io_uring. libuv 1.45 and later change their epoll
+ * set through io_uring, which needs such a thread when the set is locked, as while lsof reads it.
+ * libuv aborts if that fails. */
+int pid_namespace_set_for_forks(struct pid_namespace *ns, bool inside);
 
 /* Enter the mount namespace, to see the mounts and /proc of the services. A guardian that was
  * forked inside calls this once. Afterwards the working directory is /. On failure, returns -1 with

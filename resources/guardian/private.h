@@ -7,7 +7,7 @@
 #include "resources/guardian/pace.h"
 #include "resources/guardian/protocol.h"
 
-/* A guardian's part in watching for the end of the lease (lease_end.h). */
+/* Whether a guardian watches for lease expiry with a timer of its own (lease_end.h). */
 enum guardian_duty { DUTY_NOT_YET, DUTY_LOOKS_OUT, DUTY_RESTS, DUTY_OVER };
 
 struct guardian {
@@ -60,7 +60,7 @@ struct guardians {
     uv_signal_t child;
     uv_signal_t woken; /* SIGCONT: see the waker in lease_end.h. */
     uv_timer_t sweep;
-    uv_timer_t relief; /* Replaces lookouts. */
+    uv_timer_t relief; /* Gives other guardians their own lease timers. */
     unsigned lookouts;
     struct pace pace;
     struct guardians_watch watch;
@@ -74,18 +74,19 @@ struct guardians {
 
 void guardian_on_readable(uv_poll_t *poll, int status, int events);
 /* Handle one message of a guardian. Returns false if no message was waiting. */
-bool guardian_hear_one(struct guardian *g);
+bool guardian_receive_message(struct guardian *g);
 
 /* guardian.c */
 
-void guardian_say(struct guardian *g, enum guardian_order order, int command);
+void guardian_send_order(struct guardian *g, enum guardian_order order, int command);
 
 /* lease_timers.c */
 
-/* Let a guardian whose service has begun rest, if there are enough lookouts. */
-void guardian_assign(struct guardian *g);
-/* Stop counting on a guardian that is stopping its service, or is dead. */
-void guardian_discharge(struct guardian *g);
+/* Let a guardian whose service has started rely on the shared lease timer, if enough others have
+ * their own. */
+void guardian_assign_lease_duty(struct guardian *g);
+/* Stop relying on the lease timer of a guardian that is stopping its service, or is dead. */
+void guardian_clear_lease_duty(struct guardian *g);
 
 /* abuse_checks.c */
 
@@ -94,17 +95,17 @@ void guardians_watch_init(struct guardians *gs);
 void guardians_watch_begin(struct guardians *gs);
 /* Calls `closed` for each handle that is counted in `open_handles`. */
 void guardians_watch_close(struct guardians *gs, uv_close_cb closed);
-/* Note that `g` wants to hear of the event of `watch`. */
-void guardian_watches(struct guardian *g, int watch);
+/* Record that `g` is to be notified of the event of the inotify(7) watch `watch`. */
+void guardian_set_log_watch(struct guardian *g, int watch);
 
 /* shared_storage.c */
 
 /* Update guardians_share_storage(); without `now` at most once a second. May call events. */
-void guardians_look_at_mounts(struct guardians *gs, bool now);
+void guardians_poll_mounts(struct guardians *gs, bool now);
 
 /* reap.c */
 
-void guardian_end(struct guardian *g);
+void guardian_report_gone(struct guardian *g);
 void guardians_on_child(uv_signal_t *handle, int signal_number);
 
 #endif

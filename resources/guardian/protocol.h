@@ -17,7 +17,7 @@ enum guardian_order {
     GUARDIAN_KILL_DRIVER,
     GUARDIAN_GO_ON,       /* Take back GUARDIAN_STOP_SOFTLY. */
     GUARDIAN_COUNT_TASKS, /* Kill the service if it has too many. */
-    GUARDIAN_LOOK_AT_LOG, /* The log that the guardian watches was written to. */
+    GUARDIAN_CHECK_LOG,   /* The log that the guardian watches was written to. */
     GUARDIAN_REST,        /* Rely on the alarm (lease_end.h). A guardian begins as a lookout. */
     GUARDIAN_LOOK_OUT,    /* Be a lookout again. */
     GUARDIAN_RUN_CONTROL, /* Comes with two descriptors: input and output. */
@@ -89,8 +89,8 @@ struct guardian_message {
 
 /* Describe a GUARDIAN_NOT_STARTED, and name what has to be fixed: the operator reads this text,
  * not the log. */
-void guardian_describe_stage(const struct guardian_plan *plan, const struct guardian_message *m,
-                             char *text, size_t size);
+void guardian_describe_start_error(const struct guardian_plan *plan,
+                                   const struct guardian_message *m, char *text, size_t size);
 
 /* Given to a new guardian. The descriptors become its own; it closes everything
  * else that is open. */

@@ -13,7 +13,7 @@
 
 enum { SWEEP_MS = 20 };
 
-void guardian_end(struct guardian *g)
+void guardian_report_gone(struct guardian *g)
 {
     assert(!g->ended);
     g->ended = true;
@@ -27,7 +27,7 @@ void guardian_end(struct guardian *g)
 
 /* List the living guardians, PID 1 of the namespace and the released daemons: their processes must
  * not be killed. */
-static size_t list_spared(struct guardians *gs, pid_t **ret)
+static size_t list_protected_pids(struct guardians *gs, pid_t **ret)
 {
     size_t count = 0;
 
@@ -36,8 +36,8 @@ static size_t list_spared(struct guardians *gs, pid_t **ret)
     tree_collect(&gs->tree, getpid(), NULL, 0);
     *ret = xcalloc(count + gs->tree.count + 2, sizeof **ret);
     count = 0;
-    if (gs->space != NULL && pid_namespace_init(gs->space) != 0)
-        (*ret)[count++] = pid_namespace_init(gs->space);
+    if (gs->space != NULL && pid_namespace_init_pid(gs->space) != 0)
+        (*ret)[count++] = pid_namespace_init_pid(gs->space);
     for (const struct guardian *g = gs->first; g != NULL; g = g->next) {
         if (g->pid != 0 && !g->lost && !g->ended)
             (*ret)[count++] = g->pid;
@@ -45,13 +45,13 @@ static size_t list_spared(struct guardians *gs, pid_t **ret)
     for (size_t i = 0; i < gs->tree.count; i++) {
         const struct tree_process *p = &gs->tree.processes[i];
 
-        if (p->parent == getpid() && released_covers(p->pid))
+        if (p->parent == getpid() && released_includes_process(p->pid))
             (*ret)[count++] = p->pid;
     }
     return count;
 }
 
-static struct guardian *find_lost(const struct guardians *gs)
+static struct guardian *find_killed_guardian(const struct guardians *gs)
 {
     for (struct guardian *g = gs->first; g != NULL; g = g->next) {
         if (g->lost && !g->ended)
@@ -62,64 +62,64 @@ static struct guardian *find_lost(const struct guardians *gs)
 
 /* Kill the orphans of dead guardians in the namespace: all children of its PID 1 are such orphans.
  * Returns how many may be left. */
-static size_t kill_in_space(struct guardians *gs)
+static size_t kill_namespace_orphans(struct guardians *gs)
 {
-    if (gs->space == NULL || pid_namespace_init(gs->space) == 0)
+    if (gs->space == NULL || pid_namespace_init_pid(gs->space) == 0)
         return 0;
     if (pid_namespace_is_dying(gs->space))
-        return 1; /* The kernel kills them; reap() sees when all are gone. */
-    return tree_kill(&gs->tree, pid_namespace_init(gs->space), NULL, 0);
+        return 1; /* The kernel kills them; reap_children() sees when all are gone. */
+    return tree_kill(&gs->tree, pid_namespace_init_pid(gs->space), NULL, 0);
 }
 
 /* Kill the orphans of dead guardians: all processes below the monitor that are not below
  * a living guardian. */
-static void sweep(struct guardians *gs)
+static void kill_orphans(struct guardians *gs)
 {
     struct guardian *g;
     pid_t *living;
     size_t count, left;
 
-    if (find_lost(gs) == NULL)
+    if (find_killed_guardian(gs) == NULL)
         return;
     for (g = gs->first; g != NULL; g = g->next) {
         if (g->lost && !g->ended && g->cgroup != NULL)
             cgroup_kill(g->cgroup);
     }
-    count = list_spared(gs, &living);
+    count = list_protected_pids(gs, &living);
     left = tree_kill(&gs->tree, getpid(), living, count);
     free(living);
-    left += kill_in_space(gs);
+    left += kill_namespace_orphans(gs);
     if (left > 0)
         return;
     uv_timer_stop(&gs->sweep);
-    while ((g = find_lost(gs)) != NULL) {
+    while ((g = find_killed_guardian(gs)) != NULL) {
         if (g->cgroup != NULL) {
             cgroup_remove(g->cgroup);
-            cgroup_limits_forget(g->cgroup);
+            cgroup_limits_remove_orphaned(g->cgroup);
         }
-        guardian_end(g);
+        guardian_report_gone(g);
     }
 }
 
-static void reap(struct guardians *gs);
+static void reap_children(struct guardians *gs);
 
 static void guardians_on_sweep(uv_timer_t *timer)
 {
     struct guardians *gs = timer->data;
 
-    reap(gs);
-    sweep(gs);
+    reap_children(gs);
+    kill_orphans(gs);
 }
 
-static void guardian_died(struct guardian *g, int status)
+static void on_guardian_exited(struct guardian *g, int status)
 {
     /* The guardian's last messages may still be in the socket. */
-    while (guardian_hear_one(g))
+    while (guardian_receive_message(g))
         continue;
     pace_end(&g->all->pace, &g->turn);
-    guardian_discharge(g);
+    guardian_clear_lease_duty(g);
     if (g->said_gone) {
-        guardian_end(g);
+        guardian_report_gone(g);
         return;
     }
     log_error("guardian",
@@ -134,7 +134,7 @@ static void guardian_died(struct guardian *g, int status)
 
 /* PID 1 of the namespace was killed. The guardians in it are lost, too, and are reaped one by one;
  * the next start makes a new namespace. */
-static void space_died(struct guardians *gs)
+static void on_namespace_died(struct guardians *gs)
 {
     log_error("guardian",
               "PID 1 of the services' namespace was killed, which killed all services in it");
@@ -142,7 +142,7 @@ static void space_died(struct guardians *gs)
 }
 
 /* Reap all children: guardians, orphans of dead guardians, and PID 1 of the namespace. */
-static void reap(struct guardians *gs)
+static void reap_children(struct guardians *gs)
 {
     for (;;) {
         int status;
@@ -154,14 +154,14 @@ static void reap(struct guardians *gs)
         while (g != NULL && (g->pid != pid || g->lost || g->ended))
             g = g->next;
         if (g != NULL)
-            guardian_died(g, status);
-        else if (gs->space != NULL && pid == pid_namespace_init(gs->space))
-            space_died(gs);
+            on_guardian_exited(g, status);
+        else if (gs->space != NULL && pid == pid_namespace_init_pid(gs->space))
+            on_namespace_died(gs);
     }
 }
 
 void guardians_on_child(uv_signal_t *handle, int signal_number)
 {
     (void)signal_number;
-    reap(handle->data);
+    reap_children(handle->data);
 }

@@ -1,4 +1,4 @@
-/* Follows whether this node mounts storage that other nodes may write, too. Runs in the monitor. */
+/* Tracks whether this node mounts storage that other nodes may write, too. Runs in the monitor. */
 #include <fcntl.h>
 #include <poll.h>
 #include <unistd.h>
@@ -7,7 +7,7 @@
 #include "resources/holds/mount_table.h"
 
 /* Where containers come and go, the table is long and changes all the time. */
-enum { LOOK_MS = 1000 };
+enum { POLL_MS = 1000 };
 
 static bool mounts_have_changed(struct guardians_watch *w)
 {
@@ -17,13 +17,13 @@ static bool mounts_have_changed(struct guardians_watch *w)
     return true;
 }
 
-void guardians_look_at_mounts(struct guardians *gs, bool now)
+void guardians_poll_mounts(struct guardians *gs, bool now)
 {
     struct guardians_watch *w = &gs->watch;
     bool before = w->shares_storage;
     struct arena a = {0};
 
-    if (!now && uv_now(gs->loop) < w->mounts_ms + LOOK_MS)
+    if (!now && uv_now(gs->loop) < w->mounts_ms + POLL_MS)
         return;
     w->mounts_ms = uv_now(gs->loop);
     if (!mounts_have_changed(w))

@@ -1,4 +1,4 @@
-/* Words for the steps at which the start of a service can fail. */
+/* Error messages for the steps at which the start of a service can fail. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -6,7 +6,7 @@
 #include "resources/guardian/protocol.h"
 #include "resources/schema/rlimits.h"
 
-static void describe_cgroup(const struct guardian_message *m, char *text, size_t size)
+static void describe_cgroup_error(const struct guardian_message *m, char *text, size_t size)
 {
     static const char *const properties[LIMIT_COUNT] = {"MemoryMax", "TasksMax", "CpuMax"};
     const char *controller = cgroup_limit_controller((enum cgroup_limit)m->item);
@@ -21,8 +21,8 @@ static void describe_cgroup(const struct guardian_message *m, char *text, size_t
                  properties[m->item], controller, strerror(m->detail));
 }
 
-void guardian_describe_stage(const struct guardian_plan *plan, const struct guardian_message *m,
-                             char *text, size_t size)
+void guardian_describe_start_error(const struct guardian_plan *plan,
+                                   const struct guardian_message *m, char *text, size_t size)
 {
     const char *why = strerror(m->detail);
     int stage = m->value;
@@ -51,7 +51,7 @@ void guardian_describe_stage(const struct guardian_plan *plan, const struct guar
     else if (stage == STAGE_ENVIRONMENT || stage == STAGE_SECRETS)
         snprintf(text, size, "%s", m->text);
     else if (stage == STAGE_CGROUP)
-        describe_cgroup(m, text, size);
+        describe_cgroup_error(m, text, size);
     else
         snprintf(text, size, "cannot create a process: %s", why);
 }

@@ -26,26 +26,26 @@ struct control_run {
 
 /* ---------------------------------------------------------------- the answer */
 
-/* Take an error code from the start of `*words`; 0 if there is none. A transient code stays in the
- * words, since clients would take it for the cluster's and repeat the call. */
-static uint32_t take_code(const char **words)
+/* Take an error code from the start of `*message`; 0 if there is none. A transient code stays in
+ * the message, since clients would take it for the cluster's and repeat the call. */
+static uint32_t parse_error_code(const char **message)
 {
-    size_t digits = strspn(*words, "0123456789");
-    unsigned long long code = strtoull(*words, NULL, 10);
+    size_t digits = strspn(*message, "0123456789");
+    unsigned long long code = strtoull(*message, NULL, 10);
 
     if (digits == 0 || code == 0 || code > UINT32_MAX || error_is_transient((uint32_t)code) ||
-        ((*words)[digits] != ' ' && (*words)[digits] != '\0'))
+        ((*message)[digits] != ' ' && (*message)[digits] != '\0'))
         return 0;
-    *words += digits + strspn(*words + digits, " ");
+    *message += digits + strspn(*message + digits, " ");
     return (uint32_t)code;
 }
 
 struct control_answer control_command_answer(int wait_status, const struct bytes *output,
                                              char text[CONTROL_TEXT_BYTES_MAX])
 {
-    char said[CONTROL_TEXT_BYTES_MAX - 64] = "";
-    const char *words = said;
-    size_t len = output->len < sizeof said ? output->len : sizeof said - 1;
+    char output_text[CONTROL_TEXT_BYTES_MAX - 64] = "";
+    const char *message = output_text;
+    size_t len = output->len < sizeof output_text ? output->len : sizeof output_text - 1;
     uint32_t code;
 
     if (wait_status == GUARDIAN_NOT_RUN)
@@ -56,16 +56,16 @@ struct control_answer control_command_answer(int wait_status, const struct bytes
         return (struct control_answer){.code = ERROR_INVALID_FUNCTION,
                                        .text = "the resource does not support this control code"};
     if (len > 0)
-        memcpy(said, output->data, len);
-    foreign_text_sanitize(said, sizeof said);
-    for (len = strlen(said); len > 0 && said[len - 1] == ' ';)
-        said[--len] = '\0';
-    code = WIFEXITED(wait_status) ? take_code(&words) : 0;
+        memcpy(output_text, output->data, len);
+    foreign_text_sanitize(output_text, sizeof output_text);
+    for (len = strlen(output_text); len > 0 && output_text[len - 1] == ' ';)
+        output_text[--len] = '\0';
+    code = WIFEXITED(wait_status) ? parse_error_code(&message) : 0;
     if (code != 0)
-        snprintf(text, CONTROL_TEXT_BYTES_MAX, "%s", words);
+        snprintf(text, CONTROL_TEXT_BYTES_MAX, "%s", message);
     else if (WIFEXITED(wait_status))
         snprintf(text, CONTROL_TEXT_BYTES_MAX, "the control command exited with status %d%s%s",
-                 WEXITSTATUS(wait_status), len > 0 ? ": " : "", said);
+                 WEXITSTATUS(wait_status), len > 0 ? ": " : "", output_text);
     else
         snprintf(text, CONTROL_TEXT_BYTES_MAX, "the control command was killed by signal %d",
                  WTERMSIG(wait_status));
@@ -103,8 +103,8 @@ static bool read_output(struct control_run *run)
     static const struct control_answer too_long = {
         .code = ERROR_INVALID_DATA,
         .text = "the control command wrote more than 64 KiB, and was killed"};
-    size_t room = CONTROL_BYTES_MAX + 1 - run->output.len;
-    ssize_t n = read(run->fd, bytes_reserve(&run->output, room), room);
+    size_t space = CONTROL_BYTES_MAX + 1 - run->output.len;
+    ssize_t n = read(run->fd, bytes_reserve(&run->output, space), space);
 
     if (n == 0)
         uv_poll_stop(&run->poll);
@@ -154,7 +154,8 @@ static int open_input(const struct control *control)
 }
 
 /* Give the control to the guardian. Returns the reading end of the output, or -1 with *ret. */
-static int hand_over(struct guardian *g, const struct control *control, struct control_answer *ret)
+static int send_to_guardian(struct guardian *g, const struct control *control,
+                            struct control_answer *ret)
 {
     int input = open_input(control), output[2];
 
@@ -182,7 +183,7 @@ bool control_command_start(struct control_command *c, const struct handler_conte
                            struct guardian *g, const struct control *control,
                            struct control_answer *ret)
 {
-    int fd = hand_over(g, control, ret);
+    int fd = send_to_guardian(g, control, ret);
 
     if (fd < 0)
         return true;

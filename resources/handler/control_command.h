@@ -27,7 +27,7 @@ void control_command_on_end(struct control_command *c, int wait_status);
 /* Kill the program; no answer follows. `g` is NULL if the guardian is gone. */
 void control_command_cancel(struct control_command *c, struct guardian *g);
 
-/* Get the answer of a program that has ended with `wait_status`, and has written `output`, which
+/* Get the answer of a program that has exited with `wait_status`, and has written `output`, which
  * may hold anything. The answer borrows from `output` and `text`. */
 struct control_answer control_command_answer(int wait_status, const struct bytes *output,
                                              char text[CONTROL_TEXT_BYTES_MAX]);

@@ -18,36 +18,37 @@
 
 enum {
     /* Pause before another guardian tries to release what is still held; doubled each time. */
-    AGAIN_MS = 100,
-    AGAIN_MS_MAX = 10000,
-    AGAIN_MS_SHORT = 1000, /* See again_ms_max(). */
-    NOTE_AFTER_MS = 2000,  /* A stop that takes this long reports what it waits for. */
+    RETRY_MS = 100,
+    RETRY_MS_MAX = 10000,
+    RETRY_MS_SHORT = 1000, /* See retry_ms_max(). */
+    SLOW_STOP_MS = 2000,   /* A stop that takes this long reports what it waits for. */
 };
 
-void driven_status(const struct handler *h, enum handler_status s, uint32_t code, const char *text)
+void driven_report_status(const struct handler *h, enum handler_status s, uint32_t code,
+                          const char *text)
 {
     h->context->events->status(s, code, text, h->context->data);
 }
 
-bool driven_is_over(const struct handler *h)
+bool driven_run_is_over(const struct handler *h)
 {
-    return h->state == DRIVEN_FAILED || h->state == DRIVEN_ENDING;
+    return h->state == DRIVEN_FAILED || h->state == DRIVEN_KILLING;
 }
 
 void driven_fail(struct handler *h, enum handler_status how, uint32_t code, const char *text)
 {
-    if (driven_is_over(h))
+    if (driven_run_is_over(h))
         return;
     h->state = DRIVEN_FAILED;
     uv_timer_stop(&h->timer);
-    driven_status(h, how, code, text);
+    driven_report_status(h, how, code, text);
 }
 
 static void on_fail_later(uv_timer_t *timer)
 {
     struct handler *h = timer->data;
 
-    driven_status(h, h->failure, h->code, h->text);
+    driven_report_status(h, h->failure, h->code, h->text);
 }
 
 /* Like driven_fail(), from inside a call of the monitor. */
@@ -64,7 +65,7 @@ static void fail_later(struct handler *h, enum handler_status how, uint32_t code
 
 static const struct guardian_events driven_guardian_events;
 
-static void on_slow_end(uv_timer_t *timer)
+static void on_slow_stop(uv_timer_t *timer)
 {
     struct handler *h = timer->data;
     char held[256], text[400];
@@ -75,49 +76,51 @@ static void on_slow_end(uv_timer_t *timer)
     h->context->events->note(text, h->context->data);
 }
 
-static void on_end_step(uv_timer_t *timer)
+static void on_release_timer(uv_timer_t *timer)
 {
     struct handler *h = timer->data;
 
     if (h->driver.holds_fd < 0 || holds_are_empty(h->driver.holds_fd)) {
-        driven_status(h, HANDLER_OFFLINE, h->end_code, h->text[0] != '\0' ? h->text : "offline");
+        driven_report_status(h, HANDLER_OFFLINE, h->end_code,
+                             h->text[0] != '\0' ? h->text : "offline");
         return;
     }
     h->plan.only_undo = true;
     h->guardian = guardian_start(h->context->guardians, &h->plan, &driven_guardian_events, h);
-    uv_timer_start(&h->timer, on_slow_end, h->again_ms < NOTE_AFTER_MS ? NOTE_AFTER_MS : 0, 0);
+    uv_timer_start(&h->timer, on_slow_stop, h->retry_ms < SLOW_STOP_MS ? SLOW_STOP_MS : 0, 0);
 }
 
-/* Get the longest pause. The lease may expire during a pause, which must not use up the budget. */
-static uint32_t again_ms_max(const struct handler *h)
+/* Get the longest pause between attempts to release the holds. The lease may expire during a pause,
+ * which must not use up the budget. */
+static uint32_t retry_ms_max(const struct handler *h)
 {
     uint32_t part_ms = h->plan.budget_ms / 4;
 
-    if (h->plan.budget_ms == 0 || part_ms > AGAIN_MS_MAX)
-        return AGAIN_MS_MAX;
-    return part_ms > AGAIN_MS_SHORT ? part_ms : AGAIN_MS_SHORT;
+    if (h->plan.budget_ms == 0 || part_ms > RETRY_MS_MAX)
+        return RETRY_MS_MAX;
+    return part_ms > RETRY_MS_SHORT ? part_ms : RETRY_MS_SHORT;
 }
 
 /* Report OFFLINE if nothing is held any more; otherwise have another guardian release it. */
-static void end_step(struct handler *h)
+static void schedule_release(struct handler *h)
 {
     bool held = h->driver.holds_fd >= 0 && !holds_are_empty(h->driver.holds_fd);
 
-    uv_timer_start(&h->timer, on_end_step, held ? h->again_ms : 0, 0);
-    h->again_ms = h->again_ms == 0 ? AGAIN_MS : h->again_ms * 2;
-    if (h->again_ms > again_ms_max(h))
-        h->again_ms = again_ms_max(h);
+    uv_timer_start(&h->timer, on_release_timer, held ? h->retry_ms : 0, 0);
+    h->retry_ms = h->retry_ms == 0 ? RETRY_MS : h->retry_ms * 2;
+    if (h->retry_ms > retry_ms_max(h))
+        h->retry_ms = retry_ms_max(h);
 }
 
-void driven_end(struct handler *h, bool tidy, const char *text)
+void driven_kill_all(struct handler *h, bool tidy, const char *text)
 {
-    h->state = DRIVEN_ENDING;
+    h->state = DRIVEN_KILLING;
     snprintf(h->text, sizeof h->text, "%s", text);
     if (h->guardian == NULL) {
-        end_step(h);
+        schedule_release(h);
         return;
     }
-    uv_timer_start(&h->timer, on_slow_end, NOTE_AFTER_MS, 0);
+    uv_timer_start(&h->timer, on_slow_stop, SLOW_STOP_MS, 0);
     if (tidy)
         guardian_kill(h->guardian);
     else
@@ -131,12 +134,12 @@ static void on_not_started(uint32_t code, const char *text, void *data)
     driven_fail(data, HANDLER_FAILED, code, text);
 }
 
-static void on_exceeded(const char *text, void *data)
+static void on_limit_exceeded(const char *text, void *data)
 {
     driven_fail(data, HANDLER_FAILED, ERROR_RESOURCE_FAILED, text);
 }
 
-static void on_expired(void *data)
+static void on_lease_expired(void *data)
 {
     struct handler *h = data;
 
@@ -145,10 +148,10 @@ static void on_expired(void *data)
         return;
     }
     h->end_code = ERROR_CLUSTER_NODE_DOWN;
-    driven_end(h, true, "killed: still running when the lease and TerminateBudget expired");
+    driven_kill_all(h, true, "killed: still running when the lease and TerminateBudget expired");
 }
 
-static void on_lost(void *data)
+static void on_guardian_killed(void *data)
 {
     struct handler *h = data;
 
@@ -158,14 +161,14 @@ static void on_lost(void *data)
                 "the resource's guardian process was killed");
 }
 
-static void on_gone(void *data)
+static void on_guardian_gone(void *data)
 {
     struct handler *h = data;
 
     guardian_free(h->guardian);
     h->guardian = NULL;
-    if (h->state == DRIVEN_ENDING)
-        end_step(h);
+    if (h->state == DRIVEN_KILLING)
+        schedule_release(h);
     else
         driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
                     "the resource was killed by its guardian process");
@@ -175,12 +178,12 @@ static const struct guardian_events driven_guardian_events = {
     .started = driven_on_started,
     .not_started = on_not_started,
     .exited = driven_on_exited,
-    .controlled = driven_on_controlled,
-    .exceeded = on_exceeded,
-    .expired = on_expired,
+    .controlled = driven_on_control_done,
+    .exceeded = on_limit_exceeded,
+    .expired = on_lease_expired,
     .suspension = driven_on_suspension,
-    .lost = on_lost,
-    .gone = on_gone,
+    .lost = on_guardian_killed,
+    .gone = on_guardian_gone,
 };
 
 /* -------------------------------------------------------- from the monitor */
@@ -199,7 +202,7 @@ static struct handler *driven_open(const struct handler_context *context)
 }
 
 /* Make the file of holds, with the first order in it, and the link. False with errno. */
-static bool prepare(struct handler *h, const uint8_t *instructions, size_t len)
+static bool create_holds_and_link(struct handler *h, const uint8_t *instructions, size_t len)
 {
     char *path = holds_path(h->context->dir, h->context->id);
     int link[2];
@@ -235,7 +238,7 @@ static void driven_online(struct handler *h, const uint8_t *instructions, size_t
                                 c->type->driver));
         return;
     }
-    if (!prepare(h, instructions, len)) {
+    if (!create_holds_and_link(h, instructions, len)) {
         int error = errno;
 
         fail_later(h, HANDLER_CANNOT_ONLINE_HERE, error_from_errno(error),
@@ -269,17 +272,17 @@ static void driven_online(struct handler *h, const uint8_t *instructions, size_t
 
 static void driven_offline(struct handler *h, const uint8_t *instructions, size_t len)
 {
-    if (driven_is_over(h)) { /* The failure has not been reported yet. */
-        driven_end(h, true, "");
+    if (driven_run_is_over(h)) { /* The failure has not been reported yet. */
+        driven_kill_all(h, true, "");
         return;
     }
     if (h->state == DRIVEN_STARTING && h->call.number == 0) { /* No driver has done anything. */
-        driven_end(h, false, "");
+        driven_kill_all(h, false, "");
         return;
     }
     if (h->call.verb == DRIVER_PROMOTE) { /* See driven_copy.c. */
         h->end_code = ERROR_PROCESS_ABORTED;
-        driven_end(h, true, "killed during its promote action");
+        driven_kill_all(h, true, "killed during its promote action");
         return;
     }
     h->order_code = driver_order_stop(
@@ -290,8 +293,8 @@ static void driven_offline(struct handler *h, const uint8_t *instructions, size_
     h->check = h->action = 0;
     h->tries = h->checkpoint = 0;
     guardian_stop(h->guardian, false);
-    if (h->call.verb != 0 || (h->ailment != NULL && h->ready))
-        driven_replace(h);
+    if (h->call.verb != 0 || (h->maintenance_failure != NULL && h->ready))
+        driven_replace_driver(h);
     driven_call_next(h);
 }
 
@@ -313,11 +316,11 @@ static const char *driven_waits_for(const struct handler *h, struct arena *a)
 
 static void driven_terminate(struct handler *h)
 {
-    if (h->state != DRIVEN_ENDING)
-        driven_end(h, true, "");
+    if (h->state != DRIVEN_KILLING)
+        driven_kill_all(h, true, "");
 }
 
-static void driven_hurry(struct handler *h)
+static void driven_kill_at_once(struct handler *h)
 {
     if (h->guardian != NULL)
         guardian_kill_at_once(h->guardian);
@@ -346,7 +349,7 @@ static void on_closed(uv_handle_t *handle)
         close(h->driver.link_fd);
     }
     arena_release(&h->arena);
-    free(h->ailment);
+    free(h->maintenance_failure);
     free(h->rating_why);
     free(h);
 }
@@ -377,14 +380,14 @@ static struct guardian *driven_guardian(const struct handler *h)
 const struct handler_ops driven_handler = {
     .open = driven_open,
     .online = driven_online,
-    .watch_changed = driven_watch_changed,
+    .watch_changed = driven_on_maintenance_changed,
     .offline = driven_offline,
-    .withdraw = driven_withdraw,
+    .withdraw = driven_cancel_stop,
     .stop_ms = driven_stop_ms,
     .waits_for = driven_waits_for,
     .guardian = driven_guardian,
     .terminate = driven_terminate,
-    .hurry = driven_hurry,
+    .hurry = driven_kill_at_once,
     .looks_alive = driven_looks_alive,
     .is_alive = driven_is_alive,
     .is_unproved = driven_is_unproved,
@@ -392,7 +395,7 @@ const struct handler_ops driven_handler = {
     .cancel_control = driven_cancel_control,
     .act = driven_act,
     .is_promoted = driven_is_promoted,
-    .listens = driven_listens,
+    .listens = driven_takes_notifications,
     .suspendability = driven_suspendability,
     .allow_suspension = driven_allow_suspension,
     .suspend = driven_suspend,

@@ -13,6 +13,6 @@ extern const struct handler_ops driven_handler;
 
 /* Release what the driven resources of a killed monitor of directory `dir` still hold, and return
  * only when nothing is left. Call it before this monitor starts anything. */
-void driven_end_leftovers(const char *dir, int lock_fd);
+void driven_release_leftovers(const char *dir, int lock_fd);
 
 #endif

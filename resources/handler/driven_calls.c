@@ -9,12 +9,12 @@
 #include "resources/handler/driven_private.h"
 #include "resources/os/foreign_text.h"
 
-static void on_silence(uv_timer_t *timer);
+static void on_driver_timeout(uv_timer_t *timer);
 
-static void expect_message(struct handler *h, uint32_t wait_ms)
+static void arm_driver_timeout(struct handler *h, uint32_t wait_ms)
 {
     uv_update_time(h->context->loop);
-    uv_timer_start(&h->timer, on_silence, (uint64_t)wait_ms + DRIVER_PATIENCE_MS, 0);
+    uv_timer_start(&h->timer, on_driver_timeout, (uint64_t)wait_ms + DRIVER_PATIENCE_MS, 0);
 }
 
 static enum driver_verb next_verb(const struct handler *h)
@@ -25,68 +25,68 @@ static enum driver_verb next_verb(const struct handler *h)
         return DRIVER_OFFLINE;
     if (h->context->suspended)
         return DRIVER_RESUME;
-    if (h->knows && h->action != 0)
+    if (h->has_resource && h->action != 0)
         return h->action;
-    return h->knows ? h->check : DRIVER_FIND;
+    return h->has_resource ? h->check : DRIVER_FIND;
 }
 
-void driven_withdraw(struct handler *h)
+void driven_cancel_stop(struct handler *h)
 {
-    const struct driver_call word = {DRIVER_WITHDRAW, h->call.number, h->order,
-                                     h->context->unwatched, h->guard};
+    const struct driver_call message = {DRIVER_WITHDRAW, h->call.number, h->order,
+                                        h->context->unwatched, h->guard};
 
     if (h->call.verb == DRIVER_OFFLINE && h->context->withdrawn)
-        send(h->link, &word, sizeof word, MSG_DONTWAIT | MSG_NOSIGNAL);
+        send(h->link, &message, sizeof message, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
 void driven_call_next(struct handler *h)
 {
-    if (driven_is_over(h) || !h->ready || h->call.verb != 0 || next_verb(h) == 0)
+    if (driven_run_is_over(h) || !h->ready || h->call.verb != 0 || next_verb(h) == 0)
         return;
     h->call = (struct driver_call){next_verb(h), h->call.number + 1, h->order,
                                    h->context->unwatched, h->guard};
     h->text[0] = '\0';
-    h->heard = 0;
+    h->message_count = 0;
     /* If the call is lost, the driver is silent, and is replaced. */
     send(h->link, &h->call, sizeof h->call, MSG_DONTWAIT | MSG_NOSIGNAL);
-    driven_withdraw(h); /* The call may repeat that of a driver which has crashed. */
-    expect_message(h, 0);
+    driven_cancel_stop(h); /* The call may repeat that of a driver which has crashed. */
+    arm_driver_timeout(h, 0);
 }
 
 static void forget_driver(struct handler *h)
 {
-    h->ready = h->knows = false;
+    h->ready = h->has_resource = false;
     h->call.verb = 0;
-    expect_message(h, 0);
+    arm_driver_timeout(h, 0);
 }
 
 void driven_discard_driver(struct handler *h)
 {
     struct driver_message unread;
 
-    /* The next driver repeats the call, so the last words of this one do not count. */
+    /* The next driver repeats the call, so the last messages of this one do not count. */
     for (unsigned i = 0; i < DRIVER_MESSAGES_MAX; i++)
         if (recv(h->link, &unread, sizeof unread, MSG_DONTWAIT) <= 0)
             break;
     forget_driver(h);
 }
 
-void driven_replace(struct handler *h)
+void driven_replace_driver(struct handler *h)
 {
     forget_driver(h);
     h->replacing = true;
     guardian_kill_driver(h->guardian);
 }
 
-void driven_run(struct handler *h)
+void driven_start_driver(struct handler *h)
 {
-    expect_message(h, 0);
+    arm_driver_timeout(h, 0);
     guardian_run(h->guardian, GUARDIAN_MAIN);
 }
 
 /* Count a driver that has crashed or hangs. Returns whether another one may try; if not, the
  * resource has failed. */
-static bool may_try_again(struct handler *h, uint32_t code, const char *what)
+static bool may_restart_driver(struct handler *h, uint32_t code, const char *what)
 {
     char text[sizeof h->text + 128];
     const char *between = h->text[0] != '\0' ? " while it waited for " : "";
@@ -107,20 +107,20 @@ static bool may_try_again(struct handler *h, uint32_t code, const char *what)
     return false;
 }
 
-static void on_silence(uv_timer_t *timer)
+static void on_driver_timeout(uv_timer_t *timer)
 {
     struct handler *h = timer->data;
     char byte;
 
     /* After a freeze of the monitor, its timers run before it reads the answer. */
     if (!h->replacing && recv(h->link, &byte, 1, MSG_DONTWAIT | MSG_PEEK) > 0)
-        expect_message(h, 0);
-    else if (may_try_again(h, ERROR_RESOURCE_CALL_TIMED_OUT, "hung"))
-        driven_replace(h);
+        arm_driver_timeout(h, 0);
+    else if (may_restart_driver(h, ERROR_RESOURCE_CALL_TIMED_OUT, "hung"))
+        driven_replace_driver(h);
 }
 
 /* Handle an outcome other than DRIVER_DONE. */
-static void hear_trouble(struct handler *h, const struct driver_message *m)
+static void on_failure_outcome(struct handler *h, const struct driver_message *m)
 {
     if (m->value == DRIVER_STAYS_ONLINE && h->state == DRIVEN_STOPPING) {
         h->state = DRIVEN_ONLINE;
@@ -129,9 +129,9 @@ static void hear_trouble(struct handler *h, const struct driver_message *m)
             guardian_go_on(h->guardian);
             driven_call_next(h);
         }
-        driven_status(h, HANDLER_STAYS_ONLINE, m->code, m->text);
+        driven_report_status(h, HANDLER_STAYS_ONLINE, m->code, m->text);
     } else if (driven_is_in_maintenance(h)) {
-        driven_ail(h, m->text);
+        driven_fail_in_maintenance(h, m->text);
     } else if (m->value == DRIVER_ENDED && h->state == DRIVEN_ONLINE) {
         driven_fail(h, HANDLER_ENDED, 0, m->text);
     } else if (m->value == DRIVER_NOT_HERE &&
@@ -144,7 +144,7 @@ static void hear_trouble(struct handler *h, const struct driver_message *m)
     }
 }
 
-static void hear_stopped(struct handler *h, const struct driver_message *m)
+static void on_stopped(struct handler *h, const struct driver_message *m)
 {
     char text[sizeof h->text];
 
@@ -153,10 +153,10 @@ static void hear_stopped(struct handler *h, const struct driver_message *m)
              h->order_code != 0 && m->text[0] != '\0' ? "; " : "", m->text);
     if (h->context->releases)
         guardian_release(h->guardian);
-    driven_end(h, false, text);
+    driven_kill_all(h, false, text);
 }
 
-static void hear_answer(struct handler *h, const struct driver_message *m)
+static void on_answer(struct handler *h, const struct driver_message *m)
 {
     enum driver_verb verb = (enum driver_verb)h->call.verb;
     bool is_check = verb == DRIVER_LOOKS_ALIVE || verb == DRIVER_IS_ALIVE;
@@ -171,33 +171,33 @@ static void hear_answer(struct handler *h, const struct driver_message *m)
         h->check = 0;
         h->context->events->alive(m->value == DRIVER_DONE, m->text, h->context->data);
     } else if (verb == h->action) {
-        driven_hear_action(h, m);
+        driven_on_action_done(h, m);
     } else if (m->value != DRIVER_DONE) {
-        hear_trouble(h, m);
+        on_failure_outcome(h, m);
     } else if (verb == DRIVER_OFFLINE) {
-        hear_stopped(h, m);
+        on_stopped(h, m);
     } else if (verb == DRIVER_RESUME) {
-        h->knows = true;
+        h->has_resource = true;
         h->context->events->suspension(SUSPENSION_RESUMED, "", h->context->data);
     } else if (verb == DRIVER_FIND) {
-        h->knows = true;
+        h->has_resource = true;
         driven_call_next(h);
-        driven_recover(h);
+        driven_clear_maintenance_failure(h);
     } else {
-        h->knows = true;
+        h->has_resource = true;
         h->state = DRIVEN_ONLINE;
-        driven_status(h, HANDLER_ONLINE, m->code, m->text[0] != '\0' ? m->text : "online");
+        driven_report_status(h, HANDLER_ONLINE, m->code, m->text[0] != '\0' ? m->text : "online");
     }
 }
 
-static void hear_guard(struct handler *h, const struct driver_message *m)
+static void on_guard_report(struct handler *h, const struct driver_message *m)
 {
     h->guard = m->value < DISK_GUARD_COUNT ? (enum disk_guard)m->value : DISK_GUARD_UNKNOWN;
     h->context->events->guard(&(struct disk_report){h->guard, m->code, m->text}, h->context->data);
 }
 
 /* If the reply is lost, the driver is silent, and is replaced. */
-static void hear_watchdog_request(const struct handler *h)
+static void on_watchdog_request(const struct handler *h)
 {
     struct driver_reply reply = {.verb = DRIVER_REPLY};
 
@@ -205,7 +205,7 @@ static void hear_watchdog_request(const struct handler *h)
     send(h->link, &reply, sizeof reply, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-static void hear(struct handler *h, const struct driver_message *m)
+static void dispatch_message(struct handler *h, const struct driver_message *m)
 {
     const struct handler_events *events = h->context->events;
     bool is_about_call = h->call.verb != 0 && m->number == h->call.number;
@@ -214,12 +214,12 @@ static void hear(struct handler *h, const struct driver_message *m)
         h->ready = true;
         driven_call_next(h);
     } else if (m->news == DRIVER_ANSWER && is_about_call) {
-        hear_answer(h, m);
+        on_answer(h, m);
     } else if (m->news == DRIVER_EVENT && h->state == DRIVEN_ONLINE) {
-        hear_trouble(h, m);
+        on_failure_outcome(h, m);
     } else if (m->news == DRIVER_PROGRESS && is_about_call) {
         snprintf(h->text, sizeof h->text, "%s", m->text);
-        expect_message(h, m->value);
+        arm_driver_timeout(h, m->value);
         events->checkpoint(++h->checkpoint, h->context->data);
     } else if (m->news == DRIVER_PID) {
         events->pid(m->value, h->context->data);
@@ -230,29 +230,29 @@ static void hear(struct handler *h, const struct driver_message *m)
     } else if (m->news == DRIVER_NOTICE && m->value < DRIVER_TOPICS) {
         events->notice(m->value, m->code == NOTICE_WARNING, m->text, h->context->data);
     } else if (m->news == DRIVER_SUSPENDABLE) {
-        driven_hear_rating(h, m);
+        driven_on_suspend_rating(h, m);
     } else if (m->news == DRIVER_LISTENS) {
         h->listens = true;
     } else if (m->news == DRIVER_UNPROVED && is_about_call) {
         h->unproved = m->number;
     } else if (m->news == DRIVER_GUARD) {
-        hear_guard(h, m);
+        on_guard_report(h, m);
     } else if (m->news == DRIVER_WATCHDOG && is_about_call) {
-        hear_watchdog_request(h);
+        on_watchdog_request(h);
     }
 }
 
-/* Count a message. Returns whether the driver says more than any work explains: the monitor has
+/* Count a message. Returns whether the driver sends more than any work explains: the monitor has
  * real-time priority, and passes much of it on to the daemon. */
-static bool babbles(struct handler *h)
+static bool is_flooding(struct handler *h)
 {
     uint64_t now_ms = uv_now(h->context->loop);
 
-    if (now_ms - h->heard_since_ms >= 1000) {
-        h->heard_since_ms = now_ms;
-        h->heard = 0;
+    if (now_ms - h->counted_since_ms >= 1000) {
+        h->counted_since_ms = now_ms;
+        h->message_count = 0;
     }
-    return ++h->heard > DRIVER_MESSAGES_MAX;
+    return ++h->message_count > DRIVER_MESSAGES_MAX;
 }
 
 void driven_on_readable(uv_poll_t *poll, int error, int events)
@@ -264,17 +264,17 @@ void driven_on_readable(uv_poll_t *poll, int error, int events)
     (void)events;
     if (n < 0 && error == 0)
         return;
-    if (driven_is_over(h)) {
+    if (driven_run_is_over(h)) {
         uv_poll_stop(poll);
     } else if (n <= 0) {
         driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
                     "the resource's driver closed its connection to the monitor");
-    } else if (babbles(h)) {
+    } else if (is_flooding(h)) {
         driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
                     "the resource's driver floods the monitor with messages");
     } else if (n == sizeof m && !h->replacing && !h->frozen) {
         foreign_text_sanitize(m.text, sizeof m.text);
-        hear(h, &m);
+        dispatch_message(h, &m);
     }
 }
 
@@ -283,9 +283,9 @@ void driven_on_started(pid_t pid, void *data)
     struct handler *h = data;
 
     (void)pid;
-    if (!driven_is_over(h) && !h->ready && !h->frozen)
-        expect_message(h, 0);
-    if (driven_is_over(h) || h->has_started)
+    if (!driven_run_is_over(h) && !h->ready && !h->frozen)
+        arm_driver_timeout(h, 0);
+    if (driven_run_is_over(h) || h->has_started)
         return;
     h->has_started = true;
     h->context->events->pid(0, h->context->data); /* The report names the guardian, too. */
@@ -296,18 +296,18 @@ void driven_on_exited(int wait_status, void *data)
     struct handler *h = data;
     char what[64];
 
-    if (driven_is_over(h) || h->frozen)
+    if (driven_run_is_over(h) || h->frozen)
         return;
     if (WIFSIGNALED(wait_status))
         snprintf(what, sizeof what, "was killed by signal %d", WTERMSIG(wait_status));
     else
         snprintf(what, sizeof what, "exited with status %d", WEXITSTATUS(wait_status));
-    if (!h->replacing && !may_try_again(h, ERROR_PROCESS_ABORTED, what))
+    if (!h->replacing && !may_restart_driver(h, ERROR_PROCESS_ABORTED, what))
         return;
     driven_discard_driver(h);
     if (!h->replacing && driven_is_in_maintenance(h))
-        driven_run_later(h);
+        driven_start_driver_later(h);
     else
-        driven_run(h);
+        driven_start_driver(h);
     h->replacing = false;
 }

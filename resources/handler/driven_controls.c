@@ -52,7 +52,7 @@ void driven_cancel_control(struct handler *h)
     control_command_cancel(&h->control, h->guardian);
 }
 
-void driven_on_controlled(int wait_status, void *data)
+void driven_on_control_done(int wait_status, void *data)
 {
     struct handler *h = data;
 

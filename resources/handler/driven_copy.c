@@ -14,7 +14,7 @@ bool driven_is_promoted(const struct handler *h)
     return h->context->copy.promotable && holds_find(h->driver.holds_fd, HOLD_ROLE, NULL);
 }
 
-bool driven_listens(const struct handler *h)
+bool driven_takes_notifications(const struct handler *h)
 {
     return h->listens;
 }
@@ -28,7 +28,7 @@ void driven_act(struct handler *h, enum copy_action action, const struct copy_te
     struct copy_terms own = *terms;
     struct hold hold;
 
-    if (driven_is_over(h))
+    if (driven_run_is_over(h))
         return;
     /* After a promotion by hand the agent has yet to record its new primary. */
     if (holds_find(fd, HOLD_ROLE, &hold) && hold.role.is_granted == 0)
@@ -41,7 +41,7 @@ void driven_act(struct handler *h, enum copy_action action, const struct copy_te
     driven_call_next(h);
 }
 
-void driven_hear_action(struct handler *h, const struct driver_message *m)
+void driven_on_action_done(struct handler *h, const struct driver_message *m)
 {
     uint32_t code = m->code != 0 ? m->code : ERROR_RESOURCE_FAILED;
 

@@ -1,5 +1,5 @@
 /* Releases what driven resources still hold after their monitor and their guardians were all
- * killed: driven_end_leftovers() of driven.h. */
+ * killed: driven_release_leftovers() of driven.h. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -14,7 +14,7 @@
 #include "resources/handler/environment.h"
 #include "resources/holds/holds.h"
 
-enum { AGAIN_S = 1, ROUNDS_PER_WARNING = 60 };
+enum { RETRY_S = 1, ROUNDS_PER_WARNING = 60 };
 
 struct leftover {
     struct handler_context context;
@@ -25,7 +25,7 @@ struct leftover {
 };
 
 /* Have the old processes killed before the clean-up: one of them may be in the middle of a start.
- * Those without the mark of resources/guardian/orphans.h are found only by their cgroup. */
+ * Those without the variable of resources/guardian/orphans.h are found only by their cgroup. */
 static void hold_cgroup(int holds, const char *cgroup)
 {
     struct hold hold;
@@ -59,7 +59,7 @@ static void leftover_init(struct leftover *l, const char *path, const char *dir,
     bytes_release(&encoded);
     hold_cgroup(l->driver.holds_fd, value_text(order, "cgroup"));
     /* The old monitor's lease is not known here, and nobody renews it meanwhile. */
-    holds_note_lease_end(l->driver.holds_fd, clock_boot_ms());
+    holds_record_lease_expiry(l->driver.holds_fd, clock_boot_ms());
     *c = (struct handler_context){.dir = dir,
                                   .node = value_text(order, "node"),
                                   .group = value_text(order, "group"),
@@ -93,8 +93,8 @@ static void on_gone(void *data)
 
 /* Give each leftover that still holds something a guardian, and wait for these. Returns how many
  * there were. */
-static unsigned end_round(uv_loop_t *loop, struct guardians *guardians, struct leftover *all,
-                          size_t count, bool warn)
+static unsigned run_release_round(uv_loop_t *loop, struct guardians *guardians,
+                                  struct leftover *all, size_t count, bool warn)
 {
     static const struct guardian_events events = {.gone = on_gone};
     unsigned running = 0, started;
@@ -119,7 +119,7 @@ static unsigned end_round(uv_loop_t *loop, struct guardians *guardians, struct l
     return started;
 }
 
-static void end_all(struct leftover *all, size_t count, int lock_fd)
+static void release_all_leftovers(struct leftover *all, size_t count, int lock_fd)
 {
     struct guardians *guardians;
     uv_loop_t loop;
@@ -131,18 +131,19 @@ static void end_all(struct leftover *all, size_t count, int lock_fd)
         log_exit(1);
     }
     for (unsigned round = 0;
-         end_round(&loop, guardians, all, count, round % ROUNDS_PER_WARNING == 0) > 0; round++) {
+         run_release_round(&loop, guardians, all, count, round % ROUNDS_PER_WARNING == 0) > 0;
+         round++) {
         if (round > 0)
-            sleep(AGAIN_S);
+            sleep(RETRY_S);
     }
     guardians_close(guardians);
     uv_run(&loop, UV_RUN_DEFAULT);
     uv_loop_close(&loop);
 }
 
-void driven_end_leftovers(const char *dir, int lock_fd)
+void driven_release_leftovers(const char *dir, int lock_fd)
 {
-    char **paths = holds_left(dir);
+    char **paths = holds_list_leftovers(dir);
     struct arena a = {0};
     struct leftover *all;
     size_t count = 0;
@@ -153,7 +154,7 @@ void driven_end_leftovers(const char *dir, int lock_fd)
     for (size_t i = 0; i < count; i++)
         leftover_init(&all[i], paths[i], dir, &a);
     if (count > 0)
-        end_all(all, count, lock_fd);
+        release_all_leftovers(all, count, lock_fd);
     for (size_t i = 0; i < count; i++) {
         unlink(paths[i]);
         close(all[i].driver.holds_fd);

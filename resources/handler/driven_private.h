@@ -11,8 +11,8 @@ enum driven_state {
     DRIVEN_STARTING,
     DRIVEN_ONLINE,
     DRIVEN_STOPPING,
-    DRIVEN_FAILED, /* Reported; the monitor's terminate() follows. */
-    DRIVEN_ENDING, /* Guardians kill what is left; OFFLINE follows. */
+    DRIVEN_FAILED,  /* Reported; the monitor's terminate() follows. */
+    DRIVEN_KILLING, /* Guardians kill what is left; OFFLINE follows. */
 };
 
 struct handler {
@@ -24,12 +24,12 @@ struct handler {
     struct guardian_driver driver; /* The descriptors in it are owned; -1: not open. */
     int link;                      /* The monitor's end; -1: not open. */
     uv_poll_t poll;                /* Initialized if `link` is open. */
-    uv_timer_t timer;              /* The driver's patience; a delayed report or guardian. */
+    uv_timer_t timer;              /* The driver's timeout; a delayed report or guardian. */
     unsigned open_handles;
 
     bool ready;     /* The present driver takes calls. */
     bool replacing; /* The present driver is being killed. */
-    bool knows;     /* The present driver has brought the resource online, or found it. */
+    bool has_resource; /* The present driver has brought the resource online, or found it. */
     bool listens;   /* The copy takes notifications. */
     bool has_started; /* A driver of this run has been started. */
     bool frozen;    /* The guardian has killed the driver for a suspension, or is going to. */
@@ -38,8 +38,8 @@ struct handler {
     enum disk_guard guard; /* As last reported, for the next driver. */
     uint32_t checkpoint;
     uint32_t unproved; /* Number of the last call with DRIVER_UNPROVED. */
-    unsigned heard; /* Messages since `heard_since_ms`, or since the call if that is later. */
-    uint64_t heard_since_ms;
+    unsigned message_count; /* Since `counted_since_ms`, or since the call if that is later. */
+    uint64_t counted_since_ms;
     unsigned tries;          /* Drivers in a row that crashed or hung. */
     struct driver_call call; /* The call that the driver works on; verb 0: none. */
     enum driver_verb check;  /* The check that the monitor waits for; 0: none. */
@@ -50,9 +50,9 @@ struct handler {
     const char *order_lack;  /* and this static text says what. */
     struct control_command control;
     struct value next_instruction; /* For the next offline, from a control; nil: none. */
-    uint64_t again_ms;
-    char *ailment; /* Owned: a failure in maintenance that has not passed yet; NULL: none. */
-    uint64_t ailing_since_ms;
+    uint64_t retry_ms;
+    char *maintenance_failure; /* Owned; NULL: there is none, or it is resolved. */
+    uint64_t failed_since_ms;
     enum handler_status failure; /* A failure that is reported from the loop, with `code`. */
     uint32_t code;
     uint32_t end_code; /* Is reported with OFFLINE: the resource has not stopped as requested. */
@@ -61,27 +61,28 @@ struct handler {
 
 /* driven.c */
 
-void driven_status(const struct handler *h, enum handler_status s, uint32_t code, const char *text);
-bool driven_is_over(const struct handler *h);
+void driven_report_status(const struct handler *h, enum handler_status s, uint32_t code,
+                          const char *text);
+bool driven_run_is_over(const struct handler *h);
 /* Report a failure once; later failures follow from it and are not reported. */
 void driven_fail(struct handler *h, enum handler_status how, uint32_t code, const char *text);
 /* Have the guardian kill everything. With `tidy`, the driver's clean_up() runs afterwards. */
-void driven_end(struct handler *h, bool tidy, const char *text);
+void driven_kill_all(struct handler *h, bool tidy, const char *text);
 
 /* driven_calls.c */
 
 /* Give the driver its next call, if it is idle and there is one. */
 void driven_call_next(struct handler *h);
 /* Notify the driver if the stop that it works on is withdrawn. */
-void driven_withdraw(struct handler *h);
+void driven_cancel_stop(struct handler *h);
 /* Kill the driver; driven_on_exited() starts the next one. */
-void driven_replace(struct handler *h);
+void driven_replace_driver(struct handler *h);
 /* Forget the driver that has exited, with its call and its unread messages. */
 void driven_discard_driver(struct handler *h);
 /* Start the next driver; the last one has exited. */
-void driven_run(struct handler *h);
-/* Read one message for each turn of the loop: a driver that never stops talking cannot keep the
- * monitor from other work. */
+void driven_start_driver(struct handler *h);
+/* Read one message per loop iteration: a driver that never stops sending cannot keep the monitor
+ * from other work. */
 void driven_on_readable(uv_poll_t *poll, int error, int events);
 void driven_on_started(pid_t pid, void *data);
 void driven_on_exited(int wait_status, void *data);
@@ -90,18 +91,18 @@ void driven_on_exited(int wait_status, void *data);
 
 /* Return whether a failure must leave the resource as it is. */
 bool driven_is_in_maintenance(const struct handler *h);
-/* Note a failure in maintenance, and have a new driver look for the resource after a pause. */
-void driven_ail(struct handler *h, const char *text);
-/* Forget such a failure: a driver has found the resource. */
-void driven_recover(struct handler *h);
+/* Record a failure in maintenance, and have a new driver look for the resource after a pause. */
+void driven_fail_in_maintenance(struct handler *h, const char *text);
+/* Clear a failure in maintenance: a driver has found the resource. */
+void driven_clear_maintenance_failure(struct handler *h);
 /* Start a driver after a pause, in place of one that has crashed in maintenance. */
-void driven_run_later(struct handler *h);
-void driven_watch_changed(struct handler *h);
+void driven_start_driver_later(struct handler *h);
+void driven_on_maintenance_changed(struct handler *h);
 
 /* driven_suspension.c */
 
 struct suspendability driven_suspendability(const struct handler *h);
-void driven_hear_rating(struct handler *h, const struct driver_message *m);
+void driven_on_suspend_rating(struct handler *h, const struct driver_message *m);
 void driven_allow_suspension(struct handler *h, uint32_t limit_ms);
 void driven_suspend(struct handler *h);
 void driven_resume(struct handler *h);
@@ -110,9 +111,9 @@ void driven_on_suspension(enum suspension_news news, const char *text, void *dat
 /* driven_copy.c */
 
 void driven_act(struct handler *h, enum copy_action action, const struct copy_terms *terms);
-bool driven_listens(const struct handler *h);
+bool driven_takes_notifications(const struct handler *h);
 bool driven_is_promoted(const struct handler *h);
-void driven_hear_action(struct handler *h, const struct driver_message *m);
+void driven_on_action_done(struct handler *h, const struct driver_message *m);
 
 /* driven_controls.c */
 
@@ -120,6 +121,6 @@ void driven_hear_action(struct handler *h, const struct driver_message *m);
 bool driven_takes_controls(const struct handler_context *c);
 bool driven_control(struct handler *h, const struct control *control, struct control_answer *ret);
 void driven_cancel_control(struct handler *h);
-void driven_on_controlled(int wait_status, void *data);
+void driven_on_control_done(int wait_status, void *data);
 
 #endif

@@ -10,12 +10,12 @@ struct suspendability driven_suspendability(const struct handler *h)
     if (h->context->cgroup == NULL)
         return (struct suspendability){SUSPEND_NEVER, HANDLER_NO_FREEZER};
     /* What the administrator has started may not be held yet. */
-    if (h->context->unwatched || h->ailment != NULL)
+    if (h->context->unwatched || h->maintenance_failure != NULL)
         return (struct suspendability){SUSPEND_NEVER, "it is in maintenance"};
     return (struct suspendability){h->rating, h->rating_why};
 }
 
-void driven_hear_rating(struct handler *h, const struct driver_message *m)
+void driven_on_suspend_rating(struct handler *h, const struct driver_message *m)
 {
     h->rating = m->value <= SUSPEND_BY_DEFAULT ? (enum suspend_rating)m->value : SUSPEND_NEVER;
     free(h->rating_why);
@@ -48,9 +48,9 @@ void driven_on_suspension(enum suspension_news news, const char *text, void *dat
 
     if (news != SUSPENSION_RESUMED) {
         h->context->events->suspension(news, text, h->context->data);
-    } else if (!driven_is_over(h)) {
+    } else if (!driven_run_is_over(h)) {
         h->frozen = h->replacing = false;
         driven_discard_driver(h);
-        driven_run(h);
+        driven_start_driver(h);
     }
 }

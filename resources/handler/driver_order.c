@@ -31,8 +31,8 @@ static bool find_instruction(const struct handler_context *c, const uint8_t *lis
 }
 
 /* `properties` may be NULL, and `instruction` nil. The caller releases the result. */
-static struct bytes encode(const struct handler_context *c, const struct value *properties,
-                           const struct value *instruction)
+static struct bytes encode_order(const struct handler_context *c, const struct value *properties,
+                                 const struct value *instruction)
 {
     struct message m;
     struct sink *s = message_begin_map(&m);
@@ -76,7 +76,7 @@ uint64_t driver_order_start(int fd, const struct handler_context *c, const uint8
     struct value instruction;
 
     (void)find_instruction(c, instructions, len, &a, &instruction);
-    struct bytes order = encode(c, c->newest, &instruction);
+    struct bytes order = encode_order(c, c->newest, &instruction);
     uint64_t offset = holds_append_order(fd, &order);
 
     if (offset != 0)
@@ -86,10 +86,10 @@ uint64_t driver_order_start(int fd, const struct handler_context *c, const uint8
     return offset;
 }
 
-static bool write_stop(int fd, uint64_t offset, const struct handler_context *c,
-                       const struct value *properties, const struct value *instruction)
+static bool write_stop_order(int fd, uint64_t offset, const struct handler_context *c,
+                             const struct value *properties, const struct value *instruction)
 {
-    struct bytes order = encode(c, properties, instruction);
+    struct bytes order = encode_order(c, properties, instruction);
     bool written = holds_write_order(fd, offset, &order);
 
     bytes_release(&order);
@@ -111,16 +111,16 @@ uint32_t driver_order_stop(int fd, uint64_t offset, const struct handler_context
     } else if (instruction.type == VALUE_NIL && preset != NULL) {
         instruction = *preset;
     }
-    if (!write_stop(fd, offset, c, c->newest, &instruction)) {
+    if (!write_stop_order(fd, offset, c, c->newest, &instruction)) {
         code = ERROR_DISK_FULL;
         *ret_why = "the resource was stopped with the property values that it was started with, "
                    "not the current ones, because /run is full";
-        if (!write_stop(fd, offset, c, c->properties, &instruction)) {
+        if (!write_stop_order(fd, offset, c, c->properties, &instruction)) {
             *ret_why = "the resource was stopped without its stop instruction: /run is full";
             struct handler_context plain = *c; /* This one fits into the reserved space. */
 
             plain.copy.lists = NULL;
-            write_stop(fd, offset, &plain, c->properties, &(struct value){.type = VALUE_NIL});
+            write_stop_order(fd, offset, &plain, c->properties, &(struct value){.type = VALUE_NIL});
         }
     }
     arena_release(&a);

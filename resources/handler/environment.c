@@ -12,7 +12,7 @@
 /* Return whether a service inherits this variable of the monitor's environment. Only variables that
  * most programs need are passed on. Any other may hold a secret of the shell that started the
  * node. */
-static bool is_passed_on(const char *entry)
+static bool is_inherited_variable(const char *entry)
 {
     static const char *const names[] = {"PATH=",
                                         "HOME=",
@@ -48,7 +48,7 @@ const char *const *environment_make(const struct handler_context *c, const char 
      * which systemd kills at the beginning of a shutdown. */
     all[n++] = "XDG_SESSION_CLASS=none";
     for (size_t i = 0; i < count; i++)
-        if (is_passed_on(environ[i]))
+        if (is_inherited_variable(environ[i]))
             all[n++] = environ[i];
     for (size_t i = 0; i < own_count; i++)
         all[n++] = own[i];
@@ -60,14 +60,15 @@ const char *const *environment_make(const struct handler_context *c, const char 
     return all;
 }
 
-static bool has_own(const struct handler_context *c, const char *name)
+static bool has_host_property(const struct handler_context *c, const char *name)
 {
     return !c->type->is_container && type_find_property(c->type, name) != NULL;
 }
 
 const char *environment_user(const struct handler_context *c, struct arena *a)
 {
-    const char *user = has_own(c, "User") ? type_get_text(c->type, c->properties, "User", a) : "";
+    const char *user =
+        has_host_property(c, "User") ? type_get_text(c->type, c->properties, "User", a) : "";
 
     return user[0] != '\0' ? user : NULL;
 }
@@ -76,7 +77,7 @@ const char *environment_user(const struct handler_context *c, struct arena *a)
 const char *const *environment_of_commands(const struct handler_context *c, struct arena *a)
 {
     static const char *const inherited[] = {EXEC_USER_VARIABLES};
-    const char **own = has_own(c, "Environment")
+    const char **own = has_host_property(c, "Environment")
                            ? type_get_strings(c->type, c->properties, "Environment", a)
                            : (const char *[]){NULL};
     size_t count = 0;

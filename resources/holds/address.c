@@ -28,7 +28,7 @@ bool hold_address_end(const struct hold *hold)
     hold_address_request(hold, RTM_DELADDR, 0, &request);
     int error = netlink_ask(&request, NULL, NULL);
 
-    hold_routes_end(hold);
+    hold_routes_delete(hold);
     errno = error;
     /* ENODEV: the interface is gone. ENXIO: it has no IPv6 any more. */
     return errno == 0 || errno == EADDRNOTAVAIL || errno == ENODEV || errno == ENXIO;

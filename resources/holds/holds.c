@@ -39,7 +39,7 @@ static char *dir_name(void)
 }
 
 /* The directory must be private: a forged hold in it would get any process of this user killed. */
-static bool is_own_dir(const char *dir)
+static bool is_private_dir(const char *dir)
 {
     return file_is_private_directory(dir);
 }
@@ -48,14 +48,14 @@ char *holds_dir(void)
 {
     char *dir = dir_name();
 
-    if ((mkdir(dir, 0700) == 0 || errno == EEXIST) && is_own_dir(dir))
+    if ((mkdir(dir, 0700) == 0 || errno == EEXIST) && is_private_dir(dir))
         return dir;
     free(dir);
     return NULL;
 }
 
-/* Get how the names of a monitor's files begin. The boot is a part of it, since /run of a
- * container outlives a reboot. */
+/* Get the prefix of a monitor's file names. It depends on the boot id, since /run of a container
+ * outlives a reboot. */
 static char *name_prefix(const char *dir)
 {
     char boot[BOOT_ID_BYTES], *both;
@@ -97,10 +97,10 @@ int holds_create(const char *path)
     return -1;
 }
 
-char **holds_left(const char *dir)
+char **holds_list_leftovers(const char *dir)
 {
     char *top = dir_name(), *prefix = name_prefix(dir);
-    DIR *list = is_own_dir(top) ? opendir(top) : NULL;
+    DIR *list = is_private_dir(top) ? opendir(top) : NULL;
     struct bytes paths = BYTES_INIT;
     const struct dirent *entry;
     char *path;
@@ -222,8 +222,8 @@ bool holds_next(int fd, enum hold_kind kind, unsigned *cursor, struct hold *ret)
     return false;
 }
 
-/* Kinds that only a newer driver knows count, too. */
-static bool find_any(int fd, struct hold *ret)
+/* Get the hold that is released first. Kinds that only a newer driver knows count, too. */
+static bool find_first_hold(int fd, struct hold *ret)
 {
     struct hold table[HOLDS_MAX];
     const struct hold *first = NULL;
@@ -239,32 +239,32 @@ static bool find_any(int fd, struct hold *ret)
 
 bool holds_are_empty(int fd)
 {
-    return !find_any(fd, NULL);
+    return !find_first_hold(fd, NULL);
 }
 
 /* ----------------------------------------------------------------- releasing */
 
-/* Try once to release the thing; return whether it is gone. */
-static bool hold_end(const struct hold *hold)
+/* Try once to release the held object; return whether it is gone. */
+static bool hold_release(const struct hold *hold)
 {
     switch (hold->kind) {
     case HOLD_PERMIT:
         return unlink(hold->path) == 0 || errno == ENOENT || errno == ENOTDIR;
     case HOLD_PROCESS:
-        return hold_process_end(hold);
+        return hold_process_kill(hold);
     case HOLD_CGROUP:
-        return hold_cgroup_end(hold);
+        return hold_cgroup_kill(hold);
     case HOLD_ADDRESS:
         return hold_address_end(hold);
     case HOLD_MOUNT:
-        return hold_mount_end(hold);
+        return hold_mount_force_unmount(hold);
     default:
         return false;
     }
 }
 
-/* Release the objects of all kinds before `until`, but for those that need the driver. */
-static bool end_kinds(int fd, enum hold_kind until, bool drop)
+/* Release the objects of all kinds before `until`, except those that need the driver. */
+static bool release_kinds_before(int fd, enum hold_kind until, bool drop)
 {
     struct hold table[HOLDS_MAX];
     bool all = true;
@@ -274,7 +274,7 @@ static bool end_kinds(int fd, enum hold_kind until, bool drop)
         for (unsigned i = 0; i < HOLDS_MAX; i++) {
             if (table[i].kind != kind || kind == HOLD_UNDO || kind == HOLD_ROLE)
                 continue;
-            bool is_gone = hold_end(&table[i]);
+            bool is_gone = hold_release(&table[i]);
 
             all &= is_gone;
             if (is_gone && drop && kind == HOLD_ADDRESS)
@@ -288,12 +288,12 @@ static bool end_kinds(int fd, enum hold_kind until, bool drop)
 
 bool holds_end(int fd, bool drop)
 {
-    return end_kinds(fd, HOLD_KIND_COUNT, drop);
+    return release_kinds_before(fd, HOLD_KIND_COUNT, drop);
 }
 
 void holds_end_quickly(int fd)
 {
-    end_kinds(fd, HOLD_MOUNT, false);
+    release_kinds_before(fd, HOLD_MOUNT, false);
 }
 
 void holds_describe(int fd, char *text, size_t size)
@@ -308,7 +308,7 @@ void holds_describe(int fd, char *text, size_t size)
     };
     struct hold hold;
 
-    if (!find_any(fd, &hold))
+    if (!find_first_hold(fd, &hold))
         text[0] = '\0';
     else if (hold.kind >= HOLD_KIND_COUNT)
         snprintf(text, size, "an object recorded by a newer version of the driver");
@@ -396,14 +396,15 @@ bool holds_thaw(int fd)
 
 /* ------------------------------------------------------------------ programs */
 
-/* The note is the open file's owner (fcntl(2)), which nothing else uses. The kernel keeps the group
- * itself there, not its number, so the note never names a later group with the same number. */
+/* The process group is stored as the open file's owner (fcntl(2)), which nothing else uses. The
+ * kernel keeps the group itself there, not its number, so the record never names a later group with
+ * the same number. */
 void holds_note_program(int fd, pid_t group)
 {
     fcntl(fd, F_SETOWN, -group);
 }
 
-void holds_end_program(int fd)
+void holds_kill_program(int fd)
 {
     struct f_owner_ex owner;
 
@@ -426,7 +427,7 @@ static bool note_write(int fd, off_t offset, uint64_t note)
     return pwrite(fd, &note, sizeof note, offset) == sizeof note;
 }
 
-void holds_note_lease_end(int fd, uint64_t at_ms)
+void holds_record_lease_expiry(int fd, uint64_t at_ms)
 {
     if (holds_lease_end_ms(fd) == 0)
         note_write(fd, NOTE_LEASE_END, at_ms);

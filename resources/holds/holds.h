@@ -27,7 +27,7 @@
 
 enum { HOLDS_MAX = 8, HOLD_PATH_BYTES = 960 };
 
-/* Holds are ended in this order. */
+/* Holds are released in this order. */
 enum hold_kind {
     HOLD_NONE,
     HOLD_PERMIT,  /* A file without which another daemon cannot start the thing: it is removed. */
@@ -35,11 +35,11 @@ enum hold_kind {
     HOLD_CGROUP,  /* All processes in a cgroup (version 2) and below it: they are killed. */
     HOLD_ADDRESS, /* An address of an interface: it is removed. */
     HOLD_MOUNT,   /* A mounted file system: it is stopped and unmounted. */
-    /* Something that only the driver can undo. The guardian runs the driver's clean_up(), again
-     * and again, until that drops the hold. */
+    /* A change that only the driver can undo. The guardian runs the driver's clean_up(), again and
+     * again, until that drops the hold. */
     HOLD_UNDO,
     /* The promoted role of a copy (resources/schema/copy.h). It comes with a HOLD_UNDO, and only
-     * the driver can end it. After lease expiry the guardian goes by the role's budget. */
+     * the driver can drop it. After lease expiry the guardian goes by the role's budget. */
     HOLD_ROLE,
     HOLD_KIND_COUNT
 };
@@ -91,7 +91,7 @@ char *holds_path(const char *dir, uint64_t id);
 int holds_create(const char *path);
 /* List the files that monitors of `dir` have left in this boot, NULL after the last. The caller
  * frees each path and the list. */
-char **holds_left(const char *dir);
+char **holds_list_leftovers(const char *dir);
 
 /* Add `hold`, unless an equal one is there. Zero the whole struct before filling it in. Returns
  * false with errno if the table is full or cannot be written. */
@@ -124,24 +124,24 @@ void holds_interrupt(int fd, int signal_number);
 bool holds_seal(int fd);
 /* Thaw the cgroups; false if that fails. The driver puts the addresses back. */
 bool holds_thaw(int fd);
-/* Describe the first hold that is left, such as "process 4711", for people; "" if none is. */
+/* Describe the first hold that is left, such as "process 4711", for a message; "" if none is. */
 void holds_describe(int fd, char *text, size_t size);
 
-/* Note the process group of the program that the driver waits for; 0: none. If the driver exits
- * meanwhile, its guardian calls holds_end_program(), which kills that group. So the next driver
+/* Record the process group of the program that the driver waits for; 0: none. If the driver exits
+ * meanwhile, its guardian calls holds_kill_program(), which kills that group. So the next driver
  * never works beside the rest of an interrupted start or stop. */
 void holds_note_program(int fd, pid_t group);
-void holds_end_program(int fd);
+void holds_kill_program(int fd);
 
-/* Note when the lease has expired, by clock_boot_ms(): the TerminateBudget counts from then. The
- * first note stays, also if the node gets a new lease. Monitor and guardian write it. */
-void holds_note_lease_end(int fd, uint64_t at_ms);
+/* Record when the lease has expired, by clock_boot_ms(): the TerminateBudget counts from then. The
+ * first time recorded stays, also if the node gets a new lease. Monitor and guardian write it. */
+void holds_record_lease_expiry(int fd, uint64_t at_ms);
 uint64_t holds_lease_end_ms(int fd); /* 0: the lease has not expired. */
-/* Note whether the driver runs a stop that the driver itself keeps within the budget. The guardian
- * leaves the whole budget to such a stop. */
+/* Record whether the driver runs a stop that the driver itself keeps within the budget. The
+ * guardian leaves the whole budget to such a stop. */
 void holds_note_timely_stop(int fd, bool runs);
 bool holds_has_timely_stop(int fd);
-/* Get the part of a budget that the guardian leaves to any other stop while a HOLD_UNDO stands. */
+/* Get the part of a budget that the guardian leaves to any other stop, given a HOLD_UNDO. */
 static inline uint32_t holds_stop_share_ms(uint32_t budget_ms)
 {
     return budget_ms - budget_ms / 4;

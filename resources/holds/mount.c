@@ -31,19 +31,19 @@ enum { SHUTDOWN_WITHOUT_FLUSH = 2 };
 enum { EVICT_PAUSE_MS = 10, EVICT_ROUNDS = 20 };
 
 /* Another mount namespace. */
-struct space {
+struct mount_ns {
     ino_t inode;
     pid_t member;
     bool has_copy;
 };
 
 /* The mounts that a hold covers at one moment. */
-struct survey {
+struct mount_scan {
     struct arena arena;
     const struct hold *hold;
     struct mount_table own;         /* Of this namespace, with roles. */
     const struct mount_entry *made; /* In `own`; NULL: it is not mounted at its path. */
-    struct bytes spaces;            /* Each a struct space. */
+    struct bytes namespaces;        /* Each a struct mount_ns. */
     struct bytes covered;           /* Each a struct mount_entry, of all namespaces. */
     bool shares_superblock;         /* A mount that may not stem from `made` has its superblock. */
 };
@@ -111,16 +111,16 @@ static bool is_detached_loop(const struct hold *hold)
     return sequence != 0 && sequence != hold->mount.disk_sequence;
 }
 
-/* -------------------------------------------------------------------- survey */
+/* ---------------------------------------------------------------------- scan */
 
 static bool is_barrier(const struct mount_entry *m)
 {
     return m != NULL && strcmp(m->source, BARRIER_SOURCE) == 0;
 }
 
-static size_t survey_add(struct survey *s, struct mount_table *t)
+static size_t scan_add_table(struct mount_scan *s, struct mount_table *t)
 {
-    size_t count = mount_table_mark(t, s->hold, s->made);
+    size_t count = mount_table_assign_roles(t, s->hold, s->made);
 
     for (size_t i = 0; i < t->count; i++) {
         const struct mount_entry *m = &t->entries[i];
@@ -134,42 +134,42 @@ static size_t survey_add(struct survey *s, struct mount_table *t)
 }
 
 /* Scan this namespace. If that fails, there is nothing to release. */
-static bool survey_init(struct survey *s, const struct hold *hold)
+static bool scan_init(struct mount_scan *s, const struct hold *hold)
 {
-    *s = (struct survey){.hold = hold};
+    *s = (struct mount_scan){.hold = hold};
     if (!mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &s->arena, &s->own)) {
         arena_release(&s->arena);
         return false;
     }
     s->made = mount_table_find(&s->own, hold);
-    survey_add(s, &s->own);
+    scan_add_table(s, &s->own);
     return true;
 }
 
-static void survey_release(struct survey *s)
+static void scan_release(struct mount_scan *s)
 {
-    bytes_release(&s->spaces);
+    bytes_release(&s->namespaces);
     bytes_release(&s->covered);
     arena_release(&s->arena);
 }
 
-static struct space *space_at(const struct survey *s, size_t position)
+static struct mount_ns *namespace_at(const struct mount_scan *s, size_t position)
 {
-    return position < s->spaces.len / sizeof(struct space)
-               ? (struct space *)(void *)s->spaces.data + position
+    return position < s->namespaces.len / sizeof(struct mount_ns)
+               ? (struct mount_ns *)(void *)s->namespaces.data + position
                : NULL;
 }
 
-static bool knows_space(const struct survey *s, ino_t inode)
+static bool has_namespace(const struct mount_scan *s, ino_t inode)
 {
-    for (size_t i = 0; space_at(s, i) != NULL; i++)
-        if (space_at(s, i)->inode == inode)
+    for (size_t i = 0; namespace_at(s, i) != NULL; i++)
+        if (namespace_at(s, i)->inode == inode)
             return true;
     return false;
 }
 
 /* Scan all other mount namespaces that have a process. */
-static void survey_others(struct survey *s)
+static void scan_other_namespaces(struct mount_scan *s)
 {
     DIR *list = opendir("/proc");
     const struct dirent *entry;
@@ -183,19 +183,19 @@ static void survey_others(struct survey *s)
 
         snprintf(path, sizeof path, "/proc/%d/ns/mnt", (int)pid);
         if (pid <= 0 || stat(path, &other) != 0 || other.st_ino == own.st_ino ||
-            knows_space(s, other.st_ino))
+            has_namespace(s, other.st_ino))
             continue;
         snprintf(path, sizeof path, "/proc/%d/mountinfo", (int)pid);
         if (!mount_table_read(AT_FDCWD, path, &s->arena, &t))
             continue;
-        struct space space = {other.st_ino, pid, survey_add(s, &t) > 0};
-        bytes_append(&s->spaces, &space, sizeof space);
+        struct mount_ns mount_ns = {other.st_ino, pid, scan_add_table(s, &t) > 0};
+        bytes_append(&s->namespaces, &mount_ns, sizeof mount_ns);
     }
     if (list != NULL)
         closedir(list);
 }
 
-static struct mount_users signal_users(const struct survey *s, int signal)
+static struct mount_users signal_users(const struct mount_scan *s, int signal)
 {
     const struct mount_table covered = {(void *)s->covered.data,
                                         s->covered.len / sizeof(struct mount_entry)};
@@ -207,7 +207,7 @@ static struct mount_users signal_users(const struct survey *s, int signal)
 
 /* ---------------------------------------------------------------- unmounting */
 
-static bool has_child(const struct mount_table *t, const struct mount_entry *m)
+static bool has_child_mount(const struct mount_table *t, const struct mount_entry *m)
 {
     for (size_t i = 0; i < t->count; i++)
         if (t->entries[i].parent == m->id && t->entries[i].role != MOUNT_FOREIGN)
@@ -217,7 +217,7 @@ static bool has_child(const struct mount_table *t, const struct mount_entry *m)
 
 /* Return whether the mount point of `m` still leads to `m`, and not to a mount that hides it. In
  * another namespace /proc may be missing; statx() needs none. */
-static bool is_visible(const struct mount_entry *m)
+static bool is_topmost_mount(const struct mount_entry *m)
 {
     struct statx x;
     int id = mount_id_at(AT_FDCWD, m->point);
@@ -228,12 +228,12 @@ static bool is_visible(const struct mount_entry *m)
            (x.stx_mask & STATX_MNT_ID) == 0 || (int)x.stx_mnt_id == m->id;
 }
 
-/* Return whether a marked mount with children may be a peer of one of the machine's own mounts, as
+/* Return whether a covered mount with children may be a peer of one of the machine's own mounts, as
  * /dev is in a chroot. Unmounting its children would then unmount the machine's, too. */
 static bool has_foreign_peer(const struct mount_table *t)
 {
     for (size_t i = 0; i < t->count; i++) {
-        if (t->entries[i].role == MOUNT_FOREIGN || !has_child(t, &t->entries[i]))
+        if (t->entries[i].role == MOUNT_FOREIGN || !has_child_mount(t, &t->entries[i]))
             continue;
         for (size_t j = 0; j < t->count; j++)
             if (t->entries[j].role == MOUNT_FOREIGN && t->entries[j].device == t->entries[i].device)
@@ -242,9 +242,9 @@ static bool has_foreign_peer(const struct mount_table *t)
     return false;
 }
 
-/* Unmount the marked mounts of the caller's namespace, children first. Returns whether all are
+/* Unmount the covered mounts of the caller's namespace, children first. Returns whether all are
  * gone. */
-static bool unmount_marked(struct mount_table *t, int held_flags)
+static bool unmount_covered(struct mount_table *t, int held_flags)
 {
     const bool isolates = has_foreign_peer(t);
     bool progress = true, all = true;
@@ -252,7 +252,7 @@ static bool unmount_marked(struct mount_table *t, int held_flags)
     /* Stop the propagation only if it would do harm. Nothing else reaches the copies below the root
      * of a sandboxed unit, such as logind under systemd 252, and they keep the device claimed. */
     for (size_t i = 0; isolates && i < t->count; i++)
-        if (t->entries[i].role != MOUNT_FOREIGN && has_child(t, &t->entries[i]))
+        if (t->entries[i].role != MOUNT_FOREIGN && has_child_mount(t, &t->entries[i]))
             mount(NULL, t->entries[i].point, NULL, MS_PRIVATE | MS_REC, NULL);
     while (progress) {
         progress = false;
@@ -262,7 +262,7 @@ static bool unmount_marked(struct mount_table *t, int held_flags)
 
             if (m->role == MOUNT_FOREIGN)
                 continue;
-            if (!has_child(t, m) && is_visible(m) &&
+            if (!has_child_mount(t, m) && is_topmost_mount(m) &&
                 umount2(m->point, UMOUNT_NOFOLLOW | (m->role == MOUNT_HELD ? held_flags : 0)) ==
                     0) {
                 m->role = MOUNT_FOREIGN;
@@ -275,23 +275,23 @@ static bool unmount_marked(struct mount_table *t, int held_flags)
     return all;
 }
 
-static bool enter_and_unmount(struct survey *s, const struct space *space)
+static bool enter_and_unmount(struct mount_scan *s, const struct mount_ns *mount_ns)
 {
     int self = open("/proc/self", O_PATH | O_CLOEXEC);
-    int fd = open(arena_printf(&s->arena, "/proc/%d/ns/mnt", (int)space->member), O_RDONLY);
+    int fd = open(arena_printf(&s->arena, "/proc/%d/ns/mnt", (int)mount_ns->member), O_RDONLY);
     struct mount_table t;
 
     if (fd < 0)
         return errno == ENOENT;
     if (setns(fd, CLONE_NEWNS) != 0 || !mount_table_read(self, "mountinfo", &s->arena, &t))
         return false;
-    mount_table_mark(&t, s->hold, s->made);
-    return unmount_marked(&t, 0);
+    mount_table_assign_roles(&t, s->hold, s->made);
+    return unmount_covered(&t, 0);
 }
 
 /* Unmount the copies in another namespace. A child does it, with the caller's priority: the caller
  * could not be sure to get back into its own namespace. */
-static bool unmount_in(struct survey *s, const struct space *space)
+static bool unmount_in_namespace(struct mount_scan *s, const struct mount_ns *mount_ns)
 {
     int policy = sched_getscheduler(0), status = 1;
     struct sched_param priority = {0};
@@ -300,7 +300,7 @@ static bool unmount_in(struct survey *s, const struct space *space)
     sched_getparam(0, &priority);
     child = _Fork();
     if (child == 0)
-        _exit(enter_and_unmount(s, space) ? 0 : 1);
+        _exit(enter_and_unmount(s, mount_ns) ? 0 : 1);
     if (child < 0)
         return false;
     sched_setscheduler(child, policy, &priority);
@@ -309,41 +309,41 @@ static bool unmount_in(struct survey *s, const struct space *space)
     return status == 0;
 }
 
-static bool still_has_copy(struct survey *s, const struct space *space)
+static bool namespace_has_copy(struct mount_scan *s, const struct mount_ns *mount_ns)
 {
-    const char *path = arena_printf(&s->arena, "/proc/%d/mountinfo", (int)space->member);
+    const char *path = arena_printf(&s->arena, "/proc/%d/mountinfo", (int)mount_ns->member);
     struct mount_table t;
 
-    return space->has_copy && mount_table_read(AT_FDCWD, path, &s->arena, &t) &&
-           mount_table_mark(&t, s->hold, s->made) > 0;
+    return mount_ns->has_copy && mount_table_read(AT_FDCWD, path, &s->arena, &t) &&
+           mount_table_assign_roles(&t, s->hold, s->made) > 0;
 }
 
 /* Most copies go with the mount in this namespace, by propagation. A process in a chroot does not
  * show all mounts of its namespace, so enter every namespace while the device stays claimed. */
-static bool unmount_all(struct survey *s, int held_flags)
+static bool unmount_all(struct mount_scan *s, int held_flags)
 {
     bool all = true;
 
-    if (!unmount_marked(&s->own, held_flags))
+    if (!unmount_covered(&s->own, held_flags))
         return false;
-    for (size_t i = 0; space_at(s, i) != NULL; i++)
-        if (still_has_copy(s, space_at(s, i)))
-            all &= unmount_in(s, space_at(s, i));
-    for (size_t i = 0; all && space_at(s, i) != NULL && hold_mount_is_claimed(s->hold); i++)
-        unmount_in(s, space_at(s, i));
+    for (size_t i = 0; namespace_at(s, i) != NULL; i++)
+        if (namespace_has_copy(s, namespace_at(s, i)))
+            all &= unmount_in_namespace(s, namespace_at(s, i));
+    for (size_t i = 0; all && namespace_at(s, i) != NULL && hold_mount_is_claimed(s->hold); i++)
+        unmount_in_namespace(s, namespace_at(s, i));
     return all && !hold_mount_is_claimed(s->hold);
 }
 
 /* Shut the file system down; returns a descriptor of it, or -1. Compare the device of the open
  * directory: the request must never reach another file system. */
-static int shut_down(const struct survey *s)
+static int shut_down_file_system(const struct mount_scan *s)
 {
     uint32_t how = SHUTDOWN_WITHOUT_FLUSH;
     struct stat dir;
 
     for (size_t i = 0; i < s->own.count; i++) {
         const struct mount_entry *m = &s->own.entries[i];
-        int fd = m->role == MOUNT_HELD && is_visible(m)
+        int fd = m->role == MOUNT_HELD && is_topmost_mount(m)
                      ? open(m->point, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
                      : -1;
 
@@ -359,22 +359,23 @@ static int shut_down(const struct survey *s)
 
 /* ------------------------------------------------------------------- barrier */
 
-/* Only a hold with a device gets one: on a bind mount it would propagate to the source. */
+/* Mount a barrier. Only a hold with a device gets one: on a bind mount it would propagate to the
+ * source. */
 static bool barrier_add(const struct hold *hold)
 {
-    struct survey s;
+    struct mount_scan s;
 
-    if (hold->mount.device == 0 || !survey_init(&s, hold))
+    if (hold->mount.device == 0 || !scan_init(&s, hold))
         return false;
-    bool added = s.made != NULL && is_visible(s.made) &&
+    bool added = s.made != NULL && is_topmost_mount(s.made) &&
                  mount(BARRIER_SOURCE, hold->path, "tmpfs", MS_RDONLY, "mode=0") == 0;
-    survey_release(&s);
+    scan_release(&s);
     return added;
 }
 
 /* Detach the barrier, if there is one, and return whether that was done. Driver and guardian may
  * both try, so use a descriptor: by the path, the second would detach the file system itself. */
-static bool barrier_remove(struct survey *s)
+static bool barrier_remove(struct mount_scan *s)
 {
     const struct mount_entry *top = mount_table_at(&s->own, s->hold->path);
     int fd = is_barrier(top) ? open(top->point, O_PATH | O_CLOEXEC) : -1;
@@ -392,13 +393,13 @@ static bool barrier_remove(struct survey *s)
 struct mount_users hold_mount_signal_users(const struct hold *hold, int signal)
 {
     struct mount_users users = {0};
-    struct survey s;
+    struct mount_scan s;
 
-    if (is_detached_loop(hold) || !survey_init(&s, hold))
+    if (is_detached_loop(hold) || !scan_init(&s, hold))
         return users;
-    survey_others(&s);
+    scan_other_namespaces(&s);
     users = signal_users(&s, signal);
-    survey_release(&s);
+    scan_release(&s);
     return users;
 }
 
@@ -414,15 +415,15 @@ void hold_mount_flush(const struct hold *hold)
 
 bool hold_mount_unmount(const struct hold *hold)
 {
-    struct survey s;
+    struct mount_scan s;
 
     if (is_detached_loop(hold))
         return true;
-    if (!survey_init(&s, hold))
+    if (!scan_init(&s, hold))
         return false;
-    survey_others(&s);
+    scan_other_namespaces(&s);
     bool gone = unmount_all(&s, 0);
-    survey_release(&s);
+    scan_release(&s);
     return gone;
 }
 
@@ -435,7 +436,7 @@ static struct mount_users kill_users_again(const struct hold *hold)
 bool hold_mount_evict(const struct hold *hold)
 {
     const struct mount_users first = hold_mount_signal_users(hold, SIGKILL);
-    struct survey s;
+    struct mount_scan s;
 
     if (first.count == 0)
         return false;
@@ -444,32 +445,32 @@ bool hold_mount_evict(const struct hold *hold)
     if (users.count > 0 && users.one != first.one && barrier_add(hold)) {
         for (int i = 0; i < EVICT_ROUNDS && users.count > 0; i++)
             users = kill_users_again(hold);
-        if (!survey_init(&s, hold))
+        if (!scan_init(&s, hold))
             return false;
-        /* A survey between these two steps would give new users time to enter. */
-        if (barrier_remove(&s) && users.count == 0 && s.made != NULL && is_visible(s.made))
+        /* A scan between these two steps would give new users time to enter. */
+        if (barrier_remove(&s) && users.count == 0 && s.made != NULL && is_topmost_mount(s.made))
             umount2(hold->path, UMOUNT_NOFOLLOW);
-        survey_release(&s);
+        scan_release(&s);
     }
     return users.count == 0 && hold_mount_unmount(hold);
 }
 
-bool hold_mount_end(const struct hold *hold)
+bool hold_mount_force_unmount(const struct hold *hold)
 {
     bool is_network = (hold->mount.flags & HOLD_MOUNT_NETWORK) != 0;
-    struct survey s;
+    struct mount_scan s;
 
     if (is_detached_loop(hold))
         return true;
-    if (!survey_init(&s, hold))
+    if (!scan_init(&s, hold))
         return false;
     if (barrier_remove(&s)) { /* A barrier hides the file system from the shutdown. */
-        survey_release(&s);
-        if (!survey_init(&s, hold))
+        scan_release(&s);
+        if (!scan_init(&s, hold))
             return false;
     }
-    int fd = (hold->mount.flags & HOLD_MOUNT_SHUTS_DOWN) != 0 ? shut_down(&s) : -1;
-    survey_others(&s);
+    int fd = (hold->mount.flags & HOLD_MOUNT_SHUTS_DOWN) != 0 ? shut_down_file_system(&s) : -1;
+    scan_other_namespaces(&s);
     size_t users = signal_users(&s, SIGKILL).count;
     /* Writers to a frozen file system (fsfreeze) die only once it is thawed. Nobody could do that
      * later: nothing can be opened on an XFS that is shut down. The thaw may wait for the disk. */
@@ -481,6 +482,6 @@ bool hold_mount_end(const struct hold *hold)
      * But the kernel aborts the calls of all mounts of the superblock. */
     bool forces = is_network && !s.shares_superblock;
     bool gone = (users == 0 || forces) && unmount_all(&s, forces ? MNT_FORCE : 0);
-    survey_release(&s);
+    scan_release(&s);
     return gone;
 }

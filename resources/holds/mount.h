@@ -37,8 +37,8 @@ bool hold_mount_is_claimed(const struct hold *hold);
 
 /* Send `signal` (0: none) to the processes that use what the hold covers. */
 struct mount_users hold_mount_signal_users(const struct hold *hold, int signal);
-/* Write what is in memory while the file system is still mounted, where the guardian can shut it
- * down if the lease expires. An unmount would write it out of the guardian's reach. Blocks. */
+/* Flush the cache while the file system is still mounted, where the guardian can shut it down if
+ * the lease expires. An unmount would write it out of the guardian's reach. Blocks. */
 void hold_mount_flush(const struct hold *hold);
 /* Try once to unmount all that the hold covers. Returns whether all is gone. Blocks while the file
  * system flushes its cache. */
@@ -50,6 +50,6 @@ bool hold_mount_evict(const struct hold *hold);
 /* Try once to release the file system by force: shut it down without writing anything, if it has
  * HOLD_MOUNT_SHUTS_DOWN, and thaw it then; kill its users; unmount it once they are gone. Returns
  * whether all is gone. May block, but not before the shutdown has taken effect. */
-bool hold_mount_end(const struct hold *hold);
+bool hold_mount_force_unmount(const struct hold *hold);
 
 #endif

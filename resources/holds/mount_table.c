@@ -31,12 +31,12 @@ static const char *next_word(char **line, struct arena *a)
     return word;
 }
 
-static bool says_read_only(const char *options)
+static bool has_ro_option(const char *options)
 {
     return strncmp(options, "ro", 2) == 0 && (options[2] == ',' || options[2] == '\0');
 }
 
-static bool read_entry(char *line, struct arena *a, struct mount_entry *ret)
+static bool parse_mountinfo_line(char *line, struct arena *a, struct mount_entry *ret)
 {
     unsigned major_number, minor_number;
     int used = 0;
@@ -49,14 +49,14 @@ static bool read_entry(char *line, struct arena *a, struct mount_entry *ret)
     ret->device = makedev(major_number, minor_number);
     ret->root = next_word(&line, a);
     ret->point = next_word(&line, a);
-    ret->read_only = says_read_only(next_word(&line, a));
+    ret->read_only = has_ro_option(next_word(&line, a));
     while (line != NULL && strcmp(next_word(&line, a), "-") != 0)
         continue;
     ret->type = next_word(&line, a);
     ret->source = next_word(&line, a);
     const char *options = next_word(&line, a);
     /* Since Linux 6.15, ext4 goes on saying "rw" after an error has made it read-only. */
-    ret->read_only |= says_read_only(options) || strstr(options, ",emergency_ro") != NULL;
+    ret->read_only |= has_ro_option(options) || strstr(options, ",emergency_ro") != NULL;
     ret->unshared = strstr(options, ",nosharecache") != NULL;
     return true;
 }
@@ -76,7 +76,7 @@ bool mount_table_read(int at, const char *path, struct arena *a, struct mount_ta
         return false;
     }
     while (getline(&line, &size, file) > 0)
-        if (read_entry(line, a, &entry))
+        if (parse_mountinfo_line(line, a, &entry))
             bytes_append(&entries, &entry, sizeof entry);
     bool whole = ferror(file) == 0;
     *ret = (struct mount_table){.count = entries.len / sizeof entry};
@@ -126,7 +126,8 @@ bool mount_is_of(const struct mount_entry *m, dev_t device)
                                                    S_ISBLK(s.st_mode) && s.st_rdev == device));
 }
 
-static const struct mount_entry *parent_of(const struct mount_table *t, const struct mount_entry *m)
+static const struct mount_entry *parent_mount(const struct mount_table *t,
+                                              const struct mount_entry *m)
 {
     for (size_t i = 0; i < t->count; i++)
         if (t->entries[i].id == m->parent && &t->entries[i] != m)
@@ -160,8 +161,8 @@ const struct mount_entry *mount_table_find(const struct mount_table *t, const st
 
 /* All mounts of a held block device are held, wherever they are. A network file system or a bind
  * mount may share its superblock with mounts of others, so only exact copies count. */
-static bool is_held(const struct mount_entry *m, const struct hold *hold,
-                    const struct mount_entry *made)
+static bool is_covered_by_hold(const struct mount_entry *m, const struct hold *hold,
+                               const struct mount_entry *made)
 {
     if (mount_is_of(m, hold->mount.device))
         return true;
@@ -171,20 +172,21 @@ static bool is_held(const struct mount_entry *m, const struct hold *hold,
            (strcmp(m->point, made->point) == 0 && strcmp(m->root, made->root) == 0);
 }
 
-size_t mount_table_mark(struct mount_table *t, const struct hold *hold,
-                        const struct mount_entry *made)
+size_t mount_table_assign_roles(struct mount_table *t, const struct hold *hold,
+                                const struct mount_entry *made)
 {
     size_t marked = 0, before = 0;
 
     for (size_t i = 0; i < t->count; i++) {
-        t->entries[i].role = is_held(&t->entries[i], hold, made) ? MOUNT_HELD : MOUNT_FOREIGN;
+        t->entries[i].role =
+            is_covered_by_hold(&t->entries[i], hold, made) ? MOUNT_HELD : MOUNT_FOREIGN;
         marked += t->entries[i].role == MOUNT_HELD;
     }
     while (marked > before) { /* A mount that was moved may be listed before its parent. */
         before = marked;
         for (size_t i = 0; i < t->count; i++) {
             struct mount_entry *m = &t->entries[i];
-            const struct mount_entry *parent = m->role == MOUNT_FOREIGN ? parent_of(t, m) : NULL;
+            const struct mount_entry *parent = m->role == MOUNT_FOREIGN ? parent_mount(t, m) : NULL;
 
             if (parent != NULL && parent->role != MOUNT_FOREIGN) {
                 m->role = MOUNT_ON_TOP;

@@ -37,8 +37,8 @@ const struct mount_entry *mount_table_at(const struct mount_table *t, const char
 const struct mount_entry *mount_table_find(const struct mount_table *t, const struct hold *hold);
 /* Set the roles in the table of any namespace. `made` is from mount_table_find(), and may be NULL.
  * Returns how many mounts are not foreign. */
-size_t mount_table_mark(struct mount_table *t, const struct hold *hold,
-                        const struct mount_entry *made);
+size_t mount_table_assign_roles(struct mount_table *t, const struct hold *hold,
+                                const struct mount_entry *made);
 
 /* Return whether `m` is a mount of the block device `device`, which may be 0: none. */
 bool mount_is_of(const struct mount_entry *m, dev_t device);

@@ -21,8 +21,8 @@
 #define SIOCUNIXFILE SIOCPROTOPRIVATE
 #endif
 
-/* Paths in /proc only name suspects: the same path may lead elsewhere in another namespace, or to a
- * file that the mount hides. Invariant: the id of a file's mount decides, wherever the kernel
+/* Paths in /proc only name candidates: the same path may lead elsewhere in another namespace, or to
+ * a file that the mount hides. Invariant: the id of a file's mount decides, wherever the kernel
  * reports it. Otherwise a sandbox with a bind mount of /usr would make a user of every process. */
 struct search {
     const struct mount_table *mounts;
@@ -31,7 +31,7 @@ struct search {
     pid_t pid;            /* The process that is being inspected. */
 };
 
-static bool covers(const struct search *s, int mount_id)
+static bool has_mount_id(const struct search *s, int mount_id)
 {
     for (size_t i = 0; i < s->mounts->count; i++)
         if (s->mounts->entries[i].id == mount_id)
@@ -39,7 +39,7 @@ static bool covers(const struct search *s, int mount_id)
     return false;
 }
 
-static FILE *open_text(int at, const char *path)
+static FILE *fopen_at(int at, const char *path)
 {
     int fd = openat(at, path, O_RDONLY | O_CLOEXEC);
     FILE *file = fd < 0 ? NULL : fdopen(fd, "r");
@@ -52,9 +52,9 @@ static FILE *open_text(int at, const char *path)
 /* ------------------------------------------------------------------- sockets */
 
 /* A descriptor of a socket does not show where the socket is bound; /proc/net/unix does. */
-static void find_sockets(struct search *s)
+static void find_bound_sockets(struct search *s)
 {
-    FILE *file = open_text(AT_FDCWD, "/proc/net/unix");
+    FILE *file = fopen_at(AT_FDCWD, "/proc/net/unix");
     char line[512];
 
     while (file != NULL && fgets(line, sizeof line, file) != NULL) {
@@ -78,7 +78,7 @@ static void find_sockets(struct search *s)
         fclose(file);
 }
 
-static bool is_bound_there(const struct search *s, uint64_t inode)
+static bool is_bound_on_mounts(const struct search *s, uint64_t inode)
 {
     for (size_t at = 0; at < s->sockets.len; at += sizeof inode)
         if (memcmp(s->sockets.data + at, &inode, sizeof inode) == 0)
@@ -100,26 +100,26 @@ static bool is_bound_elsewhere(const struct search *s, const char *number)
     for (size_t i = 0; i < sizeof opened / sizeof opened[0]; i++)
         if (opened[i] >= 0)
             close(opened[i]);
-    return id >= 0 && !covers(s, id);
+    return id >= 0 && !has_mount_id(s, id);
 }
 
 /* --------------------------------------------------------------- one process */
 
 /* Return whether a link of /proc, such as "cwd", leads to one of the mounts. */
-static bool leads_there(const struct search *s, int at, const char *link)
+static bool link_leads_to_mounts(const struct search *s, int at, const char *link)
 {
     struct statx x;
     bool known = statx(at, link, AT_STATX_DONT_SYNC, STATX_MNT_ID, &x) == 0;
 
     if (known && s->device != 0 && makedev(x.stx_dev_major, x.stx_dev_minor) == s->device)
         return true;
-    if (known && S_ISSOCK(x.stx_mode) && is_bound_there(s, x.stx_ino))
+    if (known && S_ISSOCK(x.stx_mode) && is_bound_on_mounts(s, x.stx_ino))
         return !is_bound_elsewhere(s, link);
     int id = known && (x.stx_mask & STATX_MNT_ID) != 0 ? (int)x.stx_mnt_id : mount_id_at(at, link);
-    return covers(s, id);
+    return has_mount_id(s, id);
 }
 
-static bool has_open(const struct search *s, int process)
+static bool has_file_open(const struct search *s, int process)
 {
     int fd = openat(process, "fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *list = fd < 0 ? NULL : fdopendir(fd);
@@ -132,12 +132,12 @@ static bool has_open(const struct search *s, int process)
         return false;
     }
     while (!found && (entry = readdir(list)) != NULL)
-        found = entry->d_name[0] != '.' && leads_there(s, fd, entry->d_name);
+        found = entry->d_name[0] != '.' && link_leads_to_mounts(s, fd, entry->d_name);
     closedir(list);
     return found;
 }
 
-static bool is_mapping_there(const struct search *s, int process, const char *line)
+static bool is_mapping_on_mounts(const struct search *s, int process, const char *line)
 {
     const char *path = strchr(line, '/');
     unsigned major_number, minor_number;
@@ -158,7 +158,7 @@ static bool is_mapping_there(const struct search *s, int process, const char *li
         snprintf(link, sizeof link, "map_files/%lx-%lx", from, to);
         int id = mount_id_at(process, link);
         if (id >= 0)
-            return covers(s, id);
+            return has_mount_id(s, id);
         /* In a user namespace that link is closed: ask what the process has at the mount point. */
         snprintf(link, sizeof link, "root%s", m->point);
         if (mount_id_at(process, link) == m->id)
@@ -167,28 +167,29 @@ static bool is_mapping_there(const struct search *s, int process, const char *li
     return false;
 }
 
-static bool has_mapped(const struct search *s, int process)
+static bool has_file_mapped(const struct search *s, int process)
 {
-    FILE *file = open_text(process, "maps");
+    FILE *file = fopen_at(process, "maps");
     char line[PATH_MAX + 128];
     bool found = false;
 
     if (file == NULL)
         return false;
     while (!found && fgets(line, sizeof line, file) != NULL)
-        found = is_mapping_there(s, process, line);
+        found = is_mapping_on_mounts(s, process, line);
     fclose(file);
     return found;
 }
 
-static bool is_user(const struct search *s, int process)
+static bool uses_mounts(const struct search *s, int process)
 {
-    return leads_there(s, process, "cwd") || leads_there(s, process, "root") ||
-           leads_there(s, process, "exe") || has_open(s, process) || has_mapped(s, process);
+    return link_leads_to_mounts(s, process, "cwd") || link_leads_to_mounts(s, process, "root") ||
+           link_leads_to_mounts(s, process, "exe") || has_file_open(s, process) ||
+           has_file_mapped(s, process);
 }
 
 /* Get the path of the program of a process of this user; "" for other users' processes. */
-static void program_of(pid_t pid, char path[PATH_MAX])
+static void get_program_path(pid_t pid, char path[PATH_MAX])
 {
     char link[32];
     struct stat owner;
@@ -202,7 +203,7 @@ static void program_of(pid_t pid, char path[PATH_MAX])
         *replaced = '\0';
 }
 
-static bool is_named(const char *path, const char *name)
+static bool has_base_name(const char *path, const char *name)
 {
     const char *slash = strrchr(path, '/');
 
@@ -210,18 +211,18 @@ static bool is_named(const char *path, const char *name)
 }
 
 /* Guardians and the first process of the services' namespace are forks of the monitor. */
-static bool is_spared(pid_t pid)
+static bool is_init_or_holdfast(pid_t pid)
 {
     char program[PATH_MAX];
 
-    program_of(pid, program);
-    if (pid == 1 || pid == getpid() || is_named(program, "holdfastd") ||
-        is_named(program, "holdfast-monitor"))
+    get_program_path(pid, program);
+    if (pid == 1 || pid == getpid() || has_base_name(program, "holdfastd") ||
+        has_base_name(program, "holdfast-monitor"))
         return true;
     if (strstr(program, "/drivers/") == NULL)
         return false;
-    program_of(tree_parent(pid), program);
-    return is_named(program, "holdfast-monitor");
+    get_program_path(tree_parent(pid), program);
+    return has_base_name(program, "holdfast-monitor");
 }
 
 /* ------------------------------------------------------------- all processes */
@@ -233,7 +234,7 @@ struct mount_users mount_users_signal(const struct mount_table *mounts, dev_t de
     DIR *list = opendir("/proc");
     const struct dirent *entry;
 
-    find_sockets(&s);
+    find_bound_sockets(&s);
     while (list != NULL && (entry = readdir(list)) != NULL) {
         pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
         /* The descriptor stays with this process, even if another one gets its id. */
@@ -242,8 +243,8 @@ struct mount_users mount_users_signal(const struct mount_table *mounts, dev_t de
         if (process < 0)
             continue;
         s.pid = pid;
-        bool uses = is_user(&s, process);
-        if (uses && is_spared(pid)) {
+        bool uses = uses_mounts(&s, process);
+        if (uses && is_init_or_holdfast(pid)) {
             users.spared = pid;
         } else if (uses) {
             pidfd_kill(process, signal);

@@ -51,7 +51,7 @@ int hold_process_open(const struct hold *hold)
     return -1;
 }
 
-bool hold_process_end(const struct hold *hold)
+bool hold_process_kill(const struct hold *hold)
 {
     struct pollfd process = {.fd = hold_process_open(hold), .events = POLLIN};
     bool ended;
@@ -64,7 +64,7 @@ bool hold_process_end(const struct hold *hold)
     return ended;
 }
 
-bool hold_cgroup_end(const struct hold *hold)
+bool hold_cgroup_kill(const struct hold *hold)
 {
     char path[HOLD_PATH_BYTES + 32], events[256];
 

@@ -11,10 +11,10 @@ bool hold_process_init(struct hold *ret, pid_t pid);
  * -1 with ESRCH if the process is gone, or with another errno. */
 int hold_process_open(const struct hold *hold);
 /* Send SIGKILL. Returns whether the process has exited; it need not have been reaped. */
-bool hold_process_end(const struct hold *hold);
+bool hold_process_kill(const struct hold *hold);
 
 /* Send SIGKILL to all processes in the cgroup at hold->path and below it. Returns whether none is
  * left. A cgroup that does not exist has none. */
-bool hold_cgroup_end(const struct hold *hold);
+bool hold_cgroup_kill(const struct hold *hold);
 
 #endif

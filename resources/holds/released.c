@@ -9,8 +9,8 @@
 #include "base/os/tree.h"
 #include "resources/holds/process.h"
 
-/* Get the path of the mark, to free; NULL if the process is gone. */
-static char *mark_path(pid_t pid)
+/* Get the path of the process's marker file, to free; NULL if the process is gone. */
+static char *marker_file_path(pid_t pid)
 {
     char *dir = holds_dir(), *path = NULL;
     struct hold hold;
@@ -21,9 +21,9 @@ static char *mark_path(pid_t pid)
     return path;
 }
 
-void released_mark(pid_t pid)
+void released_record_daemon(pid_t pid)
 {
-    char *path = mark_path(pid);
+    char *path = marker_file_path(pid);
     int fd = path != NULL ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600) : -1;
 
     if (fd >= 0)
@@ -31,12 +31,12 @@ void released_mark(pid_t pid)
     free(path);
 }
 
-bool released_covers(pid_t pid)
+bool released_includes_process(pid_t pid)
 {
     bool is_marked = false;
 
     for (; pid > 1 && !is_marked; pid = tree_parent(pid)) {
-        char *path = mark_path(pid);
+        char *path = marker_file_path(pid);
 
         is_marked = path != NULL && access(path, F_OK) == 0;
         free(path);

@@ -42,8 +42,9 @@ void route_delete(const struct route *r)
     (void)netlink_ask(&request, NULL, NULL); /* The kernel may have been faster. */
 }
 
-/* Nodes may share /run. Only a hold without the interface's name keeps its index for the run. */
-static char *list_path(const struct hold *hold)
+/* The file's name has the network namespace, since nodes may share /run. It has the interface's
+ * index only if the hold lacks the interface's name: otherwise the index may change. */
+static char *route_file_path(const struct hold *hold)
 {
     char *dir = holds_dir(), *path, text[INET6_ADDRSTRLEN] = "";
     struct stat network = {0};
@@ -61,7 +62,7 @@ static char *list_path(const struct hold *hold)
 void hold_routes_load(const struct hold *hold, struct route_list *ret)
 {
     struct bytes file = BYTES_INIT;
-    char *path = list_path(hold);
+    char *path = route_file_path(hold);
 
     ret->count = file_load(path, 0, sizeof ret->items, &file) ? file.len / sizeof *ret->items : 0;
     if (ret->count > 0)
@@ -72,7 +73,7 @@ void hold_routes_load(const struct hold *hold, struct route_list *ret)
 
 bool hold_routes_save(const struct hold *hold, const struct route_list *list)
 {
-    char *path = list_path(hold);
+    char *path = route_file_path(hold);
     bool is_saved =
         file_replace(path, list->items, list->count * sizeof *list->items,
                      (struct file_options){.suffix = ".new", .durability = FILE_SYNC_NOTHING});
@@ -81,7 +82,7 @@ bool hold_routes_save(const struct hold *hold, const struct route_list *list)
     return is_saved;
 }
 
-void hold_routes_end(const struct hold *hold)
+void hold_routes_delete(const struct hold *hold)
 {
     struct route_list *list = xmalloc(sizeof *list);
 
@@ -94,7 +95,7 @@ void hold_routes_end(const struct hold *hold)
 
 void hold_routes_forget(const struct hold *hold)
 {
-    char *path = list_path(hold);
+    char *path = route_file_path(hold);
 
     unlink(path);
     free(path);

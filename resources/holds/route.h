@@ -7,7 +7,7 @@
 #include "resources/holds/holds.h"
 #include "resources/os/netlink.h"
 
-/* Marks the routes that Holdfast has made. Each deletion names it, and so spares other routes. */
+/* Tags the routes that Holdfast has made. Each deletion names it, and so spares other routes. */
 enum { ROUTE_PROTOCOL = 72 };
 enum { ROUTES_MAX = 1024 };
 
@@ -36,7 +36,7 @@ void route_delete(const struct route *r);
 void hold_routes_load(const struct hold *hold, struct route_list *ret);
 bool hold_routes_save(const struct hold *hold, const struct route_list *list); /* With errno. */
 /* Delete the listed routes that have ROUTE_PROTOCOL, the last first. The list stays. */
-void hold_routes_end(const struct hold *hold);
+void hold_routes_delete(const struct hold *hold);
 void hold_routes_forget(const struct hold *hold);
 
 #endif

@@ -13,8 +13,8 @@ struct sent_control {
     void *data;
 };
 
-/* An error of the call is the monitor's refusal, unless the link has made it up. */
-static struct control_answer answer_for(uint32_t code, const char *message)
+/* An error of the RPC is the monitor's refusal, except for a timeout or a lost connection. */
+static struct control_answer answer_for_error(uint32_t code, const char *message)
 {
     if (code == ERROR_TIMEOUT)
         return (struct control_answer){.code = ERROR_RESOURCE_CALL_TIMED_OUT,
@@ -26,8 +26,8 @@ static struct control_answer answer_for(uint32_t code, const char *message)
     return control_refusal(code, message);
 }
 
-static void monitor_on_controlled(uint32_t code, const char *message, const struct value *result,
-                                  void *data)
+static void on_control_answer(uint32_t code, const char *message, const struct value *result,
+                              void *data)
 {
     struct sent_control *sent = data;
     struct control_answer answer = {
@@ -35,14 +35,14 @@ static void monitor_on_controlled(uint32_t code, const char *message, const stru
         .text = "the answer of the monitor on the owner node cannot be read"};
 
     if (code != 0)
-        answer = answer_for(code, message);
+        answer = answer_for_error(code, message);
     else
         control_answer_read(result, &answer);
     sent->done(&answer, sent->data);
     free(sent);
 }
 
-/* The answer's code is 0 if a control may be sent. */
+/* Check whether a control may be sent to the monitor. The answer's code is 0 if so. */
 static struct control_answer check_admission(const struct monitor *m)
 {
     const struct rpc_conn *conn = monitor_conn(m);
@@ -77,5 +77,5 @@ void monitor_control(struct monitor *m, uint64_t id, const struct control *contr
     *sent = (struct sent_control){done, data};
     monitor_control_write(id, control, message_begin(&params));
     message_call(monitor_conn(m), "control", &params, (unsigned)left_ms + MONITOR_CONTROL_GRACE_MS,
-                 monitor_on_controlled, sent);
+                 on_control_answer, sent);
 }

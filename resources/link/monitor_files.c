@@ -23,7 +23,7 @@ enum { CHECK_MS = 500, CONFLICTS_MAX = 4 };
 /* Guardians must hold the lock, also that of a file which is made after they were started. So they
  * inherit a socket, and each locked descriptor is sent to that socket and never received. The
  * kernel keeps the descriptor, with its lock, until the last process has closed the socket. */
-static bool deposit(const struct monitor_files *f, int fd)
+static bool park_lock_fd(const struct monitor_files *f, int fd)
 {
     union {
         char bytes[CMSG_SPACE(sizeof(int))];
@@ -42,13 +42,13 @@ static bool deposit(const struct monitor_files *f, int fd)
 }
 
 /* Each function that makes a file returns 0 or an errno. */
-static int make_lock(const struct monitor_files *f, const char *path)
+static int make_lock_file(const struct monitor_files *f, const char *path)
 {
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
     if (fd < 0)
         return errno;
-    int error = flock(fd, LOCK_EX | LOCK_NB) == 0 && deposit(f, fd) ? 0 : errno;
+    int error = flock(fd, LOCK_EX | LOCK_NB) == 0 && park_lock_fd(f, fd) ? 0 : errno;
     close(fd);
     return error;
 }
@@ -65,7 +65,7 @@ bool monitor_files_lock(struct monitor_files *f, const char *dir)
     for (unsigned i = 0; error == EWOULDBLOCK && i <= LOCK_TRIES; i++) {
         if (i > 0)
             usleep(LOCK_RETRY_US);
-        error = locked ? 0 : make_lock(f, path);
+        error = locked ? 0 : make_lock_file(f, path);
         locked = error == 0;
         if (locked && init_marker_holds(dir))
             error = EWOULDBLOCK;
@@ -79,7 +79,7 @@ bool monitor_files_lock(struct monitor_files *f, const char *dir)
 
 /* --------------------------------------------------------------- the other files */
 
-static int make_pid(const struct monitor_files *f, const char *path)
+static int make_pid_file(const struct monitor_files *f, const char *path)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
 
@@ -92,7 +92,7 @@ static int make_pid(const struct monitor_files *f, const char *path)
 }
 
 /* A marker that is out of date does no harm: it names a process that has exited. */
-static int make_init(const struct monitor_files *f, const char *path)
+static int make_init_marker(const struct monitor_files *f, const char *path)
 {
     char text[PATH_MAX] = "";
 
@@ -102,8 +102,8 @@ static int make_init(const struct monitor_files *f, const char *path)
 }
 
 /* Make the file again if it has vanished. The daemon makes the directory. */
-static int keep(struct monitor_files *f, struct path_watch *w, const char *name,
-                int (*make)(const struct monitor_files *f, const char *path))
+static int recreate_if_missing(struct monitor_files *f, struct path_watch *w, const char *name,
+                               int (*make)(const struct monitor_files *f, const char *path))
 {
     if (!path_watch_has_vanished(w))
         return 0;
@@ -122,21 +122,21 @@ static int keep(struct monitor_files *f, struct path_watch *w, const char *name,
 static void on_timer(uv_timer_t *timer)
 {
     struct monitor_files *f = timer->data;
-    int error = keep(f, &f->lock, "monitor.lock", make_lock);
+    int error = recreate_if_missing(f, &f->lock, "monitor.lock", make_lock_file);
 
     f->conflicts = error == EWOULDBLOCK ? f->conflicts + 1 : 0;
     if (f->conflicts == CONFLICTS_MAX)
         uv_timer_stop(timer); /* The directory belongs to another monitor now. */
     if (error != 0)
         return;
-    keep(f, &f->init, "monitor.init", make_init);
-    keep(f, &f->pid, "monitor.pid", make_pid);
+    recreate_if_missing(f, &f->init, "monitor.init", make_init_marker);
+    recreate_if_missing(f, &f->pid, "monitor.pid", make_pid_file);
 }
 
 void monitor_files_open(struct monitor_files *f, uv_loop_t *loop)
 {
     char *pid = xasprintf("%s/monitor.pid", f->dir), *init = xasprintf("%s/monitor.init", f->dir);
-    int error = make_pid(f, pid);
+    int error = make_pid_file(f, pid);
 
     if (error != 0)
         log_warn("monitor", "cannot write %s: %s", pid, strerror(error));

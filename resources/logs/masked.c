@@ -37,29 +37,29 @@ static uint32_t read_file(int fd, uint64_t from, size_t most, struct bytes *out)
     return 0;
 }
 
-static uint64_t lesser(uint64_t a, uint64_t b)
+static uint64_t min_u64(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
 
 /* Count the bytes of the unfinished line at the end of `text`. */
-static size_t unfinished_len(const struct bytes *text)
+static size_t unfinished_line_len(const struct bytes *text)
 {
     size_t len = 0;
 
-    while (len < lesser(text->len, BROKEN_BYTES_MAX) && text->data[text->len - 1 - len] >= ' ')
+    while (len < min_u64(text->len, BROKEN_BYTES_MAX) && text->data[text->len - 1 - len] >= ' ')
         len++;
     return len;
 }
 
-/* A writer without O_APPEND goes on behind a hole after a rotation, perhaps with the rest of a
- * piece. Single zeros are no hole: programs separate names with them. */
-static void mark_behind_holes(struct secret_marks *m)
+/* After a rotation, a writer without O_APPEND continues after a hole, perhaps with the rest of a
+ * secret. Single zeros are no hole: programs separate names with them. */
+static void mask_after_holes(struct secret_marks *m)
 {
     for (size_t at = 2; at < m->len; at++) {
         if (m->text[at - 1] != '\0' || m->text[at - 2] != '\0')
             continue;
-        size_t end = (size_t)lesser(m->len, at + SECRET_PIECE_BYTES_MAX - 1);
+        size_t end = (size_t)min_u64(m->len, at + SECRET_PIECE_BYTES_MAX - 1);
         for (size_t i = at; i < end && (unsigned char)m->text[i] >= ' '; i++)
             m->marked[i] = true;
     }
@@ -70,7 +70,7 @@ static uint32_t mask_block(const struct log_masked *f, uint64_t block, struct by
 {
     uint64_t begin = block * BLOCK_BYTES;
     size_t before = block > 0 ? MARGIN_BYTES : 0;
-    size_t end = before + (size_t)lesser(BLOCK_BYTES, f->file_size - begin);
+    size_t end = before + (size_t)min_u64(BLOCK_BYTES, f->file_size - begin);
     struct bytes text = BYTES_INIT;
     uint32_t code = read_file(f->fd, begin - before, end + MARGIN_BYTES, &text);
     struct secret_marks m = {.text = (const char *)text.data,
@@ -79,14 +79,14 @@ static uint32_t mask_block(const struct log_masked *f, uint64_t block, struct by
 
     log_secrets_mark(f->secrets, &m);
     for (size_t i = 0;
-         f->begins_cut && block == 0 && i < lesser(m.len, BROKEN_BYTES_MAX) && text.data[i] >= ' ';
+         f->begins_cut && block == 0 && i < min_u64(m.len, BROKEN_BYTES_MAX) && text.data[i] >= ' ';
          i++)
         m.marked[i] = true;
     if (f->begins_cut)
-        mark_behind_holes(&m);
+        mask_after_holes(&m);
     if (f->ends_cut && m.len < end + MARGIN_BYTES)
-        memset(m.marked + m.len - unfinished_len(&text), true, unfinished_len(&text));
-    secret_strike_marked(&m, before, (size_t)lesser(end, m.len), out);
+        memset(m.marked + m.len - unfinished_line_len(&text), true, unfinished_line_len(&text));
+    secret_strike_marked(&m, before, (size_t)min_u64(end, m.len), out);
     free(m.marked);
     bytes_release(&text);
     return code;
@@ -100,13 +100,13 @@ static size_t indexed_count(const struct log_index *index)
 }
 
 /* Get where `block` begins in the masked text; all blocks before it are in the index. */
-static uint64_t begin_of(const struct log_index *index, size_t block)
+static uint64_t masked_block_start(const struct log_index *index, size_t block)
 {
     return block > 0 ? ((const uint64_t *)(const void *)index->ends.data)[block - 1] : 0;
 }
 
-/* A rotation keeps the file, and replaces what it holds. The end of the indexed part shows that. If
- * it ever does not, positions are off, but secrets are masked all the same. */
+/* A rotation keeps the inode and replaces its contents, so samples of the indexed part are hashed.
+ * If they ever miss a rotation, positions are off, but secrets are masked all the same. */
 static uint64_t digest_of_indexed(const struct log_masked *f)
 {
     uint64_t end = (uint64_t)indexed_count(f->index) * BLOCK_BYTES, digest;
@@ -129,7 +129,7 @@ static bool is_hole(const struct log_masked *f, uint64_t begin)
     return lseek(f->fd, (off_t)begin, SEEK_DATA) >= (off_t)(begin + BLOCK_BYTES);
 }
 
-/* Add the blocks that no later write can change. */
+/* Add to the index the blocks that no later write can change. */
 static uint32_t index_extend(const struct log_masked *f)
 {
     struct log_index *index = f->index;
@@ -144,7 +144,7 @@ static uint32_t index_extend(const struct log_masked *f)
 
         bytes_clear(&text);
         code = skips ? 0 : mask_block(f, block, &text);
-        uint64_t end = begin_of(index, (size_t)block) + (skips ? BLOCK_BYTES : text.len);
+        uint64_t end = masked_block_start(index, (size_t)block) + (skips ? BLOCK_BYTES : text.len);
         if (code == 0)
             bytes_append(&index->ends, &end, sizeof end);
     }
@@ -161,8 +161,8 @@ void log_index_release(struct log_index *index)
 /* ------------------------------------------------------------------- reading */
 
 /* Append the masked text from the beginning of `block`, until `text` has `len` bytes or more. */
-static uint32_t mask_from(const struct log_masked *f, uint64_t block, uint64_t len,
-                          struct bytes *text)
+static uint32_t mask_blocks_from(const struct log_masked *f, uint64_t block, uint64_t len,
+                                 struct bytes *text)
 {
     uint32_t code = 0;
 
@@ -181,9 +181,9 @@ uint32_t log_masked_measure(struct log_masked *f)
     uint32_t code = index_extend(f);
     size_t block = indexed_count(f->index);
     if (code == 0)
-        code = mask_from(f, block, UINT64_MAX, &text);
-    f->left_out = f->grows ? unfinished_len(&text) : 0;
-    f->size = begin_of(f->index, block) + text.len - f->left_out;
+        code = mask_blocks_from(f, block, UINT64_MAX, &text);
+    f->left_out = f->grows ? unfinished_line_len(&text) : 0;
+    f->size = masked_block_start(f->index, block) + text.len - f->left_out;
     bytes_release(&text);
     return code;
 }
@@ -195,15 +195,15 @@ uint32_t log_masked_read(const struct log_masked *f, uint64_t from, size_t most,
 
     if (from >= f->size)
         return 0;
-    most = (size_t)lesser(most, f->size - from);
+    most = (size_t)min_u64(most, f->size - from);
     if (f->secrets->prints.len == 0)
         return read_file(f->fd, from, most, out);
-    while (block < indexed_count(f->index) && begin_of(f->index, block + 1) <= from)
+    while (block < indexed_count(f->index) && masked_block_start(f->index, block + 1) <= from)
         block++;
-    size_t skipped = (size_t)(from - begin_of(f->index, block));
-    uint32_t code = mask_from(f, block, skipped + most, &text);
+    size_t skipped = (size_t)(from - masked_block_start(f->index, block));
+    uint32_t code = mask_blocks_from(f, block, skipped + most, &text);
     if (code == 0 && text.len > skipped)
-        bytes_append(out, text.data + skipped, (size_t)lesser(most, text.len - skipped));
+        bytes_append(out, text.data + skipped, (size_t)min_u64(most, text.len - skipped));
     bytes_release(&text);
     return code;
 }

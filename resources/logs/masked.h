@@ -12,13 +12,14 @@
  * file, so a caller may keep the index for its next read. An index that no longer fits the file or
  * the secrets is recreated. A zeroed struct is empty. */
 struct log_index {
-    uint64_t digest;   /* Of what it was made from. */
+    uint64_t digest;   /* Of the secrets and the file that were indexed. */
     struct bytes ends; /* Of uint64_t. */
 };
 
 void log_index_release(struct log_index *index);
 
-/* The caller sets all but the last two members. The pointers are borrowed. */
+/* A log file that is read with masking. The caller sets all but the last two members. The pointers
+ * are borrowed. */
 struct log_masked {
     int fd;
     uint64_t file_size; /* Taken before `secrets` were loaded: see secrets.h. */

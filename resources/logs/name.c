@@ -20,7 +20,7 @@ const char *log_file_name(struct arena *a, const char *name, const char *ending)
 {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
                                   "0123456789.-_";
-    size_t room = FILE_BYTES_MAX - strlen(ending);
+    size_t stem_len_max = FILE_BYTES_MAX - strlen(ending);
     char *copy = arena_strndup(a, name, strlen(name));
 
     for (char *c = copy; *c != '\0'; c++) {
@@ -30,13 +30,13 @@ const char *log_file_name(struct arena *a, const char *name, const char *ending)
     /* The file must be neither hidden nor outside the directory. */
     if (copy[0] == '.')
         copy[0] = '_';
-    if (strlen(copy) <= room)
+    if (strlen(copy) <= stem_len_max)
         return arena_printf(a, "%s%s", copy, ending);
-    return arena_printf(a, "%.*s-%016" PRIx64 "%s", (int)room - 17, copy,
+    return arena_printf(a, "%.*s-%016" PRIx64 "%s", (int)stem_len_max - 17, copy,
                         digest_bytes(name, strlen(name)), ending);
 }
 
-static bool is_owner(const char *link, const char *service)
+static bool link_names_service(const char *link, const char *service)
 {
     char owner[NAME_BYTES_MAX + 1];
     ssize_t len = readlink(link, owner, sizeof owner - 1);
@@ -47,15 +47,15 @@ static bool is_owner(const char *link, const char *service)
     return name_equal(owner, service);
 }
 
-/* Take the file for `service`. Returns false if it belongs to another service. A file belongs to
+/* Claim the file for `service`. Returns false if it belongs to another service. A file belongs to
  * nobody if it is missing, or if it has no link because an older version made it. */
-static bool take(const char *link, const char *path, const char *service)
+static bool claim_log_file(const char *link, const char *path, const char *service)
 {
     bool taken = symlink(service, link) == 0;
 
     if (!taken && errno != EEXIST)
         return false;
-    if (!taken && !is_owner(link, service) &&
+    if (!taken && !link_names_service(link, service) &&
         (access(path, F_OK) == 0 || unlink(link) != 0 || symlink(service, link) != 0))
         return false;
     /* Make the file at once: while it is missing another service may take it. */
@@ -67,54 +67,55 @@ static bool take(const char *link, const char *path, const char *service)
 
 /* Return whether no other service has the file name `file`: either no character was replaced, or
  * the name was cut and has a digest. */
-static bool is_unique(const char *file, const char *service, const char *ending)
+static bool is_unique_file_name(const char *file, const char *service, const char *ending)
 {
     return strchr(file, '_') == NULL || strlen(service) + strlen(ending) > FILE_BYTES_MAX;
 }
 
 /* Make the link for a file that no other service can have. Code that looks for files of services
  * that are gone needs the link. */
-static void label(const char *link, const char *service)
+static void write_owner_link(const char *link, const char *service)
 {
-    while (symlink(service, link) != 0 && errno == EEXIST && !is_owner(link, service) &&
+    while (symlink(service, link) != 0 && errno == EEXIST && !link_names_service(link, service) &&
            unlink(link) == 0)
         ;
 }
 
-struct places {
+struct log_paths {
     const char *file, *path, *link; /* Names that another service may have, too. */
     const char *own, *own_link;     /* Names with a digest, for this service alone. */
 };
 
-static struct places places_of(struct arena *a, const char *dir, const char *service,
-                               const char *ending)
+static struct log_paths candidate_paths(struct arena *a, const char *dir, const char *service,
+                                        const char *ending)
 {
     enum { DIGEST_CHARS = 17 };
     const char *file = log_file_name(a, service, ending);
     size_t stem = strlen(file) - strlen(ending);
-    size_t room = FILE_BYTES_MAX - strlen(ending) - DIGEST_CHARS;
-    const char *own = arena_printf(a, "%.*s~%016" PRIx64 "%s", (int)(stem < room ? stem : room),
-                                   file, digest_bytes(service, strlen(service)), ending);
+    size_t stem_len_max = FILE_BYTES_MAX - strlen(ending) - DIGEST_CHARS;
+    const char *own =
+        arena_printf(a, "%.*s~%016" PRIx64 "%s", (int)(stem < stem_len_max ? stem : stem_len_max),
+                     file, digest_bytes(service, strlen(service)), ending);
 
-    return (struct places){.file = file,
-                           .path = arena_printf(a, "%s/%s", dir, file),
-                           .link = arena_printf(a, "%s/.%s", dir, file),
-                           .own = arena_printf(a, "%s/%s", dir, own),
-                           .own_link = arena_printf(a, "%s/.%s", dir, own)};
+    return (struct log_paths){.file = file,
+                              .path = arena_printf(a, "%s/%s", dir, file),
+                              .link = arena_printf(a, "%s/.%s", dir, file),
+                              .own = arena_printf(a, "%s/%s", dir, own),
+                              .own_link = arena_printf(a, "%s/.%s", dir, own)};
 }
 
 const char *log_name_ending(struct arena *a, const char *dir, const char *service,
                             const char *ending)
 {
-    struct places p = places_of(a, dir, service, ending);
+    struct log_paths p = candidate_paths(a, dir, service, ending);
 
-    if (is_unique(p.file, service, ending)) {
-        label(p.link, service);
+    if (is_unique_file_name(p.file, service, ending)) {
+        write_owner_link(p.link, service);
         return p.path;
     }
-    if (take(p.link, p.path, service))
+    if (claim_log_file(p.link, p.path, service))
         return p.path;
-    label(p.own_link, service);
+    write_owner_link(p.own_link, service);
     return p.own;
 }
 
@@ -125,10 +126,10 @@ const char *log_name(struct arena *a, const char *dir, const char *service)
 
 const char *log_find(struct arena *a, const char *dir, const char *service)
 {
-    struct places p = places_of(a, dir, service, LOG_ENDING);
+    struct log_paths p = candidate_paths(a, dir, service, LOG_ENDING);
     char owner[2];
 
-    if (is_unique(p.file, service, LOG_ENDING) || is_owner(p.link, service))
+    if (is_unique_file_name(p.file, service, LOG_ENDING) || link_names_service(p.link, service))
         return p.path;
     /* COMPAT(level 2): a file without a link is from an older version, and belongs to the service
      * that starts next. */

@@ -11,7 +11,7 @@
 #include "base/memory.h"
 #include "resources/logs/rotate.h"
 
-char *log_beside(const char *path, const char *ending)
+char *log_sidecar_path(const char *path, const char *ending)
 {
     const char *slash = strrchr(path, '/');
     int dir_len = slash != NULL ? (int)(slash + 1 - path) : 0;
@@ -21,7 +21,7 @@ char *log_beside(const char *path, const char *ending)
 
 bool log_has_beside(const char *path, const char *ending)
 {
-    char *beside = log_beside(path, ending);
+    char *beside = log_sidecar_path(path, ending);
     struct stat st;
     bool there = lstat(beside, &st) == 0;
 
@@ -31,7 +31,7 @@ bool log_has_beside(const char *path, const char *ending)
 
 uint64_t log_owner(const char *path)
 {
-    char *link = log_beside(path, ".id"), id[24];
+    char *link = log_sidecar_path(path, ".id"), id[24];
     ssize_t len = readlink(link, id, sizeof id - 1);
 
     free(link);
@@ -48,13 +48,14 @@ bool log_belongs_to(const char *path, uint64_t id)
     return owner == id || owner == 0 || id == 0;
 }
 
-void log_take(const char *path, uint64_t id)
+void log_assign_owner(const char *path, uint64_t id)
 {
-    char *link = log_beside(path, ".id"), text[24];
+    char *link = log_sidecar_path(path, ".id"), text[24];
 
     if (!log_belongs_to(path, id)) {
         char *rotated = xasprintf("%s" LOG_ROTATED, path);
-        char *fingerprints = log_beside(path, LOG_FINGERPRINTS), *cut = log_beside(path, LOG_CUT);
+        char *fingerprints = log_sidecar_path(path, LOG_FINGERPRINTS),
+             *cut = log_sidecar_path(path, LOG_CUT);
         unlink(rotated);
         unlink(path);
         unlink(fingerprints);
@@ -76,10 +77,10 @@ void log_remove(const char *path)
 {
     char *paths[] = {xasprintf("%s" LOG_ROTATED, path),
                      xstrdup(path),
-                     log_beside(path, LOG_FINGERPRINTS),
-                     log_beside(path, LOG_CUT),
-                     log_beside(path, ".id"),
-                     log_beside(path, "")};
+                     log_sidecar_path(path, LOG_FINGERPRINTS),
+                     log_sidecar_path(path, LOG_CUT),
+                     log_sidecar_path(path, ".id"),
+                     log_sidecar_path(path, "")};
 
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
         unlink(paths[i]);

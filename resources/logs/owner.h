@@ -8,13 +8,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define LOG_FINGERPRINTS ".fp" /* The ending of the file of secrets.h. */
+#define LOG_FINGERPRINTS ".fp" /* Suffix of the fingerprint file: secrets.h. */
 /* The suffix of a link which shows that a log with secrets was rotated, so that its first line may
  * be the rest of a secret. The rotated file cannot show that alone: administrators delete it. */
 #define LOG_CUT ".ct"
 
 /* Get the path of `.FILE` with `ending` beside the log at `path`; the caller frees it. */
-char *log_beside(const char *path, const char *ending);
+char *log_sidecar_path(const char *path, const char *ending);
 bool log_has_beside(const char *path, const char *ending);
 /* Get the id of the resource that the log at `path` belongs to; 0: not known. */
 uint64_t log_owner(const char *path);
@@ -22,7 +22,7 @@ uint64_t log_owner(const char *path);
 bool log_belongs_to(const char *path, uint64_t id);
 /* Assign the log at `path` to the resource `id`. If the log belongs to another resource, remove its
  * files first. Only one process at a time may call it. */
-void log_take(const char *path, uint64_t id);
+void log_assign_owner(const char *path, uint64_t id);
 /* Remove a log together with its rotated file, its fingerprints and its links. */
 void log_remove(const char *path);
 

@@ -39,7 +39,7 @@ static int load_secrets(const struct log_source *s, const char *path, struct log
     struct secrets running = {0};
     int error = log_secrets_load(&log->secrets, path);
 
-    log->file.grows = s->credentials != NULL && credentials_recall(s->credentials, &running);
+    log->file.grows = s->credentials != NULL && credentials_reload(s->credentials, &running);
     log_secrets_add(&log->secrets, &running);
     log_secrets_add(&log->secrets, &s->present);
     secrets_release(&running);
@@ -90,15 +90,15 @@ static void drop_first_line(struct bytes *text)
 }
 
 /* Put the end of the rotated file before `text`: the log was emptied a short while ago. */
-static void add_rotated(struct log_masked *rotated, struct bytes *text)
+static void prepend_rotated_tail(struct log_masked *rotated, struct bytes *text)
 {
-    size_t room = LOG_TEXT_BYTES_MAX - text->len;
+    size_t space = LOG_TEXT_BYTES_MAX - text->len;
     struct bytes both = BYTES_INIT;
 
     if (log_masked_measure(rotated) != 0)
         return;
-    uint64_t from = rotated->size > room ? rotated->size - room : 0;
-    log_masked_read(rotated, from, room, &both);
+    uint64_t from = rotated->size > space ? rotated->size - space : 0;
+    log_masked_read(rotated, from, space, &both);
     if (from > 0)
         drop_first_line(&both);
     bytes_append(&both, text->data, text->len);
@@ -140,7 +140,7 @@ uint32_t log_text_tail(struct log_source *s, unsigned lines, struct bytes *ret, 
         if (from > 0)
             drop_first_line(ret); /* This is most likely only a part of a line. */
         else if (count_lines(ret) < lines && ret->len < LOG_TEXT_BYTES_MAX)
-            add_rotated(&log.rotated, ret);
+            prepend_rotated_tail(&log.rotated, ret);
         keep_last_lines(ret, lines);
     }
     close_log(&log);
@@ -149,7 +149,7 @@ uint32_t log_text_tail(struct log_source *s, unsigned lines, struct bytes *ret, 
 
 /* Drop the last line if it has no newline yet. If a single line fills all that is read at once,
  * drop only an incomplete character at its end. */
-static void cut_last_line(struct bytes *text)
+static void drop_incomplete_line(struct bytes *text)
 {
     const uint8_t *end = text->len == 0 ? NULL : memrchr(text->data, '\n', text->len);
     size_t back = 0;
@@ -177,7 +177,7 @@ uint32_t log_text_after(struct log_source *s, uint64_t from, struct bytes *ret, 
         from = 0;
     if (code == 0)
         code = log_masked_read(&log.file, from, LOG_TEXT_BYTES_MAX, ret);
-    cut_last_line(ret);
+    drop_incomplete_line(ret);
     *ret_end = from + ret->len;
     close_log(&log);
     return code;

@@ -19,7 +19,7 @@ struct log_source {
      * is not read. */
     uint64_t id;
     /* COMPAT(level 3): these secrets are masked besides those of secrets.h, which an older monitor
-     * does not note: the ones that are set, and the ones in the resource's directory of
+     * does not record: the ones that are set, and the ones in the resource's directory of
      * secret_files.h (NULL: not known). */
     struct secrets present;
     const char *credentials;

@@ -16,7 +16,7 @@ enum { PART_BYTES = 64 << 10 };
 
 /* Copy from `at` to the end of the file. Services may go on writing, so copy at most twice `most`
  * bytes. */
-static int copy(int from, uint64_t at, uint64_t most, int to)
+static int copy_tail(int from, uint64_t at, uint64_t most, int to)
 {
     char *part = xmalloc(PART_BYTES);
     uint64_t end = at + 2 * most;
@@ -41,15 +41,15 @@ static int copy(int from, uint64_t at, uint64_t most, int to)
 /* Return whether the file takes much space. After the log was emptied, a service that writes
  * without O_APPEND goes on at its old position. That leaves a hole in the file, which takes no
  * space. */
-static bool is_large(const struct stat *st, uint64_t most)
+static bool exceeds_disk_usage(const struct stat *st, uint64_t most)
 {
     return S_ISREG(st->st_mode) && (uint64_t)st->st_size > most &&
            (uint64_t)st->st_blocks * 512 > most;
 }
 
-static void note_cut(const char *path)
+static void record_truncation(const char *path)
 {
-    char *link = log_beside(path, LOG_CUT);
+    char *link = log_sidecar_path(path, LOG_CUT);
 
     /* After a failure, the rotated file still records the truncation. */
     if (log_has_beside(path, LOG_FINGERPRINTS))
@@ -65,17 +65,17 @@ int log_rotate(const char *path, uint64_t most)
 
     if (fd < 0)
         return 0; /* The file is gone. */
-    if (fstat(fd, &st) != 0 || !is_large(&st, most)) {
+    if (fstat(fd, &st) != 0 || !exceeds_disk_usage(&st, most)) {
         close(fd);
         return 0;
     }
     old = xasprintf("%s" LOG_ROTATED, path);
     to = open(old, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0640);
-    error = to < 0 ? errno : copy(fd, (uint64_t)st.st_size - most, most, to);
-    note_cut(path);
+    error = to < 0 ? errno : copy_tail(fd, (uint64_t)st.st_size - most, most, to);
+    record_truncation(path);
     if (ftruncate(fd, 0) != 0 && error == 0)
         error = errno;
-    /* An empty file takes no space, and still shows readers that the log begins at a cut. */
+    /* An empty file takes no space, and still shows readers that the log was truncated. */
     if (to >= 0 && error != 0 && ftruncate(to, 0) != 0)
         unlink(old);
     if (to >= 0)

@@ -18,7 +18,7 @@ enum { FILTER_BITS = 12, CHECK_BITS = 44, READ_BYTES = 16384 };
 
 /* -------------------------------------------------------------- fingerprints */
 
-static uint64_t rotated(uint64_t word, unsigned bits)
+static uint64_t rotate_left(uint64_t word, unsigned bits)
 {
     return word << bits | word >> (64 - bits);
 }
@@ -28,18 +28,18 @@ static void sip_rounds(uint64_t v[4], unsigned count)
     for (unsigned i = 0; i < count; i++) {
         v[0] += v[1];
         v[2] += v[3];
-        v[1] = rotated(v[1], 13) ^ v[0];
-        v[3] = rotated(v[3], 16) ^ v[2];
-        v[0] = rotated(v[0], 32) + v[3];
+        v[1] = rotate_left(v[1], 13) ^ v[0];
+        v[3] = rotate_left(v[3], 16) ^ v[2];
+        v[0] = rotate_left(v[0], 32) + v[3];
         v[2] += v[1];
-        v[1] = rotated(v[1], 17) ^ v[2];
-        v[3] = rotated(v[3], 21) ^ v[0];
-        v[2] = rotated(v[2], 32);
+        v[1] = rotate_left(v[1], 17) ^ v[2];
+        v[3] = rotate_left(v[3], 21) ^ v[0];
+        v[2] = rotate_left(v[2], 32);
     }
 }
 
 /* SipHash-2-4 of one word. The monitor and the drivers link no library for cryptography. */
-static uint64_t one_way(const uint64_t key[2], uint64_t word)
+static uint64_t siphash_word(const uint64_t key[2], uint64_t word)
 {
     const uint64_t blocks[] = {word, (uint64_t)sizeof word << 56};
     uint64_t v[4] = {key[0] ^ 0x736f6d6570736575, key[1] ^ 0x646f72616e646f6d,
@@ -55,99 +55,100 @@ static uint64_t one_way(const uint64_t key[2], uint64_t word)
     return v[0] ^ v[1] ^ v[2] ^ v[3];
 }
 
-static uint64_t rolled(uint64_t hash, char byte)
+static uint64_t roll_hash(uint64_t hash, char byte)
 {
     return (hash + (unsigned char)byte) * ROLLING_FACTOR;
 }
 
-static uint64_t filter_of(uint64_t hash)
+static uint64_t filter_bits(uint64_t hash)
 {
     return hash >> (64 - FILTER_BITS);
 }
 
-static uint64_t print_of(const struct log_secrets *set, size_t len, uint64_t hash)
+static uint64_t make_fingerprint(const struct log_secrets *set, size_t len, uint64_t hash)
 {
-    return ((uint64_t)len << FILTER_BITS | filter_of(hash)) << CHECK_BITS |
-           one_way(set->salt, hash) >> (64 - CHECK_BITS);
+    return ((uint64_t)len << FILTER_BITS | filter_bits(hash)) << CHECK_BITS |
+           siphash_word(set->salt, hash) >> (64 - CHECK_BITS);
 }
 
-static size_t len_in(uint64_t print)
+static size_t fingerprint_piece_len(uint64_t print)
 {
     return (size_t)(print >> (FILTER_BITS + CHECK_BITS));
 }
 
 /* ------------------------------------------------------------------- the set */
 
-static uint64_t *prints_of(const struct log_secrets *set)
+static uint64_t *fingerprints_of(const struct log_secrets *set)
 {
     return (uint64_t *)(void *)set->prints.data;
 }
 
-static size_t count_of(const struct log_secrets *set)
+static size_t fingerprint_count(const struct log_secrets *set)
 {
     return set->prints.len / sizeof(uint64_t);
 }
 
-static int ascending(const void *a, const void *b)
+static int compare_fingerprints(const void *a, const void *b)
 {
     uint64_t left = *(const uint64_t *)a, right = *(const uint64_t *)b;
 
     return (left > right) - (left < right);
 }
 
-static bool has(const struct log_secrets *set, uint64_t print)
+static bool has_fingerprint(const struct log_secrets *set, uint64_t print)
 {
-    return count_of(set) > 0 &&
-           bsearch(&print, prints_of(set), count_of(set), sizeof print, ascending) != NULL;
+    return fingerprint_count(set) > 0 &&
+           bsearch(&print, fingerprints_of(set), fingerprint_count(set), sizeof print,
+                   compare_fingerprints) != NULL;
 }
 
-static void put_in_order(struct log_secrets *set)
+static void sort_and_deduplicate(struct log_secrets *set)
 {
-    uint64_t *prints = prints_of(set);
+    uint64_t *prints = fingerprints_of(set);
     size_t kept = 0;
 
-    if (count_of(set) > 0)
-        qsort(prints, count_of(set), sizeof *prints, ascending);
-    for (size_t i = 0; i < count_of(set); i++)
+    if (fingerprint_count(set) > 0)
+        qsort(prints, fingerprint_count(set), sizeof *prints, compare_fingerprints);
+    for (size_t i = 0; i < fingerprint_count(set); i++)
         if (kept == 0 || prints[i] != prints[kept - 1])
             prints[kept++] = prints[i];
     set->prints.len = kept * sizeof *prints;
 }
 
-struct gathering {
+struct collector {
     const struct log_secrets *set;
-    struct bytes lacking; /* Fingerprints that `set` does not have. */
+    struct bytes missing; /* Fingerprints that `set` does not have. */
 };
 
-static void gather_piece(const char *piece, size_t len, void *data)
+static void collect_if_missing(const char *piece, size_t len, void *data)
 {
-    struct gathering *g = data;
+    struct collector *g = data;
     uint64_t hash = 0;
 
     for (size_t i = 0; i < len; i++)
-        hash = rolled(hash, piece[i]);
-    uint64_t print = print_of(g->set, len, hash);
-    if (len >= SECRET_STRUCK_BYTES_MIN && !has(g->set, print))
-        bytes_append(&g->lacking, &print, sizeof print);
+        hash = roll_hash(hash, piece[i]);
+    uint64_t print = make_fingerprint(g->set, len, hash);
+    if (len >= SECRET_STRUCK_BYTES_MIN && !has_fingerprint(g->set, print))
+        bytes_append(&g->missing, &print, sizeof print);
 }
 
 /* Get the fingerprints of `s` that `set` lacks; the caller releases them. */
-static struct bytes lacking_in(const struct log_secrets *set, const struct secrets *s)
+static struct bytes missing_fingerprints(const struct log_secrets *set, const struct secrets *s)
 {
-    struct gathering g = {.set = set};
+    struct collector g = {.set = set};
 
     for (const struct secret *one = s->first; one != NULL; one = one->next)
-        secret_pieces(one->bytes, one->len, gather_piece, &g);
-    return g.lacking;
+        secret_pieces(one->bytes, one->len, collect_if_missing, &g);
+    return g.missing;
 }
 
 void log_secrets_add(struct log_secrets *set, const struct secrets *s)
 {
-    struct bytes lacking = lacking_in(set, s);
+    struct bytes missing = missing_fingerprints(set, s);
 
-    bytes_append(&set->prints, lacking.data, lacking.len);
-    bytes_release(&lacking);
-    put_in_order(set);
+    bytes_append(&set->prints, missing.data, missing.len);
+    bytes_release(&missing);
+    sort_and_deduplicate(set);
 }
 
 void log_secrets_release(struct log_secrets *set)
@@ -157,9 +158,10 @@ void log_secrets_release(struct log_secrets *set)
 
 /* ----------------------------------------------------------------- searching */
 
-/* Mark the pieces of `len` bytes. `filter` records which values of filter_of() they have. */
-static void mark_pieces(const struct log_secrets *set, size_t len, const bool *filter,
-                        struct secret_marks *m)
+/* Flag in `m` the pieces of secrets that have `len` bytes. `filter` records which values of
+ * filter_bits() they have. */
+static void flag_pieces_of_set(const struct log_secrets *set, size_t len, const bool *filter,
+                               struct secret_marks *m)
 {
     uint64_t hash = 0, leaving = 1;
 
@@ -168,34 +170,36 @@ static void mark_pieces(const struct log_secrets *set, size_t len, const bool *f
     for (size_t i = 0; i < m->len; i++) {
         if (i >= len)
             hash -= (unsigned char)m->text[i - len] * leaving;
-        hash = rolled(hash, m->text[i]);
-        if (filter[filter_of(hash)] && i + 1 >= len && has(set, print_of(set, len, hash)))
+        hash = roll_hash(hash, m->text[i]);
+        if (filter[filter_bits(hash)] && i + 1 >= len &&
+            has_fingerprint(set, make_fingerprint(set, len, hash)))
             memset(m->marked + i + 1 - len, true, len);
     }
 }
 
 void log_secrets_mark(const struct log_secrets *set, struct secret_marks *m)
 {
-    const uint64_t *prints = prints_of(set);
+    const uint64_t *prints = fingerprints_of(set);
 
-    for (size_t i = 0; i < count_of(set);) {
+    for (size_t i = 0; i < fingerprint_count(set);) {
         bool filter[1 << FILTER_BITS] = {0};
-        size_t len = len_in(prints[i]);
+        size_t len = fingerprint_piece_len(prints[i]);
 
-        for (; i < count_of(set) && len_in(prints[i]) == len; i++)
+        for (; i < fingerprint_count(set) && fingerprint_piece_len(prints[i]) == len; i++)
             filter[prints[i] >> CHECK_BITS & ((1 << FILTER_BITS) - 1)] = true;
         if (len >= SECRET_STRUCK_BYTES_MIN && len <= SECRET_PIECE_BYTES_MAX)
-            mark_pieces(set, len, filter, m);
+            flag_pieces_of_set(set, len, filter, m);
     }
 }
 
-/* The sets that have a piece of one length, chained by filter_of(), which needs no salt. */
+/* The sets that have a piece of one length, chained by filter_bits(), which needs no salt. */
 struct holder {
     const struct log_secrets *set;
     const struct holder *next;
 };
 
-static void mark_held(const struct holder *const *holders, size_t len, struct secret_marks *m)
+static void flag_pieces_of_sets(const struct holder *const *holders, size_t len,
+                                struct secret_marks *m)
 {
     uint64_t hash = 0, leaving = 1;
 
@@ -204,9 +208,9 @@ static void mark_held(const struct holder *const *holders, size_t len, struct se
     for (size_t i = 0; i < m->len; i++) {
         if (i >= len)
             hash -= (unsigned char)m->text[i - len] * leaving;
-        hash = rolled(hash, m->text[i]);
-        for (const struct holder *h = holders[filter_of(hash)]; h != NULL; h = h->next)
-            if (i + 1 >= len && has(h->set, print_of(h->set, len, hash))) {
+        hash = roll_hash(hash, m->text[i]);
+        for (const struct holder *h = holders[filter_bits(hash)]; h != NULL; h = h->next)
+            if (i + 1 >= len && has_fingerprint(h->set, make_fingerprint(h->set, len, hash))) {
                 memset(m->marked + i + 1 - len, true, len);
                 break;
             }
@@ -219,9 +223,10 @@ void log_secrets_mark_all(const struct log_secrets *sets, size_t count, struct s
     struct arena a = {0};
 
     for (size_t k = 0; k < count; k++)
-        for (size_t i = 0; i < count_of(&sets[k]); i++) {
-            uint64_t print = prints_of(&sets[k])[i];
-            size_t len = len_in(print), filter = print >> CHECK_BITS & ((1 << FILTER_BITS) - 1);
+        for (size_t i = 0; i < fingerprint_count(&sets[k]); i++) {
+            uint64_t print = fingerprints_of(&sets[k])[i];
+            size_t len = fingerprint_piece_len(print),
+                   filter = print >> CHECK_BITS & ((1 << FILTER_BITS) - 1);
 
             if (len > SECRET_PIECE_BYTES_MAX)
                 continue;
@@ -235,14 +240,14 @@ void log_secrets_mark_all(const struct log_secrets *sets, size_t count, struct s
         }
     for (size_t len = SECRET_STRUCK_BYTES_MIN; len <= SECRET_PIECE_BYTES_MAX; len++)
         if (by_len[len] != NULL)
-            mark_held(by_len[len], len, m);
+            flag_pieces_of_sets(by_len[len], len, m);
     arena_release(&a);
 }
 
 /* ------------------------------------------------------------------ the file */
 
 /* *ret_len is the length of the file without a part that a crash or a full disk has left. */
-static int read_file(int fd, struct log_secrets *set, size_t *ret_len)
+static int read_fingerprint_file(int fd, struct log_secrets *set, size_t *ret_len)
 {
     struct bytes *all = &set->prints;
     ssize_t n;
@@ -257,13 +262,13 @@ static int read_file(int fd, struct log_secrets *set, size_t *ret_len)
         memcpy(set->salt, all->data, sizeof set->salt);
         bytes_consume(all, sizeof set->salt);
     }
-    put_in_order(set);
+    sort_and_deduplicate(set);
     return 0;
 }
 
-static int open_file(const char *path, int flags)
+static int open_fingerprint_file(const char *path, int flags)
 {
-    char *beside = log_beside(path, LOG_FINGERPRINTS);
+    char *beside = log_sidecar_path(path, LOG_FINGERPRINTS);
     int fd = open(beside, flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600), error = errno;
 
     free(beside);
@@ -273,11 +278,11 @@ static int open_file(const char *path, int flags)
 
 int log_secrets_load(struct log_secrets *set, const char *path)
 {
-    int fd = open_file(path, O_RDONLY), error;
+    int fd = open_fingerprint_file(path, O_RDONLY), error;
 
     if (fd < 0)
         return errno == ENOENT ? 0 : errno;
-    error = read_file(fd, set, &(size_t){0});
+    error = read_fingerprint_file(fd, set, &(size_t){0});
     close(fd);
     return error;
 }
@@ -299,34 +304,35 @@ static int write_salt(int fd, struct log_secrets *set)
 }
 
 /* The file is synced, since the log may outlive a power cut. Most starts add nothing. */
-static int append_lacking(int fd, const struct log_secrets *set, const struct secrets *s, size_t at)
+static int append_missing_fingerprints(int fd, const struct log_secrets *set,
+                                       const struct secrets *s, size_t at)
 {
-    struct bytes lacking = lacking_in(set, s);
-    int error = lacking.len > 0 ? write_at(fd, lacking.data, lacking.len, at) : 0;
+    struct bytes missing = missing_fingerprints(set, s);
+    int error = missing.len > 0 ? write_at(fd, missing.data, missing.len, at) : 0;
 
-    if (error == 0 && lacking.len > 0 && fdatasync(fd) != 0)
+    if (error == 0 && missing.len > 0 && fdatasync(fd) != 0)
         error = errno;
-    bytes_release(&lacking);
+    bytes_release(&missing);
     return error;
 }
 
-int log_secrets_note(const char *path, const struct secrets *s)
+int log_secrets_record(const char *path, const struct secrets *s)
 {
     struct log_secrets set = {0};
     size_t len = 0;
 
     if (s->first == NULL)
         return 0;
-    int fd = open_file(path, O_RDWR | O_CREAT);
+    int fd = open_fingerprint_file(path, O_RDWR | O_CREAT);
     if (fd < 0)
         return errno;
-    int error = read_file(fd, &set, &len);
+    int error = read_fingerprint_file(fd, &set, &len);
     if (error == 0 && len == 0) {
         error = write_salt(fd, &set);
         len = sizeof set.salt;
     }
     if (error == 0)
-        error = append_lacking(fd, &set, s, len);
+        error = append_missing_fingerprints(fd, &set, s, len);
     log_secrets_release(&set);
     close(fd);
     return error;

@@ -22,7 +22,7 @@ struct log_secrets {
 
 /* Add the fingerprints of `s` to the file of the log at `path`. Returns 0 or an errno. Only one
  * process at a time may call it for a log. */
-int log_secrets_note(const char *path, const struct secrets *s);
+int log_secrets_record(const char *path, const struct secrets *s);
 
 /* Read the file of the log at `path` into `set`, which is empty. Returns 0, also if there is no
  * such file, or an errno. */

@@ -87,7 +87,7 @@ static void follow_suspension(struct host *h, uint64_t id)
 
     HASH_FIND(hh, h->entries, &id, sizeof id, e);
     if (e != NULL)
-        suspension_follow(h, e);
+        suspension_update_resource(h, e);
 }
 
 static void host_on_changed(const struct unit *u, void *data)

@@ -1,10 +1,10 @@
-/* Takes the daemon's controls, and sends their answers. */
+/* Receives the daemon's controls, and sends their answers. */
 #include "base/error.h"
 #include "net/message.h"
 #include "resources/link/monitor_protocol.h"
 #include "resources/monitor/host_private.h"
 
-static void host_on_controlled(const struct control_answer *answer, void *data)
+static void host_on_control_done(const struct control_answer *answer, void *data)
 {
     struct message m;
 
@@ -34,5 +34,5 @@ void host_control(struct host *h, struct rpc_request *r, const struct value *par
     if (e == NULL)
         rpc_reply_error(r, ERROR_RESOURCE_NOT_ONLINE, NULL);
     else
-        unit_control(e->unit, &control, host_on_controlled, r);
+        unit_control(e->unit, &control, host_on_control_done, r);
 }

@@ -122,7 +122,7 @@ void host_follow_deadlines(struct host *h)
     HASH_ITER(hh, h->entries, e, next)
     {
         uint64_t hard_ms =
-            unit_is_suspended(e->unit) ? suspension_due_ms(h, e) : unit_hard_ms(e->unit);
+            unit_is_suspended(e->unit) ? suspension_kill_time_ms(h, e) : unit_hard_ms(e->unit);
 
         if (hard_ms != 0 && (first_ms == 0 || hard_ms < first_ms))
             first_ms = hard_ms;
@@ -140,7 +140,7 @@ void host_on_late(void *data)
     HASH_ITER(hh, h->entries, e, next)
     if (unit_hard_ms(e->unit) != 0 && unit_hard_ms(e->unit) <= now_ms)
         unit_kill_overdue(e->unit);
-    else if (suspension_due_ms(h, e) != 0 && suspension_due_ms(h, e) <= now_ms)
+    else if (suspension_kill_time_ms(h, e) != 0 && suspension_kill_time_ms(h, e) <= now_ms)
         unit_kill_suspended(e->unit, now_ms, "its SuspendTimeout has passed");
     host_follow_deadlines(h);
 }

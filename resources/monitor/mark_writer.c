@@ -24,15 +24,15 @@ struct mark_writer {
     bool stuck;    /* The last wait for an answer timed out. */
 };
 
-static uint32_t put(const char *dir, bool set)
+static uint32_t set_or_clear_marker(const char *dir, bool set)
 {
     return set ? reset_mark_set(dir) : reset_mark_clear(dir);
 }
 
 /* ------------------------------------------------------------------ the process */
 
-/* Wait for the next request, and set the mark again whenever it has vanished. */
-static void keep_mark(const char *dir, int link)
+/* Wait for the next request, and set the marker file again whenever it has vanished. */
+static void keep_marker_set(const char *dir, int link)
 {
     enum { CHECK_MS = 500 };
 
@@ -40,38 +40,38 @@ static void keep_mark(const char *dir, int link)
         reset_mark_set(dir);
 }
 
-static void serve(const char *dir, int link) __attribute__((noreturn));
-static void serve(const char *dir, int link)
+static void serve_requests(const char *dir, int link) __attribute__((noreturn));
+static void serve_requests(const char *dir, int link)
 {
     bool set;
 
     while (recv(link, &set, sizeof set, 0) == sizeof set) {
-        uint32_t code = put(dir, set);
+        uint32_t code = set_or_clear_marker(dir, set);
         if (send(link, &code, sizeof code, MSG_NOSIGNAL) < 0 && set)
             reset_mark_clear(dir);
         else if (set && code == 0)
-            keep_mark(dir, link);
+            keep_marker_set(dir, link);
     }
     _exit(0);
 }
 
-static void become_writer(const char *dir, int link, int lock_fd) __attribute__((noreturn));
-static void become_writer(const char *dir, int link, int lock_fd)
+static void writer_main(const char *dir, int link, int lock_fd) __attribute__((noreturn));
+static void writer_main(const char *dir, int link, int lock_fd)
 {
     static const int ignored[] = {SIGHUP, SIGINT, SIGTERM, SIGPIPE};
     const int keep[] = {link, lock_fd};
 
     for (size_t i = 0; i < COUNT(ignored); i++)
         signal(ignored[i], SIG_IGN);
-    self_close_all_but(keep, COUNT(keep));
+    self_close_fds_except(keep, COUNT(keep));
     self_rename("hf-mark", NULL);
     realtime_follow();
-    serve(dir, link);
+    serve_requests(dir, link);
 }
 
 /* Start the writing process. Returns whether it runs. Like the process of base/log/writer.h, the
  * writer is not a child of this process. */
-static bool start_apart(const char *dir, int link, int lock_fd)
+static bool start_detached_writer(const char *dir, int link, int lock_fd)
 {
     pid_t child = fork();
     int status = 0;
@@ -79,7 +79,7 @@ static bool start_apart(const char *dir, int link, int lock_fd)
     if (child == 0) {
         pid_t writer = fork();
         if (writer == 0)
-            become_writer(dir, link, lock_fd);
+            writer_main(dir, link, lock_fd);
         _exit(writer < 0);
     }
     while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
@@ -97,7 +97,7 @@ struct mark_writer *mark_writer_open(const char *dir, int lock_fd)
     *w = (struct mark_writer){.dir = dir, .link = -1};
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
         return w;
-    if (start_apart(dir, ends[1], lock_fd))
+    if (start_detached_writer(dir, ends[1], lock_fd))
         w->link = ends[0];
     else
         close(ends[0]);
@@ -105,7 +105,7 @@ struct mark_writer *mark_writer_open(const char *dir, int lock_fd)
     return w;
 }
 
-static void leave(struct mark_writer *w)
+static void disconnect_writer(struct mark_writer *w)
 {
     if (w->link >= 0)
         close(w->link);
@@ -114,7 +114,7 @@ static void leave(struct mark_writer *w)
 }
 
 /* Read the answers that are due, waiting up to `ms` for each. */
-static void hear(struct mark_writer *w, int ms)
+static void read_answers(struct mark_writer *w, int ms)
 {
     struct pollfd answer = {.fd = w->link, .events = POLLIN};
 
@@ -122,36 +122,36 @@ static void hear(struct mark_writer *w, int ms)
         if (recv(w->link, &w->code, sizeof w->code, MSG_DONTWAIT) == sizeof w->code)
             w->unanswered--;
         else
-            leave(w);
+            disconnect_writer(w);
     }
 }
 
-static void ask(struct mark_writer *w, bool set)
+static void send_request(struct mark_writer *w, bool set)
 {
     if (send(w->link, &set, sizeof set, MSG_NOSIGNAL | MSG_DONTWAIT) == sizeof set) {
         w->asked = set ? ASKED_SET : ASKED_CLEAR;
         w->unanswered++;
     } else if (errno != EAGAIN) {
-        leave(w);
+        disconnect_writer(w);
     }
 }
 
 uint32_t mark_writer_put(struct mark_writer *w, bool set)
 {
-    const int wanted = set ? ASKED_SET : ASKED_CLEAR;
+    const int request = set ? ASKED_SET : ASKED_CLEAR;
 
-    hear(w, 0);
+    read_answers(w, 0);
     w->stuck = w->stuck && w->unanswered > 0;
     bool has_failed = w->unanswered == 0 && w->code != 0;
-    if (w->link >= 0 && ((int)w->asked != wanted || has_failed))
-        ask(w, set);
-    hear(w, w->stuck ? 0 : MARK_WRITER_WAIT_MS);
+    if (w->link >= 0 && ((int)w->asked != request || has_failed))
+        send_request(w, set);
+    read_answers(w, w->stuck ? 0 : MARK_WRITER_WAIT_MS);
     w->stuck = w->unanswered > 0;
     if (w->link < 0)
-        return put(w->dir, set);
+        return set_or_clear_marker(w->dir, set);
     /* After a long hang the socket may have been too full for this request. In that case the
      * answers belong to earlier requests. */
-    return w->stuck || (int)w->asked != wanted ? ERROR_IO_PENDING : w->code;
+    return w->stuck || (int)w->asked != request ? ERROR_IO_PENDING : w->code;
 }
 
 const char *mark_writer_dir(const struct mark_writer *w)
@@ -163,6 +163,6 @@ void mark_writer_close(struct mark_writer *w)
 {
     if (w == NULL)
         return;
-    leave(w);
+    disconnect_writer(w);
     free(w);
 }

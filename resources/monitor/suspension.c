@@ -23,7 +23,7 @@ static bool is_of_this_incarnation(const struct host *h, const struct entry *e)
 }
 
 /* Decide whether the group can be suspended, and pass that on to its resources. */
-static bool decide(const struct host *h, const struct live_group *g)
+static bool update_suspendability(const struct host *h, const struct live_group *g)
 {
     bool can = true;
 
@@ -55,7 +55,7 @@ static void resume_group(const struct host *h, const struct live_group *g)
     }
 }
 
-static void settle(struct host *h, struct live_group *g)
+static void reconcile_group(struct host *h, struct live_group *g)
 {
     if (g->members == NULL) {
         assert(h->suspension.groups != NULL); /* A group is in the table until it is freed. */
@@ -63,7 +63,7 @@ static void settle(struct host *h, struct live_group *g)
         free(g);
         return;
     }
-    bool can = decide(h, g);
+    bool can = update_suspendability(h, g);
 
     for (const struct entry *e = g->members; e != NULL; e = e->next)
         unit_report_suspension(e->unit);
@@ -74,12 +74,12 @@ static void settle(struct host *h, struct live_group *g)
     g->is_broken = false;
 }
 
-static void settle_changed(struct host *h)
+static void reconcile_changed_groups(struct host *h)
 {
     for (struct live_group *g; (g = h->suspension.changed) != NULL;) {
         h->suspension.changed = g->next_changed;
         g->is_changed = false;
-        settle(h, g);
+        reconcile_group(h, g);
     }
 }
 
@@ -88,12 +88,12 @@ static void on_timer(void *data)
     struct host *h = data;
 
     lease_check(h->lease);
-    settle_changed(h);
+    reconcile_changed_groups(h);
     if (lease_is_over(h->lease))
         host_follow_deadlines(h);
 }
 
-static void settle_later(struct host *h, struct live_group *g)
+static void schedule_reconcile(struct host *h, struct live_group *g)
 {
     if (g == NULL || g->is_changed)
         return;
@@ -103,7 +103,7 @@ static void settle_later(struct host *h, struct live_group *g)
         loop_timer_start(&h->suspension.timer, on_timer, 0, 0);
 }
 
-static void join(struct host *h, struct entry *e, uint64_t id)
+static void add_to_group(struct host *h, struct entry *e, uint64_t id)
 {
     HASH_FIND(hh, h->suspension.groups, &id, sizeof id, e->group);
     if (e->group == NULL) {
@@ -114,7 +114,7 @@ static void join(struct host *h, struct entry *e, uint64_t id)
     DL_APPEND(e->group->members, e);
 }
 
-void suspension_follow(struct host *h, struct entry *e)
+void suspension_update_resource(struct host *h, struct entry *e)
 {
     uint64_t id = unit_suspension_terms(e->unit).group;
 
@@ -122,38 +122,38 @@ void suspension_follow(struct host *h, struct entry *e)
         e->incarnation = lease_incarnation(h->lease);
     if (e->group != NULL && e->group->id != id) {
         DL_DELETE(e->group->members, e);
-        settle_later(h, e->group);
+        schedule_reconcile(h, e->group);
         e->group = NULL;
     }
     if (e->group == NULL && id != 0)
-        join(h, e, id);
+        add_to_group(h, e, id);
     if (e->group != NULL && unit_resumes_first(e->unit) && !unit_is_suspended(e->unit))
         e->group->is_broken = true;
-    settle_later(h, e->group);
+    schedule_reconcile(h, e->group);
 }
 
 void suspension_begin(struct host *h)
 {
-    h->suspension.lapsed = true;
+    h->suspension.has_expired = true;
     for (struct live_group *g = h->suspension.groups; g != NULL; g = g->hh.next) {
-        if (!decide(h, g))
+        if (!update_suspendability(h, g))
             continue;
         for (const struct entry *e = g->members; e != NULL; e = e->next)
             unit_suspend(e->unit, lease_now_ms(h->lease) - lease_end_ms(h->lease));
-        settle_later(h, g);
+        schedule_reconcile(h, g);
     }
 }
 
 void suspension_on_lease(struct host *h)
 {
-    if (!h->suspension.lapsed)
+    if (!h->suspension.has_expired)
         return;
-    h->suspension.lapsed = lease_is_over(h->lease);
+    h->suspension.has_expired = lease_is_over(h->lease);
     for (struct live_group *g = h->suspension.groups; g != NULL; g = g->hh.next)
-        settle_later(h, g);
+        schedule_reconcile(h, g);
 }
 
-uint64_t suspension_due_ms(const struct host *h, const struct entry *e)
+uint64_t suspension_kill_time_ms(const struct host *h, const struct entry *e)
 {
     if (!unit_is_suspended(e->unit) || !lease_is_over(h->lease))
         return 0;
@@ -167,6 +167,6 @@ void suspension_init(struct host *h)
 
 void suspension_close(struct host *h)
 {
-    settle_changed(h);
+    reconcile_changed_groups(h);
     uv_close((uv_handle_t *)&h->suspension.timer.handle, NULL);
 }

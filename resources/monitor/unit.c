@@ -64,7 +64,7 @@ static void unit_enter(struct unit *u, enum monitor_resource_state next, uint32_
                     "%s: %s -> %s, operation %" PRIu64 "%s%s, code %" PRIu32, u->name,
                     monitor_state_name(u->state), monitor_state_name(next), u->operation,
                     text[0] == '\0' ? "" : ": ", text, code);
-    unit_end_controls(u); /* Only an online resource has any. */
+    unit_abort_controls(u); /* Only an online resource has any. */
     if (u->state == MONITOR_ONLINE_PENDING && next == MONITOR_ONLINE)
         u->state_lost = code != 0 && code != ERROR_IO_PENDING;
     u->state = next;
@@ -72,7 +72,7 @@ static void unit_enter(struct unit *u, enum monitor_resource_state next, uint32_
     set_text(&u->text, text);
     if (next == MONITOR_ONLINE || next == MONITOR_TERMINATING)
         life_set_lists(u->life, NULL); /* Their plan is done, or no longer holds. */
-    unit_end_actions(u);
+    unit_clear_actions(u);
     u->env->changed(u, u->env->data);
 }
 
@@ -151,7 +151,7 @@ void unit_begin_end(struct unit *u, enum monitor_resource_state state, uint32_t 
     set_end(u, state, code, text);
     unit_stop_timers(u);
     unit_enter(u, MONITOR_TERMINATING, code, text);
-    unit_limit_end(u);
+    unit_arm_slow_stop_timer(u);
 }
 
 void unit_end(struct unit *u, enum monitor_resource_state state, uint32_t code, const char *text)
@@ -187,7 +187,7 @@ static void unit_on_checkpoint(uint32_t checkpoint, void *data)
     if (checkpoint <= u->checkpoint || unit_is_suspended(u))
         return;
     u->checkpoint = checkpoint;
-    unit_arm_limit(u);
+    unit_arm_timeout(u);
     /* COMPAT(level 4): an older daemon withdraws the stop of an undone move only on a report. */
     u->env->changed(u, u->env->data);
 }
@@ -225,7 +225,7 @@ static void unit_on_stays(struct unit *u, uint32_t code, const char *text)
     /* The stop has become unavoidable meanwhile: the handler may know a gentler way than a kill. */
     if (u->may_retry && u->life->context.must_stop && !u->terminated) {
         if (u->state == MONITOR_OFFLINE_PENDING)
-            unit_arm_limit(u);
+            unit_arm_timeout(u);
         u->checkpoint = 0;
         unit_request_stop(u);
         return;
@@ -242,7 +242,7 @@ static void unit_on_stays(struct unit *u, uint32_t code, const char *text)
      * keep its instructions, unless the daemon is too old to take them back. */
     if (!u->life->is_instructed)
         life_instruct(u->life, NULL, 0);
-    unit_limit_start(u, u->life->pending_timeout_ms); /* The limit of its checks. */
+    unit_set_start_timeout(u, u->life->pending_timeout_ms); /* The limit of its checks. */
     /* The daemon repeats a stop that a lock has refused, if that stop need not heed locks. */
     if (code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS && !u->life->context.heeds_locks)
         code = ERROR_RESOURCE_FAILED;
@@ -330,10 +330,10 @@ static const struct handler_events unit_events = {
     .locked = unit_on_locked,
     .embedded = unit_on_embedded,
     .alive = unit_on_alive,
-    .controlled = unit_on_controlled,
-    .acted = unit_on_acted,
+    .controlled = unit_on_control_done,
+    .acted = unit_on_action_done,
     .pid = unit_on_pid,
-    .note = unit_on_note,
+    .note = unit_on_stop_obstacle,
     .notice = unit_on_notice,
     .guard = unit_on_guard,
     .hold_watchdog = unit_on_hold_watchdog,
@@ -371,9 +371,9 @@ static void unit_start(struct unit *u, struct life *life)
     life->context.events = &unit_events;
     life->context.data = u;
     u->handler = life->ops->open(&life->context);
-    unit_limit_start(u, life->pending_timeout_ms);
+    unit_set_start_timeout(u, life->pending_timeout_ms);
     unit_enter(u, MONITOR_ONLINE_PENDING, 0, "");
-    unit_arm_limit(u);
+    unit_arm_timeout(u);
     life->ops->online(u->handler, life->instructions, life->instructions_len);
 }
 
@@ -461,12 +461,12 @@ void unit_offline(struct unit *u, const struct monitor_stop *stop)
         u->life->context.ignores_locks = stop->ignores_locks;
         u->life->context.is_inherited = stop->is_inherited;
         u->life->context.releases = stop->releases && u->state == MONITOR_ONLINE;
-        unit_limit_stop(u, stop->pending_timeout_ms);
+        unit_set_stop_timeout(u, stop->pending_timeout_ms);
         u->checkpoint = 0;
         unit_enter(u, MONITOR_OFFLINE_PENDING, 0, "");
         if (unit_is_suspended(u))
             return;
-        unit_arm_limit(u);
+        unit_arm_timeout(u);
         unit_request_stop(u);
         return;
     case MONITOR_OFFLINE_PENDING: /* Already under way; report it under the newer operation. */
@@ -606,9 +606,9 @@ void unit_describe(const struct unit *u, struct monitor_resource *ret)
         .suspended = unit_is_suspended(u),
         .continues = unit_continues(u),
         .suspended_ms = u->suspension.lasted_ms,
-        .unsuspendable = unit_unsuspendable(u),
+        .unsuspendable = unit_suspension_obstacle(u),
         .promoted = u->copy.promoted,
-        .listens = unit_listens(u),
+        .listens = unit_takes_notifications(u),
         .notified = u->copy.notified,
     };
 }

@@ -49,7 +49,7 @@ void unit_begin_check(struct unit *u, enum unit_check check)
     u->check_waits = unit_runs_control(u) || u->copy.running != COPY_IDLE;
     if (u->check_waits)
         return;
-    unit_arm_limit(u);
+    unit_arm_timeout(u);
     if (!loop_timer_is_pending(&u->overdue) && !has_warned(u) && !u->unwatched) {
         u->doubted_ms = uv_now(u->env->loop);
         loop_timer_start(&u->overdue, warn_of_check,
@@ -186,7 +186,7 @@ void unit_resume_checks(struct unit *u)
 {
     u->unwatched = u->life->context.unwatched = false;
     if (u->check != CHECK_NONE && !u->check_waits)
-        unit_arm_limit(u);
+        unit_arm_timeout(u);
     u->probing = has_is_alive(u) || u->life->ops->looks_alive != NULL;
     if (has_is_alive(u))
         loop_timer_start(&u->is_alive, unit_on_is_alive, 0, 0);
@@ -262,7 +262,7 @@ void unit_on_alive(bool alive, const char *text, void *data)
     const struct life *l = u->life;
     u->check = CHECK_NONE;
     uv_timer_stop(&u->limit);
-    unit_follow_role(u);
+    unit_update_role(u);
     if (alive && answered == CHECK_IS_ALIVE && probe_is_set(&l->health)) {
         unit_next_action(u);
         unit_begin_check(u, CHECK_PROBE);

@@ -17,7 +17,7 @@ struct unit_control {
     struct control control;
     control_done done;
     void *data;
-    bool runs; /* The handler has it. Only the first of a unit can run. */
+    bool runs; /* The handler runs it. Only the first in the queue can run. */
     struct unit_control *next;
     uint8_t input[];
 };
@@ -27,27 +27,27 @@ static void on_closed(uv_handle_t *handle)
     free(handle->data);
 }
 
-static void finish(struct unit_control *c, const struct control_answer *answer)
+static void finish_control(struct unit_control *c, const struct control_answer *answer)
 {
     LL_DELETE(c->unit->controls, c);
     uv_close((uv_handle_t *)&c->limit, on_closed);
     c->done(answer, c->data);
 }
 
-static void give_up(struct unit_control *c, uint32_t code, const char *text)
+static void abort_control(struct unit_control *c, uint32_t code, const char *text)
 {
     struct unit *u = c->unit;
 
     if (c->runs)
         u->life->ops->cancel_control(u->handler);
-    finish(c, &(struct control_answer){.code = code, .text = text, .refused = !c->runs});
+    finish_control(c, &(struct control_answer){.code = code, .text = text, .refused = !c->runs});
 }
 
-static void time_out(struct unit_control *c)
+static void time_out_control(struct unit_control *c)
 {
-    give_up(c, ERROR_RESOURCE_CALL_TIMED_OUT,
-            c->runs ? "the control command timed out and was killed"
-                    : "the control code was not run: it timed out in the queue");
+    abort_control(c, ERROR_RESOURCE_CALL_TIMED_OUT,
+                  c->runs ? "the control command timed out and was killed"
+                          : "the control code was not run: it timed out in the queue");
 }
 
 bool unit_runs_control(const struct unit *u)
@@ -64,16 +64,16 @@ void unit_next_control(struct unit *u)
         struct control_answer answer = {0};
 
         if (clock_boot_ms() >= c->control.until_ms)
-            time_out(c);
+            time_out_control(c);
         else if (u->life->ops->control(u->handler, &c->control, &answer))
-            finish(c, &answer);
+            finish_control(c, &answer);
         else
             c->runs = true;
     }
 }
 
 /* A check that has fallen due comes first, or a stream of controls would hide a failure. */
-void unit_go_on(struct unit *u)
+void unit_dispatch_waiting(struct unit *u)
 {
     unit_next_action(u);
     if (u->check != CHECK_NONE && u->check_waits)
@@ -81,33 +81,33 @@ void unit_go_on(struct unit *u)
     unit_next_control(u);
 }
 
-static void on_limit(uv_timer_t *timer)
+static void on_control_timeout(uv_timer_t *timer)
 {
     struct unit_control *c = timer->data;
 
-    time_out(c);
-    unit_go_on(c->unit);
+    time_out_control(c);
+    unit_dispatch_waiting(c->unit);
 }
 
-void unit_on_controlled(const struct control_answer *answer, void *data)
+void unit_on_control_done(const struct control_answer *answer, void *data)
 {
     struct unit *u = data;
 
     assert(unit_runs_control(u));
-    finish(u->controls, answer);
-    unit_go_on(u);
+    finish_control(u->controls, answer);
+    unit_dispatch_waiting(u);
 }
 
-void unit_end_controls(struct unit *u)
+void unit_abort_controls(struct unit *u)
 {
     if (unit_runs_control(u))
-        give_up(u->controls, ERROR_OPERATION_ABORTED,
-                "the control command was killed, since the resource is no longer online");
+        abort_control(u->controls, ERROR_OPERATION_ABORTED,
+                      "the control command was killed, since the resource is no longer online");
     while (u->controls != NULL)
-        give_up(u->controls, ERROR_RESOURCE_NOT_ONLINE, NULL);
+        abort_control(u->controls, ERROR_RESOURCE_NOT_ONLINE, NULL);
 }
 
-/* The answer's code is 0 if the unit takes another control. */
+/* Check whether the resource accepts another control. The answer's code is 0 if so. */
 static struct control_answer check_admission(const struct unit *u)
 {
     const struct unit_control *c;
@@ -145,7 +145,7 @@ void unit_control(struct unit *u, const struct control *control, control_done do
     uv_timer_init(u->env->loop, &c->limit);
     c->limit.data = c;
     uv_update_time(u->env->loop);
-    uv_timer_start(&c->limit, on_limit, control->until_ms > now_ms ? control->until_ms - now_ms : 0,
-                   0);
+    uv_timer_start(&c->limit, on_control_timeout,
+                   control->until_ms > now_ms ? control->until_ms - now_ms : 0, 0);
     unit_next_control(u);
 }

@@ -1,6 +1,6 @@
 /* The actions of an online copy (resources/schema/copy.h): promote, demote and notify. They reach
- * the handler one at a time, and never beside a check or a control. They go before those that wait,
- * because the whole set waits for them. */
+ * the handler one at a time, and never beside a check or a control. They go before waiting checks
+ * and controls, because the whole set waits for them. */
 #include <stdlib.h>
 
 #include "base/log/log.h"
@@ -16,7 +16,7 @@ bool unit_is_promoted(const struct unit *u)
            u->life->ops->is_promoted(u->handler);
 }
 
-bool unit_listens(const struct unit *u)
+bool unit_takes_notifications(const struct unit *u)
 {
     if (u->state != MONITOR_ONLINE || u->life->context.copy.instance == NULL)
         return false;
@@ -25,7 +25,7 @@ bool unit_listens(const struct unit *u)
     return ops->act != NULL && (ops->listens == NULL || ops->listens(u->handler));
 }
 
-void unit_follow_role(struct unit *u)
+void unit_update_role(struct unit *u)
 {
     if (u->copy.promoted == unit_is_promoted(u))
         return;
@@ -34,7 +34,7 @@ void unit_follow_role(struct unit *u)
     u->env->changed(u, u->env->data);
 }
 
-static bool is_free(const struct unit *u)
+static bool can_start_action(const struct unit *u)
 {
     return u->state == MONITOR_ONLINE && u->copy.running == COPY_IDLE && !unit_is_suspended(u) &&
            !unit_runs_control(u) &&
@@ -42,7 +42,7 @@ static bool is_free(const struct unit *u)
 }
 
 /* Get the number that the instructions of a promotion's stop have for the type of its copy. */
-static uint32_t instruction_for(const struct unit *copy, const struct bytes *list)
+static uint32_t demote_instruction(const struct unit *copy, const struct bytes *list)
 {
     struct proplist_property found;
     uint32_t number = 0;
@@ -61,19 +61,19 @@ static void change_role(struct unit *u)
     if (c->promotion != NULL) {
         terms.lists = c->promotion->life->context.copy.lists;
         terms.budget_ms = c->promotion->life->context.kill_after_ms;
-        terms.instruction = instruction_for(u, &c->promotion->life->stop_instructions);
+        terms.instruction = demote_instruction(u, &c->promotion->life->stop_instructions);
     }
     c->running = c->wanted;
     c->wanted = COPY_IDLE;
     u->life->ops->act(u->handler, c->running, &terms);
-    unit_follow_role(u);
+    unit_update_role(u);
 }
 
 void unit_next_action(struct unit *u)
 {
     struct unit_copy *c = &u->copy;
 
-    if (!is_free(u) || (c->notified == c->notification && c->wanted == COPY_IDLE))
+    if (!can_start_action(u) || (c->notified == c->notification && c->wanted == COPY_IDLE))
         return;
     if (u->check == CHECK_PROBE) { /* A probe that hangs must not delay a failover. */
         unit_kill_probe(u);
@@ -90,17 +90,17 @@ void unit_next_action(struct unit *u)
     }
 }
 
-void unit_want_action(struct unit *u, enum copy_action action)
+void unit_request_action(struct unit *u, enum copy_action action)
 {
     if (u->copy.running == action || u->state != MONITOR_ONLINE)
         return;
     u->copy.wanted = action;
     if (action == COPY_DEMOTE) /* A stop never waits for a control. */
-        unit_end_controls(u);
+        unit_abort_controls(u);
     unit_next_action(u);
 }
 
-void unit_on_acted(uint32_t code, const char *text, void *data)
+void unit_on_action_done(uint32_t code, const char *text, void *data)
 {
     struct unit *u = data;
     struct unit_copy *c = &u->copy;
@@ -121,18 +121,18 @@ void unit_on_acted(uint32_t code, const char *text, void *data)
         promotion_on_promoted(c->promotion, code, text);
     }
     u->env->changed(u, u->env->data); /* After any action, the copy can be suspended again. */
-    unit_follow_role(u);
+    unit_update_role(u);
     promotion_wake(c->promotion);
     if (action != COPY_NOTIFY)
         unit_check_within(u, CHECK_SOON_MS);
-    unit_go_on(u);
+    unit_dispatch_waiting(u);
 }
 
 void unit_notify(struct unit *u, uint64_t number, const char *lists)
 {
     struct unit_copy *c = &u->copy;
 
-    if (number == c->notification || !unit_listens(u))
+    if (number == c->notification || !unit_takes_notifications(u))
         return;
     c->notification = number;
     free(c->lists);
@@ -147,10 +147,10 @@ void unit_demote(struct unit *u)
     if (u->state == MONITOR_ONLINE && u->copy.running != COPY_DEMOTE && u->copy.wanted == COPY_IDLE)
         log_warn("resource", "%s: promoted, but its promotion does not run here; demoting it",
                  u->name);
-    unit_want_action(u, COPY_DEMOTE);
+    unit_request_action(u, COPY_DEMOTE);
 }
 
-void unit_end_actions(struct unit *u)
+void unit_clear_actions(struct unit *u)
 {
     struct unit_copy *c = &u->copy;
 

@@ -28,7 +28,7 @@ void unit_on_locked(const char *reason, void *data)
 }
 
 /* The stop of a promotion would demote its copy, so the copy's lock counts. */
-static const char *lock_of(const struct unit *u)
+static const char *lock_reason(const struct unit *u)
 {
     const struct unit *holder =
         u->life->promotes != 0 ? u->env->find(u->life->promotes, u->env->data) : u;
@@ -40,13 +40,13 @@ bool unit_refuses_stop(struct unit *u, const struct monitor_stop *stop)
 {
     if (!stop->may_stay || u->state != MONITOR_ONLINE)
         return false;
-    bool is_locked = stop->heeds_locks && lock_of(u) != NULL;
+    bool is_locked = stop->heeds_locks && lock_reason(u) != NULL;
     if (!is_locked && !(stop->releases && u->life->ops->cannot_release))
         return false;
     u->operation = stop->next;
     u->code = is_locked ? ERROR_CLUSTER_RESOURCE_LOCKED_STATUS : ERROR_NOT_SUPPORTED;
     free(u->text);
-    u->text = xstrdup(is_locked ? lock_of(u) : "its type cannot be released while it runs");
+    u->text = xstrdup(is_locked ? lock_reason(u) : "its type cannot be released while it runs");
     log_info("resource", "%s: refused to stop, because %s%s", u->name,
              is_locked ? "it is locked: " : "", u->text);
     u->env->changed(u, u->env->data);

@@ -9,9 +9,9 @@
 #include "resources/monitor/unit_private.h"
 
 /* A termination that takes this long gets a general note, unless its handler has given one. */
-enum { SLOW_END_MS = 5000 };
+enum { SLOW_STOP_MS = 5000 };
 
-void unit_on_note(const char *text, void *data)
+void unit_on_stop_obstacle(const char *text, void *data)
 {
     struct unit *u = data;
     bool failed = u->state == MONITOR_TERMINATING && u->code != 0 && u->text[0] != '\0';
@@ -32,18 +32,18 @@ void unit_on_note(const char *text, void *data)
     u->env->changed(u, u->env->data);
 }
 
-static void unit_on_slow_end(uv_timer_t *timer)
+static void unit_on_slow_stop(uv_timer_t *timer)
 {
     struct unit *u = timer->data;
 
     if (u->obstacle != NULL)
         return;
-    unit_on_note(u->life->promotes != 0 ? "waiting until its copy is known to be demoted"
-                                        : "waiting for the resource's processes to exit",
-                 u);
+    unit_on_stop_obstacle(u->life->promotes != 0 ? "waiting until its copy is known to be demoted"
+                                                 : "waiting for the resource's processes to exit",
+                          u);
 }
 
-void unit_limit_end(struct unit *u)
+void unit_arm_slow_stop_timer(struct unit *u)
 {
-    uv_timer_start(&u->limit, unit_on_slow_end, SLOW_END_MS, 0);
+    uv_timer_start(&u->limit, unit_on_slow_stop, SLOW_STOP_MS, 0);
 }

@@ -116,9 +116,9 @@ void unit_come_online(struct unit *u, uint32_t code, const char *text);
 void unit_request_stop(struct unit *u);
 
 /* Note what the end of the resource waits for. Logs and reports only a new text. */
-void unit_on_note(const char *text, void *data);
+void unit_on_stop_obstacle(const char *text, void *data);
 /* Note that the termination which begins now takes long, if it does. */
-void unit_limit_end(struct unit *u);
+void unit_arm_slow_stop_timer(struct unit *u);
 
 /* Called with a notice of the handler. Logs and reports only a change. */
 void unit_on_notice(unsigned topic, bool warns, const char *text, void *data);
@@ -144,18 +144,18 @@ void unit_on_suspension(enum suspension_news news, const char *text, void *data)
 bool unit_adopt(struct unit *u, const struct life *life);
 /* Fail a suspended resource. That counts as a loss of the lease, not against the resource. */
 void unit_fail_suspended(struct unit *u, const char *why);
-const char *unit_unsuspendable(const struct unit *u); /* As in struct monitor_resource. */
+const char *unit_suspension_obstacle(const struct unit *u); /* As in struct monitor_resource. */
 
 /* Stop the limit and the checks, and forget the check that is under way. */
 void unit_stop_timers(struct unit *u);
 /* Set how long the resource may take to start without reporting progress. */
-void unit_limit_start(struct unit *u, uint32_t pending_timeout_ms);
+void unit_set_start_timeout(struct unit *u, uint32_t pending_timeout_ms);
 /* Set how long it may take to stop without reporting progress. The handler's own time to stop
  * (stop_ms()) is added. */
-void unit_limit_stop(struct unit *u, uint32_t pending_timeout_ms);
+void unit_set_stop_timeout(struct unit *u, uint32_t pending_timeout_ms);
 /* Restart the timer of the limit. Call this at each start and stop, each progress report, and each
  * check. */
-void unit_arm_limit(struct unit *u);
+void unit_arm_timeout(struct unit *u);
 
 /* Start the alive checks of an online resource. */
 void unit_plan_checks(struct unit *u);
@@ -189,30 +189,30 @@ void unit_await_readiness(struct unit *u, uint32_t code, const char *text);
 void unit_run_probe(void *data);
 void unit_kill_probe(struct unit *u);
 /* Describe the check that the resource waits for, in `a`; NULL: it waits for its handler. */
-const char *unit_awaited_probe(const struct unit *u, struct arena *a);
+const char *unit_describe_pending_probe(const struct unit *u, struct arena *a);
 
 bool unit_runs_control(const struct unit *u);
 /* Give the handler the action, check or control that has waited for it. */
-void unit_go_on(struct unit *u);
+void unit_dispatch_waiting(struct unit *u);
 /* Give the handler the next action or control, unless it is busy. */
 void unit_next_control(struct unit *u);
 /* Kill the control that runs, and refuse those that wait. */
-void unit_end_controls(struct unit *u);
+void unit_abort_controls(struct unit *u);
 /* Called with the handler's answer to a control. */
-void unit_on_controlled(const struct control_answer *answer, void *data);
+void unit_on_control_done(const struct control_answer *answer, void *data);
 
 /* unit_copy.c */
 
-bool unit_listens(const struct unit *u);
+bool unit_takes_notifications(const struct unit *u);
 bool unit_is_promoted(const struct unit *u);
 /* Ask the handler whether the copy may be promoted, and report a change. */
-void unit_follow_role(struct unit *u);
+void unit_update_role(struct unit *u);
 /* Have an online copy promoted or demoted when its turn comes. */
-void unit_want_action(struct unit *u, enum copy_action action);
+void unit_request_action(struct unit *u, enum copy_action action);
 void unit_next_action(struct unit *u);
-void unit_on_acted(uint32_t code, const char *text, void *data);
+void unit_on_action_done(uint32_t code, const char *text, void *data);
 /* Forget all actions, and notify the promotion. Call this after each change of state. */
-void unit_end_actions(struct unit *u);
+void unit_clear_actions(struct unit *u);
 
 /* unit_promotion.c: a copy calls these for its promotion, which acts later, from the loop. */
 

@@ -1,6 +1,6 @@
 /* Runs the health and readiness checks that a resource's properties name, for every type: a TCP
- * probe, an HTTP probe and a command. They run under the resource's guardian, so they end with the
- * resource and with the lease. A promotion has no guardian, and uses that of its copy.
+ * probe, an HTTP probe and a command. They run under the resource's guardian, so they are killed
+ * with the resource and at lease expiry. A promotion has no guardian, and uses that of its copy.
  *
  * A check that cannot run says nothing about the service. It raises a warning, and neither fails a
  * running resource nor makes a starting one ready. */
@@ -33,13 +33,13 @@ static bool awaits_readiness(const struct unit *u)
     return u->probe.online_text != NULL;
 }
 
-static const struct guardian_check *check_of(const struct unit *u)
+static const struct guardian_check *current_check(const struct unit *u)
 {
     return awaits_readiness(u) ? &u->life->ready : &u->life->health;
 }
 
 /* Get the unit beside whose service the checks of `u` run. */
-static const struct unit *host_of(const struct unit *u)
+static const struct unit *unit_with_guardian(const struct unit *u)
 {
     const struct unit *copy =
         u->life->promotes != 0 ? u->env->find(u->life->promotes, u->env->data) : NULL;
@@ -52,7 +52,7 @@ static struct guardian *guardian_of(const struct unit *host)
     return host->life->ops->guardian != NULL ? host->life->ops->guardian(host->handler) : NULL;
 }
 
-static enum guardian_command command_of(const struct unit *u)
+static enum guardian_command check_command_slot(const struct unit *u)
 {
     return u->life->promotes != 0 ? GUARDIAN_ROLE_CHECK : GUARDIAN_CHECK;
 }
@@ -62,7 +62,7 @@ static bool is_unproved(const struct unit *u)
     return u->life->ops->is_unproved != NULL && u->life->ops->is_unproved(u->handler);
 }
 
-static const char *explanation(const struct unit *u, const char *command, struct arena *a)
+static const char *explain_check(const struct unit *u, const char *command, struct arena *a)
 {
     const struct handler_ops *ops = u->life->ops;
 
@@ -73,7 +73,7 @@ static const char *explanation(const struct unit *u, const char *command, struct
 
 /* A rolling restart must learn whether a copy works before it stops the next one. So a copy is
  * checked at once, but fails no sooner than another resource would. */
-static void come_online(struct unit *u)
+static void finish_readiness_wait(struct unit *u)
 {
     const struct life *l = u->life;
     char *text = u->probe.online_text;
@@ -91,8 +91,8 @@ static void come_online(struct unit *u)
     free(text);
 }
 
-/* The service gets as long as at its start. But the dependents of a plain copy could be served by
- * another one meanwhile, so its limit follows from the time that it has really needed. */
+/* A restarted service gets as long as at its start. But the dependents of a plain copy could be
+ * served by another one meanwhile, so its limit follows from the time that it has really needed. */
 void unit_on_restarted(struct unit *u)
 {
     const struct life *l = u->life;
@@ -103,7 +103,7 @@ void unit_on_restarted(struct unit *u)
     unit_spare(u, probe_is_set(&l->ready) ? ms : l->is_alive_ms);
 }
 
-static void end_await(struct unit *u)
+static void clear_health_notice(struct unit *u)
 {
     if (!u->probe.is_awaited)
         return;
@@ -112,7 +112,7 @@ static void end_await(struct unit *u)
 }
 
 /* The notice leaves out the command line and the service's status: each new text is replicated. */
-static void explain_wait(struct unit *u, const char *remark, struct arena *a)
+static void report_slow_start(struct unit *u, const char *remark, struct arena *a)
 {
     if (uv_now(u->env->loop) - u->probe.began_ms >= SLOW_START_MS)
         unit_on_notice(HANDLER_TOPIC_OVERDUE, false,
@@ -121,7 +121,7 @@ static void explain_wait(struct unit *u, const char *remark, struct arena *a)
                        u);
 }
 
-static void go_on_without_result(struct unit *u)
+static void continue_without_result(struct unit *u)
 {
     if (awaits_readiness(u))
         loop_timer_start(&u->is_alive, unit_run_probe, u->life->ready_ms, 0);
@@ -129,7 +129,7 @@ static void go_on_without_result(struct unit *u)
         unit_on_probed(u, NULL);
 }
 
-static void cannot_run(struct unit *u, const char *why)
+static void report_check_cannot_run(struct unit *u, const char *why)
 {
     char *text =
         awaits_readiness(u)
@@ -138,12 +138,12 @@ static void cannot_run(struct unit *u, const char *why)
 
     unit_on_notice(HANDLER_TOPIC_UNCHECKED, true, text, u);
     free(text);
-    end_await(u);
+    clear_health_notice(u);
     if (u->check == CHECK_PROBE || awaits_readiness(u)) /* The report may have had consequences. */
-        go_on_without_result(u);
+        continue_without_result(u);
 }
 
-static const char *remedy(const struct unit *u, const char *remark, struct arena *a)
+static const char *describe_remedy(const struct unit *u, const char *remark, struct arena *a)
 {
     if (remark[0] != '\0')
         return arena_printf(a, "%s; correct the host name, or give an address", remark);
@@ -151,15 +151,15 @@ static const char *remedy(const struct unit *u, const char *remark, struct arena
                         "install the program of %s on this node, or correct the command; see "
                         "`holdfast resource logs %s`",
                         awaits_readiness(u) ? "ReadyCommand" : "CheckCommand",
-                        shell_operand(host_of(u)->name).text);
+                        shell_operand(unit_with_guardian(u)->name).text);
 }
 
 /* The command line comes late in a text, since the cluster cuts long ones. */
 static const char *describe_failure(const struct unit *u, int status, const char *remark,
                                     struct arena *a)
 {
-    const char *command = check_of(u)->command;
-    const char *more = explanation(u, remark[0] == '\0' && WIFEXITED(status) ? command : NULL, a);
+    const char *command = current_check(u)->command;
+    const char *more = explain_check(u, remark[0] == '\0' && WIFEXITED(status) ? command : NULL, a);
     const char *end = WIFEXITED(status)
                           ? arena_printf(a, "exited with status %d", WEXITSTATUS(status))
                           : arena_printf(a, "killed by signal %d", WTERMSIG(status));
@@ -191,24 +191,24 @@ static void on_checked(int status, const char *remark, void *data)
         u->check_failure = xstrdup(failure);
     }
     if (exit_status == SHELL_CANNOT_EXECUTE || exit_status == SHELL_NOT_FOUND) {
-        cannot_run(u, remedy(u, remark, &a));
+        report_check_cannot_run(u, describe_remedy(u, remark, &a));
         arena_release(&a);
         return;
     }
     unit_on_notice(HANDLER_TOPIC_UNCHECKED, false, "", u);
     if (status == 0)
-        end_await(u);
+        clear_health_notice(u);
     else if (awaits_readiness(u))
-        explain_wait(u, remark, &a);
+        report_slow_start(u, remark, &a);
     if (u->check == CHECK_PROBE) {
         u->probe.has_passed |= status == 0;
         if (status == 0)
             u->life->spared_until_ms = 0;
         unit_on_probed(u, failure);
     } else if (awaits_readiness(u) && status == 0) {
-        come_online(u);
+        finish_readiness_wait(u);
     } else if (awaits_readiness(u)) {
-        go_on_without_result(u);
+        continue_without_result(u);
     }
     arena_release(&a);
 }
@@ -218,20 +218,21 @@ static void on_checked(int status, const char *remark, void *data)
 void unit_run_probe(void *data)
 {
     struct unit *u = data;
-    const struct unit *host = host_of(u);
+    const struct unit *host = unit_with_guardian(u);
     struct guardian *g = guardian_of(host);
 
     /* A replica may get its data only once it is Online, and another one has been promoted. */
     if (awaits_readiness(u) &&
-        (!probe_is_set(check_of(u)) || (u->life->context.copy.promotable && is_unproved(u))))
-        come_online(u);
-    else if (unit_is_suspended(host) || !probe_is_set(check_of(u)) ||
+        (!probe_is_set(current_check(u)) || (u->life->context.copy.promotable && is_unproved(u))))
+        finish_readiness_wait(u);
+    else if (unit_is_suspended(host) || !probe_is_set(current_check(u)) ||
              (!awaits_readiness(u) && (u->unwatched || host->unwatched || is_unproved(u))))
-        go_on_without_result(u);
+        continue_without_result(u);
     else if (g == NULL)
-        cannot_run(u, "the resource runs nothing to check; remove the check");
-    else if (!guardian_check(g, command_of(u), check_of(u), (pid_t)host->pid, on_checked, u))
-        cannot_run(u, "the node is short of memory or descriptors; it is tried again");
+        report_check_cannot_run(u, "the resource runs nothing to check; remove the check");
+    else if (!guardian_check(g, check_command_slot(u), current_check(u), (pid_t)host->pid,
+                             on_checked, u))
+        report_check_cannot_run(u, "the node is short of memory or descriptors; it is tried again");
     else
         u->probe.runs = true;
 }
@@ -243,30 +244,31 @@ void unit_await_readiness(struct unit *u, uint32_t code, const char *text)
     u->probe.online_text = xstrdup(text);
     u->probe.online_code = code;
     u->probe.began_ms = uv_now(u->env->loop);
-    unit_arm_limit(u);
+    unit_arm_timeout(u);
     unit_run_probe(u);
 }
 
 void unit_kill_probe(struct unit *u)
 {
-    struct guardian *g = u->probe.runs ? guardian_of(host_of(u)) : NULL;
+    struct guardian *g = u->probe.runs ? guardian_of(unit_with_guardian(u)) : NULL;
 
     if (g != NULL)
-        guardian_kill_check(g, command_of(u));
+        guardian_kill_check(g, check_command_slot(u));
     u->probe.runs = false;
 }
 
-const char *unit_awaited_probe(const struct unit *u, struct arena *a)
+const char *unit_describe_pending_probe(const struct unit *u, struct arena *a)
 {
-    const char *command = check_of(u)->command;
+    const char *command = current_check(u)->command;
 
     if (awaits_readiness(u) && u->check_failure != NULL)
         return u->check_failure;
     if (!u->probe.runs)
         return NULL;
     if (command[0] == '\0')
-        return arena_printf(a, "the TCP or HTTP probe has not finished%s", explanation(u, NULL, a));
+        return arena_printf(a, "the TCP or HTTP probe has not finished%s",
+                            explain_check(u, NULL, a));
     return arena_printf(a, "%s has not finished: %s%s",
                         awaits_readiness(u) ? "ReadyCommand" : "CheckCommand", command,
-                        explanation(u, NULL, a));
+                        explain_check(u, NULL, a));
 }

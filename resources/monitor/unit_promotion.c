@@ -1,9 +1,9 @@
 /* The handler of the type "promotion". It runs nothing itself: the handler of its copy promotes and
  * demotes (unit_copy.c).
  *
- * Invariant: it reports OFFLINE only when the copy does not count as promoted. Each end of a run
- * waits for that report, so this holds for failures, too. If the copy cannot be demoted, or not
- * within the promotion's budget, the copy is terminated.
+ * Invariant: it reports OFFLINE only when the copy does not count as promoted. Every stop waits for
+ * that report, so this holds for failures, too. If the copy cannot be demoted, or not within the
+ * promotion's budget, the copy is terminated.
  *
  * All decisions are made from a timer, so that neither unit is called while it changes. */
 #include <stdlib.h>
@@ -29,13 +29,14 @@ struct handler {
     struct loop_timer timer;
 };
 
-static void status(const struct handler *h, enum handler_status s, uint32_t code, const char *text)
+static void report_status(const struct handler *h, enum handler_status s, uint32_t code,
+                          const char *text)
 {
     h->unit->life->context.events->status(s, code, text, h->unit);
 }
 
-/* Takes `text`. */
-static void note_failure(struct handler *h, uint32_t code, char *text)
+/* Takes ownership of `text`. */
+static void record_first_failure(struct handler *h, uint32_t code, char *text)
 {
     if (h->code != 0) {
         free(text);
@@ -45,7 +46,7 @@ static void note_failure(struct handler *h, uint32_t code, char *text)
     h->text = text;
 }
 
-static void detach(struct handler *h)
+static void detach_from_copy(struct handler *h)
 {
     if (h->copy == NULL)
         return;
@@ -81,7 +82,7 @@ static bool is_changing_role(const struct unit *copy)
     return copy->copy.running == COPY_PROMOTE || copy->copy.running == COPY_DEMOTE;
 }
 
-static void go_on_stopping(struct handler *h)
+static void continue_stop(struct handler *h)
 {
     struct unit *copy = h->copy;
 
@@ -89,12 +90,12 @@ static void go_on_stopping(struct handler *h)
         bool deviates = h->code != 0 && h->unit->was_online;
         const char *text = h->unit->life->context.releases ? "released" : "demoted";
 
-        status(h, HANDLER_OFFLINE, deviates ? h->code : 0, deviates ? h->text : text);
+        report_status(h, HANDLER_OFFLINE, deviates ? h->code : 0, deviates ? h->text : text);
         return;
     }
     if ((h->gives_up || h->unit->expired) && !h->has_killed)
         kill_copy(h);
-    unit_want_action(copy, COPY_DEMOTE);
+    unit_request_action(copy, COPY_DEMOTE);
     loop_timer_start(&h->timer, on_timer, POLL_MS, 0);
 }
 
@@ -107,20 +108,20 @@ static void on_timer(void *data)
         h->unit->life->context.events->suspension(SUSPENSION_RESUMED, "", h->unit);
     }
     if (h->copy != NULL)
-        unit_follow_role(h->copy);
+        unit_update_role(h->copy);
     if (h->stops) {
-        go_on_stopping(h);
+        continue_stop(h);
     } else if (h->code != 0 || h->copy == NULL) {
-        status(h, HANDLER_FAILED, h->code, h->text);
+        report_status(h, HANDLER_FAILED, h->code, h->text);
     } else if (h->phase == PROMOTION_NEW) {
         h->phase = PROMOTION_ASKED;
-        unit_want_action(h->copy, COPY_PROMOTE);
+        unit_request_action(h->copy, COPY_PROMOTE);
     } else if (h->phase != PROMOTION_ASKED && !h->copy->copy.promoted) {
-        note_failure(h, 0, xasprintf("%s is no longer promoted", h->copy->name));
-        status(h, HANDLER_FAILED, h->code, h->text);
+        record_first_failure(h, 0, xasprintf("%s is no longer promoted", h->copy->name));
+        report_status(h, HANDLER_FAILED, h->code, h->text);
     } else if (h->phase == PROMOTION_GRANTED) {
         h->phase = PROMOTION_ONLINE;
-        status(h, HANDLER_ONLINE, 0, "promoted");
+        report_status(h, HANDLER_ONLINE, 0, "promoted");
     }
 }
 
@@ -135,7 +136,7 @@ void promotion_wake(struct unit *promotion)
 void promotion_on_promoted(struct unit *promotion, uint32_t code, const char *text)
 {
     if (code != 0)
-        note_failure(promotion->handler, code, xstrdup(text));
+        record_first_failure(promotion->handler, code, xstrdup(text));
     else
         promotion->handler->phase = PROMOTION_GRANTED;
 }
@@ -146,11 +147,12 @@ void promotion_on_copy_state(struct unit *promotion)
     const struct unit *copy = h->copy;
 
     if (copy->code != 0)
-        note_failure(h, copy->code, xasprintf("%s has failed: %s", copy->name, copy->text));
+        record_first_failure(h, copy->code, xasprintf("%s has failed: %s", copy->name, copy->text));
     else if (!h->stops)
-        note_failure(h, ERROR_RESOURCE_NOT_ONLINE, xasprintf("%s is not online", copy->name));
+        record_first_failure(h, ERROR_RESOURCE_NOT_ONLINE,
+                             xasprintf("%s is not online", copy->name));
     if (!unit_is_live(copy))
-        detach(h);
+        detach_from_copy(h);
     promotion_wake(promotion);
 }
 
@@ -173,11 +175,14 @@ static void promotion_online(struct handler *h, const uint8_t *instructions, siz
     (void)instructions;
     (void)len;
     if (copy == NULL || !unit_is_live(copy)) {
-        note_failure(h, ERROR_RESOURCE_NOT_ONLINE, xstrdup("its copy is not running on this node"));
+        record_first_failure(h, ERROR_RESOURCE_NOT_ONLINE,
+                             xstrdup("its copy is not running on this node"));
     } else if (copy->life->ops->act == NULL) {
-        note_failure(h, ERROR_NOT_SUPPORTED, xasprintf("%s cannot be promoted", copy->name));
+        record_first_failure(h, ERROR_NOT_SUPPORTED,
+                             xasprintf("%s cannot be promoted", copy->name));
     } else if (copy->copy.promotion != NULL) {
-        note_failure(h, ERROR_INVALID_STATE, xasprintf("%s has another promotion", copy->name));
+        record_first_failure(h, ERROR_INVALID_STATE,
+                             xasprintf("%s has another promotion", copy->name));
     } else {
         h->copy = copy;
         copy->copy.promotion = h->unit;
@@ -194,7 +199,7 @@ static void promotion_offline(struct handler *h, const uint8_t *instructions, si
     (void)len;
     h->stops = true;
     if (h->unit->life->context.releases) /* The copy stays promoted. */
-        detach(h);
+        detach_from_copy(h);
     if (h->copy != NULL)
         h->copy->copy.wanted = COPY_IDLE;
     promotion_wake(h->unit);
@@ -206,7 +211,7 @@ static void promotion_terminate(struct handler *h)
     promotion_offline(h, NULL, 0);
 }
 
-static void promotion_hurry(struct handler *h)
+static void promotion_kill_again(struct handler *h)
 {
     h->has_killed = false;
     promotion_wake(h->unit);
@@ -242,7 +247,7 @@ static void on_closed(uv_handle_t *handle)
 
 static void promotion_close(struct handler *h)
 {
-    detach(h);
+    detach_from_copy(h);
     loop_timer_stop(&h->timer);
     uv_close((uv_handle_t *)&h->timer.handle, on_closed);
 }
@@ -253,7 +258,7 @@ const struct handler_ops promotion_handler = {
     .offline = promotion_offline,
     .waits_for = promotion_waits_for,
     .terminate = promotion_terminate,
-    .hurry = promotion_hurry,
+    .hurry = promotion_kill_again,
     .suspend = promotion_suspend,
     .resume = promotion_resume,
     .close = promotion_close,

@@ -24,7 +24,7 @@ void unit_set_suspension(struct unit *u, const struct monitor_suspension *terms)
     u->env->changed(u, u->env->data);
 }
 
-const char *unit_unsuspendable(const struct unit *u)
+const char *unit_suspension_obstacle(const struct unit *u)
 {
     const struct life *l = u->life;
 
@@ -56,8 +56,9 @@ bool unit_can_suspend(const struct unit *u)
 {
     if (unit_suspension_terms(u).limit_ms == 0)
         return false;
-    return unit_is_suspended(u) || (u->state == MONITOR_ONLINE && !u->life->is_instructed &&
-                                    u->copy.running == COPY_IDLE && unit_unsuspendable(u) == NULL);
+    return unit_is_suspended(u) ||
+           (u->state == MONITOR_ONLINE && !u->life->is_instructed && u->copy.running == COPY_IDLE &&
+            unit_suspension_obstacle(u) == NULL);
 }
 
 bool unit_resumes_first(const struct unit *u)
@@ -118,7 +119,7 @@ void unit_suspend(struct unit *u, uint64_t late_ms)
     u->life->context.suspended = true;
     u->life->ops->suspend(u->handler);
     unit_stop_timers(u);
-    unit_end_controls(u);
+    unit_abort_controls(u);
     if (u->copy.promotion != NULL && u->copy.promotion->check == CHECK_PROBE) {
         unit_reset_checks(u->copy.promotion); /* The freeze has killed its check, too. */
         unit_plan_checks(u->copy.promotion);
@@ -163,18 +164,18 @@ static void on_resumed(struct unit *u)
         unit_next_action(u);
         return;
     }
-    unit_arm_limit(u);
+    unit_arm_timeout(u);
     unit_request_stop(u);
 }
 
-static char *kill_text(const char *why)
+static char *not_resumed_message(const char *why)
 {
     return xasprintf("lease expired; the resource was not resumed: %s", why);
 }
 
 void unit_fail_suspended(struct unit *u, const char *why)
 {
-    char *text = kill_text(why);
+    char *text = not_resumed_message(why);
 
     unit_end(u, MONITOR_FAILED, ERROR_CLUSTER_NODE_DOWN, text);
     free(text);
@@ -184,7 +185,7 @@ void unit_kill_suspended(struct unit *u, uint64_t now_ms, const char *why)
 {
     if (u->suspension.phase == PHASE_RUNNING || u->expired || u->hard_ms != 0)
         return;
-    char *text = unit_is_suspended(u) ? kill_text(why) : xstrdup(u->end_text);
+    char *text = unit_is_suspended(u) ? not_resumed_message(why) : xstrdup(u->end_text);
 
     unit_expire(u, now_ms, ERROR_CLUSTER_NODE_DOWN, text);
     free(text);

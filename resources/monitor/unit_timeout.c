@@ -6,7 +6,7 @@
 #include "base/value.h"
 #include "resources/monitor/unit_private.h"
 
-static void unit_on_limit(uv_timer_t *timer)
+static void unit_on_timeout(uv_timer_t *timer)
 {
     struct unit *u = timer->data;
     struct arena a = {0};
@@ -14,7 +14,7 @@ static void unit_on_limit(uv_timer_t *timer)
                         : u->state == MONITOR_OFFLINE_PENDING ? "going offline"
                                                               : "running a health check";
     const struct handler_ops *ops = u->life->ops;
-    const char *awaited = unit_awaited_probe(u, &a);
+    const char *awaited = unit_describe_pending_probe(u, &a);
 
     if (awaited == NULL && ops->waits_for != NULL)
         awaited = ops->waits_for(u->handler, &a);
@@ -25,25 +25,25 @@ static void unit_on_limit(uv_timer_t *timer)
     arena_release(&a);
 }
 
-void unit_arm_limit(struct unit *u)
+void unit_arm_timeout(struct unit *u)
 {
     if (u->pending_ms == NEVER)
         return;
     /* The loop's clock may be old after a long callback. */
     uv_update_time(u->env->loop);
-    uv_timer_start(&u->limit, unit_on_limit, (uint64_t)u->pending_ms, 0);
+    uv_timer_start(&u->limit, unit_on_timeout, (uint64_t)u->pending_ms, 0);
 }
 
-void unit_limit_start(struct unit *u, uint32_t pending_timeout_ms)
+void unit_set_start_timeout(struct unit *u, uint32_t pending_timeout_ms)
 {
     u->pending_ms = pending_timeout_ms == UINT32_MAX ? NEVER : (int64_t)pending_timeout_ms;
 }
 
-void unit_limit_stop(struct unit *u, uint32_t pending_timeout_ms)
+void unit_set_stop_timeout(struct unit *u, uint32_t pending_timeout_ms)
 {
     const struct handler_ops *ops = u->life->ops;
 
-    unit_limit_start(u, pending_timeout_ms);
+    unit_set_start_timeout(u, pending_timeout_ms);
     if (u->pending_ms != NEVER && ops->stop_ms != NULL)
         u->pending_ms += (int64_t)ops->stop_ms(u->handler);
 }

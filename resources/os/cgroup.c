@@ -254,7 +254,7 @@ unsigned cgroup_sweep(const char *own, const char *prefix)
     unsigned count = sweep_in(own, prefix);
 
     for (unsigned i = 0; i < LIMIT_COUNT; i++) {
-        char *home = cgroup_limits_home(own, (enum cgroup_limit)i);
+        char *home = cgroup_limits_parent_dir(own, (enum cgroup_limit)i);
 
         if (home != NULL)
             sweep_in(home, prefix);

@@ -21,7 +21,7 @@ const char *cgroup_limit_controller(enum cgroup_limit limit)
 }
 
 /* Return whether `word` is in a list that ends with the text or with a colon. */
-static bool lists(const char *list, const char *word)
+static bool list_has_word(const char *list, const char *word)
 {
     while (*list != '\0' && *list != ':') {
         size_t len = strcspn(list, ", \n:");
@@ -33,15 +33,16 @@ static bool lists(const char *list, const char *word)
     return false;
 }
 
-static bool passes_on(const char *dir, const char *controller)
+static bool enables_controller(const char *dir, const char *controller)
 {
     char text[256];
 
-    return cgroup_read(dir, "cgroup.subtree_control", text, sizeof text) && lists(text, controller);
+    return cgroup_read(dir, "cgroup.subtree_control", text, sizeof text) &&
+           list_has_word(text, controller);
 }
 
 /* Get this process's path in the hierarchy of version 1 that has the controller. To free. */
-static char *legacy_path(const char *controller)
+static char *v1_own_path(const char *controller)
 {
     FILE *f = fopen("/proc/self/cgroup", "re");
     char line[4096], *path = NULL;
@@ -49,7 +50,7 @@ static char *legacy_path(const char *controller)
     while (f != NULL && path == NULL && fgets(line, sizeof line, f) != NULL) {
         const char *names = strchr(line, ':'), *at = names != NULL ? strchr(names + 1, ':') : NULL;
 
-        if (at != NULL && lists(names + 1, controller))
+        if (at != NULL && list_has_word(names + 1, controller))
             path = xstrndup(at + 1, strcspn(at + 1, "\n"));
     }
     if (f != NULL)
@@ -57,14 +58,14 @@ static char *legacy_path(const char *controller)
     return path;
 }
 
-static char *legacy_home(const char *controller)
+static char *v1_own_dir(const char *controller)
 {
-    char *path = legacy_path(controller), *home = NULL, buffer[4096];
+    char *path = v1_own_path(controller), *home = NULL, buffer[4096];
     FILE *f = path != NULL ? setmntent("/proc/self/mounts", "re") : NULL;
     struct mntent entry;
 
     while (f != NULL && home == NULL && getmntent_r(f, &entry, buffer, sizeof buffer) != NULL)
-        if (strcmp(entry.mnt_type, "cgroup") == 0 && lists(entry.mnt_opts, controller))
+        if (strcmp(entry.mnt_type, "cgroup") == 0 && list_has_word(entry.mnt_opts, controller))
             home = xasprintf("%s%s", entry.mnt_dir, path);
     if (f != NULL)
         endmntent(f);
@@ -77,24 +78,24 @@ static char *parent_of(const char *path)
     return xstrndup(path, (size_t)(strrchr(path, '/') - path));
 }
 
-char *cgroup_limits_home(const char *own, enum cgroup_limit limit)
+char *cgroup_limits_parent_dir(const char *own, enum cgroup_limit limit)
 {
     const char *controller = cgroup_limit_controller(limit);
     char *parent;
 
-    if (passes_on(own, controller))
+    if (enables_controller(own, controller))
         return xstrdup(own);
     parent = parent_of(own);
-    if (passes_on(parent, controller))
+    if (enables_controller(parent, controller))
         return parent;
     free(parent);
-    return legacy_home(controller);
+    return v1_own_dir(controller);
 }
 
 /* Get the service's cgroup for a limit, to free; NULL if there can be none. */
-static char *dir_for(const char *cgroup, enum cgroup_limit limit)
+static char *service_dir(const char *cgroup, enum cgroup_limit limit)
 {
-    char *own = parent_of(cgroup), *home = cgroup_limits_home(own, limit);
+    char *own = parent_of(cgroup), *home = cgroup_limits_parent_dir(own, limit);
     char *dir = home != NULL ? xasprintf("%s%s", home, strrchr(cgroup, '/')) : NULL;
 
     free(home);
@@ -102,14 +103,14 @@ static char *dir_for(const char *cgroup, enum cgroup_limit limit)
     return dir;
 }
 
-static bool is_unified(const char *dir)
+static bool is_cgroup_v2(const char *dir)
 {
     char text[256];
 
     return cgroup_read(dir, "cgroup.controllers", text, sizeof text);
 }
 
-static bool set(const char *dir, enum cgroup_limit limit, uint32_t value)
+static bool write_limit(const char *dir, enum cgroup_limit limit, uint32_t value)
 {
     static const struct {
         const char *unified, *legacy;
@@ -122,21 +123,21 @@ static bool set(const char *dir, enum cgroup_limit limit, uint32_t value)
     char text[32];
 
     snprintf(text, sizeof text, "%" PRIu64, value * files[limit].factor);
-    return cgroup_write(dir, is_unified(dir) ? files[limit].unified : files[limit].legacy, text);
+    return cgroup_write(dir, is_cgroup_v2(dir) ? files[limit].unified : files[limit].legacy, text);
 }
 
 bool cgroup_limits_add(struct cgroup_limits *l, const char *cgroup, enum cgroup_limit limit,
                        uint32_t value)
 {
-    char *dir = cgroup != NULL ? dir_for(cgroup, limit) : NULL;
+    char *dir = cgroup != NULL ? service_dir(cgroup, limit) : NULL;
 
     l->dirs[limit] = dir;
     errno = ENOTSUP;
     if (dir == NULL || !cgroup_make(dir))
         return false;
-    if (is_unified(dir))
+    if (is_cgroup_v2(dir))
         l->unified = dir;
-    return set(dir, limit, value);
+    return write_limit(dir, limit, value);
 }
 
 bool cgroup_limits_enter(const struct cgroup_limits *l, enum cgroup_limit limit)
@@ -152,7 +153,7 @@ bool cgroup_limits_were_hit(const struct cgroup_limits *l, enum cgroup_limit lim
     if (dir == NULL || limit == LIMIT_CPU)
         return false;
     if (limit == LIMIT_MEMORY) {
-        file = is_unified(dir) ? "memory.events" : "memory.oom_control";
+        file = is_cgroup_v2(dir) ? "memory.events" : "memory.oom_control";
         key = "oom_kill ";
     }
     at = cgroup_read(dir, file, text, sizeof text) ? strstr(text, key) : NULL;
@@ -178,10 +179,10 @@ bool cgroup_limits_remove(struct cgroup_limits *l)
     return true;
 }
 
-void cgroup_limits_forget(const char *cgroup)
+void cgroup_limits_remove_orphaned(const char *cgroup)
 {
     for (unsigned i = 0; i < LIMIT_COUNT; i++) {
-        char *dir = dir_for(cgroup, (enum cgroup_limit)i);
+        char *dir = service_dir(cgroup, (enum cgroup_limit)i);
 
         if (dir != NULL)
             cgroup_remove(dir);

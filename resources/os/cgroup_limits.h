@@ -1,10 +1,11 @@
 /* Limits a service's memory, tasks and CPU time with the kernel's controllers.
  *
  * A controller of version 1 has a hierarchy of its own, in which the service gets a cgroup below
- * the monitor's. With version 2 the service's cgroup must be in one that passes the controller on.
- * A cgroup that holds processes cannot, so under systemd the monitor's does not. Moving daemon and
- * monitor into a leaf would be no remedy: systemd could then not start the daemon again beside a
- * monitor that keeps running. So the service's cgroup is made beside the monitor's instead.
+ * the monitor's. With version 2 the service's cgroup must be in one that enables the controller for
+ * its children. A cgroup that holds processes cannot, so under systemd the monitor's does not.
+ * Moving daemon and monitor into a leaf would be no remedy: systemd could then not start the daemon
+ * again beside a monitor that keeps running. So the service's cgroup is made beside the monitor's
+ * instead.
  *
  * All cgroups of a service have the same name. Waits for no disk. Any process. */
 #ifndef HOLDFAST_RESOURCES_CGROUP_LIMITS_H
@@ -29,7 +30,7 @@ struct cgroup_limits {
 const char *cgroup_limit_controller(enum cgroup_limit limit); /* "memory", "pids", "cpu" */
 
 /* Add a limit for the service whose cgroup of version 2 is, or would be, `cgroup`. Returns false
- * with errno; ENOTSUP if the controller is not to be had. */
+ * with errno; ENOTSUP if the controller is not available. */
 bool cgroup_limits_add(struct cgroup_limits *l, const char *cgroup, enum cgroup_limit limit,
                        uint32_t value);
 /* Move the calling process into the cgroup of a limit, if there is such a limit. False with
@@ -44,8 +45,8 @@ bool cgroup_limits_remove(struct cgroup_limits *l);
 
 /* Get the directory in which cgroups with that limit are made, for a monitor whose cgroup of
  * version 2 is `own`; NULL if there is none. The caller frees it. */
-char *cgroup_limits_home(const char *own, enum cgroup_limit limit);
+char *cgroup_limits_parent_dir(const char *own, enum cgroup_limit limit);
 /* Remove what cgroup_limits_add() has made for `cgroup`, after its guardian was killed. */
-void cgroup_limits_forget(const char *cgroup);
+void cgroup_limits_remove_orphaned(const char *cgroup);
 
 #endif

@@ -16,10 +16,10 @@ struct parser {
     char *at; /* In a copy of the text whose lines end with LF. */
     unsigned line;
     char *value; /* As large as the text. */
-    /* The rest is about the present line. */
+    /* The remaining members describe the current line. */
     size_t len;          /* Of `value`. */
     size_t kept;         /* `len` without the unquoted spaces at its end. */
-    const char *warning; /* The first one; NULL: none. */
+    const char *warning; /* The line's first warning; NULL: none. */
     const char *error;
 };
 
@@ -33,12 +33,12 @@ static bool is_among(char c, const char *set)
     return c != '\0' && strchr(set, c) != NULL;
 }
 
-static bool ends_line(char c)
+static bool is_line_end(char c)
 {
     return c == '\0' || c == '\n';
 }
 
-/* Files that were joined have byte order marks in the middle, too. */
+/* Concatenated files have byte order marks in the middle, too. */
 static char *skip_invisible(char *at)
 {
     for (;;) {
@@ -79,7 +79,7 @@ static bool looks_like_variable(char *line)
     char *name;
     const char *value = is_among(*line, BLANKS) ? NULL : find_value(line, &name);
 
-    return value != NULL && !ends_line(*value) && *value != '=';
+    return value != NULL && !is_line_end(*value) && *value != '=';
 }
 
 /* --------------------------------------------------------------------- values */
@@ -90,7 +90,7 @@ static void warn(struct parser *p, const char *text)
         p->warning = text;
 }
 
-static void take_character(struct parser *p, bool is_quoted)
+static void append_character(struct parser *p, bool is_quoted)
 {
     char c = *p->at++;
 
@@ -100,7 +100,7 @@ static void take_character(struct parser *p, bool is_quoted)
         p->kept = p->len;
 }
 
-static void take_escape(struct parser *p)
+static void parse_escape(struct parser *p)
 {
     p->at++;
     if (*p->at == '\n') {
@@ -108,7 +108,7 @@ static void take_escape(struct parser *p)
         p->line++;
         p->kept = p->len;
     } else if (*p->at != '\0') {
-        take_character(p, true);
+        append_character(p, true);
     }
 }
 
@@ -122,10 +122,10 @@ static bool is_end_of_value(char *at)
 {
     const char *next = skip_invisible(at);
 
-    return ends_line(*next) || (*next == '#' && next > at);
+    return is_line_end(*next) || (*next == '#' && next > at);
 }
 
-static void take_quoted(struct parser *p)
+static void parse_quoted_part(struct parser *p)
 {
     char quote = *p->at++;
     bool has_variable = false;
@@ -135,9 +135,9 @@ static void take_quoted(struct parser *p)
         if (quote == '"')
             check_expansion(p);
         if (quote == '"' && *p->at == '\\' && is_among(p->at[1], "\"\\$`\n"))
-            take_escape(p);
+            parse_escape(p);
         else
-            take_character(p, true);
+            append_character(p, true);
     }
     /* If a quote was forgotten, the opening quote of a later variable seems to close this one. */
     if (*p->at == '\0' || (has_variable && !is_end_of_value(p->at + 1))) {
@@ -165,16 +165,16 @@ static void check_backslash(struct parser *p)
         warn(p, joins);
 }
 
-static void take_unquoted(struct parser *p)
+static void parse_unquoted_character(struct parser *p)
 {
     check_expansion(p);
     if (begins(p->at, NO_BREAK_SPACE))
         warn(p, "the value has a no-break space. Remove it, or put the value in quotes");
     if (*p->at == '\\') {
         check_backslash(p);
-        take_escape(p);
+        parse_escape(p);
     } else {
-        take_character(p, false);
+        append_character(p, false);
     }
 }
 
@@ -185,10 +185,10 @@ static void read_quoted_value(struct parser *p)
             warn(p, "the text after the closing quote is a part of the value. Put the whole value "
                     "in quotes");
         if (is_among(*p->at, "\"'"))
-            take_quoted(p);
+            parse_quoted_part(p);
         else
             do
-                take_unquoted(p);
+                parse_unquoted_character(p);
             while (is_among(p->at[-1], BLANKS) && is_among(*p->at, BLANKS));
     }
 }
@@ -199,13 +199,13 @@ static void read_plain_value(struct parser *p)
 
     if (begins(p->at, "\u201C") || begins(p->at, "\u201E") || begins(p->at, "\u2018"))
         warn(p, "the curly quotes are a part of the value. Use straight quotes");
-    while (p->error == NULL && !ends_line(*p->at)) {
+    while (p->error == NULL && !is_line_end(*p->at)) {
         if (*p->at == '#' && is_among(p->at[-1], BLANKS))
             warn(p, "the # and what follows are a part of the value. Put the value in quotes");
         if (is_among(*p->at, "\"'") && ++quotes == 2)
             warn(p, "the quotes are a part of the value, since it does not begin with one. Put the "
                     "whole value in quotes");
-        take_unquoted(p);
+        parse_unquoted_character(p);
     }
 }
 

@@ -10,7 +10,7 @@
 #include "base/digest.h"
 #include "base/file.h"
 
-/* Opening a device may already act on it, as on a watchdog. */
+/* Only regular files are opened: opening a device may have an effect, such as arming a watchdog. */
 static void print_hash(const char *path)
 {
     struct bytes file = BYTES_INIT;
@@ -31,9 +31,9 @@ static void print_hash(const char *path)
 int file_hashes_main(void)
 {
     char *path = NULL;
-    size_t room = 0;
+    size_t capacity = 0;
 
-    while (getdelim(&path, &room, '\0', stdin) > 0)
+    while (getdelim(&path, &capacity, '\0', stdin) > 0)
         print_hash(path);
     free(path);
     return 0;

@@ -1,4 +1,4 @@
-/* Texts that come from services and foreign programs. Any thread. */
+/* Sanitizes the output of services and third-party programs. Any thread. */
 #ifndef HOLDFAST_RESOURCES_FOREIGN_TEXT_H
 #define HOLDFAST_RESOURCES_FOREIGN_TEXT_H
 

@@ -20,28 +20,28 @@ struct path {
     char text[PATH_MAX];
 };
 
-static const char *below(const char *root, const char *name, struct path *ret)
+static const char *path_in_root(const char *root, const char *name, struct path *ret)
 {
     snprintf(ret->text, sizeof ret->text, "%s%s", root, name);
     return ret->text;
 }
 
-static bool exists(const char *root, const char *pattern)
+static bool glob_matches(const char *root, const char *pattern)
 {
     struct path path;
     glob_t found = {0};
-    bool any = glob(below(root, pattern, &path), GLOB_NOSORT, NULL, &found) == 0;
+    bool any = glob(path_in_root(root, pattern, &path), GLOB_NOSORT, NULL, &found) == 0;
 
     globfree(&found);
     return any;
 }
 
 /* Return whether the file has one of `words`. A device tree separates its strings by NUL. */
-static bool mentions(const char *root, const char *name, const char *const *words)
+static bool file_contains_any(const char *root, const char *name, const char *const *words)
 {
     char text[TEXT_BYTES];
     struct path path;
-    ssize_t len = file_read_start(below(root, name, &path), text, sizeof text);
+    ssize_t len = file_read_start(path_in_root(root, name, &path), text, sizeof text);
 
     for (ssize_t at = 0; at < len; at += (ssize_t)strlen(text + at) + 1)
         for (const char *const *word = words; *word != NULL; word++)
@@ -56,7 +56,7 @@ static bool is_in_other_namespace(const char *root, const char *link, const char
     char target[64] = "";
     struct path path;
 
-    if (readlink(below(root, link, &path), target, sizeof target - 1) < 0)
+    if (readlink(path_in_root(root, link, &path), target, sizeof target - 1) < 0)
         return errno != ENOENT;
     return strcmp(target, first) != 0;
 }
@@ -68,11 +68,11 @@ bool machine_is_container(const char *root)
 
     if (is_in_other_namespace(root, "/proc/self/ns/pid", "pid:[4026531836]") ||
         is_in_other_namespace(root, "/proc/self/ns/user", "user:[4026531837]") ||
-        stat(below(root, "/", &path), &own) != 0)
+        stat(path_in_root(root, "/", &path), &own) != 0)
         return true;
     /* A container that shares its host's processes still has another root directory. */
-    return stat(below(root, "/proc/1/root", &path), &first) != 0 || own.st_dev != first.st_dev ||
-           own.st_ino != first.st_ino;
+    return stat(path_in_root(root, "/proc/1/root", &path), &first) != 0 ||
+           own.st_dev != first.st_dev || own.st_ino != first.st_ino;
 }
 
 /* SMBIOS, BIOS Information, the second extension byte of the characteristics. */
@@ -81,7 +81,7 @@ static bool smbios_says_virtual(const char *root)
     enum { LENGTH = 1, EXTENSION_2 = 0x13, IS_VIRTUAL = 1 << 4 };
     unsigned char raw[64];
     struct path path;
-    ssize_t len = file_read_start(below(root, "/sys/firmware/dmi/entries/0-0/raw", &path),
+    ssize_t len = file_read_start(path_in_root(root, "/sys/firmware/dmi/entries/0-0/raw", &path),
                                   (char *)raw, sizeof raw);
 
     return len > EXTENSION_2 && raw[LENGTH] > EXTENSION_2 && (raw[EXTENSION_2] & IS_VIRTUAL) != 0;
@@ -105,14 +105,15 @@ static bool shows_hypervisor(const char *root)
         "ovmf",  "pseries", "crosvm", "acrn",   "openstack", NULL};
 
     for (size_t i = 0; i < COUNT(traces); i++)
-        if (exists(root, traces[i]))
+        if (glob_matches(root, traces[i]))
             return true;
     for (size_t i = 0; i < COUNT(descriptions); i++)
-        if (mentions(root, descriptions[i], makers))
+        if (file_contains_any(root, descriptions[i], makers))
             return true;
     return smbios_says_virtual(root) ||
-           mentions(root, DEVICE_TREE "psci/method", (const char *const[]){"hvc", NULL}) ||
-           mentions(root, "/proc/cpuinfo", (const char *const[]){" hypervisor", "qemu", NULL});
+           file_contains_any(root, DEVICE_TREE "psci/method", (const char *const[]){"hvc", NULL}) ||
+           file_contains_any(root, "/proc/cpuinfo",
+                             (const char *const[]){" hypervisor", "qemu", NULL});
 }
 
 enum machine_kind machine_kind(const char *root)
@@ -121,6 +122,7 @@ enum machine_kind machine_kind(const char *root)
         return MACHINE_CONTAINER;
     if (shows_hypervisor(root))
         return MACHINE_VIRTUAL;
-    return exists(root, DMI "sys_vendor") || exists(root, DEVICE_TREE "model") ? MACHINE_PHYSICAL
-                                                                               : MACHINE_UNKNOWN;
+    return glob_matches(root, DMI "sys_vendor") || glob_matches(root, DEVICE_TREE "model")
+               ? MACHINE_PHYSICAL
+               : MACHINE_UNKNOWN;
 }

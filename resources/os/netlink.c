@@ -41,7 +41,7 @@ void netlink_end_nest(struct netlink_request *r, struct rtattr *nest)
     nest->rta_len = (uint16_t)(request_end(r) - (uint8_t *)nest);
 }
 
-static int read_answer(int fd, void (*take)(const struct nlmsghdr *m, void *data), void *data)
+static int read_answer(int fd, void (*on_message)(const struct nlmsghdr *m, void *data), void *data)
 {
     _Alignas(struct nlmsghdr) uint8_t packet[ANSWER_BYTES];
     bool changed = false;
@@ -59,28 +59,28 @@ static int read_answer(int fd, void (*take)(const struct nlmsghdr *m, void *data
                 memcpy(&error, m + 1, sizeof error);
                 return error == 0 && changed ? EINTR : -error;
             }
-            if (take != NULL)
-                take(m, data);
+            if (on_message != NULL)
+                on_message(m, data);
             at += NLMSG_ALIGN(m->nlmsg_len);
         }
     }
     return n < 0 ? errno : EBADMSG;
 }
 
-int netlink_ask_on(int fd, struct netlink_request *r,
-                   void (*take)(const struct nlmsghdr *m, void *data), void *data)
+int netlink_transact_on(int fd, struct netlink_request *r,
+                        void (*on_message)(const struct nlmsghdr *m, void *data), void *data)
 {
-    return send(fd, r, r->header.nlmsg_len, 0) < 0 ? errno : read_answer(fd, take, data);
+    return send(fd, r, r->header.nlmsg_len, 0) < 0 ? errno : read_answer(fd, on_message, data);
 }
 
-int netlink_ask(struct netlink_request *r, void (*take)(const struct nlmsghdr *m, void *data),
+int netlink_ask(struct netlink_request *r, void (*on_message)(const struct nlmsghdr *m, void *data),
                 void *data)
 {
     int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE), error;
 
     if (fd < 0)
         return errno;
-    error = netlink_ask_on(fd, r, take, data);
+    error = netlink_transact_on(fd, r, on_message, data);
     close(fd);
     return error;
 }

@@ -21,13 +21,13 @@ struct rtattr *netlink_add(struct netlink_request *r, uint16_t type, const void 
 /* Make all attributes that were added after `nest` its content. */
 void netlink_end_nest(struct netlink_request *r, struct rtattr *nest);
 
-/* Send the request, and call `take` (may be NULL) for each message of the answer. Returns 0 or an
- * errno; EINTR if what a dump lists has changed meanwhile. */
-int netlink_ask(struct netlink_request *r, void (*take)(const struct nlmsghdr *m, void *data),
+/* Send the request, and call `on_message` (may be NULL) for each message of the answer. Returns 0
+ * or an errno; EINTR if what a dump lists has changed meanwhile. */
+int netlink_ask(struct netlink_request *r, void (*on_message)(const struct nlmsghdr *m, void *data),
                 void *data);
 /* Like netlink_ask(), on the caller's socket, which may be of another netlink protocol. */
-int netlink_ask_on(int fd, struct netlink_request *r,
-                   void (*take)(const struct nlmsghdr *m, void *data), void *data);
+int netlink_transact_on(int fd, struct netlink_request *r,
+                        void (*on_message)(const struct nlmsghdr *m, void *data), void *data);
 /* Get the content of an attribute of `m`, whose fixed part has `fixed_len` bytes. NULL if there is
  * none of this type with exactly `len` bytes. */
 const void *netlink_find(const struct nlmsghdr *m, size_t fixed_len, uint16_t type, size_t len);

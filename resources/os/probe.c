@@ -13,7 +13,7 @@
 #define DIGITS "0123456789"
 
 /* Wait until `fd` is ready; false with ETIMEDOUT. */
-static bool await(int fd, short events, uint64_t end_ms)
+static bool wait_ready(int fd, short events, uint64_t end_ms)
 {
     struct pollfd ready = {.fd = fd, .events = events};
     uint64_t now_ms = clock_boot_ms(), wait_ms = end_ms > now_ms ? end_ms - now_ms : 0;
@@ -22,8 +22,8 @@ static bool await(int fd, short events, uint64_t end_ms)
     return poll(&ready, 1, wait_ms < INT32_MAX ? (int)wait_ms : INT32_MAX) == 1;
 }
 
-/* Returns the socket, or -1 with errno. */
-static int dial(const struct addrinfo *to, uint64_t end_ms)
+/* Connect by `end_ms`. Returns the socket, or -1 with errno. */
+static int connect_to_address(const struct addrinfo *to, uint64_t end_ms)
 {
     int fd = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), error;
     socklen_t len = sizeof error;
@@ -31,7 +31,7 @@ static int dial(const struct addrinfo *to, uint64_t end_ms)
     if (fd < 0)
         return -1;
     if ((connect(fd, to->ai_addr, to->ai_addrlen) != 0 && errno != EINPROGRESS) ||
-        !await(fd, POLLOUT, end_ms) || getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len) != 0)
+        !wait_ready(fd, POLLOUT, end_ms) || getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len) != 0)
         error = errno;
     if (error == 0)
         return fd;
@@ -42,12 +42,12 @@ static int dial(const struct addrinfo *to, uint64_t end_ms)
 
 /* An address that drops packets must leave time for the others, so each gets half of what is left.
  * Returns the socket, or -1 with the reason in *ret_why. */
-static int dial_any(const struct addrinfo *all, uint64_t end_ms, const char **ret_why)
+static int connect_to_any_address(const struct addrinfo *all, uint64_t end_ms, const char **ret_why)
 {
     int fd = -1, error = 0;
 
     for (const struct addrinfo *to = all; to != NULL && fd < 0; to = to->ai_next) {
-        fd = dial(to, to->ai_next != NULL ? (clock_boot_ms() + end_ms) / 2 : end_ms);
+        fd = connect_to_address(to, to->ai_next != NULL ? (clock_boot_ms() + end_ms) / 2 : end_ms);
         if (error != ECONNREFUSED) /* A refusal says more than a family which the machine lacks. */
             error = errno;
     }
@@ -55,17 +55,17 @@ static int dial_any(const struct addrinfo *all, uint64_t end_ms, const char **re
     return fd;
 }
 
-/* Get the status of the answer; 0 with the reason in *ret_why. */
-static int ask(int fd, const char *request, uint64_t end_ms, const char **ret_why)
+/* Send the request, and get the HTTP status of the response; 0 with the reason in *ret_why. */
+static int request_http_status(int fd, const char *request, uint64_t end_ms, const char **ret_why)
 {
     char line[sizeof "HTTP/1.1 200"] = "", rest[16384];
     size_t len = 0;
     ssize_t n = 1;
 
     for (; *request != '\0' && n > 0; request += n > 0 ? n : 0)
-        n = await(fd, POLLOUT, end_ms) ? send(fd, request, strlen(request), MSG_NOSIGNAL) : -1;
+        n = wait_ready(fd, POLLOUT, end_ms) ? send(fd, request, strlen(request), MSG_NOSIGNAL) : -1;
     for (; len < sizeof line - 1 && n > 0; len += n > 0 ? (size_t)n : 0)
-        n = await(fd, POLLIN, end_ms) ? recv(fd, line + len, sizeof line - 1 - len, 0) : -1;
+        n = wait_ready(fd, POLLIN, end_ms) ? recv(fd, line + len, sizeof line - 1 - len, 0) : -1;
     *ret_why = n < 0      ? strerror(errno)
                : len == 0 ? "connection closed without an answer"
                           : "the response is not HTTP";
@@ -74,7 +74,7 @@ static int ask(int fd, const char *request, uint64_t end_ms, const char **ret_wh
     /* Closing with unread data resets the connection, and servers log that. But the answer may be
      * long, or never end. */
     end_ms = clock_boot_ms() + 100;
-    while (clock_boot_ms() < end_ms && await(fd, POLLIN, end_ms) &&
+    while (clock_boot_ms() < end_ms && wait_ready(fd, POLLIN, end_ms) &&
            recv(fd, rest, sizeof rest, 0) > 0)
         continue;
     return atoi(line + 9);
@@ -82,9 +82,9 @@ static int ask(int fd, const char *request, uint64_t end_ms, const char **ret_wh
 
 enum probe_result probe_run(const struct probe *p, uint32_t limit_ms, char *why, size_t size)
 {
-    const struct addrinfo wish = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
     struct addrinfo *all;
-    int rc = getaddrinfo(p->host, p->port, &wish, &all);
+    int rc = getaddrinfo(p->host, p->port, &hints, &all);
 
     if (rc != 0) {
         snprintf(why, size, "%.200s: %s", p->text, gai_strerror(rc));
@@ -92,11 +92,11 @@ enum probe_result probe_run(const struct probe *p, uint32_t limit_ms, char *why,
     }
     uint64_t end_ms = clock_boot_ms() + limit_ms;
     const char *reason;
-    int fd = dial_any(all, end_ms, &reason), status = 0;
+    int fd = connect_to_any_address(all, end_ms, &reason), status = 0;
 
     freeaddrinfo(all);
     if (fd >= 0) {
-        status = p->request != NULL ? ask(fd, p->request, end_ms, &reason) : 200;
+        status = p->request != NULL ? request_http_status(fd, p->request, end_ms, &reason) : 200;
         close(fd);
     }
     if (status == 0)

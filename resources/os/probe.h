@@ -1,4 +1,4 @@
-/* Asks a service over TCP or HTTP whether it works. */
+/* Checks a service's health over TCP or HTTP. */
 #ifndef HOLDFAST_RESOURCES_PROBE_H
 #define HOLDFAST_RESOURCES_PROBE_H
 

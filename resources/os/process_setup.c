@@ -12,7 +12,7 @@
 
 /* Almost the lowest oom_score_adj: at -1000 the monitor would never be killed, and a monitor that
  * takes all memory would bring down the machine. */
-enum { SPARED = -999 };
+enum { OOM_SCORE_PROTECTED = -999 };
 
 static const char files_before_variable[] = "HOLDFAST_OPEN_FILES_BEFORE";
 
@@ -21,7 +21,7 @@ static size_t arguments_len;
 static char oom_score_before[16];  /* Former oom_score_adj; "": not changed. */
 static struct rlimit files_before; /* Former limit of open files; 0: not changed. */
 
-void self_close_all_but(const int *keep, size_t count)
+void self_close_fds_except(const int *keep, size_t count)
 {
     unsigned from = 3;
 
@@ -60,24 +60,25 @@ void self_rename(const char *name, const char *what)
 
 static const char oom_score_path[] = "/proc/self/oom_score_adj";
 
-void self_spare(void)
+void self_protect_from_oom(void)
 {
     char before[sizeof oom_score_before] = "", text[16];
-    int now = SPARED;
+    int now = OOM_SCORE_PROTECTED;
 
     file_read_start(oom_score_path, before, sizeof before);
-    snprintf(text, sizeof text, "%d", SPARED);
-    if (sscanf(before, "%d", &now) == 1 && now > SPARED && file_write_setting(oom_score_path, text))
+    snprintf(text, sizeof text, "%d", OOM_SCORE_PROTECTED);
+    if (sscanf(before, "%d", &now) == 1 && now > OOM_SCORE_PROTECTED &&
+        file_write_setting(oom_score_path, text))
         memcpy(oom_score_before, before, sizeof before);
 }
 
-void self_spare_no_more(void)
+void self_restore_oom_score(void)
 {
     if (oom_score_before[0] != '\0')
         file_write_setting(oom_score_path, oom_score_before);
 }
 
-void self_open_many(void)
+void self_raise_file_limit(void)
 {
     const char *inherited = getenv(files_before_variable);
     struct rlimit before, most;
@@ -105,7 +106,7 @@ void self_open_up_to(unsigned count)
         setenv(files_before_variable, before, 1);
 }
 
-void self_open_many_no_more(void)
+void self_restore_file_limit(void)
 {
     if (files_before.rlim_max != 0)
         setrlimit(RLIMIT_NOFILE, &files_before);

@@ -6,7 +6,7 @@
 #include <stddef.h>
 
 /* Close all descriptors but 0 to 2 and those in `keep`, where -1 is ignored. */
-void self_close_all_but(const int *keep, size_t count);
+void self_close_fds_except(const int *keep, size_t count);
 
 /* Call it at the start of main(). The texts of `argv` are overwritten later, in forked
  * processes. */
@@ -18,18 +18,18 @@ void self_rename(const char *name, const char *what);
 
 /* Make this process, and those that it forks, the last choice of the out-of-memory killer, because
  * all services stop when the monitor exits. Works only if permitted (CAP_SYS_RESOURCE). */
-void self_spare(void);
-/* Undo self_spare(), for a service: between fork() and exec(). */
-void self_spare_no_more(void);
+void self_protect_from_oom(void);
+/* Undo self_protect_from_oom(), for a service: between fork() and exec(). */
+void self_restore_oom_score(void);
 
 /* Let this process, and those that it forks, open as many files as the hard limit allows. The
  * monitor holds one for each service. */
-void self_open_many(void);
+void self_raise_file_limit(void);
 /* Let the daemon open `count` files, or as many as the hard limit allows. The former limit goes to
  * the monitor in the environment, for the services. Call it before there are threads. */
 void self_open_up_to(unsigned count);
-/* Undo self_open_many(), for a service: between fork() and exec(). Programs that use select() need
- * the usual low limit. */
-void self_open_many_no_more(void);
+/* Undo self_raise_file_limit(), for a service: between fork() and exec(). Programs that use
+ * select() need the usual low limit. */
+void self_restore_file_limit(void);
 
 #endif

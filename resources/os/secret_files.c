@@ -26,7 +26,7 @@ struct head {
 
 /* --------------------------------------------------------------------- names */
 
-static bool is_in_memory(const char *path)
+static bool is_memory_file_system(const char *path)
 {
     struct statfs system;
 
@@ -36,7 +36,7 @@ static bool is_in_memory(const char *path)
 
 static const char *top_dir(struct arena *a)
 {
-    if (geteuid() == 0 && (is_in_memory("/run") || !is_in_memory("/dev/shm")))
+    if (geteuid() == 0 && (is_memory_file_system("/run") || !is_memory_file_system("/dev/shm")))
         return "/run/holdfast-secrets";
     return arena_printf(a, "/dev/shm/holdfast-secrets-%u", (unsigned)geteuid());
 }
@@ -57,7 +57,7 @@ const char *credentials_directory(const char *dir, struct arena *a)
 }
 
 /* Return whether the top directory is the monitor's alone: any user can make names in /dev/shm. */
-static bool top_is_own(const char *top)
+static bool top_dir_is_private(const char *top)
 {
     return file_is_private_directory(top);
 }
@@ -73,7 +73,7 @@ struct owner {
 static const struct owner monitor_alone = {(uid_t)-1, (gid_t)-1, 0400};
 
 /* A user that cannot be found gets nothing, and the start fails when it is to become that user. */
-static struct owner owner_of(const struct credentials_reader *r)
+static struct owner file_owner_for(const struct credentials_reader *r)
 {
     const struct passwd *account = r->user != NULL && geteuid() == 0 ? getpwnam(r->user) : NULL;
     struct owner o = monitor_alone;
@@ -131,12 +131,13 @@ static bool write_values(const char *dir, const struct secrets *s, struct arena 
     return written;
 }
 
-static bool write_all(const char *dir, const struct secrets *s, const struct owner *o,
-                      struct arena *a)
+static bool write_secrets_dir(const char *dir, const struct secrets *s, const struct owner *o,
+                              struct arena *a)
 {
     const char *top = top_dir(a), *directory = credentials_directory(dir, a);
 
-    if ((mkdir(top, 0700) != 0 && errno != EEXIST) || !top_is_own(top) || chmod(top, 0711) != 0)
+    if ((mkdir(top, 0700) != 0 && errno != EEXIST) || !top_dir_is_private(top) ||
+        chmod(top, 0711) != 0)
         return false;
     credentials_remove(dir);
     if (!make_dir(dir, o->gid != (gid_t)-1 ? 0710 : 0700, o->gid) ||
@@ -151,8 +152,8 @@ static bool write_all(const char *dir, const struct secrets *s, const struct own
 
 bool credentials_write(const char *dir, struct secrets *s, const struct credentials_reader *r)
 {
-    const struct owner o = owner_of(r);
-    bool written = write_all(dir, s, &o, &s->arena);
+    const struct owner o = file_owner_for(r);
+    bool written = write_secrets_dir(dir, s, &o, &s->arena);
     int error = errno;
 
     if (!written)
@@ -167,7 +168,7 @@ bool credentials_write(const char *dir, struct secrets *s, const struct credenti
 
 /* ------------------------------------------------------------------- reading */
 
-static void take_values(const struct bytes *all, struct secrets *s)
+static void parse_values_file(const struct bytes *all, struct secrets *s)
 {
     struct head head;
 
@@ -186,15 +187,15 @@ static void take_values(const struct bytes *all, struct secrets *s)
     }
 }
 
-bool credentials_recall(const char *dir, struct secrets *s)
+bool credentials_reload(const char *dir, struct secrets *s)
 {
     const char *path = arena_printf(&s->arena, "%s/" VALUES, dir);
     struct bytes all = BYTES_INIT;
-    bool loaded = top_is_own(top_dir(&s->arena)) && file_load(path, 0, SIZE_MAX, &all);
+    bool loaded = top_dir_is_private(top_dir(&s->arena)) && file_load(path, 0, SIZE_MAX, &all);
 
     if (all.data == NULL)
         return false;
-    take_values(&all, s);
+    parse_values_file(&all, s);
     explicit_bzero(all.data, all.len);
     bytes_release(&all);
     return loaded;
@@ -219,8 +220,9 @@ void credentials_remove(const char *dir)
 {
     struct arena a = {0};
 
-    if (dir != NULL && top_is_own(top_dir(&a))) {
-        unlink(arena_printf(&a, "%s/" VALUES, dir)); /* First: it says that all is there. */
+    if (dir != NULL && top_dir_is_private(top_dir(&a))) {
+        unlink(
+            arena_printf(&a, "%s/" VALUES, dir)); /* First: this file marks the rest as complete. */
         remove_with_files(credentials_directory(dir, &a));
         remove_with_files(dir);
     }
@@ -231,7 +233,7 @@ void credentials_remove_all(const char *dir)
 {
     struct arena a = {0};
     const char *top = top_dir(&a), *prefix = name_prefix(dir, &a);
-    DIR *list = top_is_own(top) ? opendir(top) : NULL;
+    DIR *list = top_dir_is_private(top) ? opendir(top) : NULL;
     const struct dirent *entry;
 
     while (list != NULL && (entry = readdir(list)) != NULL)

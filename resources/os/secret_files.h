@@ -1,4 +1,4 @@
-/* The directory in which a resource's secrets lie while it runs.
+/* The directory that holds a resource's secrets while it runs.
  *
  *   DIR/credentials/NAME  an item of the property Secrets: the service's $CREDENTIALS_DIRECTORY
  *   DIR/values            all secrets as they were read at the start, for Holdfast alone
@@ -37,7 +37,7 @@ struct credentials_reader {
  * s->why. */
 bool credentials_write(const char *dir, struct secrets *s, const struct credentials_reader *r);
 /* Add to `s` what credentials_write() was given. Returns false if that has not been completed. */
-bool credentials_recall(const char *dir, struct secrets *s);
+bool credentials_reload(const char *dir, struct secrets *s);
 void credentials_remove(const char *dir); /* NULL is fine. */
 /* Remove what earlier monitors of `dir` have left. */
 void credentials_remove_all(const char *dir);

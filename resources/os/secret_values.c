@@ -44,7 +44,7 @@ static int read_open_file(int fd, struct bytes *ret)
     return file_load_fd(fd, SECRET_FILE_BYTES_MAX, ret) ? 0 : errno;
 }
 
-static const char *explain(int error)
+static const char *describe_read_error(int error)
 {
     switch (error) {
     case ENOENT:
@@ -58,8 +58,8 @@ static const char *explain(int error)
     }
 }
 
-/* `given` has the value as it is set. */
-static bool read_one(struct secrets *s, struct secret given)
+/* Add a secret. `given` has the property's value, which may name a file to read. */
+static bool resolve_and_add(struct secrets *s, struct secret given)
 {
     const char *path = secret_path(given.bytes);
     struct bytes content = BYTES_INIT;
@@ -85,7 +85,7 @@ static bool read_one(struct secrets *s, struct secret given)
         secrets_add(s, &given);
     else
         snprintf(s->why, sizeof s->why, "the secret %.60s cannot be read from %.140s: %s",
-                 given.name, path, explain(error));
+                 given.name, path, describe_read_error(error));
     if (content.len > 0)
         explicit_bzero(content.data, content.len);
     bytes_release(&content);
@@ -95,7 +95,7 @@ static bool read_one(struct secrets *s, struct secret given)
 
 bool secrets_read(struct secrets *s, const char *name, const char *value)
 {
-    return read_one(s, (struct secret){.name = name, .bytes = value});
+    return resolve_and_add(s, (struct secret){.name = name, .bytes = value});
 }
 
 bool secrets_read_credentials(struct secrets *s, const char *const *items)
@@ -108,9 +108,9 @@ bool secrets_read_credentials(struct secrets *s, const char *const *items)
             errno = EINVAL;
             return false;
         }
-        if (!read_one(s, (struct secret){.name = arena_strndup(&s->arena, *items, len),
-                                         .bytes = *items + len + 1,
-                                         .is_credential = true}))
+        if (!resolve_and_add(s, (struct secret){.name = arena_strndup(&s->arena, *items, len),
+                                                .bytes = *items + len + 1,
+                                                .is_credential = true}))
             return false;
     }
     return true;
@@ -130,17 +130,17 @@ const char *secrets_text(const struct secrets *s, const char *name, struct arena
     return NULL;
 }
 
-char *secrets_struck(const struct secrets *s, const char *text, bool is_cut)
+char *secrets_redact_text(const struct secrets *s, const char *text, bool is_cut)
 {
     struct secret_marks m = {.text = text, .len = strlen(text)};
-    struct bytes struck = BYTES_INIT;
+    struct bytes redacted = BYTES_INIT;
 
     m.marked = xcalloc(m.len + 1, sizeof *m.marked);
     for (const struct secret *one = s->first; one != NULL; one = one->next)
         secret_mark(&m, one->bytes, one->len);
     secret_strike_marked(&m, is_cut && s->first != NULL ? SECRET_PIECE_BYTES_MAX : 0, m.len,
-                         &struck);
-    bytes_append(&struck, "", 1);
+                         &redacted);
+    bytes_append(&redacted, "", 1);
     free(m.marked);
-    return (char *)struck.data;
+    return (char *)redacted.data;
 }

@@ -36,9 +36,9 @@ bool secrets_read_credentials(struct secrets *s, const char *const *items);
 
 /* Get the property `name` without the end of its last line, in `a`; NULL if it is not listed. */
 const char *secrets_text(const struct secrets *s, const char *name, struct arena *a);
-/* Get `text` with all secrets struck out (base/secret.h); the caller frees it. If the text is the
- * end of a longer one, pass `is_cut`: its first bytes are left out, since they may be of a secret.
- */
-char *secrets_struck(const struct secrets *s, const char *text, bool is_cut);
+/* Get `text` with all secrets redacted (base/secret.h); the caller frees it. If the text is the end
+ * of a longer one, pass `is_cut`: its first bytes are left out, since they may be part of a
+ * secret. */
+char *secrets_redact_text(const struct secrets *s, const char *text, bool is_cut);
 
 #endif

@@ -20,9 +20,9 @@ bool selinux_is_enforcing(void)
     return file_read_number(TOP "enforce", &enforces) && enforces == 1;
 }
 
-/* The file answers on the descriptor that has asked, with six words: the allowed permissions first,
- * and the flags last. */
-static bool ask(const char *question, uint64_t *ret_allowed, uint64_t *ret_flags)
+/* selinuxfs answers on the descriptor that wrote the query, with six fields: the allowed
+ * permissions first, and the flags last. */
+static bool query_access(const char *question, uint64_t *ret_allowed, uint64_t *ret_flags)
 {
     int fd = open(TOP "access", O_RDWR | O_APPEND | O_CLOEXEC);
     char answer[128] = "";
@@ -54,7 +54,7 @@ bool selinux_denies(const char *domain, const char *label, const char *class_nam
         return false;
     snprintf(question, sizeof question, "system_u:system_r:%s:s0 %s %" PRIu64, domain, label,
              class_index);
-    return ask(question, &allowed, &flags) && (allowed >> (bit - 1) & 1) == 0 &&
+    return query_access(question, &allowed, &flags) && (allowed >> (bit - 1) & 1) == 0 &&
            (flags & FLAG_PERMISSIVE) == 0;
 }
 

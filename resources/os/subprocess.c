@@ -36,7 +36,7 @@ static void on_closed(uv_handle_t *handle)
 }
 
 /* Close once the program has been reaped and its output is read. */
-static void close_if_over(struct subprocess *e)
+static void close_if_finished(struct subprocess *e)
 {
     if (e->closing || e->runs || e->open_streams > 0)
         return;
@@ -47,7 +47,7 @@ static void close_if_over(struct subprocess *e)
     uv_close((uv_handle_t *)&e->process, on_closed);
 }
 
-static void kill_group(const struct subprocess *e)
+static void kill_process_group(const struct subprocess *e)
 {
     assert(e->process.pid > 1);
     kill(-e->process.pid, SIGKILL);
@@ -61,11 +61,11 @@ void subprocess_kill(struct subprocess *e)
     uv_read_stop((uv_stream_t *)&e->pipes[ERRORS]);
     e->open_streams = 0;
     if (e->runs)
-        kill_group(e);
-    close_if_over(e);
+        kill_process_group(e);
+    close_if_finished(e);
 }
 
-static void on_drained(uv_timer_t *timer)
+static void on_drain_timeout(uv_timer_t *timer)
 {
     subprocess_kill(timer->data);
 }
@@ -75,19 +75,19 @@ static void on_timeout(uv_timer_t *timer)
     struct subprocess *e = timer->data;
 
     e->end = SUBPROCESS_TIMED_OUT;
-    kill_group(e);
+    kill_process_group(e);
 }
 
-static void on_ended(uv_process_t *process, int64_t status, int signal_number)
+static void on_process_exit(uv_process_t *process, int64_t status, int signal_number)
 {
     struct subprocess *e = process->data;
 
     e->runs = false;
     if (e->end != SUBPROCESS_TIMED_OUT)
         e->end = signal_number != 0 ? SUBPROCESS_SIGNALLED : (int)status;
-    kill_group(e); /* Processes that the program left behind may hold the pipes open. */
-    uv_timer_start(&e->timer, on_drained, DRAIN_MS, 0);
-    close_if_over(e);
+    kill_process_group(e); /* Processes that the program left behind may hold the pipes open. */
+    uv_timer_start(&e->timer, on_drain_timeout, DRAIN_MS, 0);
+    close_if_finished(e);
 }
 
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret)
@@ -109,7 +109,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     }
     uv_read_stop(stream);
     e->open_streams--;
-    close_if_over(e);
+    close_if_finished(e);
 }
 
 static void on_shut_down(uv_shutdown_t *shutdown, int status)
@@ -127,10 +127,10 @@ static void on_written(uv_write_t *write, int status)
         uv_shutdown(&e->shutdown, (uv_stream_t *)&e->pipes[INPUT], on_shut_down);
 }
 
-static int spawn(struct subprocess *e, uv_loop_t *loop)
+static int spawn_with_pipes(struct subprocess *e, uv_loop_t *loop)
 {
     uv_stdio_container_t stdio[STREAMS];
-    uv_process_options_t options = {.exit_cb = on_ended,
+    uv_process_options_t options = {.exit_cb = on_process_exit,
                                     .file = e->plan.args[0],
                                     .args = e->plan.args,
                                     .env = e->plan.environment,
@@ -159,10 +159,10 @@ int subprocess_start(uv_loop_t *loop, const struct subprocess_plan *plan, struct
     e->end = SUBPROCESS_NOT_STARTED;
     e->open_handles = STREAMS + 2;
     uv_timer_init(loop, &e->timer);
-    int rc = spawn(e, loop);
+    int rc = spawn_with_pipes(e, loop);
     e->timer.data = e->process.data = e->write.data = e;
     if (rc != 0) {
-        close_if_over(e);
+        close_if_finished(e);
         return rc;
     }
     e->runs = true;

@@ -23,7 +23,8 @@ struct subprocess_plan {
     unsigned timeout_ms;
     /* Called for each piece of standard output, or of standard error. */
     void (*printed)(bool is_error, const char *text, size_t len, void *data);
-    /* Called exactly once, later, also if the program cannot be started. The errand is freed. */
+    /* Called exactly once, later, also if the program cannot be started. The subprocess is freed
+     * then. */
     void (*done)(int end, void *data);
     void *data;
 };

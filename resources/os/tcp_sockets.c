@@ -19,7 +19,7 @@ enum {
 
 struct walk {
     bool in_detail;
-    void (*take)(const struct tcp_socket *s, void *data);
+    void (*visit)(const struct tcp_socket *s, void *data);
     void *data;
 };
 
@@ -32,7 +32,7 @@ struct in6_addr tcp_address(const void *bytes, size_t len)
 }
 
 /* On the side that has connected, the SYN counts as an acknowledged byte. */
-static void take_details(const struct nlmsghdr *m, struct tcp_socket *s)
+static void parse_tcp_info(const struct nlmsghdr *m, struct tcp_socket *s)
 {
     struct tcp_info info = {0};
     struct nlattr a;
@@ -54,7 +54,7 @@ static void take_details(const struct nlmsghdr *m, struct tcp_socket *s)
     s->rtt_ms = info.tcpi_rtt / 1000;
 }
 
-static void take_message(const struct nlmsghdr *m, void *data)
+static void on_socket_message(const struct nlmsghdr *m, void *data)
 {
     const struct walk *w = data;
     struct tcp_socket s = {0};
@@ -67,8 +67,8 @@ static void take_message(const struct nlmsghdr *m, void *data)
     s.peer = tcp_address(s.kernel.id.idiag_dst, len);
     s.is_closing = (1 << s.kernel.idiag_state & CLOSING_STATES) != 0;
     if (w->in_detail)
-        take_details(m, &s);
-    w->take(&s, w->data);
+        parse_tcp_info(m, &s);
+    w->visit(&s, w->data);
 }
 
 static int walk_family(uint8_t family, struct walk *w)
@@ -84,15 +84,15 @@ static int walk_family(uint8_t family, struct walk *w)
     if (fd < 0)
         return errno;
     netlink_init(&request, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &fixed, sizeof fixed);
-    int error = netlink_ask_on(fd, &request, take_message, w);
+    int error = netlink_transact_on(fd, &request, on_socket_message, w);
     close(fd);
     return error;
 }
 
-int tcp_sockets_walk(bool in_detail, void (*take)(const struct tcp_socket *s, void *data),
+int tcp_sockets_walk(bool in_detail, void (*visit)(const struct tcp_socket *s, void *data),
                      void *data)
 {
-    struct walk w = {in_detail, take, data};
+    struct walk w = {in_detail, visit, data};
     int error = walk_family(AF_INET, &w);
 
     return error != 0 ? error : walk_family(AF_INET6, &w);
@@ -113,7 +113,8 @@ int tcp_sockets_reset(const struct tcp_socket *all, size_t count, uint64_t end_m
         struct netlink_request request;
 
         netlink_init(&request, SOCK_DESTROY, 0, &fixed, sizeof fixed);
-        error = clock_boot_ms() < end_ms ? netlink_ask_on(fd, &request, NULL, NULL) : ETIMEDOUT;
+        error =
+            clock_boot_ms() < end_ms ? netlink_transact_on(fd, &request, NULL, NULL) : ETIMEDOUT;
         if (error == ENOENT || error == ESTALE) /* The socket was closed meanwhile. */
             error = 0;
     }

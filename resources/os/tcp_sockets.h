@@ -14,7 +14,7 @@ struct tcp_socket {
     bool is_closing;             /* This side has closed it, and the FIN is not acknowledged. */
     struct inet_diag_msg kernel;
 
-    /* Only from a walk in detail. */
+    /* The remaining members are set only with `in_detail`. */
     bool is_listener;
     bool is_unused;    /* This side has accepted it, and neither side has sent a byte. */
     bool awaits_ack;   /* Packets are under way to the peer. */
@@ -24,9 +24,9 @@ struct tcp_socket {
 
 /* Get an address of 4 or 16 bytes as IPv6. A socket of either family may have an IPv4 address. */
 struct in6_addr tcp_address(const void *bytes, size_t len);
-/* Call `take` for each connection whose peer may be waiting for this side. Handshakes and
+/* Call `visit` for each connection whose peer may be waiting for this side. Handshakes and
  * connections whose peer has got the FIN are left out, and so are listeners unless `in_detail`. */
-int tcp_sockets_walk(bool in_detail, void (*take)(const struct tcp_socket *s, void *data),
+int tcp_sockets_walk(bool in_detail, void (*visit)(const struct tcp_socket *s, void *data),
                      void *data);
 /* Abort connections, and send each peer a reset. Stops at `end_ms` of clock_boot_ms(), with
  * ETIMEDOUT. EOPNOTSUPP: the kernel lacks CONFIG_INET_DIAG_DESTROY. */

@@ -11,7 +11,7 @@
 #include "base/file.h"
 #include "resources/os/machine_kind.h"
 
-enum { NUMBERS = 32 }; /* The kernel's limit of watchdogs. */
+enum { WATCHDOG_NUMBERS = 32 }; /* The kernel's limit of watchdogs. */
 enum { IDENTITIES_BYTES = 512 };
 
 #define TEST_FILE "%s/watchdog-tested"
@@ -45,7 +45,7 @@ const char *watchdog_options_flaw(unsigned long options)
 }
 
 /* Read an attribute; "" if there is none. Valid until the next call. */
-static const char *attribute(struct sysfs *s, const char *name)
+static const char *read_attribute(struct sysfs *s, const char *name)
 {
     char path[PATH_MAX];
 
@@ -56,21 +56,22 @@ static const char *attribute(struct sysfs *s, const char *name)
 
 static bool is_softdog(struct sysfs *s)
 {
-    return strcmp(attribute(s, "identity"), "Software Watchdog") == 0;
+    return strcmp(read_attribute(s, "identity"), "Software Watchdog") == 0;
 }
 
-static const char *flaw_of(struct sysfs *s, const char *path, bool is_held)
+static const char *find_watchdog_flaw(struct sysfs *s, const char *path, bool is_held)
 {
     if (access(path, W_OK) != 0)
         return "is missing or not writable";
-    if (!is_held && strcmp(attribute(s, "state"), "active") == 0)
+    if (!is_held && strcmp(read_attribute(s, "state"), "active") == 0)
         return "is used by another program, such as systemd or sbd";
-    if (strcmp(attribute(s, "nowayout"), "1") == 0)
+    if (strcmp(read_attribute(s, "nowayout"), "1") == 0)
         return "cannot be disarmed (nowayout)";
-    return watchdog_options_flaw(strtoul(attribute(s, "options"), NULL, 0));
+    return watchdog_options_flaw(strtoul(read_attribute(s, "options"), NULL, 0));
 }
 
-static void consider(struct watchdog_list *l, struct sysfs *s, const char *path, const char *flaw)
+static void add_if_usable(struct watchdog_list *l, struct sysfs *s, const char *path,
+                          const char *flaw)
 {
     if (flaw != NULL) {
         snprintf(l->why, sizeof l->why, "the watchdog %s %s", path, flaw);
@@ -80,7 +81,7 @@ static void consider(struct watchdog_list *l, struct sysfs *s, const char *path,
     }
 }
 
-static bool has_line(const char *root, const char *name, const char *line)
+static bool first_line_equals(const char *root, const char *name, const char *line)
 {
     char path[PATH_MAX], found[64];
 
@@ -89,48 +90,50 @@ static bool has_line(const char *root, const char *name, const char *line)
 }
 
 /* ipmi_watchdog is /dev/watchdog without an entry in /sys/class/watchdog. */
-static const char *flaw_of_ipmi(const char *root)
+static const char *find_ipmi_flaw(const char *root)
 {
-    if (has_line(root, "/sys/module/ipmi_watchdog/parameters/nowayout", "Y"))
+    if (first_line_equals(root, "/sys/module/ipmi_watchdog/parameters/nowayout", "Y"))
         return "cannot be disarmed (ipmi_watchdog has nowayout)";
-    if (has_line(root, "/sys/module/ipmi_watchdog/parameters/action", "none"))
+    if (first_line_equals(root, "/sys/module/ipmi_watchdog/parameters/action", "none"))
         return "resets nothing (ipmi_watchdog has action=none)";
     return NULL;
 }
 
 /* /dev/watchdog is another name of watchdog0. */
-static void list_named(struct watchdog_list *l, const char *root, const char *path, bool is_held)
+static void list_configured_device(struct watchdog_list *l, const char *root, const char *path,
+                                   bool is_held)
 {
     static const char stem[] = "/dev/watchdog";
     char real[PATH_MAX];
     const char *name = realpath(path, real) != NULL ? strstr(real, stem) : NULL;
-    struct sysfs s = {.root = root, .number = NUMBERS};
+    struct sysfs s = {.root = root, .number = WATCHDOG_NUMBERS};
 
     if (name != NULL)
         s.number = (unsigned)strtoul(name + strlen(stem), NULL, 10);
-    const char *flaw = flaw_of(&s, path, is_held);
-    if (flaw == NULL && name != NULL && attribute(&s, "dev")[0] == '\0')
-        flaw = flaw_of_ipmi(root);
-    consider(l, &s, path, flaw);
+    const char *flaw = find_watchdog_flaw(&s, path, is_held);
+    if (flaw == NULL && name != NULL && read_attribute(&s, "dev")[0] == '\0')
+        flaw = find_ipmi_flaw(root);
+    add_if_usable(l, &s, path, flaw);
 }
 
 /* Returns whether the machine has any watchdog of this kind. */
-static bool list_kind(struct watchdog_list *l, const char *root, bool soft, bool is_held)
+static bool list_hardware_or_softdog(struct watchdog_list *l, const char *root, bool soft,
+                                     bool is_held)
 {
     char path[WATCHDOG_PATH_BYTES];
     bool any = false;
 
-    for (struct sysfs s = {.root = root}; s.number < NUMBERS; s.number++) {
-        if (attribute(&s, "dev")[0] == '\0' || is_softdog(&s) != soft)
+    for (struct sysfs s = {.root = root}; s.number < WATCHDOG_NUMBERS; s.number++) {
+        if (read_attribute(&s, "dev")[0] == '\0' || is_softdog(&s) != soft)
             continue;
         any = true;
         snprintf(path, sizeof path, "%s/dev/watchdog%u", root, s.number);
         /* Without CONFIG_WATCHDOG_SYSFS, the first unmount might reset the machine. */
-        consider(l, &s, path,
-                 attribute(&s, "nowayout")[0] == '\0'
-                     ? "does not show whether it can be disarmed; if it can, name it as "
-                       "[fencing] watchdog"
-                     : flaw_of(&s, path, is_held));
+        add_if_usable(l, &s, path,
+                      read_attribute(&s, "nowayout")[0] == '\0'
+                          ? "does not show whether it can be disarmed; if it can, name it as "
+                            "[fencing] watchdog"
+                          : find_watchdog_flaw(&s, path, is_held));
     }
     return any;
 }
@@ -147,10 +150,10 @@ void watchdog_list(const char *root, enum self_fence how, const char *device, bo
         snprintf(ret->why, sizeof ret->why,
                  "the node uses no watchdog, since it runs in a container or without root");
     } else if (how == SELF_FENCE_WATCHDOG || device != NULL) {
-        list_named(ret, root, device != NULL ? device : "/dev/watchdog", is_held);
+        list_configured_device(ret, root, device != NULL ? device : "/dev/watchdog", is_held);
     } else {
-        ret->has_hardware = list_kind(ret, root, false, is_held);
-        ret->softdog_helps = !list_kind(ret, root, true, is_held);
+        ret->has_hardware = list_hardware_or_softdog(ret, root, false, is_held);
+        ret->softdog_helps = !list_hardware_or_softdog(ret, root, true, is_held);
     }
 }
 
@@ -158,10 +161,10 @@ void watchdog_list(const char *root, enum self_fence how, const char *device, bo
 static void identify_hardware(const char *root, char ret[IDENTITIES_BYTES])
 {
     snprintf(ret, IDENTITIES_BYTES, "hardware:");
-    for (struct sysfs s = {.root = root}; s.number < NUMBERS; s.number++)
-        if (attribute(&s, "dev")[0] != '\0' && !is_softdog(&s))
+    for (struct sysfs s = {.root = root}; s.number < WATCHDOG_NUMBERS; s.number++)
+        if (read_attribute(&s, "dev")[0] != '\0' && !is_softdog(&s))
             snprintf(ret + strlen(ret), IDENTITIES_BYTES - strlen(ret), " %s",
-                     attribute(&s, "identity"));
+                     read_attribute(&s, "identity"));
 }
 
 bool watchdog_note_test(const char *root, const char *dir, bool passed)

@@ -39,7 +39,7 @@ struct control {
 
 struct control_answer {
     uint32_t code;
-    const char *text; /* Why it has failed; NULL or "": the words of the error table. */
+    const char *text; /* Why it has failed; NULL or "": the error's default text. */
     const uint8_t *output;
     size_t len;
     bool refused; /* No handler has seen the control, or will: it may be sent again. */

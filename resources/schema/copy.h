@@ -19,10 +19,10 @@ enum copy_action { COPY_IDLE, COPY_PROMOTE, COPY_DEMOTE, COPY_NOTIFY };
  * monitor would drop a member of its own, but passes `meta` on to the new driver. */
 #define COPY_META_RECOVERS "last_primary=true\n"
 
-/* `meta` and `lists` are lines of NAME=VALUE, each with a newline, that an agent gets under
- * OCF_RESKEY_CRM_meta_. Each text may be NULL. */
+/* The settings of a copy in an order. `meta` and `lists` are lines of NAME=VALUE, each with a
+ * newline, that an agent gets under OCF_RESKEY_CRM_meta_. Each text may be NULL. */
 struct copy_terms {
-    /* These three are fixed at the start. */
+    /* The first three members are fixed when the copy starts. */
     const char *instance; /* The resource's name in its set; NULL: it is no copy. */
     const char *meta;
     bool promotable;

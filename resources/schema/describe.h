@@ -7,7 +7,8 @@
 #include "resources/schema/types.h"
 #include "resources/types/process/given.h"
 
-/* Each takes more members of struct type_property at its end, such as MS or `.required = true`. */
+/* Each macro takes more members of struct type_property as its last arguments, such as MS or
+ * `.required = true`. */
 #define TEXT(name_, default_, description_, ...)                                               \
     {                                                                                          \
         .name = name_, .kind = TYPE_SZ, .default_text = default_, .description = description_, \

@@ -53,7 +53,8 @@ void type_write(const struct type *t, struct sink *s)
         write_property(&t->properties[i], s);
 }
 
-static bool read_text(const struct value *v, const char *key, struct arena *a, const char **ret)
+static bool copy_valid_text(const struct value *v, const char *key, struct arena *a,
+                            const char **ret)
 {
     const char *text;
 
@@ -89,10 +90,10 @@ static bool read_property(const struct value *v, struct arena *a, struct type_pr
 {
     uint32_t kind;
 
-    if (!read_text(v, "name", a, &p->name) || !name_is_valid(p->name) ||
+    if (!copy_valid_text(v, "name", a, &p->name) || !name_is_valid(p->name) ||
         !value_get_u32(v, "kind", &kind) || kind > TYPE_MULTI_SZ ||
-        !read_text(v, "default", a, &p->default_text) ||
-        !read_text(v, "description", a, &p->description))
+        !copy_valid_text(v, "default", a, &p->default_text) ||
+        !copy_valid_text(v, "description", a, &p->description))
         return false;
     p->kind = (enum type_property_kind)kind;
     p->required = value_is_true(v, "required");
@@ -110,9 +111,9 @@ bool type_read(const struct value *v, struct arena *a, struct type *ret)
     struct type t = {.instruction_is_text = value_is_true(v, "instruction_is_text")};
     struct type_property *properties;
 
-    if (list == NULL || list->len > PROPERTIES_MAX || !read_text(v, "name", a, &t.name) ||
-        !name_is_valid(t.name) || !read_text(v, "alias", a, &t.alias) ||
-        !read_text(v, "description", a, &t.description) ||
+    if (list == NULL || list->len > PROPERTIES_MAX || !copy_valid_text(v, "name", a, &t.name) ||
+        !name_is_valid(t.name) || !copy_valid_text(v, "alias", a, &t.alias) ||
+        !copy_valid_text(v, "description", a, &t.description) ||
         !value_get_u32(v, "looks_alive_ms", &t.looks_alive_ms) ||
         !value_get_u32(v, "is_alive_ms", &t.is_alive_ms) ||
         !value_get_u32(v, "ending_ms", &t.ending_ms) ||

@@ -13,15 +13,15 @@ static inline bool kind_shuts_down(const char *type)
     return list_has("ext4,xfs,f2fs", type);
 }
 
-/* Return whether such a file system wants `fsck -p` before it is mounted. The others recover when
- * they are mounted, and their fsck is for an administrator. */
+/* Return whether a file system of this type needs `fsck -p` before it is mounted. The others
+ * recover when they are mounted, and their fsck is for an administrator. */
 static inline bool kind_wants_fsck(const char *type)
 {
     return list_has("ext2,ext3,ext4,vfat,exfat,jfs", type);
 }
 
-/* Return whether a server keeps the file system whole, however many machines mount it. Without a
- * type, mount(8) takes HOST:/PATH for NFS and //HOST/SHARE for SMB. */
+/* Return whether a server keeps the file system consistent, however many machines mount it. Without
+ * a type, mount(8) takes HOST:/PATH for NFS and //HOST/SHARE for SMB. */
 static inline bool kind_is_network(const char *type, const char *device)
 {
     if (type[0] != '\0')

@@ -1,4 +1,4 @@
-/* Reads probes as people write them: the pure part of probe.h. */
+/* Parses the values of CheckTcp, CheckHttp and their like. */
 #include <stdlib.h>
 #include <strings.h>
 
@@ -12,8 +12,8 @@ static bool is_port(const char *text)
            atoi(text) <= UINT16_MAX;
 }
 
-/* Return whether the text can stand in a request as it is. */
-static bool is_plain(const char *text)
+/* Return whether the text can go into an HTTP request without escaping. */
+static bool is_printable_word(const char *text)
 {
     for (; *text != '\0'; text++)
         if (*text <= ' ' || *text >= 0x7f)
@@ -22,15 +22,15 @@ static bool is_plain(const char *text)
 }
 
 /* Split HOST[:PORT] into `p`, whose port stays if none is given. */
-static bool read_place(const char *place, struct arena *a, struct probe *p)
+static bool parse_host_port(const char *host_port, struct arena *a, struct probe *p)
 {
-    bool bracketed = place[0] == '[';
-    size_t len = strcspn(place + bracketed, bracketed ? "]" : ":/@");
-    const char *rest = place + bracketed + len;
+    bool bracketed = host_port[0] == '[';
+    size_t len = strcspn(host_port + bracketed, bracketed ? "]" : ":/@");
+    const char *rest = host_port + bracketed + len;
 
     if (len == 0 || (bracketed && *rest++ != ']') || (*rest != '\0' && *rest != ':'))
         return false;
-    p->host = arena_strndup(a, place + bracketed, len);
+    p->host = arena_strndup(a, host_port + bracketed, len);
     if (*rest == ':')
         p->port = rest + 1;
     return is_port(p->port);
@@ -40,7 +40,7 @@ const char *probe_read_tcp(const char *text, struct arena *a, struct probe *ret)
 {
     struct probe p = {.text = text, .host = "localhost", .port = text};
 
-    if (!is_port(text) && (!is_plain(text) || !read_place(text, a, &p)))
+    if (!is_port(text) && (!is_printable_word(text) || !parse_host_port(text, a, &p)))
         return "expected PORT, HOST:PORT or [IPV6]:PORT";
     *ret = p;
     return NULL;
@@ -48,21 +48,21 @@ const char *probe_read_tcp(const char *text, struct arena *a, struct probe *ret)
 
 const char *probe_read_http(const char *text, struct arena *a, struct probe *ret)
 {
-    static const char wrong[] = "expected http://HOST[:PORT][/PATH]; for https or a password, run "
+    static const char usage[] = "expected http://HOST[:PORT][/PATH]; for https or a password, run "
                                 "curl in ReadyCommand or CheckCommand";
     struct probe p = {.text = text, .port = "80"};
-    const char *place, *path;
+    const char *host_port, *path;
 
-    if (strncasecmp(text, "http://", 7) != 0 || !is_plain(text))
-        return wrong;
+    if (strncasecmp(text, "http://", 7) != 0 || !is_printable_word(text))
+        return usage;
     path = text + 7 + strcspn(text + 7, "/?#");
-    place = arena_strndup(a, text + 7, (size_t)(path - text - 7));
-    if (!read_place(place, a, &p))
-        return wrong;
+    host_port = arena_strndup(a, text + 7, (size_t)(path - text - 7));
+    if (!parse_host_port(host_port, a, &p))
+        return usage;
     p.request = arena_printf(a,
                              "GET %s%.*s HTTP/1.1\r\nHost: %s\r\nUser-Agent: holdfast\r\n"
                              "Connection: close\r\n\r\n",
-                             *path == '/' ? "" : "/", (int)strcspn(path, "#"), path, place);
+                             *path == '/' ? "" : "/", (int)strcspn(path, "#"), path, host_port);
     *ret = p;
     return NULL;
 }

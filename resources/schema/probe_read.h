@@ -4,8 +4,8 @@
 
 #include "base/value.h"
 
-/* The notice of a copy begins with these words until its health check has passed. They are
- * replicated, and nodes of other releases recognize them, so they never change. */
+/* The notice of a copy begins with this text until its health check has passed. The text is
+ * replicated, and nodes of other releases recognize it, so it never changes. */
 #define PROBE_AWAITED_NOTICE "its health check has not passed yet"
 
 struct probe {
@@ -19,7 +19,7 @@ struct probe {
 const char *probe_read_tcp(const char *text, struct arena *a, struct probe *ret);
 /* Like probe_read_tcp(), for http://HOST[:PORT][/PATH]. */
 const char *probe_read_http(const char *text, struct arena *a, struct probe *ret);
-/* For `fault` of a property that is such a probe. */
+/* Validators for type_property.fault: get what is wrong with a probe, or NULL. */
 const char *probe_tcp_fault(const char *text, struct arena *a);
 const char *probe_http_fault(const char *text, struct arena *a);
 

@@ -4,12 +4,12 @@
 #include <string.h>
 #include <strings.h>
 
-static bool is_word(const char *text, size_t len, const char *word)
+static bool equals_word(const char *text, size_t len, const char *word)
 {
     return strlen(word) == len && strncasecmp(text, word, len) == 0;
 }
 
-static int find_resource(const char *text, size_t len)
+static int find_rlimit(const char *text, size_t len)
 {
     static const char *const names[] = {
         [RLIMIT_AS] = "as",
@@ -31,19 +31,19 @@ static int find_resource(const char *text, size_t len)
     };
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-        if (is_word(text, len, names[i]))
+        if (equals_word(text, len, names[i]))
             return (int)i;
     return -1;
 }
 
-static bool read_value(const char *text, size_t len, rlim_t *ret)
+static bool parse_limit_value(const char *text, size_t len, rlim_t *ret)
 {
     static const char units[] = "KMG";
     size_t digits = strspn(text, "0123456789");
     const char *unit = digits + 1 == len ? strchr(units, text[digits]) : NULL;
     rlim_t number = 0;
 
-    if (is_word(text, len, "unlimited") || is_word(text, len, "infinity")) {
+    if (equals_word(text, len, "unlimited") || equals_word(text, len, "infinity")) {
         *ret = RLIM_INFINITY;
         return true;
     }
@@ -59,7 +59,7 @@ static bool read_value(const char *text, size_t len, rlim_t *ret)
 const char *rlimit_read(const char *text, struct rlimit_setting *ret)
 {
     size_t name_len = strcspn(text, "=");
-    int resource = find_resource(text, name_len);
+    int resource = find_rlimit(text, name_len);
     struct rlimit_setting s = {.text = text, .resource = (__rlimit_resource_t)resource};
     const char *soft, *hard;
 
@@ -67,8 +67,8 @@ const char *rlimit_read(const char *text, struct rlimit_setting *ret)
         return "use a limit name from prlimit(1), such as nofile, nproc, core and memlock";
     soft = text + name_len + 1;
     hard = strchr(soft, ':') != NULL ? strchr(soft, ':') + 1 : soft;
-    if (!read_value(soft, strcspn(soft, ":"), &s.limit.rlim_cur) ||
-        !read_value(hard, strlen(hard), &s.limit.rlim_max))
+    if (!parse_limit_value(soft, strcspn(soft, ":"), &s.limit.rlim_cur) ||
+        !parse_limit_value(hard, strlen(hard), &s.limit.rlim_max))
         return "give a number, optionally with K, M or G, or unlimited, or a pair as SOFT:HARD";
     if (s.limit.rlim_cur > s.limit.rlim_max)
         return "the soft limit is above the hard limit";

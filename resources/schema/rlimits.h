@@ -1,4 +1,4 @@
-/* Reads limits of setrlimit(2) as people write them. Pure. */
+/* Parses the resource limits of setrlimit(2) from a property. Pure. */
 #ifndef HOLDFAST_RESOURCES_RLIMITS_H
 #define HOLDFAST_RESOURCES_RLIMITS_H
 

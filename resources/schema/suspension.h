@@ -12,7 +12,7 @@ struct value;
 
 enum suspend_rating {
     SUSPEND_NEVER,      /* Impossible or unsafe, whatever LeaseLossAction says. */
-    SUSPEND_ON_REQUEST, /* Only with LeaseLossAction=suspend, because it has a price. */
+    SUSPEND_ON_REQUEST, /* Only with LeaseLossAction=suspend, because it has a drawback. */
     SUSPEND_BY_DEFAULT,
 };
 
@@ -21,10 +21,11 @@ struct suspendability {
     const char *why; /* Unless BY_DEFAULT: a clause such as "it has a StopCommand". */
 };
 
-/* For `suspension` of a type whose properties make no difference. */
+/* A callback for type.suspension: the type can be suspended, whatever its properties. */
 struct suspendability type_always_suspends(const struct type *t, const struct value *properties,
                                            uint32_t budget_ms);
-/* For a type that has a TerminateBudget only if the user wants a graceful stop. */
+/* A callback for type.suspension, for a type that has a TerminateBudget only if the user wants a
+ * graceful stop. */
 struct suspendability type_suspends_without_budget(const struct type *t,
                                                    const struct value *properties,
                                                    uint32_t budget_ms);

@@ -120,7 +120,7 @@ static void say_all(struct handler *h, const uint8_t *data, size_t size)
         memcpy(m.text, data + HEAD_BYTES, len);
         MUST(send(h->driver.link_fd, &m, sizeof m, MSG_DONTWAIT) == sizeof m);
         driven_on_readable(&h->poll, 0, UV_READABLE);
-        if (driven_is_over(h))
+        if (driven_run_is_over(h))
             return;
         if (h->state == DRIVEN_ONLINE && h->check == 0)
             driven_handler.is_alive(h);

@@ -133,8 +133,8 @@ Test(holds, a_monitor_finds_only_the_files_of_its_folder)
     char *dir = xasprintf("/test/%d", (int)getpid()), *path = holds_path(dir, 7), **own, **other;
 
     close(holds_create(path));
-    own = holds_left(dir);
-    other = holds_left("/test/other");
+    own = holds_list_leftovers(dir);
+    other = holds_list_leftovers("/test/other");
     unlink(path);
     cr_expect_str_eq(own[0], path);
     cr_expect(own[1] == NULL && other[0] == NULL);
@@ -151,10 +151,10 @@ Test(holds, a_process_is_killed_and_need_not_be_reaped)
     struct hold hold;
 
     cr_assert(hold_process_init(&hold, pid));
-    while (!hold_process_end(&hold))
+    while (!hold_process_kill(&hold))
         usleep(1000);
     cr_expect_eq(end_signal(pid), SIGKILL);
-    cr_expect(hold_process_end(&hold));
+    cr_expect(hold_process_kill(&hold));
     cr_expect_not(hold_process_init(&hold, pid));
     cr_expect_not(hold_process_init(&hold, 1));
 }
@@ -166,7 +166,7 @@ Test(holds, a_later_process_with_the_same_id_is_spared)
 
     cr_assert(hold_process_init(&hold, pid));
     hold.process.start_ticks--;
-    cr_expect(hold_process_end(&hold));
+    cr_expect(hold_process_kill(&hold));
     cr_expect_eq(end_signal(pid), SIGUSR1);
 }
 
@@ -177,10 +177,10 @@ Test(holds, a_program_is_killed_only_while_it_is_noted)
 
     holds_note_program(fd, done);
     holds_note_program(fd, 0);
-    holds_end_program(fd);
+    holds_kill_program(fd);
     cr_expect_eq(end_signal(done), SIGUSR1);
     holds_note_program(fd, running);
-    holds_end_program(fd);
+    holds_kill_program(fd);
     cr_expect_eq(end_signal(running), SIGKILL);
 }
 
@@ -194,12 +194,12 @@ Test(holds, a_cgroup_is_emptied)
         cr_skip_test("no cgroups can be made here");
     snprintf(hold.path, sizeof hold.path, "%s/holdfast-test-%d", own, (int)getpid());
     free(own);
-    cr_expect(hold_cgroup_end(&hold), "one that is missing is empty");
+    cr_expect(hold_cgroup_kill(&hold), "one that is missing is empty");
     cr_assert(cgroup_make(hold.path));
     pid = sleeper();
     snprintf(number, sizeof number, "%d", (int)pid);
     cr_expect(cgroup_write(hold.path, "cgroup.procs", number));
-    while (!hold_cgroup_end(&hold))
+    while (!hold_cgroup_kill(&hold))
         usleep(1000);
     cr_expect_eq(end_signal(pid), SIGKILL);
     cr_expect(cgroup_remove(hold.path));

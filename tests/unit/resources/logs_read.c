@@ -53,7 +53,7 @@ static void start_with(const struct place *p, const char *secret)
     struct secrets s = {0};
 
     secrets_read(&s, "db", secret);
-    cr_assert_eq(log_secrets_note(p->file, &s), 0);
+    cr_assert_eq(log_secrets_record(p->file, &s), 0);
     secrets_release(&s);
 }
 
@@ -227,11 +227,11 @@ Test(logs_read, a_resource_made_anew_does_not_have_the_log_of_the_deleted_one)
     place_make(&p);
     snprintf(rotated, sizeof rotated, "%s" LOG_ROTATED, p.file);
     write_log(&p, "w", "of a version without ids\n");
-    log_take(p.file, 7);
+    log_assign_owner(p.file, 7);
     write_log(&p, "a", "of 7\n");
     cr_assert_eq(rename(p.file, rotated), 0);
     write_log(&p, "w", "more of 7\n");
-    log_take(p.file, 7);
+    log_assign_owner(p.file, 7);
     expect_tail(&p, 9, "of a version without ids\nof 7\nmore of 7\n");
 
     bytes_clear(&p.text);
@@ -240,7 +240,7 @@ Test(logs_read, a_resource_made_anew_does_not_have_the_log_of_the_deleted_one)
     cr_expect_eq(p.text.len, 0u, "8 has not been started yet");
     cr_expect_eq(p.end, 0u);
     start_with(&p, "of 8");
-    log_take(p.file, 8);
+    log_assign_owner(p.file, 8);
     write_log(&p, "a", "of 8\n");
     expect_tail(&p, 9, "of 8\n");
     start_with(&p, "of 8");
@@ -374,7 +374,7 @@ Test(logs_read, fingerprints_that_were_cut_short_are_written_again)
     struct place p;
 
     place_make(&p);
-    char *fingerprints = log_beside(p.file, LOG_FINGERPRINTS);
+    char *fingerprints = log_sidecar_path(p.file, LOG_FINGERPRINTS);
     start_with(&p, "first");
     start_with(&p, "second");
     cr_assert_eq(truncate(fingerprints, 16 + 8 + 3), 0);

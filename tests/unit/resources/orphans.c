@@ -95,7 +95,7 @@ Test(orphans, services_of_nodes_in_containers_are_spared)
     struct service own = start(dir, NULL, false), own_rootless = start(dir, NULL, true);
     struct service foreign = start(dir, other, false), foreign_rootless = start(dir, other, true);
 
-    cr_expect_eq(orphans_end(dir), 2);
+    cr_expect_eq(orphans_kill(dir), 2);
     cr_expect(!end(&own));
     cr_expect(!end(&own_rootless));
     cr_expect(end(&foreign));

@@ -187,7 +187,7 @@ Test(process_options, stop_signal_comes_instead_of_sigterm)
 /* Returns where cgroups with that limit are made, to free. */
 static char *need_controller(enum cgroup_limit limit)
 {
-    char *own = cgroup_own(), *home = own != NULL ? cgroup_limits_home(own, limit) : NULL;
+    char *own = cgroup_own(), *home = own != NULL ? cgroup_limits_parent_dir(own, limit) : NULL;
     bool usable = home != NULL && access(home, W_OK) == 0;
 
     free(own);

@@ -207,7 +207,7 @@ Test(logs, no_two_services_share_one_and_each_finds_its_own_again)
     for (unsigned i = 0; i < 16; i++) {
         files[i] = log_of(&a, folder, names[i]);
         const char *path = arena_printf(&a, "%s/%s", folder, files[i]);
-        log_take(path, i + 1);
+        log_assign_owner(path, i + 1);
         cr_assert_eq(log_owner(path), i + 1, "%s", names[i]);
         for (unsigned j = 0; j < i; j++)
             cr_assert_str_neq(files[i], files[j], "%s and %s", names[i], names[j]);
