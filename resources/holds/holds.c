@@ -32,23 +32,18 @@ enum {
 
 /* --------------------------------------------------------------------- files */
 
+/* The directory must be private: a forged hold in it would get any process of this user killed. */
 static char *dir_name(void)
 {
     return geteuid() == 0 ? xstrdup("/run/holdfast-holds")
                           : xasprintf("/dev/shm/holdfast-holds-%u", (unsigned)geteuid());
 }
 
-/* The directory must be private: a forged hold in it would get any process of this user killed. */
-static bool is_private_dir(const char *dir)
-{
-    return file_is_private_directory(dir);
-}
-
 char *holds_dir(void)
 {
     char *dir = dir_name();
 
-    if ((mkdir(dir, 0700) == 0 || errno == EEXIST) && is_private_dir(dir))
+    if ((mkdir(dir, 0700) == 0 || errno == EEXIST) && file_is_private_directory(dir))
         return dir;
     free(dir);
     return NULL;
@@ -100,7 +95,7 @@ int holds_create(const char *path)
 char **holds_list_leftovers(const char *dir)
 {
     char *top = dir_name(), *prefix = name_prefix(dir);
-    DIR *list = is_private_dir(top) ? opendir(top) : NULL;
+    DIR *list = file_is_private_directory(top) ? opendir(top) : NULL;
     struct bytes paths = BYTES_INIT;
     const struct dirent *entry;
     char *path;

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/digest.h"
@@ -37,17 +38,12 @@ static uint32_t read_file(int fd, uint64_t from, size_t most, struct bytes *out)
     return 0;
 }
 
-static uint64_t min_u64(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* Count the bytes of the unfinished line at the end of `text`. */
 static size_t unfinished_line_len(const struct bytes *text)
 {
     size_t len = 0;
 
-    while (len < min_u64(text->len, BROKEN_BYTES_MAX) && text->data[text->len - 1 - len] >= ' ')
+    while (len < MIN(text->len, BROKEN_BYTES_MAX) && text->data[text->len - 1 - len] >= ' ')
         len++;
     return len;
 }
@@ -59,7 +55,7 @@ static void mask_after_holes(struct secret_marks *m)
     for (size_t at = 2; at < m->len; at++) {
         if (m->text[at - 1] != '\0' || m->text[at - 2] != '\0')
             continue;
-        size_t end = (size_t)min_u64(m->len, at + SECRET_PIECE_BYTES_MAX - 1);
+        size_t end = (size_t)MIN(m->len, at + SECRET_PIECE_BYTES_MAX - 1);
         for (size_t i = at; i < end && (unsigned char)m->text[i] >= ' '; i++)
             m->marked[i] = true;
     }
@@ -70,7 +66,7 @@ static uint32_t mask_block(const struct log_masked *f, uint64_t block, struct by
 {
     uint64_t begin = block * BLOCK_BYTES;
     size_t before = block > 0 ? MARGIN_BYTES : 0;
-    size_t end = before + (size_t)min_u64(BLOCK_BYTES, f->file_size - begin);
+    size_t end = before + (size_t)MIN(BLOCK_BYTES, f->file_size - begin);
     struct bytes text = BYTES_INIT;
     uint32_t code = read_file(f->fd, begin - before, end + MARGIN_BYTES, &text);
     struct secret_marks m = {.text = (const char *)text.data,
@@ -79,14 +75,14 @@ static uint32_t mask_block(const struct log_masked *f, uint64_t block, struct by
 
     log_secrets_mark(f->secrets, &m);
     for (size_t i = 0;
-         f->begins_cut && block == 0 && i < min_u64(m.len, BROKEN_BYTES_MAX) && text.data[i] >= ' ';
+         f->begins_cut && block == 0 && i < MIN(m.len, BROKEN_BYTES_MAX) && text.data[i] >= ' ';
          i++)
         m.marked[i] = true;
     if (f->begins_cut)
         mask_after_holes(&m);
     if (f->ends_cut && m.len < end + MARGIN_BYTES)
         memset(m.marked + m.len - unfinished_line_len(&text), true, unfinished_line_len(&text));
-    secret_strike_marked(&m, before, (size_t)min_u64(end, m.len), out);
+    secret_strike_marked(&m, before, (size_t)MIN(end, m.len), out);
     free(m.marked);
     bytes_release(&text);
     return code;
@@ -195,7 +191,7 @@ uint32_t log_masked_read(const struct log_masked *f, uint64_t from, size_t most,
 
     if (from >= f->size)
         return 0;
-    most = (size_t)min_u64(most, f->size - from);
+    most = (size_t)MIN(most, f->size - from);
     if (f->secrets->prints.len == 0)
         return read_file(f->fd, from, most, out);
     while (block < indexed_count(f->index) && masked_block_start(f->index, block + 1) <= from)
@@ -203,7 +199,7 @@ uint32_t log_masked_read(const struct log_masked *f, uint64_t from, size_t most,
     size_t skipped = (size_t)(from - masked_block_start(f->index, block));
     uint32_t code = mask_blocks_from(f, block, skipped + most, &text);
     if (code == 0 && text.len > skipped)
-        bytes_append(out, text.data + skipped, (size_t)min_u64(most, text.len - skipped));
+        bytes_append(out, text.data + skipped, (size_t)MIN(most, text.len - skipped));
     bytes_release(&text);
     return code;
 }

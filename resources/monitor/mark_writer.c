@@ -40,8 +40,7 @@ static void keep_marker_set(const char *dir, int link)
         reset_mark_set(dir);
 }
 
-static void serve_requests(const char *dir, int link) __attribute__((noreturn));
-static void serve_requests(const char *dir, int link)
+static _Noreturn void serve_requests(const char *dir, int link)
 {
     bool set;
 
@@ -55,8 +54,7 @@ static void serve_requests(const char *dir, int link)
     _exit(0);
 }
 
-static void writer_main(const char *dir, int link, int lock_fd) __attribute__((noreturn));
-static void writer_main(const char *dir, int link, int lock_fd)
+static _Noreturn void writer_main(const char *dir, int link, int lock_fd)
 {
     static const int ignored[] = {SIGHUP, SIGINT, SIGTERM, SIGPIPE};
     const int keep[] = {link, lock_fd};

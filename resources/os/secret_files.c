@@ -34,6 +34,7 @@ static bool is_memory_file_system(const char *path)
            (system.f_type == TMPFS_MAGIC || system.f_type == RAMFS_MAGIC);
 }
 
+/* Check the result with file_is_private_directory() before use: anybody can write /dev/shm. */
 static const char *top_dir(struct arena *a)
 {
     if (geteuid() == 0 && (is_memory_file_system("/run") || !is_memory_file_system("/dev/shm")))
@@ -54,12 +55,6 @@ const char *secret_files_dir(const char *dir, uint64_t id, struct arena *a)
 const char *credentials_directory(const char *dir, struct arena *a)
 {
     return arena_printf(a, "%s/" DIRECTORY, dir);
-}
-
-/* Return whether the top directory is the monitor's alone: any user can make names in /dev/shm. */
-static bool top_dir_is_private(const char *top)
-{
-    return file_is_private_directory(top);
 }
 
 /* ------------------------------------------------------------------- writing */
@@ -136,7 +131,7 @@ static bool write_secrets_dir(const char *dir, const struct secrets *s, const st
 {
     const char *top = top_dir(a), *directory = credentials_directory(dir, a);
 
-    if ((mkdir(top, 0700) != 0 && errno != EEXIST) || !top_dir_is_private(top) ||
+    if ((mkdir(top, 0700) != 0 && errno != EEXIST) || !file_is_private_directory(top) ||
         chmod(top, 0711) != 0)
         return false;
     credentials_remove(dir);
@@ -191,7 +186,8 @@ bool credentials_reload(const char *dir, struct secrets *s)
 {
     const char *path = arena_printf(&s->arena, "%s/" VALUES, dir);
     struct bytes all = BYTES_INIT;
-    bool loaded = top_dir_is_private(top_dir(&s->arena)) && file_load(path, 0, SIZE_MAX, &all);
+    bool loaded =
+        file_is_private_directory(top_dir(&s->arena)) && file_load(path, 0, SIZE_MAX, &all);
 
     if (all.data == NULL)
         return false;
@@ -220,7 +216,7 @@ void credentials_remove(const char *dir)
 {
     struct arena a = {0};
 
-    if (dir != NULL && top_dir_is_private(top_dir(&a))) {
+    if (dir != NULL && file_is_private_directory(top_dir(&a))) {
         unlink(
             arena_printf(&a, "%s/" VALUES, dir)); /* First: this file marks the rest as complete. */
         remove_with_files(credentials_directory(dir, &a));
@@ -233,7 +229,7 @@ void credentials_remove_all(const char *dir)
 {
     struct arena a = {0};
     const char *top = top_dir(&a), *prefix = name_prefix(dir, &a);
-    DIR *list = top_dir_is_private(top) ? opendir(top) : NULL;
+    DIR *list = file_is_private_directory(top) ? opendir(top) : NULL;
     const struct dirent *entry;
 
     while (list != NULL && (entry = readdir(list)) != NULL)
