@@ -240,20 +240,20 @@ static bool step_encode(const struct key_step *step, struct sink *s)
     struct bytes narrow = BYTES_INIT;
     bool valid = true;
 
-    sink_map(s, 2U + (v->name != NULL) + (v->data != NULL ? 2 : 0));
+    sink_map_begin(s);
     sink_kv_str(s, "do", step->does);
     sink_kv_str(s, "key", step->key);
     if (v->name != NULL)
         sink_kv_str(s, "value", v->name);
-    if (v->data == NULL)
-        return true;
-    sink_kv_uint(s, "type", v->type);
-    if (is_text(v->type) && v->len > 0) {
+    if (v->data != NULL)
+        sink_kv_uint(s, "type", v->type);
+    if (v->data != NULL && is_text(v->type) && v->len > 0) {
         valid = proplist_text_convert(v->data, v->len, PROPLIST_WCHAR, PROPLIST_UTF16, &narrow);
         sink_kv_bin(s, "data", narrow.data, narrow.len);
-    } else {
+    } else if (v->data != NULL) {
         sink_kv_bin(s, "data", v->data, v->len);
     }
+    sink_end(s);
     bytes_release(&narrow);
     return valid;
 }
