@@ -4,6 +4,7 @@
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/notify/emitter.h"
 #include "clients/clusapi/notify/filter.h"
+#include "net/message.h"
 
 #define PARAMETERS "Parameters"
 
@@ -150,12 +151,10 @@ void emit_registry(struct emitter *t, const struct value *changes)
     for (uint32_t i = 0; i < changes->len; i++)
         i = owner_emit(t, changes, i);
     if (queue_wants_buffer(t->queue, t->source, &batch)) {
-        struct bytes encoded = BYTES_INIT;
-        struct msgpack_sink m;
+        struct message m;
 
-        msgpack_sink_init(&m, &encoded);
-        sink_value(&m.sink, changes);
-        emit(t, batch, encoded.data, encoded.len);
-        bytes_release(&encoded);
+        sink_value(message_begin(&m), changes);
+        emit(t, batch, message_bytes(&m)->data, message_bytes(&m)->len);
+        message_release(&m);
     }
 }
