@@ -9,7 +9,7 @@ const char *answer_text_at(const struct value *list, uint32_t i)
 
 bool answer_is(const struct value *map, const char *key, const char *text)
 {
-    return strcmp(tree_text_at(map, key), text) == 0;
+    return strcmp(value_text(map, key), text) == 0;
 }
 
 uint32_t answer_code(const struct value *answer)

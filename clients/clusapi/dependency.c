@@ -74,7 +74,7 @@ DWORD WINAPI GetClusterResourceDependencyExpression(HRESOURCE hResource,
                         : ERROR_INVALID_PARAMETER;
 
     if (code == ERROR_SUCCESS)
-        code = wide_copy_out(tree_text_at(resource, "expression"), lpszDependencyExpression,
+        code = wide_copy_out(value_text(resource, "expression"), lpszDependencyExpression,
                              lpcchDependencyExpression);
     arena_release(&a);
     return code;

@@ -354,7 +354,7 @@ static void deletion_plan(struct destruction *d, const struct value *resource, s
         deletion_plan(d, tree_find_named(d->resources, answer_text_at(providers, i)), a);
     const struct object o = {.handled.kind = HANDLE_RESOURCE,
                              .session = d->group->session,
-                             .name = arena_printf(a, "%s", tree_text_at(resource, "name")),
+                             .name = arena_printf(a, "%s", value_text(resource, "name")),
                              .id = value_number(resource, "id")};
     d->steps[--d->last_planned] =
         (struct call){.method = "resource.delete", .name = object_reference(&o, a)};

@@ -33,10 +33,8 @@ static uint32_t windows_code(uint32_t code)
 /* group.depend would weaken an existing dependency to start-only, so callers ask this first. */
 static bool has_provider(const struct value *group, const char *name)
 {
-    const struct value *providers = value_get(group, "providers");
-
-    for (uint32_t i = 0; i < answer_count(providers); i++)
-        if (answer_is(&providers->items[i], "name", name))
+    VALUE_EACH (provider, value_get(group, "providers"))
+        if (answer_is(provider, "name", name))
             return true;
     return false;
 }
@@ -59,7 +57,7 @@ static uint32_t pair_add(const struct object *o, const struct object *provider, 
         code = object_fetch(provider, a, &other);
     if (code != ERROR_SUCCESS)
         return code;
-    if (has_provider(group, tree_text_at(other, "name")))
+    if (has_provider(group, value_text(other, "name")))
         return ERROR_DEPENDENCY_ALREADY_EXISTS;
     if (o->handled.kind == HANDLE_GROUP_SET && (is_empty(group) || is_empty(other)))
         return reason_report(ERROR_INVALID_PARAMETER, is_empty(group) ? o->name : provider->name,
@@ -149,7 +147,7 @@ static uint32_t operands_read(const struct object *o, LPCWSTR text, struct arena
 
         if (code != ERROR_SUCCESS)
             return code;
-        tree_append(a, names, tree_text(tree_text_at(group, "name")));
+        tree_append(a, names, tree_text(value_text(group, "name")));
     }
     return ERROR_SUCCESS;
 }
@@ -167,10 +165,10 @@ static uint32_t providers_replace(const struct object *o, const struct value *gr
         if (!has_provider(group, names->items[i].str))
             steps[count++] = depend(o, names->items[i].str, a);
     const unsigned added = count;
-    for (uint32_t i = 0; i < answer_count(former); i++) {
-        const char *name = tree_text_at(&former->items[i], "name");
+    VALUE_EACH (provider, former) {
+        const char *name = value_text(provider, "name");
 
-        if (answer_is(&former->items[i], "kind", "start-only") && !value_has_str(names, name))
+        if (answer_is(provider, "kind", "start-only") && !value_has_str(names, name))
             steps[count++] = undepend(o, name, a);
     }
     uint32_t code = count > 1 ? steps_rehearse(o->session, steps, count) : ERROR_SUCCESS;

@@ -16,8 +16,8 @@ static struct value *array_new(struct arena *a)
 
 static void array_append(struct arena *a, struct value *items, const struct value *array)
 {
-    for (uint32_t i = 0; i < answer_count(array); i++)
-        tree_append(a, items, array->items[i]);
+    VALUE_EACH (item, array)
+        tree_append(a, items, *item);
 }
 
 /* Read a list page by page: the whole of a large cluster does not fit into one answer. */
@@ -82,13 +82,10 @@ uint32_t listing_possible_owners(struct session *s, const struct value *resource
     uint32_t code = listing_get(s, HANDLE_NODE, LISTING_ALL, a, &nodes);
     struct value *items = array_new(a);
 
-    for (uint32_t i = 0; i < answer_count(nodes); i++) {
-        const struct value *n = &nodes->items[i];
-
-        if (possible != NULL ? value_has_str(possible, tree_text_at(n, "name"))
+    VALUE_EACH (n, nodes)
+        if (possible != NULL ? value_has_str(possible, value_text(n, "name"))
                              : !value_is_true(n, "witness"))
             tree_append(a, items, *n);
-    }
     *ret = items;
     return code;
 }
@@ -100,7 +97,7 @@ uint32_t listing_cluster_name(struct session *s, struct arena *a, const char **r
     uint32_t code = session_call(s, &call, a, &status);
 
     if (code == ERROR_SUCCESS)
-        *ret = tree_text_at(status, "name");
+        *ret = value_text(status, "name");
     return code;
 }
 

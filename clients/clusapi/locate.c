@@ -43,9 +43,9 @@ static bool session_has_name(struct session *s, const char *name, struct arena *
     const struct value *nodes = value_get(status, "nodes");
     *ret_node = tree_find_named(nodes, name);
     for (uint32_t i = 0; *ret_node == NULL && i < answer_count(nodes); i++)
-        if (is_same_host(name, tree_text_at(&nodes->items[i], "name")))
+        if (is_same_host(name, value_text(&nodes->items[i], "name")))
             *ret_node = &nodes->items[i];
-    return *ret_node != NULL || is_same_host(name, tree_text_at(status, "name"));
+    return *ret_node != NULL || is_same_host(name, value_text(status, "name"));
 }
 
 /* Look for `name` in the clusters that the user reaches without DNS: this machine's, and that of a

@@ -104,11 +104,10 @@ static void lock_copy_out(const struct value *lock, HOLDFAST_LOCK *ret)
                                                          : HoldfastLockHolderOperator;
     ret->Since = time_at(lock, "since_ms");
     ret->Until = time_at(lock, "until_ms");
-    wide_copy_out(tree_text_at(lock, "resource"), ret->Resource,
-                  &(DWORD){ARRAYSIZE(ret->Resource)});
-    wide_copy_out(tree_text_at(value_get(lock, "by"), "name"), ret->User,
+    wide_copy_out(value_text(lock, "resource"), ret->Resource, &(DWORD){ARRAYSIZE(ret->Resource)});
+    wide_copy_out(value_text(value_get(lock, "by"), "name"), ret->User,
                   &(DWORD){ARRAYSIZE(ret->User)});
-    wide_copy_out(tree_text_at(lock, "reason"), ret->Reason, &(DWORD){ARRAYSIZE(ret->Reason)});
+    wide_copy_out(value_text(lock, "reason"), ret->Reason, &(DWORD){ARRAYSIZE(ret->Reason)});
 }
 
 DWORD WINAPI HoldfastGetResourceLocks(HRESOURCE hResource, HOLDFAST_LOCK *pLocks, LPDWORD lpcLocks)

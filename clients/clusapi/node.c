@@ -57,7 +57,7 @@ static uint32_t node_read_local(struct arena *a, const struct value **ret)
     CloseCluster(cluster);
     if (code != ERROR_SUCCESS)
         return code;
-    *ret = tree_find_named(value_get(status, "nodes"), tree_text_at(status, "node"));
+    *ret = tree_find_named(value_get(status, "nodes"), value_text(status, "node"));
     return *ret != NULL ? ERROR_SUCCESS : ERROR_CLUSTER_LOCAL_NODE_NOT_FOUND;
 }
 

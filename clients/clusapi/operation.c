@@ -30,8 +30,8 @@ static void outcome_copy_out(const struct value *answer, HOLDFAST_OUTCOME *ret)
                   : answer_is(answer, "outcome", "aborted")   ? HoldfastResultAborted
                                                               : HoldfastResultFailed;
     ret->Code = (DWORD)value_number(answer, "code");
-    wide_copy_out(tree_text_at(answer, "message"), ret->Message, &count);
-    reason_report(ret->Code, "the operation", tree_text_at(answer, "message"));
+    wide_copy_out(value_text(answer, "message"), ret->Message, &count);
+    reason_report(ret->Code, "the operation", value_text(answer, "message"));
 }
 
 /* Ask once. Returns ERROR_IO_PENDING while the outcome is open. */

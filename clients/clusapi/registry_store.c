@@ -187,14 +187,14 @@ static uint32_t content_get(struct session *s, const char *key, bool with_data, 
     for (unsigned i = 0; i < ret->value_count; i++) {
         struct key_value *v = &ret->values[i];
 
-        v->name = tree_text_at(&values->items[i], "name");
+        v->name = value_text(&values->items[i], "name");
         key_value_decode(&values->items[i], a, v);
         if (!with_data)
             v->len = value_number(&values->items[i], "size") *
                      (is_text(v->type) ? PROPLIST_WCHAR / PROPLIST_UTF16 : 1);
     }
     for (unsigned i = 0; i < ret->subkey_count; i++)
-        ret->subkeys[i] = (struct subkey){tree_text_at(&keys->items[i], "name"),
+        ret->subkeys[i] = (struct subkey){value_text(&keys->items[i], "name"),
                                           value_number(&keys->items[i], "written_ms")};
     return ERROR_SUCCESS;
 }

@@ -130,7 +130,7 @@ static bool provider_has_failed(HRESOURCE handle)
     struct arena a = {0};
 
     if (o != NULL && object_fetch(o, &a, &resource) == ERROR_SUCCESS)
-        object_look_up(o->session, HANDLE_GROUP, tree_text_at(resource, "group"), &a, &group);
+        object_look_up(o->session, HANDLE_GROUP, value_text(resource, "group"), &a, &group);
     bool has_failed = value_number(resource, "state_code") == ClusterResourceOffline &&
                       answer_count(value_get(resource, "providers")) > 0 &&
                       value_number(group, "state_code") == ClusterGroupFailed &&

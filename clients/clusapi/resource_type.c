@@ -56,7 +56,7 @@ uint32_t type_look_up(struct session *s, const char *name, struct arena *a, stru
     if (code == ERROR_SUCCESS)
         code = describe(s, ret->agent != NULL ? ret->agent : name, a, &ret->description);
     if (code == ERROR_SUCCESS && ret->agent == NULL)
-        ret->name = tree_text_at(ret->description, "name");
+        ret->name = value_text(ret->description, "name");
     return code;
 }
 
@@ -73,8 +73,8 @@ uint32_t type_names(struct session *s, struct arena *a, const char ***ret)
         return code;
     const char **names =
         arena_alloc(a, (answer_count(types) + made.subkey_count + 1) * sizeof *names);
-    for (uint32_t i = 0; i < answer_count(types); i++)
-        names[count++] = tree_text_at(&types->items[i], "name");
+    VALUE_EACH (item, types)
+        names[count++] = value_text(item, "name");
     for (unsigned i = 0; i < made.subkey_count; i++) {
         struct type t;
 
@@ -93,7 +93,7 @@ uint32_t type_names(struct session *s, struct arena *a, const char ***ret)
 uint32_t type_name_of(struct session *s, const struct value *resource, struct arena *a,
                       const char **ret)
 {
-    const char *type = tree_text_at(resource, "type");
+    const char *type = value_text(resource, "type");
     struct key_step read = {.key = key_path_of(HANDLE_RESOURCE, value_number(resource, "id"), a),
                             .value.name = "Type"};
     uint32_t code = is_agent(type) ? store_read(s, &read, 1, a) : ERROR_SUCCESS;
@@ -195,7 +195,7 @@ static uint32_t type_make(struct session *s, const char *name, const char *shown
         return code;
     const struct key_step steps[] = {
         {"absent", key, {.name = "DllName"}},
-        {"set", key, key_value_of_text("DllName", tree_text_at(description, "name"), a)},
+        {"set", key, key_value_of_text("DllName", value_text(description, "name"), a)},
         {"set", key, key_value_of_text("Name", shown, a)},
         {"set", key, key_value_of_dword(intervals[0], ms[0], a)},
         {"set", key, key_value_of_dword(intervals[1], ms[1], a)},

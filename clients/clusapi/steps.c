@@ -6,11 +6,11 @@
 
 static const char *reply_text(const struct value *reply, struct arena *a)
 {
-    const char *detail = tree_text_at(reply, "detail");
+    const char *detail = value_text(reply, "detail");
 
     if (value_get(reply, "explanation") != NULL)
-        return tree_text_at(reply, "explanation");
-    return arena_printf(a, "%s%s%s", tree_text_at(reply, "message"), detail[0] != '\0' ? ": " : "",
+        return value_text(reply, "explanation");
+    return arena_printf(a, "%s%s%s", value_text(reply, "message"), detail[0] != '\0' ? ": " : "",
                         detail);
 }
 

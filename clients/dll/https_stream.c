@@ -8,7 +8,6 @@
 #include "base/memory.h"
 #include "clients/clusapi/notify/deadline.h"
 #include "clients/clusapi/windows/handle.h"
-#include "clients/common/tree.h"
 #include "clients/dll/post.h"
 #include "net/client/login.h"
 #include "net/client/stream.h"
@@ -138,7 +137,7 @@ static bool token_is_outdated(struct job *j, const struct bytes *frame)
 
     if (is_outdated) {
         j->post.is_sent = false;
-        j->post.why = xstrdup(tree_text_at(&response->items[2], "message"));
+        j->post.why = xstrdup(value_text(&response->items[2], "message"));
     }
     arena_release(&a);
     return is_outdated;

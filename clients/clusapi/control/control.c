@@ -93,7 +93,7 @@ static uint32_t user_code_serve(struct control *c, const struct object *host)
 
     if (!c->object->may_change)
         return ERROR_ACCESS_DENIED;
-    if (host != NULL && !name_equal(host->name, tree_text_at(c->subject.answer, "owner")))
+    if (host != NULL && !name_equal(host->name, value_text(c->subject.answer, "owner")))
         return ERROR_HOST_NODE_NOT_RESOURCE_OWNER;
     sink_uint(params_add(&more, "code"), c->code);
     if (c->in_size > 0)

@@ -42,7 +42,7 @@ uint32_t control_get_zero(struct control *c)
 
 uint32_t control_get_name(struct control *c)
 {
-    return text_answer(c, tree_text_at(c->subject.answer, "name"));
+    return text_answer(c, value_text(c->subject.answer, "name"));
 }
 
 uint32_t control_set_name(struct control *c)
@@ -57,19 +57,17 @@ uint32_t control_set_name(struct control *c)
 
 uint32_t control_get_members(struct control *c)
 {
-    const struct value *members = value_get(c->subject.answer, "members");
-
-    for (uint32_t i = 0; i < answer_count(members); i++)
-        wide_append(&c->out, tree_text_at(&members->items[i], "name"));
+    VALUE_EACH (member, value_get(c->subject.answer, "members"))
+        wide_append(&c->out, value_text(member, "name"));
     return text_answer(c, "");
 }
 
 static uint32_t providers_answer(struct control *c, bool sets)
 {
-    const struct value *providers = value_get(c->subject.answer, "providers"), *group = NULL;
+    const struct value *group = NULL;
 
-    for (uint32_t i = 0; i < answer_count(providers); i++) {
-        const char *name = tree_text_at(&providers->items[i], "name");
+    VALUE_EACH (provider, value_get(c->subject.answer, "providers")) {
+        const char *name = value_text(provider, "name");
         uint32_t code =
             object_look_up(c->subject.session, HANDLE_GROUP, name, c->subject.arena, &group);
 
@@ -98,12 +96,12 @@ uint32_t control_get_id(struct control *c)
 
 uint32_t control_get_node(struct control *c)
 {
-    return text_answer(c, tree_text_at(c->subject.answer, "node"));
+    return text_answer(c, value_text(c->subject.answer, "node"));
 }
 
 uint32_t control_get_network(struct control *c)
 {
-    return text_answer(c, tree_text_at(c->subject.answer, "network"));
+    return text_answer(c, value_text(c->subject.answer, "network"));
 }
 
 uint32_t control_get_type(struct control *c)
@@ -118,7 +116,7 @@ uint32_t control_get_class(struct control *c)
 {
     const struct subject *of = &c->subject;
     CLUSTER_RESOURCE_CLASS class =
-        type_class(of->kind == HANDLE_RESOURCE ? tree_text_at(of->answer, "type") : of->type.name);
+        type_class(of->kind == HANDLE_RESOURCE ? value_text(of->answer, "type") : of->type.name);
 
     dword_answer(c, class);
     return dword_answer(c, class != CLUS_RESCLASS_UNKNOWN ? (DWORD)CLUS_RESSUBCLASS_SHARED : 0);
@@ -146,8 +144,8 @@ static uint32_t failovers_allowed(const struct subject *of, uint64_t *ret)
     if (*ret != MAXDWORD)
         return ERROR_SUCCESS;
     uint32_t code = listing_get(of->session, HANDLE_NODE, LISTING_ALL, of->arena, &nodes);
-    for (uint32_t i = 0; i < answer_count(nodes); i++)
-        hosts += !value_is_true(&nodes->items[i], "witness");
+    VALUE_EACH (node, nodes)
+        hosts += !value_is_true(node, "witness");
     *ret = hosts > 0 ? hosts - 1 : 0;
     return code;
 }
@@ -186,8 +184,8 @@ uint32_t control_get_last_move(struct control *c)
 
     uint32_t code = now_read(of, &now_ms);
     if (code == ERROR_SUCCESS)
-        code = object_look_up(of->session, HANDLE_NODE, tree_text_at(of->answer, "owner"),
-                              of->arena, &owner);
+        code = object_look_up(of->session, HANDLE_NODE, value_text(of->answer, "owner"), of->arena,
+                              &owner);
     uint64_t ago_ms = now_ms > moved_ms ? now_ms - moved_ms : 0;
     memset(&move, 0, sizeof move);
     move.GetTickCount64 = up_ms > ago_ms ? up_ms - ago_ms : 0;
@@ -246,8 +244,7 @@ uint32_t control_check_voter(struct control *c)
         code = object_look_up(of->session, HANDLE_NODE, name, of->arena, &node);
     if (code == ERROR_SUCCESS)
         code = listing_get(of->session, HANDLE_NODE, LISTING_ALL, of->arena, &nodes);
-    for (uint32_t i = 0; i < answer_count(nodes); i++) {
-        const struct value *n = &nodes->items[i];
+    VALUE_EACH (n, nodes) {
         bool is_asked = value_number(n, "id") == value_number(node, "id");
 
         if (!answer_is(n, "role", "voter") ||

@@ -30,22 +30,21 @@ static void value_add(struct proplist_builder *list, const char *name, const str
 static void text_add(struct proplist_builder *list, const char *name, const struct value *answer,
                      const char *key)
 {
-    proplist_add_sz(list, name, tree_text_at(answer, key));
+    proplist_add_sz(list, name, value_text(answer, key));
 }
 
 /* -------------------------------------------------------------- read-only */
 
 static uint32_t group_read_only(struct subject *of, struct proplist_builder *list)
 {
-    const struct value *resources = value_get(of->answer, "resources");
     struct key_step read = {
         .key = key_path_of(HANDLE_GROUP, value_number(of->answer, "id"), of->arena),
         .value.name = "GroupType"};
     uint32_t type = ClusGroupTypeUnknown, code = store_read(of->session, &read, 1, of->arena);
 
     /* Programs find guests by the type of their groups, which only CreateClusterGroupEx() sets. */
-    for (uint32_t i = 0; i < answer_count(resources); i++)
-        if (answer_is(&resources->items[i], "type", "Virtual Machine"))
+    VALUE_EACH (resource, value_get(of->answer, "resources"))
+        if (answer_is(resource, "type", "Virtual Machine"))
             type = ClusGroupTypeVirtualMachine;
     text_add(list, "Name", of->answer, "name");
     proplist_add_dword(list, "GroupType", key_value_dword(&read.value, type));
@@ -69,7 +68,7 @@ static uint32_t resource_read_only(struct subject *of, struct proplist_builder *
 static uint32_t node_read_only(struct subject *of, struct proplist_builder *list)
 {
     const DWORD version = CLUSTER_MAKE_VERSION(NT10_MAJOR_VERSION, 0);
-    const char *target = tree_text_at(of->answer, "drain_target");
+    const char *target = value_text(of->answer, "drain_target");
     const struct value *node = NULL;
     uint32_t code =
         target[0] != '\0' ? object_look_up(of->session, HANDLE_NODE, target, of->arena, &node) : 0;
@@ -93,7 +92,7 @@ static uint32_t node_read_only(struct subject *of, struct proplist_builder *list
 /* Append Address, and the lists of addresses of each family. Returns whether it is IPv4. */
 static bool addresses_add(const struct value *answer, struct proplist_builder *list)
 {
-    const char *address = tree_text_at(answer, "address");
+    const char *address = value_text(answer, "address");
     bool is_v4 = strchr(address, ':') == NULL;
 
     proplist_add_sz(list, "Address", address);
@@ -153,7 +152,7 @@ static uint32_t read_only_get(struct subject *of, struct proplist_builder *list)
 
 static uint32_t resource_type_get(struct subject *of)
 {
-    struct call call = {.method = "type.get", .name = tree_text_at(of->answer, "type")};
+    struct call call = {.method = "type.get", .name = value_text(of->answer, "type")};
 
     if (of->type.description != NULL)
         return ERROR_SUCCESS;
@@ -170,7 +169,7 @@ static void type_common(struct subject *of, struct proplist_builder *list)
                     key_value_text(key_value_find(&t->key, "Name"), t->name, of->arena));
     proplist_add_sz(list, "Description",
                     key_value_text(key_value_find(&t->key, "Description"),
-                                   tree_text_at(t->description, "description"), of->arena));
+                                   value_text(t->description, "description"), of->arena));
     for (size_t i = 0; i < ARRAYSIZE(intervals); i++) {
         uint32_t ms = key_value_dword(key_value_find(&t->key, intervals[i][0]), 0);
 
@@ -200,12 +199,12 @@ static uint32_t common_get(struct subject *of, struct proplist_builder *list)
         if (answer_is(wisher, "persistent", "inherited")) {
             code = of->group != NULL
                        ? ERROR_SUCCESS
-                       : object_look_up(of->session, HANDLE_GROUP, tree_text_at(wisher, "group"),
+                       : object_look_up(of->session, HANDLE_GROUP, value_text(wisher, "group"),
                                         of->arena, &of->group);
             wisher = of->group;
         }
         proplist_add_dword(list, "PersistentState",
-                           name_equal(tree_text_at(wisher, "persistent"), "online"));
+                           name_equal(value_text(wisher, "persistent"), "online"));
     }
     return code;
 }
@@ -227,7 +226,7 @@ static const struct value *setting_find(const struct value *settings, const char
 static void declared_add(struct proplist_builder *list, const struct value *declared,
                          const struct value *set, struct arena *a)
 {
-    const char *name = tree_text_at(declared, "name"), *text = tree_text_at(declared, "default");
+    const char *name = value_text(declared, "name"), *text = value_text(declared, "default");
 
     if (set != NULL && set->type == VALUE_STR && set->len > 0)
         text = set->str;
@@ -251,9 +250,9 @@ static uint32_t resource_private(struct subject *of, struct proplist_builder *li
     const struct value *declared = value_get(of->type.description, "properties");
     const struct value *common = value_get(of->type.description, "common");
 
-    for (uint32_t i = 0; i < answer_count(declared); i++)
-        declared_add(list, &declared->items[i],
-                     setting_find(settings, tree_text_at(&declared->items[i], "name")), of->arena);
+    VALUE_EACH (property, declared)
+        declared_add(list, property, setting_find(settings, value_text(property, "name")),
+                     of->arena);
     /* An agent that no node can describe takes any parameter. */
     for (uint32_t i = 0; code == ERROR_SUCCESS && settings != NULL && i < settings->len; i++) {
         const struct value *name = &settings->pairs[i].key;

@@ -127,7 +127,7 @@ static struct object object_of(const struct subject *of)
                            .session = of->session,
                            .name =
                                of->kind != HANDLE_CLUSTER
-                                   ? arena_printf(of->arena, "%s", tree_text_at(of->answer, "name"))
+                                   ? arena_printf(of->arena, "%s", value_text(of->answer, "name"))
                                    : NULL,
                            .id = value_number(of->answer, "id")};
 }

@@ -56,14 +56,11 @@ uint32_t control_get_resource_formats(struct control *c)
     struct proplist_builder formats;
 
     proplist_builder_init(&formats, PROPLIST_WCHAR);
-    for (uint32_t i = 0; i < answer_count(declared); i++) {
-        const struct value *p = &declared->items[i];
-
-        properties_format_add(&formats, tree_text_at(p, "name"),
+    VALUE_EACH (p, declared)
+        properties_format_add(&formats, value_text(p, "name"),
                               answer_is(p, "type", "DWORD")      ? CLUSPROP_FORMAT_DWORD
                               : answer_is(p, "type", "MULTI_SZ") ? CLUSPROP_FORMAT_MULTI_SZ
                                                                  : CLUSPROP_FORMAT_SZ);
-    }
     list_answer(c, &formats);
     return ERROR_SUCCESS;
 }

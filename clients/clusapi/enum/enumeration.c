@@ -47,15 +47,14 @@ struct item *enumeration_add(struct enumeration *e, DWORD type, const char *id, 
 struct item *enumeration_add_object(struct enumeration *e, DWORD type, enum handle_kind kind,
                                     const struct value *object)
 {
-    return enumeration_add(e, type, answer_id(object, kind, &e->arena),
-                           tree_text_at(object, "name"));
+    return enumeration_add(e, type, answer_id(object, kind, &e->arena), value_text(object, "name"));
 }
 
 void enumeration_add_all(struct enumeration *e, DWORD type, enum handle_kind kind,
                          const struct value *objects)
 {
-    for (uint32_t i = 0; i < answer_count(objects); i++)
-        enumeration_add_object(e, type, kind, &objects->items[i]);
+    VALUE_EACH (object, objects)
+        enumeration_add_object(e, type, kind, object);
 }
 
 /* ---------------------------------------------------------------- reading */

@@ -20,10 +20,9 @@ static uint32_t listed_add(struct enumeration *e, const struct object *o, DWORD 
     const struct value *objects = NULL;
     uint32_t code = type != 0 ? listing_get(o->session, kind, LISTING_NAMES, a, &objects) : 0;
 
-    for (uint32_t i = 0; i < answer_count(objects); i++)
-        if (type != (DWORD)CLUSTER_ENUM_INTERNAL_NETWORK ||
-            value_is_true(&objects->items[i], "carries_cluster"))
-            enumeration_add_object(e, type, kind, &objects->items[i]);
+    VALUE_EACH (item, objects)
+        if (type != (DWORD)CLUSTER_ENUM_INTERNAL_NETWORK || value_is_true(item, "carries_cluster"))
+            enumeration_add_object(e, type, kind, item);
     return code;
 }
 
@@ -105,11 +104,10 @@ static uint32_t sets_fill(struct enumeration *e, const struct object *o,
     const struct value *status = NULL;
     uint32_t code =
         session_call(o->session, &(struct call){.method = "cluster.status"}, a, &status);
-    const struct value *groups = value_get(status, "groups");
 
-    for (uint32_t i = 0; i < answer_count(groups); i++)
-        if (value_get(&groups->items[i], "copies") != NULL)
-            enumeration_add_object(e, r->types, HANDLE_GROUP_SET, &groups->items[i]);
+    VALUE_EACH (group, value_get(status, "groups"))
+        if (value_get(group, "copies") != NULL)
+            enumeration_add_object(e, r->types, HANDLE_GROUP_SET, group);
     return code;
 }
 
@@ -125,14 +123,11 @@ static uint32_t dependents_add(struct enumeration *e, const struct object *o,
 {
     const struct value *group = NULL;
     uint32_t code =
-        object_look_up(o->session, HANDLE_GROUP, tree_text_at(resource, "group"), a, &group);
-    const struct value *others = value_get(group, "resources");
+        object_look_up(o->session, HANDLE_GROUP, value_text(resource, "group"), a, &group);
 
-    for (uint32_t i = 0; i < answer_count(others); i++)
-        if (value_has_str(value_get(&others->items[i], "providers"),
-                          tree_text_at(resource, "name")))
-            enumeration_add_object(e, CLUSTER_RESOURCE_ENUM_PROVIDES, HANDLE_RESOURCE,
-                                   &others->items[i]);
+    VALUE_EACH (other, value_get(group, "resources"))
+        if (value_has_str(value_get(other, "providers"), value_text(resource, "name")))
+            enumeration_add_object(e, CLUSTER_RESOURCE_ENUM_PROVIDES, HANDLE_RESOURCE, other);
     return code;
 }
 
@@ -197,15 +192,13 @@ static uint32_t node_fill(struct enumeration *e, const struct object *o,
     if (r->more != NULL)
         return ERROR_INVALID_PARAMETER;
     uint32_t code = object_fetch(o, a, &node);
-    const char *name = tree_text_at(node, "name");
+    const char *name = value_text(node, "name");
     if ((r->types & CLUSTER_NODE_ENUM_NETINTERFACES) != 0)
         enumeration_add_all(e, CLUSTER_NODE_ENUM_NETINTERFACES, HANDLE_INTERFACE,
                             value_get(node, "interfaces"));
     if (code == ERROR_SUCCESS && r->types != CLUSTER_NODE_ENUM_NETINTERFACES)
         code = listing_get(o->session, HANDLE_GROUP, LISTING_STATES, a, &groups);
-    for (uint32_t i = 0; i < answer_count(groups); i++) {
-        const struct value *g = &groups->items[i];
-
+    VALUE_EACH (g, groups) {
         if ((r->types & CLUSTER_NODE_ENUM_GROUPS) != 0 && answer_is(g, "owner", name))
             enumeration_add_object(e, CLUSTER_NODE_ENUM_GROUPS, HANDLE_GROUP, g);
         if ((r->types & CLUSTER_NODE_ENUM_PREFERRED_GROUPS) != 0 &&
@@ -262,7 +255,7 @@ static uint32_t name_resolve(const struct object *o, enum handle_kind kind, LPCW
     uint32_t code = wide_to_utf8(wide, NAME_BYTES_MAX, a, &name);
     if (code == ERROR_SUCCESS)
         code = object_look_up(o->session, kind, name, a, &object);
-    *ret = tree_text_at(object, "name");
+    *ret = value_text(object, "name");
     return code;
 }
 
@@ -278,10 +271,10 @@ static uint32_t interfaces_fill(struct enumeration *e, const struct object *o,
         code = name_resolve(o, HANDLE_NETWORK, names[1], a, &network);
     if (code == ERROR_SUCCESS)
         code = listing_get(o->session, HANDLE_INTERFACE, LISTING_NAMES, a, &all);
-    for (uint32_t i = 0; i < answer_count(all); i++)
-        if ((node == NULL || answer_is(&all->items[i], "node", node)) &&
-            (network == NULL || answer_is(&all->items[i], "network", network)))
-            enumeration_add_object(e, r->types, HANDLE_INTERFACE, &all->items[i]);
+    VALUE_EACH (item, all)
+        if ((node == NULL || answer_is(item, "node", node)) &&
+            (network == NULL || answer_is(item, "network", network)))
+            enumeration_add_object(e, r->types, HANDLE_INTERFACE, item);
     return code;
 }
 

@@ -57,7 +57,7 @@ static uint32_t item_add(struct enumeration *e, struct subject *of, const struct
 
     item->state = (int)value_number(of->answer, "state_code");
     item->owner = arena_printf(&e->arena, "%s",
-                               tree_text_at(of->answer, of->group != NULL ? "group" : "owner"));
+                               value_text(of->answer, of->group != NULL ? "group" : "owner"));
     item->owner_id = answer_id(of->group, HANDLE_GROUP, &e->arena);
     uint32_t code = wish_grant(&wishes[0], of, e, &item->properties);
     return code != ERROR_SUCCESS ? code : wish_grant(&wishes[1], of, e, &item->read_only);
@@ -72,7 +72,7 @@ static uint32_t group_add(struct enumeration *e, struct session *s, const struct
     uint32_t code = ERROR_SUCCESS;
 
     if (wishes[0].count + wishes[1].count > 0)
-        code = object_look_up(s, HANDLE_GROUP, tree_text_at(listed, "name"), &a, &of.answer);
+        code = object_look_up(s, HANDLE_GROUP, value_text(listed, "name"), &a, &of.answer);
     if (code == ERROR_SUCCESS)
         code = item_add(e, &of, wishes);
     arena_release(&a);
@@ -90,7 +90,7 @@ static uint32_t resources_add(struct enumeration *e, struct session *s, const st
     uint32_t at = 0;
 
     for (uint32_t i = 0; code == ERROR_SUCCESS && i < answer_count(all); i++) {
-        const char *group = tree_text_at(&all->items[i], "group");
+        const char *group = value_text(&all->items[i], "group");
         uint32_t from = at;
 
         /* Both lists are in the order of the groups. */

@@ -78,10 +78,7 @@ void emit_confirmed(struct emitter *t, struct mirrored *o)
 
 static void unconfirmed_fetch(struct emitter *t, const struct mirrored *group)
 {
-    const struct value *resources = value_get(emitter_fetch(t, group), "resources");
-
-    for (uint32_t i = 0; i < answer_count(resources); i++) {
-        const struct value *now = &resources->items[i];
+    VALUE_EACH (now, value_get(emitter_fetch(t, group), "resources")) {
         struct mirrored *o = mirror_find(&t->mirror, HANDLE_RESOURCE, value_number(now, "id"));
 
         if (o != NULL && o->state == ClusterResourceOffline && answer_is_unconfirmed(now))

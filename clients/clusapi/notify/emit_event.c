@@ -23,7 +23,7 @@ static enum handle_kind kind_of(const struct value *event)
 /* Return whether the text under `key` begins with one of the words of `prefixes`. */
 static bool begins_with_any(const struct value *event, const char *key, const char *prefixes)
 {
-    const char *text = tree_text_at(event, key);
+    const char *text = value_text(event, key);
 
     for (size_t len; *prefixes != '\0'; prefixes += len + (prefixes[len] == ' ')) {
         len = strcspn(prefixes, " ");
@@ -38,7 +38,7 @@ static uint64_t parent_in(const struct emitter *t, enum handle_kind kind, const 
     if (kind == HANDLE_RESOURCE)
         return value_number(event, "group_id");
     const struct mirrored *node =
-        mirror_find_name(&t->mirror, mirror_parent_kind(kind), tree_text_at(event, "node"));
+        mirror_find_name(&t->mirror, mirror_parent_kind(kind), value_text(event, "node"));
     return node != NULL ? node->id : 0;
 }
 
@@ -76,7 +76,7 @@ static void dependencies_emit(struct emitter *t, struct mirrored *o)
     struct bytes providers = BYTES_INIT;
 
     emit_text(t, notice_of(t, o, CLUSTER_CHANGE_RESOURCE_DEPENDENCIES_V2),
-              tree_text_at(now, "expression"));
+              value_text(now, "expression"));
     mirror_resource_ids(&t->mirror, value_get(now, "providers"), &providers);
     if (now != NULL)
         emit_providers(t, o, &providers);
@@ -134,10 +134,10 @@ static void settings_emit(struct emitter *t, const struct mirrored *o, const cha
 
 static void configured_emit(struct emitter *t, struct mirrored *o, const struct value *event)
 {
-    const char *command = tree_text_at(event, "command");
+    const char *command = value_text(event, "command");
 
     if (strstr(command, "-set") != NULL)
-        settings_emit(t, o, tree_text_at(event, "text"));
+        settings_emit(t, o, value_text(event, "text"));
     else if (strstr(command, "depend") != NULL)
         dependencies_emit(t, o);
     else if (strstr(command, "-owner") != NULL)
@@ -161,11 +161,11 @@ static void cluster_event_emit(struct emitter *t, const struct value *event)
         emit(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_UPGRADED_V2),
              &(DWORD){CLUSTER_MAKE_VERSION(NT10_MAJOR_VERSION, 0)}, sizeof(DWORD));
     } else if (answer_is(event, "command", "cluster-set")) {
-        settings_emit(t, NULL, tree_text_at(event, "text"));
+        settings_emit(t, NULL, value_text(event, "text"));
     } else if (answer_is(event, "command", "cluster-init")) {
         struct notice n = notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_RENAME_V2);
 
-        n.name = tree_text_at(event, "name");
+        n.name = value_text(event, "name");
         emit(t, n, NULL, 0);
     }
 }
@@ -178,8 +178,7 @@ static bool is_move(const struct value *event)
 /* Return whether the object of `event`, which the mirror lacks, belongs into it. */
 static bool is_new(const struct emitter *t, enum handle_kind kind, const struct value *event)
 {
-    const struct mirrored *namesake =
-        mirror_find_name(&t->mirror, kind, tree_text_at(event, "name"));
+    const struct mirrored *namesake = mirror_find_name(&t->mirror, kind, value_text(event, "name"));
 
     /* A resource that changes its group while the mirror is read may be on none of the pages. */
     if (kind == HANDLE_RESOURCE && is_move(event))
@@ -193,13 +192,12 @@ static struct mirrored *new_object_emit(struct emitter *t, enum handle_kind kind
                                         const struct value *event)
 {
     struct mirrored *replaced =
-        kind == HANDLE_NODE ? mirror_find_name(&t->mirror, kind, tree_text_at(event, "name"))
-                            : NULL;
+        kind == HANDLE_NODE ? mirror_find_name(&t->mirror, kind, value_text(event, "name")) : NULL;
 
     if (replaced != NULL) /* See is_deleted(). */
         emit_deleted(t, replaced);
     struct mirrored *o =
-        mirror_add(&t->mirror, kind, value_number(event, "id"), tree_text_at(event, "name"));
+        mirror_add(&t->mirror, kind, value_number(event, "id"), value_text(event, "name"));
     const char *type = NULL;
 
     o->parent = parent_in(t, kind, event);
@@ -246,11 +244,11 @@ static void unrecorded_links_emit(struct emitter *t, const struct mirrored *node
 
         if (listing_get(t->session, kind, LISTING_STATES, &t->arena, &all) != ERROR_SUCCESS)
             queue_report_loss(t->queue, t->source, LOSS_OF_EVENTS);
-        for (uint32_t i = 0; i < answer_count(all); i++) {
-            struct mirrored *o = mirror_find(&t->mirror, kind, value_number(&all->items[i], "id"));
-            int state = (int)value_number(&all->items[i], "state_code");
+        VALUE_EACH (item, all) {
+            struct mirrored *o = mirror_find(&t->mirror, kind, value_number(item, "id"));
+            int state = (int)value_number(item, "state_code");
 
-            if (o != NULL && answer_is(&all->items[i], "node", node->name))
+            if (o != NULL && answer_is(item, "node", node->name))
                 o->parent = node->id;
             if (o != NULL && o->state != state)
                 emit_state(t, o, state);
@@ -309,7 +307,7 @@ void emit_event(struct emitter *t, const struct value *event)
         o = new_object_emit(t, kind, event);
     if (o == NULL) /* The mirror is newer than the event: the object was deleted later. */
         return;
-    emit_name(t, o, tree_text_at(event, "name"));
+    emit_name(t, o, value_text(event, "name"));
     if (kind == HANDLE_RESOURCE)
         group_emit(t, o, event);
     else

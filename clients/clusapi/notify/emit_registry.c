@@ -27,7 +27,7 @@ static void subtree_emit(struct emitter *t, const char *path)
 /* Report the change of a value to its key, and that of a key to the key above. */
 static void key_emit(struct emitter *t, const struct value *change)
 {
-    const char *path = tree_text_at(change, "key"), *last = strrchr(path, '\\');
+    const char *path = value_text(change, "key"), *last = strrchr(path, '\\');
     struct notice n = {.topic = {CLUSTER_OBJECT_TYPE_REGISTRY, 0, path},
                        .flag = CLUSTER_CHANGE_REGISTRY_VALUE_V2};
 
@@ -73,14 +73,14 @@ static bool owner_find(struct emitter *t, const char *path, struct notice *ret,
 static uint32_t values_emit(struct emitter *t, struct notice n, const struct value *changes,
                             uint32_t at)
 {
-    const char *path = tree_text_at(&changes->items[at], "key");
+    const char *path = value_text(&changes->items[at], "key");
     struct proplist_builder list;
 
     proplist_builder_init(&list, PROPLIST_WCHAR);
     for (; at < changes->len && is_about_value(&changes->items[at]) &&
            answer_is(&changes->items[at], "key", path);
          at++) {
-        struct key_value v = {.name = tree_text_at(&changes->items[at], "value")};
+        struct key_value v = {.name = value_text(&changes->items[at], "value")};
 
         key_value_decode(&changes->items[at], &t->arena, &v);
         key_value_add_to_list(&v, &list);
@@ -111,7 +111,7 @@ static uint32_t owner_emit(struct emitter *t, const struct value *changes, uint3
     const char *rest = "";
     struct notice n;
 
-    if (!owner_find(t, tree_text_at(change, "key"), &n, &rest))
+    if (!owner_find(t, value_text(change, "key"), &n, &rest))
         return at;
     const struct type_flags *flags = filter_flags(n.topic.type);
     bool is_type = n.topic.type == CLUSTER_OBJECT_TYPE_RESOURCE_TYPE && rest[0] == '\0';
@@ -123,7 +123,7 @@ static uint32_t owner_emit(struct emitter *t, const struct value *changes, uint3
         n.flag = flags->deleted;
         emit(t, n, NULL, 0);
     } else if (is_type && is_about_value(change)) {
-        bool is_new = name_equal(tree_text_at(change, "value"), "DllName");
+        bool is_new = name_equal(value_text(change, "value"), "DllName");
 
         n.flag = is_new ? flags->added : flags->common;
         n.topic.type = is_new ? flags->added_to : n.topic.type;

@@ -104,7 +104,7 @@ void mirror_note_unconfirmed(struct mirror *m, struct mirrored *resource)
 bool answer_is_unconfirmed(const struct value *resource)
 {
     /* An original has no owner, and its state follows from its copies. */
-    return value_is_true(resource, "may_still_run") && tree_text_at(resource, "owner")[0] != '\0' &&
+    return value_is_true(resource, "may_still_run") && value_text(resource, "owner")[0] != '\0' &&
            value_number(resource, "state_code") == ClusterResourceOfflinePending;
 }
 
@@ -144,14 +144,14 @@ static uint32_t listed_add(struct mirror *m, struct session *s, enum handle_kind
                              : kind == HANDLE_RESOURCE ? "group"
                                                        : "node";
     const struct mirrored *parent =
-        mirror_find_name(m, mirror_parent_kind(kind), tree_text_at(listed, parent_key));
+        mirror_find_name(m, mirror_parent_kind(kind), value_text(listed, parent_key));
     const char *type = NULL;
 
     /* A resource that moves to another group while the pages are read may be listed twice. */
     if (mirror_find(m, kind, value_number(listed, "id")) != NULL)
         return ERROR_SUCCESS;
     struct mirrored *o =
-        mirror_add(m, kind, value_number(listed, "id"), tree_text_at(listed, "name"));
+        mirror_add(m, kind, value_number(listed, "id"), value_text(listed, "name"));
     uint32_t code = kind == HANDLE_RESOURCE ? type_name_of(s, listed, a, &type) : ERROR_SUCCESS;
     o->state = (int)value_number(listed, "state_code");
     o->parent = parent != NULL ? parent->id : 0;

@@ -294,19 +294,19 @@ LONG WINAPI ClusterRegCloseReadBatchReply(HREGREADBATCHREPLY hRegReadBatchReply)
 /* Add a change that the cluster has reported, if it is at or below the key `watched`. */
 static void change_add(struct batch *b, const struct value *change, const char *watched)
 {
-    struct key_step step = {.key = key_path_below(tree_text_at(change, "key"), watched)};
+    struct key_step step = {.key = key_path_below(value_text(change, "key"), watched)};
     CLUSTER_REG_COMMAND kind = CLUSREG_SET_VALUE;
 
     while (kind <= CLUSREG_DELETE_VALUE && !answer_is(change, "do", forms[kind].does))
         kind++;
-    if (kind == CLUSREG_DELETE_KEY && key_path_below(watched, tree_text_at(change, "key")) != NULL)
+    if (kind == CLUSREG_DELETE_KEY && key_path_below(watched, value_text(change, "key")) != NULL)
         step.key = ""; /* The watched key goes with a key above it. */
     if (step.key == NULL || kind > CLUSREG_DELETE_VALUE)
         return;
     if (forms[kind].form != OF_KEY) {
         if (b->current == NULL || strcmp(b->current, step.key) != 0)
             command_add(b, CLUSREG_CREATE_KEY, step);
-        step.value.name = tree_text_at(change, "value");
+        step.value.name = value_text(change, "value");
     }
     if (forms[kind].form == WITH_DATA)
         key_value_decode(change, &b->arena, &step.value);
@@ -323,8 +323,8 @@ static uint32_t notification_take(const struct notification *n, void *data)
         return ERROR_SUCCESS;
     *ret = batch_new(HANDLE_BATCH_NOTIFICATION, NULL);
     msgpack_read(n->buffer.data, n->buffer.len, &(*ret)->arena, &changes);
-    for (uint32_t i = 0; i < answer_count(changes); i++)
-        change_add(*ret, &changes->items[i], n->name);
+    VALUE_EACH (change, changes)
+        change_add(*ret, change, n->name);
     return ERROR_SUCCESS;
 }
 

@@ -131,8 +131,8 @@ static uint32_t built_in_subkeys(struct session *s, const char *path, struct are
     }
     for (; types != NULL && *types != NULL; types++)
         subkey_add(subkeys, *types);
-    for (uint32_t i = 0; i < answer_count(objects); i++)
-        subkey_add(subkeys, answer_id(&objects->items[i], m.kind, a));
+    VALUE_EACH (object, objects)
+        subkey_add(subkeys, answer_id(object, m.kind, a));
     return code;
 }
 

@@ -13,7 +13,7 @@ static uint32_t provider_find(const struct object *self, const struct quest *q, 
 
     if (code == ERROR_SUCCESS)
         code =
-            object_look_up(self->session, HANDLE_GROUP, tree_text_at(resource, "group"), a, &group);
+            object_look_up(self->session, HANDLE_GROUP, value_text(resource, "group"), a, &group);
     const struct value *all = value_get(group, "resources");
     const struct value **queue = arena_alloc(a, (answer_count(all) + 1) * sizeof(void *));
     bool *is_queued = arena_alloc(a, answer_count(all) + 1), found = false;
@@ -49,7 +49,7 @@ static HRESOURCE provider_open(HANDLE handle, const struct quest *q, bool recurs
     if (code == ERROR_SUCCESS) {
         HCLUSTER cluster = GetClusterFromResource(handle);
 
-        opened = OpenClusterResourceEx(cluster, wide_from_utf8(tree_text_at(provider, "name"), &a),
+        opened = OpenClusterResourceEx(cluster, wide_from_utf8(value_text(provider, "name"), &a),
                                        access, NULL);
         CloseCluster(cluster);
     }

@@ -12,7 +12,7 @@ uint32_t quest_check(struct session *s, const struct quest *q, const struct valu
     const char *asked = NULL, *own = "";
     struct type t;
 
-    *ret = q->class != NULL && q->class->rc == type_class(tree_text_at(resource, "type"));
+    *ret = q->class != NULL && q->class->rc == type_class(value_text(resource, "type"));
     if (q->type == NULL)
         return ERROR_SUCCESS;
     uint32_t code = wide_to_utf8(q->type, NAME_BYTES_MAX, a, &asked);
@@ -73,8 +73,7 @@ DWORD WINAPI ResUtilGetResourceName(HRESOURCE hResource, PWSTR pszResourceName,
                         : ERROR_INVALID_PARAMETER;
 
     if (code == ERROR_SUCCESS) {
-        code =
-            wide_copy_out(tree_text_at(resource, "name"), pszResourceName, pcchResourceNameInOut);
+        code = wide_copy_out(value_text(resource, "name"), pszResourceName, pcchResourceNameInOut);
         *pcchResourceNameInOut += 1;
     }
     arena_release(&a);
@@ -115,7 +114,7 @@ struct walk {
 
 static uint32_t one_visit(const struct walk *w, const struct value *listed, struct arena *a)
 {
-    void *handle = object_open(w->cluster, w->kind, wide_from_utf8(tree_text_at(listed, "name"), a),
+    void *handle = object_open(w->cluster, w->kind, wide_from_utf8(value_text(listed, "name"), a),
                                w->access, NULL);
 
     if (handle == NULL) /* An object that was deleted meanwhile is left out. */
