@@ -25,7 +25,8 @@ uint32_t access_check(uint32_t desired)
 }
 
 /* Decide by `identity`, the answer to identity.get. */
-static uint32_t grant_by(const struct value *identity, bool needs_change, DWORD *ret_granted)
+static uint32_t grant_by_identity(const struct value *identity, bool needs_change,
+                                  DWORD *ret_granted)
 {
     const struct value *you = value_get_map(identity, "you");
     const char *access;
@@ -59,7 +60,7 @@ uint32_t access_grant(struct session *s, uint32_t desired, DWORD *ret_granted)
     }
     uint32_t code = session_call(s, &call, &a, &identity);
     if (code == ERROR_SUCCESS) {
-        code = grant_by(identity, needs_change, ret_granted);
+        code = grant_by_identity(identity, needs_change, ret_granted);
     } else if (code == ERROR_INVALID_FUNCTION) { /* COMPAT(level 2): a node without identities. */
         *ret_granted = CLUSAPI_ALL_ACCESS;
         code = ERROR_SUCCESS;
@@ -72,7 +73,7 @@ uint32_t access_grant(struct session *s, uint32_t desired, DWORD *ret_granted)
 
 /* Get the name of the entry for `account`. S-1-22 is the authority of Unix accounts, as Samba
  * shows them to Windows. */
-static const char *entry_name(const char *account, struct arena *a)
+static const char *access_entry_name(const char *account, struct arena *a)
 {
     static const char user[] = "S-1-22-1-", group[] = "S-1-22-2-";
 
@@ -83,7 +84,7 @@ static const char *entry_name(const char *account, struct arena *a)
     return account;
 }
 
-static uint32_t choose_call(DWORD access, DWORD control, struct call *ret)
+static uint32_t choose_access_call(DWORD access, DWORD control, struct call *ret)
 {
     if (control == CLUSTER_DELETE_ACCESS_CONTROL_ENTRY) {
         ret->method = "access.remove";
@@ -112,11 +113,11 @@ DWORD WINAPI ClusterSetAccountAccess(HCLUSTER hCluster, LPCWSTR szAccountSID, DW
     if (o == NULL)
         return ERROR_INVALID_HANDLE;
     uint32_t code =
-        o->may_change ? choose_call(dwAccess, dwControlType, &call) : ERROR_ACCESS_DENIED;
+        o->may_change ? choose_access_call(dwAccess, dwControlType, &call) : ERROR_ACCESS_DENIED;
     if (code == ERROR_SUCCESS)
         code = wide_to_utf8(szAccountSID, ACCOUNT_BYTES_MAX, &a, &account);
     if (code == ERROR_SUCCESS) {
-        call.name = entry_name(account, &a);
+        call.name = access_entry_name(account, &a);
         code = session_call(o->session, &call, &a, &answer);
     }
     arena_release(&a);

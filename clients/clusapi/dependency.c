@@ -32,10 +32,10 @@ BOOL WINAPI CanResourceBeDependent(HRESOURCE hResource, HRESOURCE hResourceDepen
     struct arena a = {0};
 
     if (resource != NULL && hResourceDependent != NULL)
-        code = object_get_second(resource, hResourceDependent, HANDLE_RESOURCE, &provider);
+        code = object_get_argument(resource, hResourceDependent, HANDLE_RESOURCE, &provider);
     if (code == ERROR_SUCCESS)
-        code = object_rehearse(resource, &(struct call){.method = "resource.depend",
-                                                        .on = object_reference(provider, &a)});
+        code = object_dry_run(resource, &(struct call){.method = "resource.depend",
+                                                       .on = object_reference(provider, &a)});
     if (code != ERROR_SUCCESS)
         SetLastError(code);
     arena_release(&a);

@@ -98,7 +98,7 @@ DWORD WINAPI SetClusterGroupNodeList(HGROUP hGroup, DWORD NodeCount, HNODE NodeL
     for (DWORD i = 0; code == ERROR_SUCCESS && i < NodeCount; i++) {
         struct object *node = NULL;
 
-        object_get_second(group, NodeList[i], HANDLE_NODE, &node);
+        object_get_argument(group, NodeList[i], HANDLE_NODE, &node);
         if (node != NULL)
             sink_str(names, node->name);
         else
@@ -193,7 +193,8 @@ static DWORD group_wait_moment(HGROUP group, DWORD code, CLUSTER_GROUP_STATE goa
 {
     DWORD last_error = GetLastError();
 
-    for (struct moment m = moment_begin(); code == ERROR_IO_PENDING && moment_pause(&m);) {
+    for (struct short_wait m = short_wait_begin();
+         code == ERROR_IO_PENDING && short_wait_pause(&m);) {
         CLUSTER_GROUP_STATE state = group_progress(group);
 
         if (state == goal)
@@ -395,12 +396,12 @@ static uint32_t destruction_rehearse(const struct destruction *d, unsigned first
     if (session_level(s) < OUTCOMES_LEVEL)
         return ERROR_SUCCESS;
     if (d->count - first <= STEPS_MAX)
-        return steps_rehearse(s, d->steps + first, d->count - first);
+        return steps_dry_run(s, d->steps + first, d->count - first);
     struct call *some = arena_alloc(a, STEPS_MAX * sizeof *some);
 
     memcpy(some, d->steps + first, STEPS_MAX * sizeof *some);
     some[STEPS_MAX - 1] = d->steps[d->count - 1];
-    uint32_t code = steps_rehearse(s, some, STEPS_MAX);
+    uint32_t code = steps_dry_run(s, some, STEPS_MAX);
     return code == ERROR_DIR_NOT_EMPTY ? ERROR_SUCCESS : code;
 }
 

@@ -9,7 +9,7 @@
 
 #include <ClusAPI.h>
 
-static struct call depend(const struct object *o, const char *provider, struct arena *a)
+static struct call depend_call(const struct object *o, const char *provider, struct arena *a)
 {
     struct value *fields = arena_alloc(a, sizeof *fields);
 
@@ -18,19 +18,19 @@ static struct call depend(const struct object *o, const char *provider, struct a
         .method = "group.depend", .name = object_reference(o, a), .on = provider, .fields = fields};
 }
 
-static struct call undepend(const struct object *o, const char *provider, struct arena *a)
+static struct call undepend_call(const struct object *o, const char *provider, struct arena *a)
 {
     return (struct call){
         .method = "group.undepend", .name = object_reference(o, a), .on = provider};
 }
 
 /* [MS-CMRP] has a code of its own only for a cycle of resources. */
-static uint32_t windows_code(uint32_t code)
+static uint32_t to_windows_code(uint32_t code)
 {
     return code == ERROR_CIRCULAR_DEPENDENCY ? ERROR_INVALID_PARAMETER : code;
 }
 
-/* group.depend would weaken an existing dependency to start-only, so callers ask this first. */
+/* group.depend would weaken an existing dependency to start-only, so callers check this first. */
 static bool has_provider(const struct value *group, const char *name)
 {
     VALUE_EACH (provider, value_get(group, "providers"))
@@ -43,12 +43,13 @@ static bool has_provider(const struct value *group, const char *name)
 
 typedef uint32_t pair_fn(const struct object *o, const struct object *provider, struct arena *a);
 
-static bool is_empty(const struct value *set)
+static bool set_is_empty(const struct value *set)
 {
     return answer_count(value_get(set, "resources")) == 0;
 }
 
-static uint32_t pair_add(const struct object *o, const struct object *provider, struct arena *a)
+static uint32_t dependency_add(const struct object *o, const struct object *provider,
+                               struct arena *a)
 {
     const struct value *group = NULL, *other = NULL;
     uint32_t code = object_fetch(o, a, &group);
@@ -59,16 +60,18 @@ static uint32_t pair_add(const struct object *o, const struct object *provider, 
         return code;
     if (has_provider(group, value_text(other, "name")))
         return ERROR_DEPENDENCY_ALREADY_EXISTS;
-    if (o->handled.kind == HANDLE_GROUP_SET && (is_empty(group) || is_empty(other)))
-        return reason_report(ERROR_INVALID_PARAMETER, is_empty(group) ? o->name : provider->name,
+    if (o->handled.kind == HANDLE_GROUP_SET && (set_is_empty(group) || set_is_empty(other)))
+        return reason_report(ERROR_INVALID_PARAMETER,
+                             set_is_empty(group) ? o->name : provider->name,
                              "the group set is empty: create a resource in it first");
-    const struct call call = depend(o, object_reference(provider, a), a);
+    const struct call call = depend_call(o, object_reference(provider, a), a);
     return steps_send(o->session, &call, 1, NULL);
 }
 
-static uint32_t pair_remove(const struct object *o, const struct object *provider, struct arena *a)
+static uint32_t dependency_remove(const struct object *o, const struct object *provider,
+                                  struct arena *a)
 {
-    const struct call call = undepend(o, object_reference(provider, a), a);
+    const struct call call = undepend_call(o, object_reference(provider, a), a);
     const struct value *group = NULL;
     enum handle_kind kind = o->handled.kind;
     uint32_t code = object_fetch(o, a, &group);
@@ -78,61 +81,63 @@ static uint32_t pair_remove(const struct object *o, const struct object *provide
     return code == ERROR_SUCCESS ? steps_send(o->session, &call, 1, NULL) : code;
 }
 
-static DWORD pair_change(pair_fn *change, void *dependent, enum handle_kind kind, void *on,
-                         enum handle_kind on_kind)
+static DWORD dependency_change(pair_fn *change, void *dependent, enum handle_kind kind, void *on,
+                               enum handle_kind on_kind)
 {
     struct object *o = NULL, *provider = NULL;
     struct arena a = {0};
     uint32_t code = on != NULL ? object_get_for_change(dependent, kind, &o) : ERROR_INVALID_HANDLE;
 
     if (code == ERROR_SUCCESS)
-        code = object_get_second(o, on, on_kind, &provider);
+        code = object_get_argument(o, on, on_kind, &provider);
     if (code == ERROR_SUCCESS)
         code = provider->may_change ? change(o, provider, &a) : ERROR_ACCESS_DENIED;
     arena_release(&a);
     handled_release(provider);
     handled_release(o);
-    return windows_code(code);
+    return to_windows_code(code);
 }
 
 DWORD WINAPI AddClusterGroupDependency(HGROUP hDependentGroup, HGROUP hProviderGroup)
 {
-    return pair_change(pair_add, hDependentGroup, HANDLE_GROUP, hProviderGroup, HANDLE_GROUP);
+    return dependency_change(dependency_add, hDependentGroup, HANDLE_GROUP, hProviderGroup,
+                             HANDLE_GROUP);
 }
 
 DWORD WINAPI AddClusterGroupSetDependency(HGROUPSET hDependentGroupSet, HGROUPSET hProviderGroupSet)
 {
-    return pair_change(pair_add, hDependentGroupSet, HANDLE_GROUP_SET, hProviderGroupSet,
-                       HANDLE_GROUP_SET);
+    return dependency_change(dependency_add, hDependentGroupSet, HANDLE_GROUP_SET,
+                             hProviderGroupSet, HANDLE_GROUP_SET);
 }
 
 DWORD WINAPI AddClusterGroupToGroupSetDependency(HGROUP hDependentGroup,
                                                  HGROUPSET hProviderGroupSet)
 {
-    return pair_change(pair_add, hDependentGroup, HANDLE_GROUP, hProviderGroupSet,
-                       HANDLE_GROUP_SET);
+    return dependency_change(dependency_add, hDependentGroup, HANDLE_GROUP, hProviderGroupSet,
+                             HANDLE_GROUP_SET);
 }
 
 DWORD WINAPI RemoveClusterGroupDependency(HGROUP hGroup, HGROUP hDependsOn)
 {
-    return pair_change(pair_remove, hGroup, HANDLE_GROUP, hDependsOn, HANDLE_GROUP);
+    return dependency_change(dependency_remove, hGroup, HANDLE_GROUP, hDependsOn, HANDLE_GROUP);
 }
 
 DWORD WINAPI RemoveClusterGroupSetDependency(HGROUPSET hGroupSet, HGROUPSET hDependsOn)
 {
-    return pair_change(pair_remove, hGroupSet, HANDLE_GROUP_SET, hDependsOn, HANDLE_GROUP_SET);
+    return dependency_change(dependency_remove, hGroupSet, HANDLE_GROUP_SET, hDependsOn,
+                             HANDLE_GROUP_SET);
 }
 
 DWORD WINAPI RemoveClusterGroupToGroupSetDependency(HGROUP hGroup, HGROUPSET hDependsOn)
 {
-    return pair_change(pair_remove, hGroup, HANDLE_GROUP, hDependsOn, HANDLE_GROUP_SET);
+    return dependency_change(dependency_remove, hGroup, HANDLE_GROUP, hDependsOn, HANDLE_GROUP_SET);
 }
 
 /* ------------------------------------------------------------- expressions */
 
 /* Get the groups that `text` names by name or id, as an array of their names. */
-static uint32_t operands_read(const struct object *o, LPCWSTR text, struct arena *a,
-                              struct value *names)
+static uint32_t parse_provider_names(const struct object *o, LPCWSTR text, struct arena *a,
+                                     struct value *names)
 {
     const char *utf8 = "", *operands[PROVIDERS_MAX];
     struct expression e;
@@ -163,20 +168,20 @@ static uint32_t providers_replace(const struct object *o, const struct value *gr
 
     for (uint32_t i = 0; i < names->len; i++)
         if (!has_provider(group, names->items[i].str))
-            steps[count++] = depend(o, names->items[i].str, a);
+            steps[count++] = depend_call(o, names->items[i].str, a);
     const unsigned added = count;
     VALUE_EACH (provider, former) {
         const char *name = value_text(provider, "name");
 
         if (answer_is(provider, "kind", "start-only") && !value_has_str(names, name))
-            steps[count++] = undepend(o, name, a);
+            steps[count++] = undepend_call(o, name, a);
     }
-    uint32_t code = count > 1 ? steps_rehearse(o->session, steps, count) : ERROR_SUCCESS;
+    uint32_t code = count > 1 ? steps_dry_run(o->session, steps, count) : ERROR_SUCCESS;
     if (code == ERROR_SUCCESS)
         code = steps_send(o->session, steps, count, &done);
-    /* If another client's change has come in between, take the earlier steps back. */
+    /* If another client's change has come in between, undo the earlier steps. */
     while (code != ERROR_SUCCESS && done-- > 0) {
-        const struct call undo = (done < added ? undepend : depend)(o, steps[done].on, a);
+        const struct call undo = (done < added ? undepend_call : depend_call)(o, steps[done].on, a);
 
         steps_send(o->session, &undo, 1, NULL);
     }
@@ -192,14 +197,14 @@ static DWORD expression_set(void *handle, enum handle_kind kind, LPCWSTR text)
     uint32_t code = object_get_for_change(handle, kind, &o);
 
     if (code == ERROR_SUCCESS)
-        code = operands_read(o, text, &a, &names);
+        code = parse_provider_names(o, text, &a, &names);
     if (code == ERROR_SUCCESS)
         code = object_fetch(o, &a, &group);
     if (code == ERROR_SUCCESS)
         code = providers_replace(o, group, &names, &a);
     arena_release(&a);
     handled_release(o);
-    return windows_code(code);
+    return to_windows_code(code);
 }
 
 DWORD WINAPI SetGroupDependencyExpression(HGROUP hGroup, LPCWSTR lpszDependencyExpression)

@@ -21,8 +21,8 @@ static void array_append(struct arena *a, struct value *items, const struct valu
 }
 
 /* Read a list page by page: the whole of a large cluster does not fit into one answer. */
-static uint32_t pages_append(struct session *s, const char *method, enum listing_detail detail,
-                             struct arena *a, struct value *items)
+static uint32_t append_all_pages(struct session *s, const char *method, enum listing_detail detail,
+                                 struct arena *a, struct value *items)
 {
     static const char *const details[] = {"name", "state", "all", "state"};
     bool with_sets = detail == LISTING_STATES_WITH_SETS && session_level(s) >= SETS_LEVEL;
@@ -67,9 +67,10 @@ uint32_t listing_get(struct session *s, enum handle_kind kind, enum listing_deta
 
     if (kind == HANDLE_NODE)
         return session_call(s, &(struct call){.method = "node.list"}, a, ret);
-    uint32_t code = kind == HANDLE_GROUP      ? pages_append(s, "group.list", detail, a, items)
-                    : kind == HANDLE_RESOURCE ? pages_append(s, "resource.list", detail, a, items)
-                                              : networks_append(s, kind, a, items);
+    uint32_t code = kind == HANDLE_GROUP ? append_all_pages(s, "group.list", detail, a, items)
+                    : kind == HANDLE_RESOURCE
+                        ? append_all_pages(s, "resource.list", detail, a, items)
+                        : networks_append(s, kind, a, items);
     if (code == ERROR_SUCCESS)
         *ret = items;
     return code;

@@ -25,7 +25,7 @@ uint32_t listing_possible_owners(struct session *s, const struct value *resource
 /* Get the name of the cluster, as the called node has it. */
 uint32_t listing_cluster_name(struct session *s, struct arena *a, const char **ret);
 
-/* Convert a stamp of the cluster, in ms since 1970. */
+/* Convert a timestamp of the cluster, in ms since 1970. */
 FILETIME filetime_of_stamp(uint64_t stamp_ms);
 
 #endif

@@ -11,7 +11,7 @@
 enum { WHERE_BYTES_MAX = 4000 };
 
 /* Convert a name; NULL becomes "". Windows programs may put two backslashes before a computer. */
-static uint32_t where_of(LPCWSTR name, struct arena *a, const char **ret)
+static uint32_t name_to_utf8(LPCWSTR name, struct arena *a, const char **ret)
 {
     *ret = "";
     return name == NULL ? ERROR_SUCCESS
@@ -50,15 +50,15 @@ static bool session_has_name(struct session *s, const char *name, struct arena *
 
 /* Look for `name` in the clusters that the user reaches without DNS: this machine's, and that of a
  * login with this name. */
-static bool known_open(const char *name, struct arena *a, struct session **ret,
-                       const struct value **ret_node)
+static bool open_known_cluster(const char *name, struct arena *a, struct session **ret,
+                               const struct value **ret_node)
 {
     const char *places[] = {"", arena_printf(a, LOGIN_PREFIX "%s", name)};
 
     for (size_t i = 0; i < ARRAYSIZE(places); i++) {
         struct session *s = NULL;
 
-        if (place_open(places[i], a, &s) == ERROR_SUCCESS &&
+        if (place_open_session(places[i], a, &s) == ERROR_SUCCESS &&
             session_has_name(s, name, a, ret_node)) {
             *ret = s;
             return true;
@@ -73,16 +73,17 @@ uint32_t locate_cluster(LPCWSTR name, struct session **ret)
     const struct value *node;
     const char *where;
     struct arena a = {0};
-    uint32_t code = where_of(name, &a, &where);
+    uint32_t code = name_to_utf8(name, &a, &where);
 
-    /* A host comes first: another cluster may have a node with the same name as one of ours. */
+    /* Try the name as a host first: another cluster may have a node with the same name as one of
+     * ours. */
     if (code == ERROR_SUCCESS)
-        code = place_open(where, &a, ret);
-    if (code != ERROR_SUCCESS && is_bare_name(where) && place_may_mean_another(where, &a)) {
-        if (known_open(where, &a, ret, &node))
+        code = place_open_session(where, &a, ret);
+    if (code != ERROR_SUCCESS && is_bare_name(where) && place_may_be_alias(where, &a)) {
+        if (open_known_cluster(where, &a, ret, &node))
             code = ERROR_SUCCESS;
         else if (is_this_machine(where, &a))
-            code = place_open("", &a, ret);
+            code = place_open_session("", &a, ret);
     }
     arena_release(&a);
     return code;
@@ -94,14 +95,14 @@ uint32_t locate_node_state(LPCWSTR name, DWORD *ret_state)
     struct session *s = NULL;
     const char *where;
     struct arena a = {0};
-    uint32_t code = where_of(name, &a, &where);
+    uint32_t code = name_to_utf8(name, &a, &where);
 
     if (code == ERROR_SUCCESS)
-        code = place_state(where, &a, ret_state);
-    if (code != ERROR_SUCCESS && is_bare_name(where) && place_may_mean_another(where, &a)) {
+        code = place_node_state(where, &a, ret_state);
+    if (code != ERROR_SUCCESS && is_bare_name(where) && place_may_be_alias(where, &a)) {
         if (is_this_machine(where, &a)) {
-            code = place_state("", &a, ret_state);
-        } else if (known_open(where, &a, &s, &node)) {
+            code = place_node_state("", &a, ret_state);
+        } else if (open_known_cluster(where, &a, &s, &node)) {
             *ret_state = node != NULL && value_number(node, "state_code") == ClusterNodeDown
                              ? ClusterStateNotRunning
                              : ClusterStateRunning;

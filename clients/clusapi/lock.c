@@ -14,7 +14,7 @@ enum { REASON_BYTES_MAX = 4096 }; /* The cluster has a lower limit, and says so.
 
 /* Make `call` for the resource of the calling service. The service may lack even the read access
  * that a session needs, so the call goes straight to its node. */
-static uint32_t own_call(struct call call, struct arena *a, const struct value **ret)
+static uint32_t call_for_own_resource(struct call call, struct arena *a, const struct value **ret)
 {
     const char *message = NULL;
     struct client *client = NULL;
@@ -28,8 +28,8 @@ static uint32_t own_call(struct call call, struct arena *a, const struct value *
     return reason_report(code, call.method, message);
 }
 
-static uint32_t handle_call(HRESOURCE handle, struct call call, struct arena *a,
-                            const struct value **ret)
+static uint32_t call_for_handle(HRESOURCE handle, struct call call, struct arena *a,
+                                const struct value **ret)
 {
     struct object *o = NULL;
     uint32_t code = object_get_for_change(handle, HANDLE_RESOURCE, &o);
@@ -49,8 +49,8 @@ static uint32_t lock_change(HRESOURCE handle, const char *method, const struct v
     const struct call call = {.method = method, .fields = fields};
     const struct value *answer = NULL;
     struct arena a = {0};
-    uint32_t code = handle == HOLDFAST_OWN_RESOURCE ? own_call(call, &a, &answer)
-                                                    : handle_call(handle, call, &a, &answer);
+    uint32_t code = handle == HOLDFAST_OWN_RESOURCE ? call_for_own_resource(call, &a, &answer)
+                                                    : call_for_handle(handle, call, &a, &answer);
 
     if (code == ERROR_SUCCESS && ret_lock != NULL)
         *ret_lock = value_number(answer, "lock");
@@ -89,7 +89,7 @@ DWORD WINAPI HoldfastUnlockResource(HRESOURCE hResource, ULONGLONG Lock)
                        NULL);
 }
 
-static FILETIME time_at(const struct value *lock, const char *key)
+static FILETIME filetime_field(const struct value *lock, const char *key)
 {
     uint64_t stamp_ms = value_number(lock, key);
 
@@ -102,8 +102,8 @@ static void lock_copy_out(const struct value *lock, HOLDFAST_LOCK *ret)
     ret->Holder = answer_is(lock, "holder", "driver")    ? HoldfastLockHolderDriver
                   : answer_is(lock, "holder", "service") ? HoldfastLockHolderService
                                                          : HoldfastLockHolderOperator;
-    ret->Since = time_at(lock, "since_ms");
-    ret->Until = time_at(lock, "until_ms");
+    ret->Since = filetime_field(lock, "since_ms");
+    ret->Until = filetime_field(lock, "until_ms");
     wide_copy_out(value_text(lock, "resource"), ret->Resource, &(DWORD){ARRAYSIZE(ret->Resource)});
     wide_copy_out(value_text(value_get(lock, "by"), "name"), ret->User,
                   &(DWORD){ARRAYSIZE(ret->User)});

@@ -4,14 +4,14 @@
 
 #include <windows.h>
 
-enum { MOMENT_MS = 1000, PAUSE_MS_MAX = 32 };
+enum { WAIT_MS = 1000, PAUSE_MS_MAX = 32 };
 
-struct moment moment_begin(void)
+struct short_wait short_wait_begin(void)
 {
-    return (struct moment){.until_ms = clock_boot_ms() + MOMENT_MS, .pause_ms = 1};
+    return (struct short_wait){.until_ms = clock_boot_ms() + WAIT_MS, .pause_ms = 1};
 }
 
-bool moment_pause(struct moment *m)
+bool short_wait_pause(struct short_wait *m)
 {
     if (clock_boot_ms() >= m->until_ms)
         return false;

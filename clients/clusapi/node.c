@@ -88,7 +88,7 @@ DWORD WINAPI PauseClusterNodeEx(HNODE hNode, BOOL bDrainNode, DWORD dwPauseFlags
     sink_bool(params_add(&more, "drain"), bDrainNode != FALSE);
     uint32_t code = object_get_for_change(hNode, HANDLE_NODE, &node);
     if (code == ERROR_SUCCESS)
-        code = object_get_second(node, hNodeDrainTarget, HANDLE_NODE, &target);
+        code = object_get_argument(node, hNodeDrainTarget, HANDLE_NODE, &target);
     if (target != NULL)
         sink_str(params_add(&more, "target"), target->name);
     if (code == ERROR_SUCCESS)

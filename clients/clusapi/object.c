@@ -174,8 +174,8 @@ uint32_t object_get_for_change(const void *handle, enum handle_kind kind, struct
     return ERROR_SUCCESS;
 }
 
-uint32_t object_get_second(const struct object *o, const void *handle, enum handle_kind kind,
-                           struct object **ret)
+uint32_t object_get_argument(const struct object *o, const void *handle, enum handle_kind kind,
+                             struct object **ret)
 {
     struct object *second = handle_get(handle, kind);
 

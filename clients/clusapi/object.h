@@ -49,8 +49,8 @@ void *handle_or_error(uint32_t code, void *handle);
 uint32_t object_get_for_change(const void *handle, enum handle_kind kind, struct object **ret);
 /* Get a reference to the object of the second handle of a call, which must be of the same cluster
  * as `o`. Returns 0 or ERROR_INVALID_HANDLE. If `handle` is NULL, *ret is NULL. */
-uint32_t object_get_second(const struct object *o, const void *handle, enum handle_kind kind,
-                           struct object **ret);
+uint32_t object_get_argument(const struct object *o, const void *handle, enum handle_kind kind,
+                             struct object **ret);
 
 /* Get an id as the API shows it, in `a`: a GUID, or the number of a node. */
 const char *object_id_text(enum handle_kind kind, uint64_t id, struct arena *a);
@@ -92,7 +92,7 @@ uint32_t object_change(void *handle, enum handle_kind kind, struct change *chang
  */
 uint32_t object_send(const struct object *o, struct call *call);
 /* Return what object_send() would return, without changing anything. Needs only read access. */
-uint32_t object_rehearse(const struct object *o, struct call *call);
+uint32_t object_dry_run(const struct object *o, struct call *call);
 /* Rename the object to `name` with the call `method`. */
 uint32_t object_rename(void *handle, enum handle_kind kind, const char *method, LPCWSTR name);
 

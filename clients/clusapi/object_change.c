@@ -14,7 +14,7 @@ uint32_t object_send(const struct object *o, struct call *call)
     call->changing = true;
     call->name = object_reference(o, &a);
     uint32_t code = session_call(o->session, call, &a, &answer);
-    operation_note(code == ERROR_SUCCESS ? value_number(answer, "index") : 0);
+    operation_set_last(code == ERROR_SUCCESS ? value_number(answer, "index") : 0);
     if (code == ERROR_SUCCESS)
         code = answer_code(answer);
     call->name = NULL;
@@ -22,23 +22,23 @@ uint32_t object_send(const struct object *o, struct call *call)
     return code;
 }
 
-uint32_t object_rehearse(const struct object *o, struct call *call)
+uint32_t object_dry_run(const struct object *o, struct call *call)
 {
     struct arena a = {0};
 
     call->name = object_reference(o, &a);
-    uint32_t code = steps_rehearse(o->session, call, 1);
+    uint32_t code = steps_dry_run(o->session, call, 1);
     call->name = NULL;
     arena_release(&a);
     return code;
 }
 
 /* Get the text by which a call about `o` names the object of a second handle; NULL for NULL. */
-static uint32_t second_reference(const struct object *o, void *handle, enum handle_kind kind,
-                                 struct arena *a, const char **ret)
+static uint32_t argument_reference(const struct object *o, void *handle, enum handle_kind kind,
+                                   struct arena *a, const char **ret)
 {
     struct object *second = NULL;
-    uint32_t code = object_get_second(o, handle, kind, &second);
+    uint32_t code = object_get_argument(o, handle, kind, &second);
 
     if (second != NULL)
         *ret = arena_printf(a, "%s", object_reference(second, a));
@@ -53,14 +53,14 @@ uint32_t object_change(void *handle, enum handle_kind kind, struct change *chang
     struct object *o = handle_get(handle, kind);
     struct arena a = {0};
 
-    operation_note(0);
+    operation_set_last(0);
     if (o == NULL)
         return ERROR_INVALID_HANDLE;
-    uint32_t code = second_reference(o, change->node, HANDLE_NODE, &a, &call.node);
+    uint32_t code = argument_reference(o, change->node, HANDLE_NODE, &a, &call.node);
     if (code == ERROR_SUCCESS)
-        code = second_reference(o, change->group, HANDLE_GROUP, &a, &call.group);
+        code = argument_reference(o, change->group, HANDLE_GROUP, &a, &call.group);
     if (code == ERROR_SUCCESS)
-        code = second_reference(o, change->provider, HANDLE_RESOURCE, &a, &call.on);
+        code = argument_reference(o, change->provider, HANDLE_RESOURCE, &a, &call.on);
     if (code == ERROR_SUCCESS && !o->may_change)
         code = ERROR_ACCESS_DENIED;
     if (code == ERROR_SUCCESS)

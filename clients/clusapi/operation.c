@@ -11,7 +11,7 @@ enum { PAUSE_MS_MAX = 64, CONFIRM_MS = 1000 };
 
 static _Thread_local uint64_t last_operation;
 
-void operation_note(uint64_t index)
+void operation_set_last(uint64_t index)
 {
     last_operation = index;
 }
@@ -34,8 +34,8 @@ static void outcome_copy_out(const struct value *answer, HOLDFAST_OUTCOME *ret)
     reason_report(ret->Code, "the operation", value_text(answer, "message"));
 }
 
-/* Ask once. Returns ERROR_IO_PENDING while the outcome is open. */
-static DWORD outcome_read(struct session *s, uint64_t id, bool *ret_watched, HOLDFAST_OUTCOME *ret)
+/* Ask the cluster once for an operation's outcome. ERROR_IO_PENDING: it is not decided yet. */
+static DWORD outcome_poll(struct session *s, uint64_t id, bool *ret_watched, HOLDFAST_OUTCOME *ret)
 {
     const struct value *answer = NULL;
     struct arena a = {0};
@@ -68,7 +68,7 @@ static DWORD outcome_await(void *handle, enum handle_kind kind, uint64_t id, DWO
 
     if (o == NULL)
         return ERROR_INVALID_HANDLE;
-    while ((code = outcome_read(o->session, id, &watched, ret)) == ERROR_IO_PENDING &&
+    while ((code = outcome_poll(o->session, id, &watched, ret)) == ERROR_IO_PENDING &&
            (ms == INFINITE || clock_boot_ms() < until_ms + (watched ? watched_ms : 0))) {
         Sleep(pause_ms);
         if (pause_ms < PAUSE_MS_MAX)

@@ -6,8 +6,8 @@
 
 #include <ClusAPI.h>
 
-/* Note the index of this thread's last change; 0: it was refused. */
-void operation_note(uint64_t index);
+/* Record the log index of this thread's last change; 0: it was refused. */
+void operation_set_last(uint64_t index);
 /* Wait for the outcome of that change, which was made through `handle`. Returns as
  * HoldfastWaitForOperation(). */
 DWORD operation_await(void *handle, enum handle_kind kind, DWORD ms, HOLDFAST_OUTCOME *ret);

@@ -26,7 +26,7 @@ static uint32_t login_target(const char *name, struct target *ret)
 
 /* Get the nodes that `where` lists. If it is "", get this machine's node, or those of the user's
  * only login. */
-static uint32_t target_of(const char *where, struct arena *a, struct target *ret)
+static uint32_t resolve_target(const char *where, struct arena *a, struct target *ret)
 {
     *ret = (struct target){0};
     if (where[0] == '\0')
@@ -42,17 +42,17 @@ static uint32_t target_of(const char *where, struct arena *a, struct target *ret
                                          : address_list_parse(where, PORT_DEFAULT, &ret->addresses);
 }
 
-uint32_t place_open(const char *where, struct arena *a, struct session **ret)
+uint32_t place_open_session(const char *where, struct arena *a, struct session **ret)
 {
     struct target t;
-    uint32_t code = target_of(where, a, &t);
+    uint32_t code = resolve_target(where, a, &t);
 
     return code != ERROR_SUCCESS ? code : session_open_with(&t.login, &t.addresses, ret);
 }
 
 /* Get the state of a node on this machine whose socket does not answer. A graceful stop removes the
  * socket, but leaves the configuration, and a data directory in which the socket may have been. */
-static DWORD silent_state(const char *socket, struct arena *a)
+static DWORD unreachable_node_state(const char *socket, struct arena *a)
 {
     const char *log = arena_printf(a, "%s/raft", dirname(arena_printf(a, "%s", socket)));
     bool is_node = strcmp(socket, SOCKET_DEFAULT) == 0
@@ -62,11 +62,11 @@ static DWORD silent_state(const char *socket, struct arena *a)
     return is_node ? ClusterStateNotRunning : ClusterStateNotConfigured;
 }
 
-uint32_t place_state(const char *where, struct arena *a, DWORD *ret_state)
+uint32_t place_node_state(const char *where, struct arena *a, DWORD *ret_state)
 {
     struct session *s = NULL;
     struct target t;
-    uint32_t code = target_of(where, a, &t);
+    uint32_t code = resolve_target(where, a, &t);
 
     if (code != ERROR_SUCCESS)
         return code;
@@ -77,7 +77,7 @@ uint32_t place_state(const char *where, struct arena *a, DWORD *ret_state)
     if (code == ERROR_SUCCESS || code == ERROR_ACCESS_DENIED)
         *ret_state = ClusterStateRunning;
     else if (t.addresses.items[0].is_unix)
-        *ret_state = silent_state(t.addresses.items[0].host, a);
+        *ret_state = unreachable_node_state(t.addresses.items[0].host, a);
     else if (where[0] == '\0')
         *ret_state = ClusterStateNotConfigured;
     else
@@ -86,7 +86,7 @@ uint32_t place_state(const char *where, struct arena *a, DWORD *ret_state)
 }
 
 /* Any name is tried as a host, so a failure says nothing about what the program has meant. */
-bool place_may_mean_another(const char *where, struct arena *a)
+bool place_may_be_alias(const char *where, struct arena *a)
 {
     (void)where;
     (void)a;

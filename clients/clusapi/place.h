@@ -1,5 +1,5 @@
-/* Reaches a cluster by what this machine knows of it. On Linux, that is sockets, addresses and
- * logins (place.c); in ClusAPI.dll it is client files (clients/dll/place.c).
+/* The platform's way to reach a cluster. On Linux, that is sockets, addresses and logins (place.c);
+ * in ClusAPI.dll it is client files (clients/dll/place.c).
  *
  * `where` is the name that OpenCluster() was given; "" stands for NULL. Errors are reported to
  * reason.h. Any thread. */
@@ -8,11 +8,11 @@
 
 #include "clients/clusapi/object.h"
 
-uint32_t place_open(const char *where, struct arena *a, struct session **ret);
+uint32_t place_open_session(const char *where, struct arena *a, struct session **ret);
 /* Get the NODE_CLUSTER_STATE of the node at `where`. */
-uint32_t place_state(const char *where, struct arena *a, DWORD *ret_state);
+uint32_t place_node_state(const char *where, struct arena *a, DWORD *ret_state);
 /* Return whether `where`, which has failed, may still be a name within another known cluster. */
-bool place_may_mean_another(const char *where, struct arena *a);
+bool place_may_be_alias(const char *where, struct arena *a);
 /* Get the name of this machine, in `a`. */
 const char *place_host_name(struct arena *a);
 /* Connect to the node that has started this process as a service, and get its resource's name.

@@ -33,7 +33,7 @@ uint32_t reason_report(uint32_t code, const char *about, const char *why)
     return code;
 }
 
-void reason_keep_for(uint32_t code)
+void reason_change_code(uint32_t code)
 {
     last.code = code;
 }

@@ -1,5 +1,5 @@
 /* The reasons of errors. The API has only codes, so HoldfastGetErrorMessage() gives the thread's
- * last sentence, and a developer who sets HOLDFAST_DEBUG_OUTPUT gets all on stderr. Any thread. */
+ * last message, and a developer who sets HOLDFAST_DEBUG_OUTPUT gets all on stderr. Any thread. */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_REASON_H
 #define HOLDFAST_CLIENTS_CLUSAPI_REASON_H
 
@@ -9,6 +9,6 @@
  * or if `why` is NULL. */
 uint32_t reason_report(uint32_t code, const char *about, const char *why);
 /* Let the reason that this thread has reported last explain `code` instead. */
-void reason_keep_for(uint32_t code);
+void reason_change_code(uint32_t code);
 
 #endif

@@ -9,7 +9,7 @@
 
 /* ------------------------------------------------------------------ paths */
 
-static const char *const folders[HANDLE_KIND_COUNT] = {
+static const char *const parent_keys[HANDLE_KIND_COUNT] = {
     [HANDLE_GROUP] = "Groups",
     [HANDLE_NODE] = "Nodes",
     [HANDLE_RESOURCE] = "Resources",
@@ -36,8 +36,9 @@ const char *key_path_below(const char *path, const char *key)
 
 const char *key_path_of(enum handle_kind kind, uint64_t id, struct arena *a)
 {
-    return folders[kind] != NULL ? key_path_join(folders[kind], object_id_text(kind, id, a), a)
-                                 : "";
+    return parent_keys[kind] != NULL
+               ? key_path_join(parent_keys[kind], object_id_text(kind, id, a), a)
+               : "";
 }
 
 const char *key_path_of_type(const char *type, struct arena *a)
@@ -48,14 +49,15 @@ const char *key_path_of_type(const char *type, struct arena *a)
 enum handle_kind key_path_kind(const char *path, const char **ret_rest)
 {
     for (enum handle_kind kind = 0; kind < HANDLE_KIND_COUNT; kind++)
-        if (folders[kind] != NULL && (*ret_rest = key_path_below(path, folders[kind])) != NULL)
+        if (parent_keys[kind] != NULL &&
+            (*ret_rest = key_path_below(path, parent_keys[kind])) != NULL)
             return kind;
     return HANDLE_NONE;
 }
 
-const char *key_path_folder(enum handle_kind kind)
+const char *key_path_parent_key(enum handle_kind kind)
 {
-    return folders[kind];
+    return parent_keys[kind];
 }
 
 /* ----------------------------------------------------------------- values */
@@ -166,8 +168,8 @@ void key_value_add_to_list(const struct key_value *v, struct proplist_builder *l
 
 /* ------------------------------------------------------------------ calls */
 
-static uint32_t content_get(struct session *s, const char *key, bool with_data, struct arena *a,
-                            struct key_content *ret)
+static uint32_t fetch_key(struct session *s, const char *key, bool with_data, struct arena *a,
+                          struct key_content *ret)
 {
     const struct value *answer = NULL;
     const struct value *fields =
@@ -201,12 +203,12 @@ static uint32_t content_get(struct session *s, const char *key, bool with_data, 
 
 uint32_t store_get(struct session *s, const char *key, struct arena *a, struct key_content *ret)
 {
-    return content_get(s, key, true, a, ret);
+    return fetch_key(s, key, true, a, ret);
 }
 
 uint32_t store_list(struct session *s, const char *key, struct arena *a, struct key_content *ret)
 {
-    return content_get(s, key, false, a, ret);
+    return fetch_key(s, key, false, a, ret);
 }
 
 uint32_t store_read(struct session *s, struct key_step *reads, unsigned count, struct arena *a)
@@ -270,11 +272,11 @@ static int steps_encode(const struct key_step *steps, unsigned count, struct cal
     return -1;
 }
 
-uint32_t store_rehearse(struct session *s, const struct key_step *steps, unsigned count)
+uint32_t store_dry_run(struct session *s, const struct key_step *steps, unsigned count)
 {
     struct call_params more = {0};
     const struct call call = {.method = "registry.write", .more = &more};
-    uint32_t code = steps_encode(steps, count, &more) < 0 ? steps_rehearse(s, &call, 1)
+    uint32_t code = steps_encode(steps, count, &more) < 0 ? steps_dry_run(s, &call, 1)
                                                           : ERROR_INVALID_PARAMETER;
 
     params_release(&more);

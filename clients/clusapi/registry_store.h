@@ -47,8 +47,8 @@ const char *key_path_of_type(const char *type, struct arena *a);
 /* If `path` is at or below the key that has all objects of a kind, get that kind and the rest of
  * the path. Otherwise return HANDLE_NONE. */
 enum handle_kind key_path_kind(const char *path, const char **ret_rest);
-/* Get the name of that key; NULL if objects of `kind` have none. */
-const char *key_path_folder(enum handle_kind kind);
+/* Get the name of the key that has all objects of `kind`, such as "Groups"; NULL: there is none. */
+const char *key_path_parent_key(enum handle_kind kind);
 
 /* Read a key. ERROR_FILE_NOT_FOUND if there is none, as in a cluster that has no registry yet. */
 uint32_t store_get(struct session *s, const char *key, struct arena *a, struct key_content *ret);
@@ -61,9 +61,9 @@ uint32_t store_read(struct session *s, struct key_step *reads, unsigned count, s
 uint32_t store_write(struct session *s, const struct key_step *steps, unsigned count,
                      int *ret_failed);
 /* Return what store_write() would return, without changing anything. */
-uint32_t store_rehearse(struct session *s, const struct key_step *steps, unsigned count);
+uint32_t store_dry_run(struct session *s, const struct key_step *steps, unsigned count);
 
-/* Take `type` and `data` from a map that the cluster sent. */
+/* Decode `type` and `data` from a map that the cluster sent. */
 void key_value_decode(const struct value *map, struct arena *a, struct key_value *ret);
 /* Find a value; NULL if `content` has none of that name. */
 const struct key_value *key_value_find(const struct key_content *content, const char *name);

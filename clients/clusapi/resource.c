@@ -38,7 +38,7 @@ static uint32_t type_note(const struct type *t, HRESOURCE handle)
     uint32_t code = object_get_for_change(handle, HANDLE_RESOURCE, &resource);
 
     if (code == ERROR_SUCCESS)
-        code = type_note_on(t, resource);
+        code = type_record_on_resource(t, resource);
     handled_release(resource);
     if (code != ERROR_SUCCESS) {
         DeleteClusterResource(handle);
@@ -55,7 +55,7 @@ static uint32_t resource_create(const struct object *group, LPCWSTR name, const 
         .method = "resource.create", .group = object_reference(group, a), .more = &more};
     struct type t;
 
-    uint32_t code = type_look_up_made(group->session, type, a, &t);
+    uint32_t code = type_look_up_custom(group->session, type, a, &t);
     create.type = t.agent != NULL ? t.agent : type;
     type_presets_add(&t, (flags & CLUSTER_RESOURCE_SEPARATE_MONITOR) != 0, &more);
     if (code == ERROR_SUCCESS)
@@ -145,7 +145,8 @@ static DWORD resource_wait_moment(HRESOURCE resource, DWORD code, CLUSTER_RESOUR
 {
     DWORD last_error = GetLastError();
 
-    for (struct moment m = moment_begin(); code == ERROR_IO_PENDING && moment_pause(&m);) {
+    for (struct short_wait m = short_wait_begin();
+         code == ERROR_IO_PENDING && short_wait_pause(&m);) {
         int state = object_read_state(resource, HANDLE_RESOURCE);
         if (state == (int)goal)
             code = operation_confirm(resource, HANDLE_RESOURCE);

@@ -16,14 +16,15 @@ static bool is_agent(const char *type)
     return strncmp(type, OCF_PREFIX, strlen(OCF_PREFIX)) == 0;
 }
 
-static uint32_t describe(struct session *s, const char *name, struct arena *a,
-                         const struct value **ret)
+static uint32_t fetch_description(struct session *s, const char *name, struct arena *a,
+                                  const struct value **ret)
 {
     return session_call(s, &(struct call){.method = "type.get", .name = name}, a, ret);
 }
 
-/* Give a made type the spelling of its key: the caller's may differ in case. */
-static uint32_t name_respell(struct session *s, struct arena *a, struct type *t)
+/* Give a type that a program has created the spelling of its key: the caller's may differ in
+ * case. */
+static uint32_t use_key_spelling(struct session *s, struct arena *a, struct type *t)
 {
     struct key_content all = {0};
     uint32_t code = store_list(s, key_path_of_type("", a), a, &all);
@@ -34,7 +35,7 @@ static uint32_t name_respell(struct session *s, struct arena *a, struct type *t)
     return code;
 }
 
-uint32_t type_look_up_made(struct session *s, const char *name, struct arena *a, struct type *t)
+uint32_t type_look_up_custom(struct session *s, const char *name, struct arena *a, struct type *t)
 {
     *t = (struct type){.name = name};
     if (!name_is_valid(name) || strchr(name, '\\') != NULL)
@@ -45,16 +46,16 @@ uint32_t type_look_up_made(struct session *s, const char *name, struct arena *a,
     if (t->agent == NULL)
         t->key = (struct key_content){0};
     else
-        code = name_respell(s, a, t);
+        code = use_key_spelling(s, a, t);
     return code == ERROR_FILE_NOT_FOUND ? ERROR_SUCCESS : code;
 }
 
 uint32_t type_look_up(struct session *s, const char *name, struct arena *a, struct type *ret)
 {
-    uint32_t code = type_look_up_made(s, name, a, ret);
+    uint32_t code = type_look_up_custom(s, name, a, ret);
 
     if (code == ERROR_SUCCESS)
-        code = describe(s, ret->agent != NULL ? ret->agent : name, a, &ret->description);
+        code = fetch_description(s, ret->agent != NULL ? ret->agent : name, a, &ret->description);
     if (code == ERROR_SUCCESS && ret->agent == NULL)
         ret->name = value_text(ret->description, "name");
     return code;
@@ -80,7 +81,7 @@ uint32_t type_names(struct session *s, struct arena *a, const char ***ret)
 
         if (tree_find_named(types, made.subkeys[i].name) != NULL)
             continue;
-        code = type_look_up_made(s, made.subkeys[i].name, a, &t);
+        code = type_look_up_custom(s, made.subkeys[i].name, a, &t);
         if (code != ERROR_SUCCESS)
             return code;
         if (t.agent != NULL)
@@ -149,7 +150,7 @@ void type_presets_add(const struct type *t, bool separate_monitor, struct call_p
             sink_kv_uint(s, intervals[i], ms[i]);
 }
 
-uint32_t type_note_on(const struct type *t, const struct object *resource)
+uint32_t type_record_on_resource(const struct type *t, const struct object *resource)
 {
     struct arena a = {0};
     struct key_step step = {"set", key_path_of(HANDLE_RESOURCE, resource->id, &a),
@@ -163,21 +164,21 @@ uint32_t type_note_on(const struct type *t, const struct object *resource)
 /* -------------------------------------------------------------- the API's calls */
 
 /* Get the type `ocf:PROVIDER:AGENT` that `file` names; NULL if it names no agent. */
-static const char *agent_of(const char *file, struct arena *a)
+static const char *agent_type_of_file(const char *file, struct arena *a)
 {
-    const char *folder = strstr(file, OCF_DIR);
+    const char *directory = strstr(file, OCF_DIR);
 
-    if (folder == NULL)
+    if (directory == NULL)
         return is_agent(file) ? file : NULL;
-    char *agent = arena_printf(a, OCF_PREFIX "%s", folder + strlen(OCF_DIR));
+    char *agent = arena_printf(a, OCF_PREFIX "%s", directory + strlen(OCF_DIR));
     char *slash = strchr(agent, '/');
     if (slash != NULL)
         *slash = ':';
     return agent;
 }
 
-static uint32_t type_make(struct session *s, const char *name, const char *shown, const char *agent,
-                          const DWORD ms[2], struct arena *a)
+static uint32_t type_create(struct session *s, const char *name, const char *shown,
+                            const char *agent, const DWORD ms[2], struct arena *a)
 {
     const char *key = key_path_of_type(name, a);
     const struct value *description = NULL;
@@ -187,10 +188,10 @@ static uint32_t type_make(struct session *s, const char *name, const char *shown
     if (agent == NULL)
         return ERROR_CALL_NOT_IMPLEMENTED;
     /* Programs for releases without the built-in "Network Name" register an agent in its place. */
-    if (!name_equal(name, agent) && describe(s, name, a, &description) == ERROR_SUCCESS &&
+    if (!name_equal(name, agent) && fetch_description(s, name, a, &description) == ERROR_SUCCESS &&
         !answer_is(description, "name", "Network Name"))
         return ERROR_ALREADY_EXISTS;
-    uint32_t code = describe(s, agent, a, &description);
+    uint32_t code = fetch_description(s, agent, a, &description);
     if (code != ERROR_SUCCESS)
         return code;
     const struct key_step steps[] = {
@@ -221,7 +222,7 @@ DWORD WINAPI CreateClusterResourceType(HCLUSTER hCluster, LPCWSTR lpszResourceTy
     if (code == ERROR_SUCCESS)
         code = wide_to_utf8(lpszResourceTypeDll, PATH_MAX, &a, &file);
     if (code == ERROR_SUCCESS)
-        code = type_make(cluster->session, name, shown, agent_of(file, &a), ms, &a);
+        code = type_create(cluster->session, name, shown, agent_type_of_file(file, &a), ms, &a);
     arena_release(&a);
     handled_release(cluster);
     return code;

@@ -19,7 +19,7 @@ struct type {
 /* Returns 0, ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, or an error of the call. */
 uint32_t type_look_up(struct session *s, const char *name, struct arena *a, struct type *ret);
 /* Fill in only `name`, `agent` and `key`. Any name is accepted. */
-uint32_t type_look_up_made(struct session *s, const char *name, struct arena *a, struct type *t);
+uint32_t type_look_up_custom(struct session *s, const char *name, struct arena *a, struct type *t);
 /* Get the names of all types, with NULL after the last one. */
 uint32_t type_names(struct session *s, struct arena *a, const char ***ret);
 /* Get the name of the type of `resource`, which is an answer of the cluster. */
@@ -31,9 +31,9 @@ uint32_t type_resources(struct session *s, const struct type *t, struct arena *a
 /* Get the class of a type, by the name that the cluster knows it by. */
 CLUSTER_RESOURCE_CLASS type_class(const char *name);
 
-/* For a new resource of the type `t`: add the properties that it begins with to `more`, and note
+/* For a new resource of the type `t`: add the properties that it begins with to `more`, and record
  * the name of a type with an `agent` once the resource exists. */
 void type_presets_add(const struct type *t, bool separate_monitor, struct call_params *more);
-uint32_t type_note_on(const struct type *t, const struct object *resource);
+uint32_t type_record_on_resource(const struct type *t, const struct object *resource);
 
 #endif

@@ -14,8 +14,8 @@ static const char *reply_text(const struct value *reply, struct arena *a)
                         detail);
 }
 
-static uint32_t replies_check(const struct value *replies, const struct call *steps, unsigned count,
-                              struct arena *a)
+static uint32_t first_reply_error(const struct value *replies, const struct call *steps,
+                                  unsigned count, struct arena *a)
 {
     uint32_t code = ERROR_SUCCESS;
 
@@ -31,7 +31,7 @@ static uint32_t replies_check(const struct value *replies, const struct call *st
     return code;
 }
 
-uint32_t steps_rehearse(struct session *s, const struct call *steps, unsigned count)
+uint32_t steps_dry_run(struct session *s, const struct call *steps, unsigned count)
 {
     const struct value *answer = NULL;
     struct call_params more = {0};
@@ -44,7 +44,7 @@ uint32_t steps_rehearse(struct session *s, const struct call *steps, unsigned co
     uint32_t code =
         session_call(s, &(struct call){.method = "whatif.run", .more = &more}, &a, &answer);
     if (code == ERROR_SUCCESS)
-        code = replies_check(value_get(answer, "replies"), steps, count, &a);
+        code = first_reply_error(value_get(answer, "replies"), steps, count, &a);
     params_release(&more);
     arena_release(&a);
     return code;

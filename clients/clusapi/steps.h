@@ -14,7 +14,7 @@ enum { STEPS_MAX = 1024 }; /* Of one dry run. */
 
 /* Make 1 to STEPS_MAX calls, whose names are filled in, in a dry run. Returns the code of the first
  * call that gives neither 0 nor ERROR_IO_PENDING, or else that of the last call. */
-uint32_t steps_rehearse(struct session *s, const struct call *steps, unsigned count);
+uint32_t steps_dry_run(struct session *s, const struct call *steps, unsigned count);
 /* Make the changing calls in order, up to the first that does not give 0, and return its code.
  * *ret_done (NULL is fine) is the number of calls before it. */
 uint32_t steps_send(struct session *s, const struct call *steps, unsigned count,

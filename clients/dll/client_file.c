@@ -25,7 +25,7 @@ static uint32_t file_load(const wchar_t *path, uint8_t *data, DWORD *ret_len)
 
     if (file == INVALID_HANDLE_VALUE)
         return GetLastError() == ERROR_PATH_NOT_FOUND ? ERROR_FILE_NOT_FOUND : GetLastError();
-    if (GetFileType(file) != FILE_TYPE_DISK) /* Reading a pipe or the console may never end. */
+    if (GetFileType(file) != FILE_TYPE_DISK) /* Reading a pipe or the console may hang. */
         code = ERROR_INVALID_DATA;
     else if (!ReadFile(file, data, FILE_BYTES_MAX + 1, ret_len, NULL))
         code = GetLastError();
@@ -47,9 +47,8 @@ static char *text_decode(uint8_t *data, size_t len, struct arena *a)
         return proplist_text_len(data, len, PROPLIST_UTF16) == len
                    ? proplist_text_to_utf8(data + 2, len - 2, PROPLIST_UTF16, a)
                    : NULL;
-    size_t mark = len >= 3 && memcmp(data, "\xEF\xBB\xBF", 3) == 0 ? 3 : 0;
-    return memchr(data, '\0', len) == NULL ? arena_strndup(a, (char *)data + mark, len - mark)
-                                           : NULL;
+    size_t bom = len >= 3 && memcmp(data, "\xEF\xBB\xBF", 3) == 0 ? 3 : 0;
+    return memchr(data, '\0', len) == NULL ? arena_strndup(a, (char *)data + bom, len - bom) : NULL;
 }
 
 static bool is_token(const char *text)
@@ -60,9 +59,9 @@ static bool is_token(const char *text)
            strspn(text + prefix, "0123456789abcdef") == TOKEN_DIGITS;
 }
 
-/* Take one setting. Returns what is wrong with it, or NULL. Later releases may add words. */
-static const char *setting_take(struct client_file *f, const char *word, const char *value,
-                                struct arena *a)
+/* Parse one setting. Returns what is wrong with it, or NULL. Later releases may add settings. */
+static const char *parse_setting(struct client_file *f, const char *word, const char *value,
+                                 struct arena *a)
 {
     struct address node;
 
@@ -90,7 +89,7 @@ static const char *setting_take(struct client_file *f, const char *word, const c
     return NULL;
 }
 
-static const char *line_take(struct client_file *f, char *line, struct arena *a)
+static const char *parse_line(struct client_file *f, char *line, struct arena *a)
 {
     line += strspn(line, " \t\r");
     if (line[0] == '\0' || line[0] == '#')
@@ -98,14 +97,14 @@ static const char *line_take(struct client_file *f, char *line, struct arena *a)
     char *word = strsep(&line, "=");
     if (line == NULL)
         return "it must have the form WORD = VALUE";
-    return setting_take(f, config_text_value(word), config_text_value(line), a);
+    return parse_setting(f, config_text_value(word), config_text_value(line), a);
 }
 
 /* Returns what is wrong with `text`, or NULL. */
-static const char *text_take(struct client_file *f, char *text, struct arena *a)
+static const char *parse_text(struct client_file *f, char *text, struct arena *a)
 {
     for (unsigned number = 1; text != NULL; number++) {
-        const char *flaw = line_take(f, strsep(&text, "\n"), a);
+        const char *flaw = parse_line(f, strsep(&text, "\n"), a);
 
         if (flaw != NULL)
             return arena_printf(a, "line %u: %s", number, flaw);
@@ -132,7 +131,7 @@ uint32_t client_file_read(const char *path, struct arena *a, struct client_file 
         return code;
     }
     char *text = len <= FILE_BYTES_MAX ? text_decode(data, len, a) : NULL;
-    const char *flaw = text != NULL ? text_take(ret, text, a)
+    const char *flaw = text != NULL ? parse_text(ret, text, a)
                                     : "it is no text of at most 64 KiB in UTF-8 or UTF-16";
     if (flaw == NULL)
         return ERROR_SUCCESS;

@@ -54,7 +54,7 @@ const char *https_take_refusal(struct arena *a)
 
 /* ---------------------------------------------------- on a thread of the pool */
 
-static bool has_ended(struct client_stream *s)
+static bool stream_has_ended(struct client_stream *s)
 {
     pthread_mutex_lock(&s->mutex);
     bool ended = s->ended;
@@ -82,7 +82,7 @@ static bool frame_read(struct job *j, struct bytes *frame)
     for (size_t had = 0; result == MSGPACK_SCAN_MORE; had = j->in.len) {
         if (j->in.len == had && (!post_read(&j->post, &j->in) || j->in.len == had))
             return false;
-        if (has_ended(j->stream))
+        if (stream_has_ended(j->stream))
             return false;
         result = msgpack_scan(&scan, j->in.data, j->in.len, CLIENT_FRAME_MAX);
     }
@@ -108,7 +108,7 @@ static void response_begin(const struct job *j, struct msgpack_sink *m, struct b
     sink_uint(&m->sink, j->id);
 }
 
-static void response_of_failure(const struct job *j, struct bytes *out)
+static void write_failure_response(const struct job *j, struct bytes *out)
 {
     struct client_stream *s = j->stream;
     struct msgpack_sink m;
@@ -120,7 +120,7 @@ static void response_of_failure(const struct job *j, struct bytes *out)
                 j->post.why != NULL ? j->post.why : "the answer of holdfast-web is incomplete");
     sink_nil(&m.sink);
     pthread_mutex_lock(&s->mutex);
-    if (j->post.is_stranger && s->refusal == NULL)
+    if (j->post.is_untrusted && s->refusal == NULL)
         s->refusal = xstrdup(j->post.why);
     pthread_mutex_unlock(&s->mutex);
 }
@@ -148,12 +148,12 @@ static bool response_get(struct job *j, struct bytes *out)
 {
     struct bytes frame = BYTES_INIT;
     struct msgpack_sink m;
-    bool answered = post_begin(&j->post, &j->request) && !has_ended(j->stream) &&
+    bool answered = post_begin(&j->post, &j->request) && !stream_has_ended(j->stream) &&
                     post_send(&j->post, &j->request) && frame_read(j, &frame) &&
                     !token_is_outdated(j, &frame);
 
     if (!answered) {
-        response_of_failure(j, out);
+        write_failure_response(j, out);
         bytes_clear(&frame);
     } else if (frame_begins(&frame, EARLY_REFUSAL, sizeof EARLY_REFUSAL)) {
         response_begin(j, &m, out);
@@ -164,7 +164,7 @@ static bool response_get(struct job *j, struct bytes *out)
     return answered;
 }
 
-static void follow_run(struct job *j, struct bytes *frame)
+static void run_stream_job(struct job *j, struct bytes *frame)
 {
     bool answered = response_get(j, frame);
 
@@ -176,7 +176,7 @@ static void follow_run(struct job *j, struct bytes *frame)
     post_release(&j->post);
 }
 
-static void call_run(struct job *j, struct bytes *frame)
+static void run_call_job(struct job *j, struct bytes *frame)
 {
     /* WinHTTP uses a connection for the next call only if this post has read its end and left. */
     if (response_get(j, frame))
@@ -199,9 +199,9 @@ static DWORD WINAPI job_run(void *data)
     struct bytes frame = BYTES_INIT;
 
     if (j->post.is_stream)
-        follow_run(j, &frame);
+        run_stream_job(j, &frame);
     else
-        call_run(j, &frame);
+        run_call_job(j, &frame);
     bytes_release(&frame);
     job_free(j);
     return 0;

@@ -22,7 +22,7 @@ enum { PATH_UNITS = 1024, PATH_BYTES_MAX = sizeof(struct login_choice) - 1 };
 /* ------------------------------------------------------------ finding files */
 
 /* Convert what a function of Windows has written to `path`; NULL if it has failed. */
-static const char *path_of(const wchar_t *path, DWORD len, struct arena *a)
+static const char *path_to_utf8(const wchar_t *path, DWORD len, struct arena *a)
 {
     if (len == 0 || len >= PATH_UNITS)
         return NULL;
@@ -37,7 +37,7 @@ static const char *path_in_variable(const wchar_t *name, struct arena *a)
 
     if (len == 0 || len >= PATH_UNITS)
         return NULL;
-    return path_of(path, GetFullPathNameW(value, PATH_UNITS, path, NULL), a);
+    return path_to_utf8(path, GetFullPathNameW(value, PATH_UNITS, path, NULL), a);
 }
 
 /* Get the DLL's directory; or NULL. This also keeps the DLL loaded until the process exits: the
@@ -51,7 +51,7 @@ static const char *own_directory(struct arena *a)
 
     if (!GetModuleHandleExW(flags, &inside, &module))
         return NULL;
-    const char *dll = path_of(path, GetModuleFileNameW(module, path, PATH_UNITS), a);
+    const char *dll = path_to_utf8(path, GetModuleFileNameW(module, path, PATH_UNITS), a);
     const char *slash = dll != NULL ? strrchr(dll, '\\') : NULL;
     return slash != NULL ? arena_strndup(a, dll, (size_t)(slash - dll)) : NULL;
 }
@@ -121,18 +121,18 @@ static void target_default(struct arena *a, struct target *ret)
 enum fit { FIT_CLUSTER, FIT_NODE, FIT_WITHOUT_DOMAIN, FITS };
 
 /* If `name` is HOST or HOST:PORT of one of `nodes`, make that node the first. */
-static bool node_prefer(struct address_list *nodes, const char *name, enum fit fit)
+static bool move_node_first(struct address_list *nodes, const char *name, enum fit fit)
 {
-    struct address wanted;
-    bool has_port = address_parse(name, 0, &wanted) == ERROR_SUCCESS;
+    struct address named;
+    bool has_port = address_parse(name, 0, &named) == ERROR_SUCCESS;
 
-    if (address_parse(name, WEB_PORT_DEFAULT, &wanted) != ERROR_SUCCESS)
+    if (address_parse(name, WEB_PORT_DEFAULT, &named) != ERROR_SUCCESS)
         return false;
     for (unsigned i = 0; i < nodes->count; i++) {
         struct address node = nodes->items[i];
 
-        if ((fit == FIT_NODE ? name_equal : is_same_host)(node.host, wanted.host) &&
-            (!has_port || node.port == wanted.port)) {
+        if ((fit == FIT_NODE ? name_equal : is_same_host)(node.host, named.host) &&
+            (!has_port || node.port == named.port)) {
             nodes->items[i] = nodes->items[0];
             nodes->items[0] = node;
             return true;
@@ -145,7 +145,7 @@ static bool target_fits(struct target *t, const char *name, enum fit fit)
 {
     if (fit == FIT_CLUSTER)
         return name_equal(name, t->file.cluster);
-    t->names_node = node_prefer(&t->file.nodes, name, fit);
+    t->names_node = move_node_first(&t->file.nodes, name, fit);
     return t->names_node || (fit == FIT_WITHOUT_DOMAIN && is_same_host(name, t->file.cluster));
 }
 
@@ -177,12 +177,12 @@ static bool target_find(const char *name, struct arena *a, struct target *ret)
     return false;
 }
 
-bool place_may_mean_another(const char *where, struct arena *a)
+bool place_may_be_alias(const char *where, struct arena *a)
 {
     return !target_find(where, a, &(struct target){0});
 }
 
-static uint32_t target_of(const char *where, struct arena *a, struct target *ret)
+static uint32_t resolve_target(const char *where, struct arena *a, struct target *ret)
 {
     if (strncmp(where, LOGIN_PREFIX, strlen(LOGIN_PREFIX)) == 0)
         where += strlen(LOGIN_PREFIX);
@@ -196,7 +196,8 @@ static uint32_t target_of(const char *where, struct arena *a, struct target *ret
 
 /* --------------------------------------------------------------- connecting */
 
-static uint32_t file_open(const struct client_file *file, struct arena *a, struct session **ret)
+static uint32_t open_file_session(const struct client_file *file, struct arena *a,
+                                  struct session **ret)
 {
     struct login_choice login;
 
@@ -210,23 +211,23 @@ static uint32_t file_open(const struct client_file *file, struct arena *a, struc
     if (code == RPC_S_SERVER_UNAVAILABLE && refusal != NULL)
         return reason_report(ERROR_ACCESS_DENIED, "OpenCluster", refusal);
     if (code == RPC_S_SERVER_UNAVAILABLE) /* The last node may have failed with another code. */
-        reason_keep_for(code);
+        reason_change_code(code);
     return code;
 }
 
-uint32_t place_open(const char *where, struct arena *a, struct session **ret)
+uint32_t place_open_session(const char *where, struct arena *a, struct session **ret)
 {
     struct target t;
-    uint32_t code = target_of(where, a, &t);
+    uint32_t code = resolve_target(where, a, &t);
 
-    return code != ERROR_SUCCESS ? code : file_open(&t.file, a, ret);
+    return code != ERROR_SUCCESS ? code : open_file_session(&t.file, a, ret);
 }
 
-uint32_t place_state(const char *where, struct arena *a, DWORD *ret_state)
+uint32_t place_node_state(const char *where, struct arena *a, DWORD *ret_state)
 {
     struct session *s = NULL;
     struct target t;
-    uint32_t code = target_of(where, a, &t);
+    uint32_t code = resolve_target(where, a, &t);
 
     if (code == ERROR_FILE_NOT_FOUND && where[0] == '\0') {
         *ret_state = ClusterStateNotConfigured;
@@ -236,7 +237,7 @@ uint32_t place_state(const char *where, struct arena *a, DWORD *ret_state)
         return code;
     if (t.names_node)
         t.file.nodes.count = 1;
-    code = file_open(&t.file, a, &s);
+    code = open_file_session(&t.file, a, &s);
     session_release(s);
     if (code == ERROR_SUCCESS)
         *ret_state = ClusterStateRunning;

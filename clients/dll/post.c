@@ -97,7 +97,7 @@ static const char *failure_text(DWORD error)
     }
 }
 
-/* Note the last error of WinHTTP. Returns false. */
+/* Record the last error of WinHTTP. Returns false. */
 static bool post_fail(struct post *p)
 {
     DWORD error = GetLastError();
@@ -132,16 +132,16 @@ static bool server_check(struct post *p)
 
     if (!WinHttpQueryOption(p->request, WINHTTP_OPTION_SERVER_CERT_CONTEXT, &certificate, &size))
         return post_fail(p);
-    p->is_stranger = !trust_check(&s->file, s->host, certificate, &key);
+    p->is_untrusted = !trust_check(&s->file, s->host, certificate, &key);
     CertFreeCertificateContext(certificate);
-    if (p->is_stranger)
+    if (p->is_untrusted)
         p->why = xasprintf("%s shows a certificate with the key %s, which the client file %s does "
                            "not trust. If the node's key has changed, print the file again",
                            s->name, key_id_text(&key).text, s->file.path);
-    return !p->is_stranger;
+    return !p->is_untrusted;
 }
 
-static struct bytes body_of(const struct post *p, const struct bytes *frame)
+static struct bytes make_body(const struct post *p, const struct bytes *frame)
 {
     struct bytes body = BYTES_INIT;
     struct msgpack_sink m;
@@ -155,7 +155,7 @@ static struct bytes body_of(const struct post *p, const struct bytes *frame)
 bool post_begin(struct post *p, const struct bytes *frame)
 {
     static const wchar_t headers[] = L"Content-Type: " MEDIA_TYPE L"\r\nAccept: " MEDIA_TYPE;
-    struct bytes body = body_of(p, frame);
+    struct bytes body = make_body(p, frame);
     DWORD len = (DWORD)body.len;
 
     bytes_release(&body);
@@ -187,7 +187,7 @@ static bool answer_check(struct post *p)
 
 bool post_send(struct post *p, const struct bytes *frame)
 {
-    struct bytes body = body_of(p, frame);
+    struct bytes body = make_body(p, frame);
     bool goes_on = true;
 
     p->is_sent = true;

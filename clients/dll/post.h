@@ -35,7 +35,7 @@ struct post {
     bool is_stream; /* The request is events.follow, whose answer goes on with notifications. */
     void *request;
     bool is_sent;     /* The server may have got the frame. */
-    bool is_stranger; /* The server's certificate is not one of the cluster's. */
+    bool is_untrusted; /* The server's certificate is not one of the cluster's. */
     char *why;        /* Owned: why a function has returned false. */
 };
 

@@ -4,7 +4,7 @@
 
 enum { RETRIEVAL_MS = 2000 }; /* For an issuer's certificate that the server has not sent. */
 
-static bool key_of(PCCERT_CONTEXT certificate, struct key_id *ret)
+static bool public_key_id(PCCERT_CONTEXT certificate, struct key_id *ret)
 {
     DWORD der_len = 0, len = sizeof ret->bytes;
     BYTE *der = NULL;
@@ -22,17 +22,17 @@ static bool key_of(PCCERT_CONTEXT certificate, struct key_id *ret)
 static bool system_trusts(const wchar_t *host, PCCERT_CONTEXT certificate)
 {
     char *purpose = szOID_PKIX_KP_SERVER_AUTH;
-    CERT_CHAIN_PARA wanted = {.cbSize = sizeof wanted,
-                              .RequestedUsage.Usage = {1, &purpose},
-                              .dwUrlRetrievalTimeout = RETRIEVAL_MS};
+    CERT_CHAIN_PARA parameters = {.cbSize = sizeof parameters,
+                                  .RequestedUsage.Usage = {1, &purpose},
+                                  .dwUrlRetrievalTimeout = RETRIEVAL_MS};
     SSL_EXTRA_CERT_CHAIN_POLICY_PARA server = {
         .cbSize = sizeof server, .dwAuthType = AUTHTYPE_SERVER, .pwszServerName = (wchar_t *)host};
     CERT_CHAIN_POLICY_PARA policy = {.cbSize = sizeof policy, .pvExtraPolicyPara = &server};
     CERT_CHAIN_POLICY_STATUS status = {.cbSize = sizeof status};
     PCCERT_CHAIN_CONTEXT chain;
 
-    if (!CertGetCertificateChain(NULL, certificate, NULL, certificate->hCertStore, &wanted, 0, NULL,
-                                 &chain))
+    if (!CertGetCertificateChain(NULL, certificate, NULL, certificate->hCertStore, &parameters, 0,
+                                 NULL, &chain))
         return false;
     bool trusts =
         chain->TrustStatus.dwErrorStatus == CERT_TRUST_NO_ERROR &&
@@ -46,7 +46,7 @@ bool trust_check(const struct client_file *file, const wchar_t *host, PCCERT_CON
                  struct key_id *ret_key)
 {
     *ret_key = (struct key_id){0};
-    if (!key_of(certificate, ret_key))
+    if (!public_key_id(certificate, ret_key))
         return false;
     for (size_t i = 0; i < file->key_count; i++)
         if (key_id_equal(&file->keys[i], ret_key))

@@ -82,8 +82,8 @@ struct arguments {
     DWORD *ret_size;
 };
 
-/* Carry a program's own code to the handler of a resource. */
-static uint32_t user_code_serve(struct control *c, const struct object *host)
+/* Send a program's own control code to the handler of a resource. */
+static uint32_t serve_user_code(struct control *c, const struct object *host)
 {
     const struct value *answer = NULL;
     struct arena *a = c->subject.arena;
@@ -109,7 +109,7 @@ static uint32_t user_code_serve(struct control *c, const struct object *host)
     return result;
 }
 
-static uint32_t subject_read(struct control *c, const struct arguments *args)
+static uint32_t fetch_subject(struct control *c, const struct arguments *args)
 {
     struct subject *of = &c->subject;
     const char *type = NULL;
@@ -122,8 +122,8 @@ static uint32_t subject_read(struct control *c, const struct arguments *args)
     return code != ERROR_SUCCESS ? code : type_look_up(of->session, type, of->arena, &of->type);
 }
 
-static uint32_t code_serve(struct control *c, const struct arguments *args,
-                           const struct object *host)
+static uint32_t dispatch_code(struct control *c, const struct arguments *args,
+                              const struct object *host)
 {
     const DWORD function = FUNCTION(args->code);
     /* Windows numbers these two codes of groups as codes of sets. */
@@ -144,16 +144,16 @@ static uint32_t code_serve(struct control *c, const struct arguments *args,
         return ERROR_INVALID_FUNCTION;
     if ((args->code & CLCTL_MODIFY_MASK) != 0 && !c->object->may_change)
         return ERROR_ACCESS_DENIED;
-    uint32_t code = subject_read(c, args);
+    uint32_t code = fetch_subject(c, args);
     if (code != ERROR_SUCCESS)
         return code;
     if (row == NULL)
-        return user_code_serve(c, host);
+        return serve_user_code(c, host);
     c->set = row->set;
     return row->serve(c);
 }
 
-static uint32_t control(const struct arguments *args)
+static uint32_t run_control(const struct arguments *args)
 {
     struct arena a = {0};
     struct control c = {.handle = args->handle,
@@ -169,9 +169,9 @@ static uint32_t control(const struct arguments *args)
     if (c.object == NULL)
         return ERROR_INVALID_HANDLE;
     c.subject.session = c.object->session;
-    uint32_t code = object_get_second(c.object, args->host, HANDLE_NODE, &host);
+    uint32_t code = object_get_argument(c.object, args->host, HANDLE_NODE, &host);
     if (code == ERROR_SUCCESS)
-        code = code_serve(&c, args, host);
+        code = dispatch_code(&c, args, host);
     if (code == ERROR_SUCCESS)
         code = bytes_copy_out(c.out.data, c.out.len, args->out, args->out_size, args->ret_size);
     bytes_release(&c.out);
@@ -185,8 +185,8 @@ static uint32_t control(const struct arguments *args)
     DWORD WINAPI function(handle_type handle, HNODE host, DWORD code, LPVOID in, DWORD in_size, \
                           LPVOID out, DWORD out_size, LPDWORD ret_size)                         \
     {                                                                                           \
-        return control(&(struct arguments){object, kind, handle, NULL, host, code, in, in_size, \
-                                           out, out_size, ret_size});                           \
+        return run_control(&(struct arguments){object, kind, handle, NULL, host, code, in,      \
+                                               in_size, out, out_size, ret_size});              \
     }
 
 CONTROL_FUNCTION(ClusterControl, HCLUSTER, CLUS_OBJECT_CLUSTER, HANDLE_CLUSTER)
@@ -203,7 +203,7 @@ DWORD WINAPI ClusterResourceTypeControl(HCLUSTER hCluster, LPCWSTR lpszResourceT
                                         DWORD nInBufferSize, LPVOID lpOutBuffer,
                                         DWORD nOutBufferSize, LPDWORD lpBytesReturned)
 {
-    return control(&(struct arguments){
+    return run_control(&(struct arguments){
         CLUS_OBJECT_RESOURCE_TYPE, HANDLE_CLUSTER, hCluster, lpszResourceTypeName, hHostNode,
         dwControlCode, lpInBuffer, nInBufferSize, lpOutBuffer, nOutBufferSize, lpBytesReturned});
 }

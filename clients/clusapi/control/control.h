@@ -15,7 +15,7 @@ struct control {
     struct bytes out;
 };
 
-/* Serve one code. Each appends its answer to c->out, and returns the call's result. */
+/* Handle one control code. Each appends its answer to c->out, and returns the call's result. */
 typedef uint32_t control_handler(struct control *c);
 
 /* property_codes.c */

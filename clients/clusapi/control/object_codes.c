@@ -6,20 +6,20 @@
 #include "clients/clusapi/session.h"
 #include "clients/clusapi/wide.h"
 
-static uint32_t text_answer(struct control *c, const char *text)
+static uint32_t reply_text(struct control *c, const char *text)
 {
     wide_append(&c->out, text);
     return ERROR_SUCCESS;
 }
 
-static uint32_t dword_answer(struct control *c, DWORD number)
+static uint32_t reply_dword(struct control *c, DWORD number)
 {
     bytes_append(&c->out, &number, sizeof number);
     return ERROR_SUCCESS;
 }
 
 /* Get the text in the input buffer, which must have its NUL. */
-static uint32_t text_input(const struct control *c, const char **ret)
+static uint32_t read_input_text(const struct control *c, const char **ret)
 {
     size_t len = proplist_text_len(c->in, c->in_size, PROPLIST_WCHAR);
 
@@ -37,18 +37,18 @@ uint32_t control_nothing(struct control *c)
 
 uint32_t control_get_zero(struct control *c)
 {
-    return dword_answer(c, 0);
+    return reply_dword(c, 0);
 }
 
 uint32_t control_get_name(struct control *c)
 {
-    return text_answer(c, value_text(c->subject.answer, "name"));
+    return reply_text(c, value_text(c->subject.answer, "name"));
 }
 
 uint32_t control_set_name(struct control *c)
 {
     const char *name = NULL;
-    uint32_t code = text_input(c, &name);
+    uint32_t code = read_input_text(c, &name);
 
     if (code != ERROR_SUCCESS)
         return code;
@@ -59,10 +59,10 @@ uint32_t control_get_members(struct control *c)
 {
     VALUE_EACH (member, value_get(c->subject.answer, "members"))
         wide_append(&c->out, value_text(member, "name"));
-    return text_answer(c, "");
+    return reply_text(c, "");
 }
 
-static uint32_t providers_answer(struct control *c, bool sets)
+static uint32_t reply_providers(struct control *c, bool sets)
 {
     const struct value *group = NULL;
 
@@ -76,32 +76,32 @@ static uint32_t providers_answer(struct control *c, bool sets)
         if ((value_get(group, "copies") != NULL) == sets)
             wide_append(&c->out, name);
     }
-    return text_answer(c, "");
+    return reply_text(c, "");
 }
 
 uint32_t control_get_providers(struct control *c)
 {
-    return providers_answer(c, false);
+    return reply_providers(c, false);
 }
 
 uint32_t control_get_provider_sets(struct control *c)
 {
-    return providers_answer(c, true);
+    return reply_providers(c, true);
 }
 
 uint32_t control_get_id(struct control *c)
 {
-    return text_answer(c, answer_id(c->subject.answer, c->subject.kind, c->subject.arena));
+    return reply_text(c, answer_id(c->subject.answer, c->subject.kind, c->subject.arena));
 }
 
 uint32_t control_get_node(struct control *c)
 {
-    return text_answer(c, value_text(c->subject.answer, "node"));
+    return reply_text(c, value_text(c->subject.answer, "node"));
 }
 
 uint32_t control_get_network(struct control *c)
 {
-    return text_answer(c, value_text(c->subject.answer, "network"));
+    return reply_text(c, value_text(c->subject.answer, "network"));
 }
 
 uint32_t control_get_type(struct control *c)
@@ -109,7 +109,7 @@ uint32_t control_get_type(struct control *c)
     const char *type = "";
     uint32_t code = type_name_of(c->subject.session, c->subject.answer, c->subject.arena, &type);
 
-    return code != ERROR_SUCCESS ? code : text_answer(c, type);
+    return code != ERROR_SUCCESS ? code : reply_text(c, type);
 }
 
 uint32_t control_get_class(struct control *c)
@@ -118,13 +118,13 @@ uint32_t control_get_class(struct control *c)
     CLUSTER_RESOURCE_CLASS class =
         type_class(of->kind == HANDLE_RESOURCE ? value_text(of->answer, "type") : of->type.name);
 
-    dword_answer(c, class);
-    return dword_answer(c, class != CLUS_RESCLASS_UNKNOWN ? (DWORD)CLUS_RESSUBCLASS_SHARED : 0);
+    reply_dword(c, class);
+    return reply_dword(c, class != CLUS_RESCLASS_UNKNOWN ? (DWORD)CLUS_RESSUBCLASS_SHARED : 0);
 }
 
 /* --------------------------------------------------------------- failures */
 
-static uint32_t now_read(const struct subject *of, uint64_t *ret_ms)
+static uint32_t read_cluster_time(const struct subject *of, uint64_t *ret_ms)
 {
     const struct value *time = NULL;
     uint32_t code =
@@ -162,15 +162,15 @@ uint32_t control_get_failure_info(struct control *c)
                                        value_number(properties, "RestartPeriod");
     uint64_t allowed = value_number(properties, "RestartThreshold"), now_ms = 0;
 
-    uint32_t code = now_read(of, &now_ms);
+    uint32_t code = read_cluster_time(of, &now_ms);
     if (code == ERROR_SUCCESS && is_group)
         code = failovers_allowed(of, &allowed);
     if (used == 0 || until_ms <= now_ms) { /* No period is running. */
         used = 0;
         until_ms = now_ms;
     }
-    dword_answer(c, (DWORD)(allowed > used ? allowed - used : 0));
-    dword_answer(c, (DWORD)((until_ms - now_ms + 999) / 1000));
+    reply_dword(c, (DWORD)(allowed > used ? allowed - used : 0));
+    reply_dword(c, (DWORD)((until_ms - now_ms + 999) / 1000));
     return code;
 }
 
@@ -182,7 +182,7 @@ uint32_t control_get_last_move(struct control *c)
     CLUSCTL_GROUP_GET_LAST_MOVE_TIME_OUTPUT move;
     FILETIME when = filetime_of_stamp(moved_ms);
 
-    uint32_t code = now_read(of, &now_ms);
+    uint32_t code = read_cluster_time(of, &now_ms);
     if (code == ERROR_SUCCESS)
         code = object_look_up(of->session, HANDLE_NODE, value_text(of->answer, "owner"), of->arena,
                               &owner);
@@ -209,14 +209,14 @@ uint32_t control_query_delete(struct control *c)
 {
     struct call call = {.method =
                             c->subject.kind == HANDLE_GROUP ? "group.delete" : "resource.delete"};
-    uint32_t code = object_rehearse(c->object, &call);
+    uint32_t code = object_dry_run(c->object, &call);
 
     return code == ERROR_RESOURCE_ONLINE ? ERROR_INVALID_STATE : code;
 }
 
 uint32_t control_query_maintenance(struct control *c)
 {
-    return dword_answer(c, value_is_true(c->subject.answer, "maintenance"));
+    return reply_dword(c, value_is_true(c->subject.answer, "maintenance"));
 }
 
 uint32_t control_set_maintenance(struct control *c)
@@ -239,7 +239,7 @@ uint32_t control_check_voter(struct control *c)
     const char *name = NULL;
     unsigned voters = 0, up = 0;
 
-    uint32_t code = text_input(c, &name);
+    uint32_t code = read_input_text(c, &name);
     if (code == ERROR_SUCCESS)
         code = object_look_up(of->session, HANDLE_NODE, name, of->arena, &node);
     if (code == ERROR_SUCCESS)
@@ -253,6 +253,6 @@ uint32_t control_check_voter(struct control *c)
         voters++;
         up += !is_asked && value_number(n, "state_code") != ClusterNodeDown;
     }
-    dword_answer(c, up > voters / 2 ? CLUSTER_QUORUM_MAINTAINED : CLUSTER_QUORUM_LOST);
+    reply_dword(c, up > voters / 2 ? CLUSTER_QUORUM_MAINTAINED : CLUSTER_QUORUM_LOST);
     return code;
 }

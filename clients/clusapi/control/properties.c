@@ -9,8 +9,8 @@
 #include "clients/clusapi/wide.h"
 
 /* Append a property that the cluster has sent as a number, a string or a list of texts. */
-static void value_add(struct proplist_builder *list, const char *name, const struct value *v,
-                      struct arena *a)
+static void add_property(struct proplist_builder *list, const char *name, const struct value *v,
+                         struct arena *a)
 {
     if (v->type == VALUE_UINT || v->type == VALUE_INT) {
         proplist_add_dword(list, name, (uint32_t)v->uint);
@@ -27,7 +27,7 @@ static void value_add(struct proplist_builder *list, const char *name, const str
     }
 }
 
-static void text_add(struct proplist_builder *list, const char *name, const struct value *answer,
+static void add_text(struct proplist_builder *list, const char *name, const struct value *answer,
                      const char *key)
 {
     proplist_add_sz(list, name, value_text(answer, key));
@@ -35,7 +35,7 @@ static void text_add(struct proplist_builder *list, const char *name, const stru
 
 /* -------------------------------------------------------------- read-only */
 
-static uint32_t group_read_only(struct subject *of, struct proplist_builder *list)
+static uint32_t add_group_read_only(struct subject *of, struct proplist_builder *list)
 {
     struct key_step read = {
         .key = key_path_of(HANDLE_GROUP, value_number(of->answer, "id"), of->arena),
@@ -46,26 +46,26 @@ static uint32_t group_read_only(struct subject *of, struct proplist_builder *lis
     VALUE_EACH (resource, value_get(of->answer, "resources"))
         if (answer_is(resource, "type", "Virtual Machine"))
             type = ClusGroupTypeVirtualMachine;
-    text_add(list, "Name", of->answer, "name");
+    add_text(list, "Name", of->answer, "name");
     proplist_add_dword(list, "GroupType", key_value_dword(&read.value, type));
     proplist_add_ularge(list, "StatusInformation", value_number(of->answer, "status_code"));
     return code;
 }
 
-static uint32_t resource_read_only(struct subject *of, struct proplist_builder *list)
+static uint32_t add_resource_read_only(struct subject *of, struct proplist_builder *list)
 {
     const char *type = "";
     uint32_t code = type_name_of(of->session, of->answer, of->arena, &type);
 
-    text_add(list, "Name", of->answer, "name");
+    add_text(list, "Name", of->answer, "name");
     proplist_add_sz(list, "Type", type);
-    text_add(list, "ResourceSpecificStatus", of->answer, "text");
+    add_text(list, "ResourceSpecificStatus", of->answer, "text");
     proplist_add_ularge(list, "StatusInformation", value_number(of->answer, "status_code"));
     proplist_add_ularge(list, "LastOperationStatusCode", value_number(of->answer, "code"));
     return code;
 }
 
-static uint32_t node_read_only(struct subject *of, struct proplist_builder *list)
+static uint32_t add_node_read_only(struct subject *of, struct proplist_builder *list)
 {
     const DWORD version = CLUSTER_MAKE_VERSION(NT10_MAJOR_VERSION, 0);
     const char *target = value_text(of->answer, "drain_target");
@@ -73,13 +73,13 @@ static uint32_t node_read_only(struct subject *of, struct proplist_builder *list
     uint32_t code =
         target[0] != '\0' ? object_look_up(of->session, HANDLE_NODE, target, of->arena, &node) : 0;
 
-    text_add(list, "NodeName", of->answer, "name");
+    add_text(list, "NodeName", of->answer, "name");
     proplist_add_dword(list, "NodeHighestVersion", version);
     proplist_add_dword(list, "NodeLowestVersion", version);
     proplist_add_dword(list, "MajorVersion", 10);
     proplist_add_dword(list, "MinorVersion", 0);
     proplist_add_dword(list, "BuildNumber", 0);
-    text_add(list, "CSDVersion", of->answer, "version");
+    add_text(list, "CSDVersion", of->answer, "version");
     proplist_add_dword(list, "NodeDrainStatus", (uint32_t)value_number(of->answer, "drain_code"));
     proplist_add_dword(list, "NodeDrainTarget",
                        node != NULL ? (uint32_t)value_number(node, "id") : MAXDWORD);
@@ -101,13 +101,13 @@ static bool addresses_add(const struct value *answer, struct proplist_builder *l
     return is_v4;
 }
 
-static void network_read_only(struct subject *of, struct proplist_builder *list)
+static void add_network_read_only(struct subject *of, struct proplist_builder *list)
 {
     unsigned bits = (unsigned)value_number(of->answer, "prefix_length");
     const char *length = arena_printf(of->arena, "%u", bits);
     char mask[INET_ADDRSTRLEN] = "";
 
-    text_add(list, "Name", of->answer, "name");
+    add_text(list, "Name", of->answer, "name");
     bool is_v4 = addresses_add(of->answer, list) && bits <= 32;
     if (is_v4)
         inet_ntop(AF_INET, &(uint32_t){htonl((uint32_t)(~UINT64_C(0) << (32 - bits)))}, mask,
@@ -119,27 +119,27 @@ static void network_read_only(struct subject *of, struct proplist_builder *list)
         proplist_add_dword(list, "Role", (uint32_t)value_number(of->answer, "role"));
 }
 
-static uint32_t read_only_get(struct subject *of, struct proplist_builder *list)
+static uint32_t add_read_only_properties(struct subject *of, struct proplist_builder *list)
 {
     switch (of->kind) {
     case HANDLE_GROUP:
-        return group_read_only(of, list);
+        return add_group_read_only(of, list);
     case HANDLE_RESOURCE:
-        return resource_read_only(of, list);
+        return add_resource_read_only(of, list);
     case HANDLE_NODE:
-        return node_read_only(of, list);
+        return add_node_read_only(of, list);
     case HANDLE_NETWORK:
-        network_read_only(of, list);
+        add_network_read_only(of, list);
         break;
     case HANDLE_INTERFACE:
-        text_add(list, "Name", of->answer, "name");
-        text_add(list, "Node", of->answer, "node");
-        text_add(list, "Network", of->answer, "network");
-        text_add(list, "Adapter", of->answer, "adapter");
+        add_text(list, "Name", of->answer, "name");
+        add_text(list, "Node", of->answer, "node");
+        add_text(list, "Network", of->answer, "network");
+        add_text(list, "Adapter", of->answer, "adapter");
         addresses_add(of->answer, list);
         break;
     case HANDLE_CLUSTER:
-        text_add(list, "ClusterName", of->answer, "name");
+        add_text(list, "ClusterName", of->answer, "name");
         proplist_add_dword(list, "ClusterFunctionalLevel", NT10_MAJOR_VERSION);
         break;
     default:
@@ -150,7 +150,7 @@ static uint32_t read_only_get(struct subject *of, struct proplist_builder *list)
 
 /* ----------------------------------------------------------------- common */
 
-static uint32_t resource_type_get(struct subject *of)
+static uint32_t fetch_resource_type(struct subject *of)
 {
     struct call call = {.method = "type.get", .name = value_text(of->answer, "type")};
 
@@ -159,7 +159,7 @@ static uint32_t resource_type_get(struct subject *of)
     return session_call(of->session, &call, of->arena, &of->type.description);
 }
 
-static void type_common(struct subject *of, struct proplist_builder *list)
+static void add_type_common(struct subject *of, struct proplist_builder *list)
 {
     static const char *const intervals[][2] = {{"LooksAlivePollInterval", "looks_alive_ms"},
                                                {"IsAlivePollInterval", "is_alive_ms"}};
@@ -178,33 +178,33 @@ static void type_common(struct subject *of, struct proplist_builder *list)
     }
 }
 
-static uint32_t common_get(struct subject *of, struct proplist_builder *list)
+static uint32_t add_common_properties(struct subject *of, struct proplist_builder *list)
 {
     const struct value *all = value_get_map(of->answer, "properties");
-    uint32_t code = of->kind == HANDLE_RESOURCE ? resource_type_get(of) : ERROR_SUCCESS;
+    uint32_t code = of->kind == HANDLE_RESOURCE ? fetch_resource_type(of) : ERROR_SUCCESS;
 
     if (of->kind == HANDLE_NONE)
-        type_common(of, list);
+        add_type_common(of, list);
     for (uint32_t i = 0; code == ERROR_SUCCESS && all != NULL && i < all->len; i++) {
         const struct value *name = &all->pairs[i].key;
 
         if (name->type == VALUE_STR &&
             (of->kind != HANDLE_RESOURCE ||
              value_has_str(value_get(of->type.description, "common"), name->str)))
-            value_add(list, name->str, &all->pairs[i].value, of->arena);
+            add_property(list, name->str, &all->pairs[i].value, of->arena);
     }
     if (code == ERROR_SUCCESS && (of->kind == HANDLE_GROUP || of->kind == HANDLE_RESOURCE)) {
-        const struct value *wisher = of->answer;
+        const struct value *state_source = of->answer;
 
-        if (answer_is(wisher, "persistent", "inherited")) {
+        if (answer_is(state_source, "persistent", "inherited")) {
             code = of->group != NULL
                        ? ERROR_SUCCESS
-                       : object_look_up(of->session, HANDLE_GROUP, value_text(wisher, "group"),
-                                        of->arena, &of->group);
-            wisher = of->group;
+                       : object_look_up(of->session, HANDLE_GROUP,
+                                        value_text(state_source, "group"), of->arena, &of->group);
+            state_source = of->group;
         }
         proplist_add_dword(list, "PersistentState",
-                           name_equal(value_text(wisher, "persistent"), "online"));
+                           name_equal(value_text(state_source, "persistent"), "online"));
     }
     return code;
 }
@@ -223,7 +223,7 @@ static const struct value *setting_find(const struct value *settings, const char
 
 /* Append a property in the format that its type declares. The cluster keeps a value as it was
  * given, and a number or a list may have been given as a string. */
-static void declared_add(struct proplist_builder *list, const struct value *declared,
+static void add_declared(struct proplist_builder *list, const struct value *declared,
                          const struct value *set, struct arena *a)
 {
     const char *name = value_text(declared, "name"), *text = value_text(declared, "default");
@@ -233,7 +233,7 @@ static void declared_add(struct proplist_builder *list, const struct value *decl
     else if (set != NULL && set->type == VALUE_UINT)
         text = arena_printf(a, "%u", (unsigned)set->uint);
     if (set != NULL && set->type == VALUE_ARRAY)
-        value_add(list, name, set, a);
+        add_property(list, name, set, a);
     else if (answer_is(declared, "type", "DWORD"))
         proplist_add_dword(list, name,
                            (uint32_t)strtoull(text, NULL, strpbrk(text, "xX") != NULL ? 16 : 10));
@@ -243,15 +243,15 @@ static void declared_add(struct proplist_builder *list, const struct value *decl
         proplist_add_sz(list, name, text);
 }
 
-static uint32_t resource_private(struct subject *of, struct proplist_builder *list)
+static uint32_t add_resource_private(struct subject *of, struct proplist_builder *list)
 {
     const struct value *settings = value_get_map(of->answer, "properties");
-    uint32_t code = resource_type_get(of);
+    uint32_t code = fetch_resource_type(of);
     const struct value *declared = value_get(of->type.description, "properties");
     const struct value *common = value_get(of->type.description, "common");
 
     VALUE_EACH (property, declared)
-        declared_add(list, property, setting_find(settings, value_text(property, "name")),
+        add_declared(list, property, setting_find(settings, value_text(property, "name")),
                      of->arena);
     /* An agent that no node can describe takes any parameter. */
     for (uint32_t i = 0; code == ERROR_SUCCESS && settings != NULL && i < settings->len; i++) {
@@ -259,7 +259,7 @@ static uint32_t resource_private(struct subject *of, struct proplist_builder *li
 
         if (name->type == VALUE_STR && !value_has_str(common, name->str) &&
             tree_find_named(declared, name->str) == NULL)
-            value_add(list, name->str, &settings->pairs[i].value, of->arena);
+            add_property(list, name->str, &settings->pairs[i].value, of->arena);
     }
     return code;
 }
@@ -278,11 +278,11 @@ uint32_t properties_get(struct subject *of, enum property_set set, struct propli
     struct key_content stored = {0};
 
     if (set == PROPERTIES_READ_ONLY)
-        return read_only_get(of, list);
+        return add_read_only_properties(of, list);
     if (set == PROPERTIES_COMMON)
-        return common_get(of, list);
+        return add_common_properties(of, list);
     if (of->kind == HANDLE_RESOURCE)
-        return resource_private(of, list);
+        return add_resource_private(of, list);
     uint32_t code = store_get(of->session, properties_key(of), of->arena, &stored);
     for (unsigned i = 0; i < stored.value_count; i++)
         key_value_add_to_list(&stored.values[i], list);

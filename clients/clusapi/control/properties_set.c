@@ -5,7 +5,7 @@
 #include "clients/clusapi/reason.h"
 #include "clients/clusapi/wide.h"
 
-/* A try fails only if another caller has succeeded meanwhile. */
+/* An attempt to set properties conflicts only if another caller has succeeded meanwhile. */
 enum { TRIES_MAX = 100 };
 
 static const char *const set_calls[HANDLE_KIND_COUNT] = {
@@ -22,7 +22,7 @@ struct differences {
     unsigned equal_count;
 };
 
-static bool is_same_kind(uint32_t a, uint32_t b)
+static bool is_compatible_type(uint32_t a, uint32_t b)
 {
     return a == b || (a == REG_SZ && b == REG_EXPAND_SZ);
 }
@@ -44,14 +44,14 @@ static uint32_t differences_find(const struct subject *of, enum property_set set
 {
     struct arena *a = of->arena;
     struct proplist have = wide_list_of(present);
-    struct proplist_property wanted, had;
+    struct proplist_property given, had;
 
     *ret =
         (struct differences){.values = arena_alloc(a, (list.count_left + 1) * sizeof *ret->values)};
-    while (proplist_next(&list, &wanted)) {
-        struct key_value v = key_value_of_property(proplist_name(&wanted, a), &wanted.value);
+    while (proplist_next(&list, &given)) {
+        struct key_value v = key_value_of_property(proplist_name(&given, a), &given.value);
         bool known = proplist_find(&have, v.name, &had) == ERROR_SUCCESS;
-        bool fits = known && is_same_kind(key_value_of_property("", &had.value).type, v.type);
+        bool fits = known && is_compatible_type(key_value_of_property("", &had.value).type, v.type);
 
         if (set == PROPERTIES_COMMON && !fits)
             return reason_report(ERROR_INVALID_PARAMETER, v.name,
@@ -121,7 +121,7 @@ static uint32_t settings_encode(struct subject *of, enum property_set set, struc
     return ERROR_SUCCESS;
 }
 
-static struct object object_of(const struct subject *of)
+static struct object subject_as_object(const struct subject *of)
 {
     return (struct object){.handled.kind = of->kind,
                            .session = of->session,
@@ -134,10 +134,10 @@ static struct object object_of(const struct subject *of)
 
 /* The properties that are left out as equal must still be so when the others are set. So the call
  * expects `changed_index`, which is 0 below functional level 3. */
-static uint32_t object_set(struct subject *of, enum property_set set, struct differences d,
-                           uint64_t changed_index, bool only_check)
+static uint32_t set_on_object(struct subject *of, enum property_set set, struct differences d,
+                              uint64_t changed_index, bool only_check)
 {
-    const struct object o = object_of(of);
+    const struct object o = subject_as_object(of);
     struct call_params more = {0};
     struct call call = {.method = set_calls[of->kind], .more = &more};
 
@@ -145,14 +145,14 @@ static uint32_t object_set(struct subject *of, enum property_set set, struct dif
         sink_uint(params_add(&more, "expect"), changed_index);
     uint32_t code = settings_encode(of, set, d, &more);
     if (code == ERROR_SUCCESS)
-        code = only_check ? object_rehearse(&o, &call) : object_send(&o, &call);
+        code = only_check ? object_dry_run(&o, &call) : object_send(&o, &call);
     params_release(&more);
     return only_check && code == ERROR_RESOURCE_PROPERTIES_STORED ? ERROR_SUCCESS : code;
 }
 
 /* Write `d` to the registry. A value without bytes deletes its property. The equal ones are
  * written, too: another caller may have changed them since they were read. */
-static uint32_t key_set(struct subject *of, const char *key, struct differences d)
+static uint32_t set_in_registry(struct subject *of, const char *key, struct differences d)
 {
     unsigned count = d.count + d.equal_count;
     struct key_step *steps = arena_alloc(of->arena, count * sizeof *steps);
@@ -164,8 +164,8 @@ static uint32_t key_set(struct subject *of, const char *key, struct differences 
     return store_write(of->session, steps, count, NULL);
 }
 
-static uint32_t try_set(struct subject *of, enum property_set set, struct proplist list,
-                        uint64_t changed_index, bool only_check)
+static uint32_t try_set_properties(struct subject *of, enum property_set set, struct proplist list,
+                                   uint64_t changed_index, bool only_check)
 {
     struct proplist_builder present;
     struct differences d = {0};
@@ -179,18 +179,19 @@ static uint32_t try_set(struct subject *of, enum property_set set, struct propli
         return code;
 
     if (set == PROPERTIES_PRIVATE && of->kind != HANDLE_RESOURCE)
-        return only_check ? ERROR_SUCCESS : key_set(of, properties_key(of), d);
+        return only_check ? ERROR_SUCCESS : set_in_registry(of, properties_key(of), d);
     if (of->kind != HANDLE_NONE)
-        return object_set(of, set, d, changed_index, only_check);
+        return set_on_object(of, set, d, changed_index, only_check);
     if (of->type.agent == NULL)
         return ERROR_RESOURCE_PROPERTY_UNCHANGEABLE;
-    return only_check ? ERROR_SUCCESS : key_set(of, key_path_of_type(of->type.name, of->arena), d);
+    return only_check ? ERROR_SUCCESS
+                      : set_in_registry(of, key_path_of_type(of->type.name, of->arena), d);
 }
 
 /* Read the object again. A network's settings count as the cluster's, whose index is read first. */
 static uint32_t subject_refresh(struct subject *of, uint64_t *ret_changed_index)
 {
-    const struct object o = object_of(of);
+    const struct object o = subject_as_object(of);
     const struct value *cluster = NULL;
     uint32_t code = of->kind == HANDLE_NETWORK
                         ? object_look_up(of->session, HANDLE_CLUSTER, NULL, of->arena, &cluster)
@@ -213,7 +214,7 @@ uint32_t properties_set(struct subject *of, enum property_set set, struct propli
         code = i > 0 || of->kind == HANDLE_NETWORK ? subject_refresh(of, &changed_index)
                                                    : ERROR_SUCCESS;
         if (code == ERROR_SUCCESS)
-            code = try_set(of, set, list, changed_index, only_check);
+            code = try_set_properties(of, set, list, changed_index, only_check);
     }
     return code;
 }

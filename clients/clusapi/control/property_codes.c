@@ -3,7 +3,7 @@
 #include "clients/clusapi/control/control.h"
 #include "clients/clusapi/wide.h"
 
-static void list_answer(struct control *c, struct proplist_builder *list)
+static void reply_list(struct control *c, struct proplist_builder *list)
 {
     bytes_append(&c->out, list->bytes.data, list->bytes.len);
     proplist_builder_release(list);
@@ -15,7 +15,7 @@ uint32_t control_get_properties(struct control *c)
 
     proplist_builder_init(&list, PROPLIST_WCHAR);
     uint32_t code = properties_get(&c->subject, c->set, &list);
-    list_answer(c, &list);
+    reply_list(c, &list);
     return code;
 }
 
@@ -44,7 +44,7 @@ uint32_t control_get_formats(struct control *c)
         properties_format_add(&formats, proplist_name(&p, c->subject.arena),
                               LOWORD(p.value.syntax));
     proplist_builder_release(&list);
-    list_answer(c, &formats);
+    reply_list(c, &formats);
     return code;
 }
 
@@ -61,11 +61,11 @@ uint32_t control_get_resource_formats(struct control *c)
                               answer_is(p, "type", "DWORD")      ? CLUSPROP_FORMAT_DWORD
                               : answer_is(p, "type", "MULTI_SZ") ? CLUSPROP_FORMAT_MULTI_SZ
                                                                  : CLUSPROP_FORMAT_SZ);
-    list_answer(c, &formats);
+    reply_list(c, &formats);
     return ERROR_SUCCESS;
 }
 
-static uint32_t list_set(struct control *c, bool only_check)
+static uint32_t set_from_input(struct control *c, bool only_check)
 {
     struct proplist list;
     uint32_t code = c->in_size > 0 ? wide_list_open(c->in, c->in_size, &list) : ERROR_INVALID_DATA;
@@ -75,10 +75,10 @@ static uint32_t list_set(struct control *c, bool only_check)
 
 uint32_t control_set_properties(struct control *c)
 {
-    return list_set(c, false);
+    return set_from_input(c, false);
 }
 
 uint32_t control_validate_properties(struct control *c)
 {
-    return list_set(c, true);
+    return set_from_input(c, true);
 }

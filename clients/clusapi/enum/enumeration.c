@@ -64,7 +64,7 @@ static DWORD item_count(const struct enumeration *e)
     return (DWORD)(e->items.len / sizeof(struct item));
 }
 
-static DWORD count_get(void *handle, enum handle_kind kind)
+static DWORD get_item_count(void *handle, enum handle_kind kind)
 {
     struct enumeration *e = handle_get(handle, kind);
     DWORD count = e != NULL ? item_count(e) : 0;
@@ -86,8 +86,8 @@ static uint32_t item_find(const struct enumeration *e, DWORD index, const DWORD 
     return size != NULL ? ERROR_SUCCESS : ERROR_INVALID_PARAMETER;
 }
 
-static DWORD name_get(void *handle, enum handle_kind kind, DWORD index, DWORD *ret_type,
-                      WCHAR *name, DWORD *length)
+static DWORD get_item_name(void *handle, enum handle_kind kind, DWORD index, DWORD *ret_type,
+                           WCHAR *name, DWORD *length)
 {
     /* pymscluster reads a group's enumeration with ClusterEnum after ERROR_MORE_DATA. */
     if (kind == HANDLE_CLUSTER_ENUM && handle_kind_of(handle) == HANDLE_GROUP_ENUM)
@@ -130,7 +130,7 @@ static WCHAR *text_pack(struct packing *p, const char *text, DWORD *ret_size)
     return at;
 }
 
-static void plain_pack(struct packing *p, const struct item *item)
+static void basic_item_pack(struct packing *p, const struct item *item)
 {
     CLUSTER_ENUM_ITEM to = {.dwVersion = CLUSTER_ENUM_ITEM_VERSION, .dwType = item->type};
 
@@ -168,8 +168,8 @@ static void resource_pack(struct packing *p, const struct item *item)
     memcpy(p->bytes.data, &to, sizeof to);
 }
 
-static DWORD item_get(void *handle, enum handle_kind kind, DWORD index, void *buffer, DWORD *size,
-                      void (*pack)(struct packing *p, const struct item *item))
+static DWORD get_packed_item(void *handle, enum handle_kind kind, DWORD index, void *buffer,
+                             DWORD *size, void (*pack)(struct packing *p, const struct item *item))
 {
     struct enumeration *e = handle_get(handle, kind);
     struct packing p = {.buffer = (uintptr_t)buffer};
@@ -198,7 +198,7 @@ static DWORD enumeration_close(void *handle, enum handle_kind kind)
 #define COUNT_AND_CLOSE(count, close, handle_type, kind) \
     DWORD WINAPI count(handle_type handle)               \
     {                                                    \
-        return count_get(handle, kind);                  \
+        return get_item_count(handle, kind);             \
     }                                                    \
     DWORD WINAPI close(handle_type handle)               \
     {                                                    \
@@ -209,14 +209,14 @@ static DWORD enumeration_close(void *handle, enum handle_kind kind)
     COUNT_AND_CLOSE(count, close, handle_type, kind)                                             \
     DWORD WINAPI get(handle_type handle, DWORD index, LPDWORD type, LPWSTR name, LPDWORD length) \
     {                                                                                            \
-        return name_get(handle, kind, index, type, name, length);                                \
+        return get_item_name(handle, kind, index, type, name, length);                           \
     }
 
 #define ITEM_FAMILY(get, count, close, handle_type, kind, item_type, pack)          \
     COUNT_AND_CLOSE(count, close, handle_type, kind)                                \
     DWORD WINAPI get(handle_type handle, DWORD index, item_type item, LPDWORD size) \
     {                                                                               \
-        return item_get(handle, kind, index, item, size, pack);                     \
+        return get_packed_item(handle, kind, index, item, size, pack);              \
     }
 
 NAME_FAMILY(ClusterEnum, ClusterGetEnumCount, ClusterCloseEnum, HCLUSENUM, HANDLE_CLUSTER_ENUM)
@@ -231,9 +231,9 @@ NAME_FAMILY(ClusterResourceTypeEnum, ClusterResourceTypeGetEnumCount, ClusterRes
 NAME_FAMILY(ClusterNetworkEnum, ClusterNetworkGetEnumCount, ClusterNetworkCloseEnum, HNETWORKENUM,
             HANDLE_NETWORK_ENUM)
 ITEM_FAMILY(ClusterEnumEx, ClusterGetEnumCountEx, ClusterCloseEnumEx, HCLUSENUMEX,
-            HANDLE_CLUSTER_ENUM_EX, PCLUSTER_ENUM_ITEM, plain_pack)
+            HANDLE_CLUSTER_ENUM_EX, PCLUSTER_ENUM_ITEM, basic_item_pack)
 ITEM_FAMILY(ClusterNodeEnumEx, ClusterNodeGetEnumCountEx, ClusterNodeCloseEnumEx, HNODEENUMEX,
-            HANDLE_NODE_ENUM_EX, PCLUSTER_ENUM_ITEM, plain_pack)
+            HANDLE_NODE_ENUM_EX, PCLUSTER_ENUM_ITEM, basic_item_pack)
 ITEM_FAMILY(ClusterGroupEnumEx, ClusterGroupGetEnumCountEx, ClusterGroupCloseEnumEx, HGROUPENUMEX,
             HANDLE_GROUP_ENUM_EX, PCLUSTER_GROUP_ENUM_ITEM, group_pack)
 ITEM_FAMILY(ClusterResourceEnumEx, ClusterResourceGetEnumCountEx, ClusterResourceCloseEnumEx,
@@ -241,13 +241,13 @@ ITEM_FAMILY(ClusterResourceEnumEx, ClusterResourceGetEnumCountEx, ClusterResourc
 
 DWORD WINAPI ClusterGroupSetGetEnumCount(HGROUPSETENUM hGroupSetEnum)
 {
-    return count_get(hGroupSetEnum, HANDLE_GROUP_SET_ENUM);
+    return get_item_count(hGroupSetEnum, HANDLE_GROUP_SET_ENUM);
 }
 
 DWORD WINAPI ClusterGroupSetEnum(HGROUPSETENUM hGroupSetEnum, DWORD dwIndex, LPWSTR lpszName,
                                  LPDWORD lpcchName)
 {
-    return name_get(hGroupSetEnum, HANDLE_GROUP_SET_ENUM, dwIndex, NULL, lpszName, lpcchName);
+    return get_item_name(hGroupSetEnum, HANDLE_GROUP_SET_ENUM, dwIndex, NULL, lpszName, lpcchName);
 }
 
 DWORD WINAPI ClusterGroupSetCloseEnum(HGROUPSETENUM hGroupSetEnum)
@@ -258,7 +258,8 @@ DWORD WINAPI ClusterGroupSetCloseEnum(HGROUPSETENUM hGroupSetEnum)
 DWORD WINAPI ClusterNetInterfaceEnum(HNETINTERFACEENUM hNetInterfaceEnum, DWORD dwIndex,
                                      LPWSTR lpszName, LPDWORD lpcchName)
 {
-    return name_get(hNetInterfaceEnum, HANDLE_INTERFACE_ENUM, dwIndex, NULL, lpszName, lpcchName);
+    return get_item_name(hNetInterfaceEnum, HANDLE_INTERFACE_ENUM, dwIndex, NULL, lpszName,
+                         lpcchName);
 }
 
 DWORD WINAPI ClusterNetInterfaceCloseEnum(HNETINTERFACEENUM hNetInterfaceEnum)

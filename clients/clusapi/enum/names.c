@@ -7,15 +7,15 @@
 #include "clients/clusapi/session.h"
 #include "clients/clusapi/wide.h"
 
-static void texts_add(struct enumeration *e, DWORD type, const struct value *names)
+static void add_names(struct enumeration *e, DWORD type, const struct value *names)
 {
     for (uint32_t i = 0; i < answer_count(names); i++)
         enumeration_add(e, type, "", answer_text_at(names, i));
 }
 
 /* Add the objects of `kind` as items of `type`; none if `type` is 0. */
-static uint32_t listed_add(struct enumeration *e, const struct object *o, DWORD type,
-                           enum handle_kind kind, struct arena *a)
+static uint32_t add_all_of_kind(struct enumeration *e, const struct object *o, DWORD type,
+                                enum handle_kind kind, struct arena *a)
 {
     const struct value *objects = NULL;
     uint32_t code = type != 0 ? listing_get(o->session, kind, LISTING_NAMES, a, &objects) : 0;
@@ -28,8 +28,8 @@ static uint32_t listed_add(struct enumeration *e, const struct object *o, DWORD 
 
 /* ---------------------------------------------------------------- cluster */
 
-static uint32_t cluster_fill(struct enumeration *e, const struct object *o,
-                             const struct enumeration_request *r, struct arena *a)
+static uint32_t list_cluster_items(struct enumeration *e, const struct object *o,
+                                   const struct enumeration_request *r, struct arena *a)
 {
     static const struct {
         DWORD type;
@@ -45,39 +45,41 @@ static uint32_t cluster_fill(struct enumeration *e, const struct object *o,
 
     if (r->more != NULL)
         return ERROR_INVALID_PARAMETER;
-    uint32_t code = listed_add(e, o, r->types & CLUSTER_ENUM_NODE, HANDLE_NODE, a);
+    uint32_t code = add_all_of_kind(e, o, r->types & CLUSTER_ENUM_NODE, HANDLE_NODE, a);
     if (code == ERROR_SUCCESS && (r->types & CLUSTER_ENUM_RESTYPE) != 0)
         code = type_names(o->session, a, &types);
     for (; types != NULL && *types != NULL; types++)
         enumeration_add(e, CLUSTER_ENUM_RESTYPE, *types, *types);
     for (size_t i = 0; code == ERROR_SUCCESS && i < ARRAYSIZE(parts); i++)
-        code = listed_add(e, o, r->types & parts[i].type, parts[i].kind, a);
+        code = add_all_of_kind(e, o, r->types & parts[i].type, parts[i].kind, a);
     return code;
 }
 
-static void *cluster_open(enum handle_kind kind, HCLUSTER cluster, DWORD types, const void *options)
+static void *cluster_enum_open(enum handle_kind kind, HCLUSTER cluster, DWORD types,
+                               const void *options)
 {
     const DWORD valid = CLUSTER_ENUM_ALL | CLUSTER_ENUM_SHARED_VOLUME_GROUP |
                         CLUSTER_ENUM_SHARED_VOLUME_RESOURCE | (DWORD)CLUSTER_ENUM_INTERNAL_NETWORK;
 
-    return enumeration_open(kind, &(struct enumeration_request){cluster, HANDLE_CLUSTER, types,
-                                                                valid, options, cluster_fill});
+    return enumeration_open(kind,
+                            &(struct enumeration_request){cluster, HANDLE_CLUSTER, types, valid,
+                                                          options, list_cluster_items});
 }
 
 HCLUSENUM WINAPI ClusterOpenEnum(HCLUSTER hCluster, DWORD dwType)
 {
-    return cluster_open(HANDLE_CLUSTER_ENUM, hCluster, dwType, NULL);
+    return cluster_enum_open(HANDLE_CLUSTER_ENUM, hCluster, dwType, NULL);
 }
 
 HCLUSENUMEX WINAPI ClusterOpenEnumEx(HCLUSTER hCluster, DWORD dwType, PVOID pOptions)
 {
-    return cluster_open(HANDLE_CLUSTER_ENUM_EX, hCluster, dwType, pOptions);
+    return cluster_enum_open(HANDLE_CLUSTER_ENUM_EX, hCluster, dwType, pOptions);
 }
 
 /* ------------------------------------------------------ groups, resources */
 
-static uint32_t group_fill(struct enumeration *e, const struct object *o,
-                           const struct enumeration_request *r, struct arena *a)
+static uint32_t list_group_items(struct enumeration *e, const struct object *o,
+                                 const struct enumeration_request *r, struct arena *a)
 {
     const struct value *group = NULL;
     uint32_t code = object_fetch(o, a, &group);
@@ -86,19 +88,19 @@ static uint32_t group_fill(struct enumeration *e, const struct object *o,
         enumeration_add_all(e, CLUSTER_GROUP_ENUM_CONTAINS, HANDLE_RESOURCE,
                             value_get(group, "resources"));
     if ((r->types & CLUSTER_GROUP_ENUM_NODES) != 0)
-        texts_add(e, CLUSTER_GROUP_ENUM_NODES, value_get(group, "preferred"));
+        add_names(e, CLUSTER_GROUP_ENUM_NODES, value_get(group, "preferred"));
     return code;
 }
 
 HGROUPENUM WINAPI ClusterGroupOpenEnum(HGROUP hGroup, DWORD dwType)
 {
-    return enumeration_open(
-        HANDLE_GROUP_ENUM, &(struct enumeration_request){hGroup, HANDLE_GROUP, dwType,
-                                                         CLUSTER_GROUP_ENUM_ALL, NULL, group_fill});
+    return enumeration_open(HANDLE_GROUP_ENUM, &(struct enumeration_request){
+                                                   hGroup, HANDLE_GROUP, dwType,
+                                                   CLUSTER_GROUP_ENUM_ALL, NULL, list_group_items});
 }
 
 /* The status has the sets among its groups, and every version of the cluster answers it. */
-static uint32_t sets_fill(struct enumeration *e, const struct object *o,
+static uint32_t list_sets(struct enumeration *e, const struct object *o,
                           const struct enumeration_request *r, struct arena *a)
 {
     const struct value *status = NULL;
@@ -115,7 +117,7 @@ HGROUPSETENUM WINAPI ClusterGroupSetOpenEnum(HCLUSTER hCluster)
 {
     return enumeration_open(
         HANDLE_GROUP_SET_ENUM,
-        &(struct enumeration_request){hCluster, HANDLE_CLUSTER, 1, 1, NULL, sets_fill});
+        &(struct enumeration_request){hCluster, HANDLE_CLUSTER, 1, 1, NULL, list_sets});
 }
 
 static uint32_t dependents_add(struct enumeration *e, const struct object *o,
@@ -131,14 +133,14 @@ static uint32_t dependents_add(struct enumeration *e, const struct object *o,
     return code;
 }
 
-static uint32_t resource_fill(struct enumeration *e, const struct object *o,
-                              const struct enumeration_request *r, struct arena *a)
+static uint32_t list_resource_items(struct enumeration *e, const struct object *o,
+                                    const struct enumeration_request *r, struct arena *a)
 {
     const struct value *resource = NULL, *owners = NULL;
     uint32_t code = object_fetch(o, a, &resource);
 
     if ((r->types & CLUSTER_RESOURCE_ENUM_DEPENDS) != 0)
-        texts_add(e, CLUSTER_RESOURCE_ENUM_DEPENDS, value_get(resource, "providers"));
+        add_names(e, CLUSTER_RESOURCE_ENUM_DEPENDS, value_get(resource, "providers"));
     if (code == ERROR_SUCCESS && (r->types & CLUSTER_RESOURCE_ENUM_PROVIDES) != 0)
         code = dependents_add(e, o, resource, a);
     if (code == ERROR_SUCCESS && (r->types & CLUSTER_RESOURCE_ENUM_NODES) != 0)
@@ -152,11 +154,11 @@ HRESENUM WINAPI ClusterResourceOpenEnum(HRESOURCE hResource, DWORD dwType)
     return enumeration_open(HANDLE_RESOURCE_ENUM,
                             &(struct enumeration_request){hResource, HANDLE_RESOURCE, dwType,
                                                           CLUSTER_RESOURCE_ENUM_ALL, NULL,
-                                                          resource_fill});
+                                                          list_resource_items});
 }
 
-static uint32_t type_fill(struct enumeration *e, const struct object *o,
-                          const struct enumeration_request *r, struct arena *a)
+static uint32_t list_type_items(struct enumeration *e, const struct object *o,
+                                const struct enumeration_request *r, struct arena *a)
 {
     const struct value *resources = NULL;
     const char *name = NULL;
@@ -166,7 +168,7 @@ static uint32_t type_fill(struct enumeration *e, const struct object *o,
     if (code == ERROR_SUCCESS)
         code = type_look_up(o->session, name, a, &t);
     if (code == ERROR_SUCCESS && (r->types & CLUSTER_RESOURCE_TYPE_ENUM_NODES) != 0)
-        texts_add(e, CLUSTER_RESOURCE_TYPE_ENUM_NODES, value_get(t.description, "nodes"));
+        add_names(e, CLUSTER_RESOURCE_TYPE_ENUM_NODES, value_get(t.description, "nodes"));
     if (code == ERROR_SUCCESS && (r->types & CLUSTER_RESOURCE_TYPE_ENUM_RESOURCES) != 0)
         code = type_resources(o->session, &t, a, &resources);
     enumeration_add_all(e, CLUSTER_RESOURCE_TYPE_ENUM_RESOURCES, HANDLE_RESOURCE, resources);
@@ -179,13 +181,13 @@ HRESTYPEENUM WINAPI ClusterResourceTypeOpenEnum(HCLUSTER hCluster, LPCWSTR lpszR
     return enumeration_open(HANDLE_TYPE_ENUM,
                             &(struct enumeration_request){hCluster, HANDLE_CLUSTER, dwType,
                                                           CLUSTER_RESOURCE_TYPE_ENUM_ALL,
-                                                          lpszResourceTypeName, type_fill});
+                                                          lpszResourceTypeName, list_type_items});
 }
 
 /* -------------------------------------------------------- nodes, networks */
 
-static uint32_t node_fill(struct enumeration *e, const struct object *o,
-                          const struct enumeration_request *r, struct arena *a)
+static uint32_t list_node_items(struct enumeration *e, const struct object *o,
+                                const struct enumeration_request *r, struct arena *a)
 {
     const struct value *node = NULL, *groups = NULL;
 
@@ -208,26 +210,26 @@ static uint32_t node_fill(struct enumeration *e, const struct object *o,
     return code;
 }
 
-static void *node_open(enum handle_kind kind, HNODE node, DWORD types, const void *options)
+static void *node_enum_open(enum handle_kind kind, HNODE node, DWORD types, const void *options)
 {
     const DWORD valid = CLUSTER_NODE_ENUM_ALL | CLUSTER_NODE_ENUM_PREFERRED_GROUPS;
 
-    return enumeration_open(
-        kind, &(struct enumeration_request){node, HANDLE_NODE, types, valid, options, node_fill});
+    return enumeration_open(kind, &(struct enumeration_request){node, HANDLE_NODE, types, valid,
+                                                                options, list_node_items});
 }
 
 HNODEENUM WINAPI ClusterNodeOpenEnum(HNODE hNode, DWORD dwType)
 {
-    return node_open(HANDLE_NODE_ENUM, hNode, dwType, NULL);
+    return node_enum_open(HANDLE_NODE_ENUM, hNode, dwType, NULL);
 }
 
 HNODEENUMEX WINAPI ClusterNodeOpenEnumEx(HNODE hNode, DWORD dwType, PVOID pOptions)
 {
-    return node_open(HANDLE_NODE_ENUM_EX, hNode, dwType, pOptions);
+    return node_enum_open(HANDLE_NODE_ENUM_EX, hNode, dwType, pOptions);
 }
 
-static uint32_t network_fill(struct enumeration *e, const struct object *o,
-                             const struct enumeration_request *r, struct arena *a)
+static uint32_t list_interfaces(struct enumeration *e, const struct object *o,
+                                const struct enumeration_request *r, struct arena *a)
 {
     const struct value *network = NULL;
     uint32_t code = object_fetch(o, a, &network);
@@ -238,9 +240,10 @@ static uint32_t network_fill(struct enumeration *e, const struct object *o,
 
 HNETWORKENUM WINAPI ClusterNetworkOpenEnum(HNETWORK hNetwork, DWORD dwType)
 {
-    return enumeration_open(HANDLE_NETWORK_ENUM, &(struct enumeration_request){
-                                                     hNetwork, HANDLE_NETWORK, dwType,
-                                                     CLUSTER_NETWORK_ENUM_ALL, NULL, network_fill});
+    return enumeration_open(HANDLE_NETWORK_ENUM,
+                            &(struct enumeration_request){hNetwork, HANDLE_NETWORK, dwType,
+                                                          CLUSTER_NETWORK_ENUM_ALL, NULL,
+                                                          list_interfaces});
 }
 
 /* Get the name of the object that `wide` names; NULL for NULL. */
@@ -259,8 +262,8 @@ static uint32_t name_resolve(const struct object *o, enum handle_kind kind, LPCW
     return code;
 }
 
-static uint32_t interfaces_fill(struct enumeration *e, const struct object *o,
-                                const struct enumeration_request *r, struct arena *a)
+static uint32_t list_matching_interfaces(struct enumeration *e, const struct object *o,
+                                         const struct enumeration_request *r, struct arena *a)
 {
     const LPCWSTR *names = r->more;
     const char *node = NULL, *network = NULL;
@@ -286,7 +289,7 @@ HNETINTERFACEENUM WINAPI ClusterNetInterfaceOpenEnum(HCLUSTER hCluster, LPCWSTR 
     return enumeration_open(
         HANDLE_INTERFACE_ENUM,
         &(struct enumeration_request){hCluster, HANDLE_CLUSTER, CLUSTER_ENUM_NETINTERFACE,
-                                      CLUSTER_ENUM_ALL, names, interfaces_fill});
+                                      CLUSTER_ENUM_ALL, names, list_matching_interfaces});
 }
 
 DWORD WINAPI GetClusterNetInterface(HCLUSTER hCluster, LPCWSTR lpszNodeName,

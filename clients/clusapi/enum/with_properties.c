@@ -5,8 +5,8 @@
 #include "clients/clusapi/listing.h"
 #include "clients/clusapi/wide.h"
 
-/* The properties that the caller asks for. */
-struct wish {
+/* A query: the properties that the caller asks for. */
+struct query {
     enum property_set set;
     LPCWSTR multi_sz;
     DWORD size;
@@ -14,7 +14,7 @@ struct wish {
     unsigned count;
 };
 
-static uint32_t wish_read(struct wish *w, struct arena *a)
+static uint32_t query_parse(struct query *w, struct arena *a)
 {
     size_t len = w->multi_sz != NULL ? w->size / sizeof(WCHAR) : 0;
 
@@ -30,8 +30,8 @@ static uint32_t wish_read(struct wish *w, struct arena *a)
     return ERROR_SUCCESS;
 }
 
-static uint32_t wish_grant(const struct wish *w, struct subject *of, struct enumeration *e,
-                           struct span *ret)
+static uint32_t query_run(const struct query *w, struct subject *of, struct enumeration *e,
+                          struct span *ret)
 {
     struct proplist_builder all, picked;
 
@@ -51,7 +51,7 @@ static uint32_t wish_grant(const struct wish *w, struct subject *of, struct enum
     return code;
 }
 
-static uint32_t item_add(struct enumeration *e, struct subject *of, const struct wish wishes[2])
+static uint32_t item_add(struct enumeration *e, struct subject *of, const struct query queries[2])
 {
     struct item *item = enumeration_add_object(e, 0, of->kind, of->answer);
 
@@ -59,34 +59,34 @@ static uint32_t item_add(struct enumeration *e, struct subject *of, const struct
     item->owner = arena_printf(&e->arena, "%s",
                                value_text(of->answer, of->group != NULL ? "group" : "owner"));
     item->owner_id = answer_id(of->group, HANDLE_GROUP, &e->arena);
-    uint32_t code = wish_grant(&wishes[0], of, e, &item->properties);
-    return code != ERROR_SUCCESS ? code : wish_grant(&wishes[1], of, e, &item->read_only);
+    uint32_t code = query_run(&queries[0], of, e, &item->properties);
+    return code != ERROR_SUCCESS ? code : query_run(&queries[1], of, e, &item->read_only);
 }
 
 /* Add a group that is in the list of groups. Only group.get has its properties. */
 static uint32_t group_add(struct enumeration *e, struct session *s, const struct value *listed,
-                          const struct wish wishes[2])
+                          const struct query queries[2])
 {
     struct arena a = {0};
     struct subject of = {.session = s, .kind = HANDLE_GROUP, .answer = listed, .arena = &a};
     uint32_t code = ERROR_SUCCESS;
 
-    if (wishes[0].count + wishes[1].count > 0)
+    if (queries[0].count + queries[1].count > 0)
         code = object_look_up(s, HANDLE_GROUP, value_text(listed, "name"), &a, &of.answer);
     if (code == ERROR_SUCCESS)
-        code = item_add(e, &of, wishes);
+        code = item_add(e, &of, queries);
     arena_release(&a);
     return code == ERROR_GROUP_NOT_FOUND ? ERROR_SUCCESS : code; /* Deleted meanwhile. */
 }
 
 static uint32_t resources_add(struct enumeration *e, struct session *s, const struct value *groups,
-                              const struct wish wishes[2], struct arena *a)
+                              const struct query queries[2], struct arena *a)
 {
     /* The first resource's type serves for all: it only says which properties are common. */
     struct subject of = {.session = s, .kind = HANDLE_RESOURCE, .arena = a};
     const struct value *all = NULL;
     uint32_t code = listing_get(s, HANDLE_RESOURCE,
-                                wishes[0].count > 0 ? LISTING_ALL : LISTING_STATES, a, &all);
+                                queries[0].count > 0 ? LISTING_ALL : LISTING_STATES, a, &all);
     uint32_t at = 0;
 
     for (uint32_t i = 0; code == ERROR_SUCCESS && i < answer_count(all); i++) {
@@ -104,36 +104,36 @@ static uint32_t resources_add(struct enumeration *e, struct session *s, const st
             code = object_look_up(s, HANDLE_GROUP, group, a, &of.group);
         }
         if (code == ERROR_SUCCESS)
-            code = item_add(e, &of, wishes);
+            code = item_add(e, &of, queries);
         else if (code == ERROR_GROUP_NOT_FOUND)
             code = ERROR_SUCCESS;
     }
     return code;
 }
 
-static uint32_t fill(struct enumeration *e, const struct object *o,
-                     const struct enumeration_request *r, struct arena *a)
+static uint32_t list_items(struct enumeration *e, const struct object *o,
+                           const struct enumeration_request *r, struct arena *a)
 {
-    struct wish wishes[2];
+    struct query queries[2];
     const struct value *groups = NULL;
 
-    memcpy(wishes, r->more, sizeof wishes);
-    uint32_t code = wish_read(&wishes[0], a);
+    memcpy(queries, r->more, sizeof queries);
+    uint32_t code = query_parse(&queries[0], a);
     if (code == ERROR_SUCCESS)
-        code = wish_read(&wishes[1], a);
+        code = query_parse(&queries[1], a);
     if (code == ERROR_SUCCESS)
         code = listing_get(o->session, HANDLE_GROUP, LISTING_STATES, a, &groups);
     if (code == ERROR_SUCCESS && r->types == CLUSTER_ENUM_RESOURCE)
-        return resources_add(e, o->session, groups, wishes, a);
+        return resources_add(e, o->session, groups, queries, a);
     for (uint32_t i = 0; code == ERROR_SUCCESS && i < answer_count(groups); i++)
-        code = group_add(e, o->session, &groups->items[i], wishes);
+        code = group_add(e, o->session, &groups->items[i], queries);
     return code;
 }
 
 static void *with_properties_open(HCLUSTER cluster, DWORD type, LPCWSTR common, DWORD common_size,
                                   LPCWSTR read_only, DWORD read_only_size, DWORD flags)
 {
-    const struct wish wishes[] = {
+    const struct query queries[] = {
         {.set = PROPERTIES_COMMON, .multi_sz = common, .size = common_size},
         {.set = PROPERTIES_READ_ONLY, .multi_sz = read_only, .size = read_only_size}};
 
@@ -141,7 +141,7 @@ static void *with_properties_open(HCLUSTER cluster, DWORD type, LPCWSTR common, 
         return handle_or_error(ERROR_INVALID_PARAMETER, NULL);
     return enumeration_open(
         type == CLUSTER_ENUM_GROUP ? HANDLE_GROUP_ENUM_EX : HANDLE_RESOURCE_ENUM_EX,
-        &(struct enumeration_request){cluster, HANDLE_CLUSTER, type, type, wishes, fill});
+        &(struct enumeration_request){cluster, HANDLE_CLUSTER, type, type, queries, list_items});
 }
 
 HGROUPENUMEX WINAPI ClusterGroupOpenEnumEx(HCLUSTER hCluster, LPCWSTR lpszProperties,

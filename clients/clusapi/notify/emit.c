@@ -130,7 +130,7 @@ void emit_name(struct emitter *t, struct mirrored *o, const char *name)
 
 /* -------------------------------------------------------------- lifecycle */
 
-static void membership_emit(struct emitter *t)
+static void emit_membership(struct emitter *t)
 {
     struct bytes info = BYTES_INIT;
     DWORD head[] = {TRUE, 0}; /* HasQuorum: only a majority makes events. UpnodesSize. */
@@ -201,13 +201,13 @@ void emit_state(struct emitter *t, struct mirrored *o, int state)
         queue_offer(t->queue, t->source, &n);
     }
     if (o->kind == HANDLE_NODE && was_down != (state == ClusterNodeDown))
-        membership_emit(t);
+        emit_membership(t);
 }
 
 /* -------------------------------------------------------------- relations */
 
 /* Notify the parent of `o` that it has gained or lost `o`. */
-static void parent_emit(struct emitter *t, const struct mirrored *o, uint64_t flag)
+static void emit_to_parent(struct emitter *t, const struct mirrored *o, uint64_t flag)
 {
     const struct mirrored *parent = parent_of(t, o);
 
@@ -223,13 +223,13 @@ void emit_parent(struct emitter *t, struct mirrored *o, uint64_t parent)
         o->parent = parent != 0 ? parent : o->parent;
         return;
     }
-    parent_emit(t, o,
-                is_group ? (uint64_t)CLUSTER_CHANGE_NODE_GROUP_LOST_V2
-                         : CLUSTER_CHANGE_GROUP_RESOURCE_LOST_V2);
+    emit_to_parent(t, o,
+                   is_group ? (uint64_t)CLUSTER_CHANGE_NODE_GROUP_LOST_V2
+                            : CLUSTER_CHANGE_GROUP_RESOURCE_LOST_V2);
     o->parent = parent;
-    parent_emit(t, o,
-                is_group ? (uint64_t)CLUSTER_CHANGE_NODE_GROUP_GAINED_V2
-                         : CLUSTER_CHANGE_GROUP_RESOURCE_GAINED_V2);
+    emit_to_parent(t, o,
+                   is_group ? (uint64_t)CLUSTER_CHANGE_NODE_GROUP_GAINED_V2
+                            : CLUSTER_CHANGE_GROUP_RESOURCE_GAINED_V2);
     emit_text(t,
               notice_of(t, o,
                         is_group ? (uint64_t)CLUSTER_CHANGE_GROUP_OWNER_NODE_V2
@@ -238,7 +238,7 @@ void emit_parent(struct emitter *t, struct mirrored *o, uint64_t parent)
 }
 
 /* Report the dependents of each resource that `ids` has, and `other` lacks. */
-static void dependents_emit(struct emitter *t, const struct bytes *ids, const struct bytes *other)
+static void emit_dependents(struct emitter *t, const struct bytes *ids, const struct bytes *other)
 {
     for (size_t i = 0; i < ids->len / sizeof(uint64_t); i++) {
         uint64_t id = ((const uint64_t *)(const void *)ids->data)[i];
@@ -265,7 +265,7 @@ void emit_providers(struct emitter *t, struct mirrored *o, struct bytes *provide
 
     o->providers = *providers;
     *providers = (struct bytes)BYTES_INIT;
-    dependents_emit(t, &former, &o->providers);
-    dependents_emit(t, &o->providers, &former);
+    emit_dependents(t, &former, &o->providers);
+    emit_dependents(t, &o->providers, &former);
     bytes_release(&former);
 }

@@ -3,8 +3,8 @@
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/notify/emitter.h"
 
-/* Sum up the copies as original_state() of groupmgr/set_state.h does. */
-static int sum_of_copies(const struct mirrored *original)
+/* Combine the copies' states as original_state() of groupmgr/set_state.h does. */
+static int combined_copy_state(const struct mirrored *original)
 {
     int sum = ClusterResourceOffline;
 
@@ -34,11 +34,11 @@ static bool sets_have_events(const struct emitter *t)
     return t->level >= SET_OPERATION_LEVEL;
 }
 
-void emit_summed_state(struct emitter *t, struct mirrored *o)
+void emit_derived_state(struct emitter *t, struct mirrored *o)
 {
     if (o == NULL || (o->kind == HANDLE_GROUP && sets_have_events(t)))
         return;
-    int state = o->kind == HANDLE_GROUP ? state_of_set(t, o) : sum_of_copies(o);
+    int state = o->kind == HANDLE_GROUP ? state_of_set(t, o) : combined_copy_state(o);
 
     if (state != o->state)
         emit_state(t, o, state);
@@ -50,22 +50,22 @@ void emit_states_of_sets(struct emitter *t)
         return;
     for (struct mirrored *o = t->mirror.by_id[HANDLE_GROUP]; o != NULL; o = o->by_id.next)
         if (o->copies != NULL)
-            emit_summed_state(t, o);
+            emit_derived_state(t, o);
 }
 
 /* ------------------------------------------------- resources of lost nodes */
 
-static void resource_emit(struct emitter *t, struct mirrored *o, int state)
+static void emit_resource_state(struct emitter *t, struct mirrored *o, int state)
 {
     if (o->state != state)
         emit_state(t, o, state);
-    emit_summed_state(t, o->definition);
+    emit_derived_state(t, o->definition);
 }
 
 void emit_unconfirmed(struct emitter *t, struct mirrored *o)
 {
-    mirror_note_unconfirmed(&t->mirror, o);
-    resource_emit(t, o, ClusterResourceOfflinePending);
+    mirror_set_unconfirmed(&t->mirror, o);
+    emit_resource_state(t, o, ClusterResourceOfflinePending);
 }
 
 void emit_confirmed(struct emitter *t, struct mirrored *o)
@@ -73,10 +73,10 @@ void emit_confirmed(struct emitter *t, struct mirrored *o)
     if (o == NULL || !o->is_unconfirmed)
         return;
     o->is_unconfirmed = false;
-    resource_emit(t, o, ClusterResourceOffline);
+    emit_resource_state(t, o, ClusterResourceOffline);
 }
 
-static void unconfirmed_fetch(struct emitter *t, const struct mirrored *group)
+static void emit_unconfirmed_of_group(struct emitter *t, const struct mirrored *group)
 {
     VALUE_EACH (now, value_get(emitter_fetch(t, group), "resources")) {
         struct mirrored *o = mirror_find(&t->mirror, HANDLE_RESOURCE, value_number(now, "id"));
@@ -98,6 +98,6 @@ void emit_confirmations(struct emitter *t, struct mirrored *group, const struct 
         bytes_release(ids);
     } else if (owner != NULL && owner->state == ClusterNodeDown &&
                answer_is(event, "cause", "requested-offline")) {
-        unconfirmed_fetch(t, group);
+        emit_unconfirmed_of_group(t, group);
     }
 }

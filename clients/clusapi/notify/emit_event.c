@@ -1,4 +1,4 @@
-/* Finds out what an event of the cluster (docs/api/calls.md) means for notifications. */
+/* Translates an event of the cluster (docs/api/calls.md) into notifications. */
 #include "base/format/reason.h"
 #include "base/text.h"
 #include "clients/clusapi/answer.h"
@@ -6,7 +6,7 @@
 #include "clients/clusapi/notify/emitter.h"
 #include "clients/clusapi/session.h"
 
-static enum handle_kind kind_of(const struct value *event)
+static enum handle_kind event_object_kind(const struct value *event)
 {
     static const char *const names[HANDLE_KIND_COUNT] = {
         [HANDLE_CLUSTER] = "cluster", [HANDLE_GROUP] = "group",
@@ -33,7 +33,8 @@ static bool begins_with_any(const struct value *event, const char *key, const ch
     return false;
 }
 
-static uint64_t parent_in(const struct emitter *t, enum handle_kind kind, const struct value *event)
+static uint64_t event_parent_id(const struct emitter *t, enum handle_kind kind,
+                                const struct value *event)
 {
     if (kind == HANDLE_RESOURCE)
         return value_number(event, "group_id");
@@ -44,7 +45,7 @@ static uint64_t parent_in(const struct emitter *t, enum handle_kind kind, const 
 
 /* --------------------------------------------------------------- settings */
 
-static void owners_emit(struct emitter *t, const struct mirrored *o)
+static void emit_owners(struct emitter *t, const struct mirrored *o)
 {
     struct notice n =
         notice_of(t, o,
@@ -70,7 +71,7 @@ static void owners_emit(struct emitter *t, const struct mirrored *o)
     bytes_release(&ids);
 }
 
-static void dependencies_emit(struct emitter *t, struct mirrored *o)
+static void emit_dependencies(struct emitter *t, struct mirrored *o)
 {
     const struct value *now = emitter_fetch(t, o);
     struct bytes providers = BYTES_INIT;
@@ -83,7 +84,7 @@ static void dependencies_emit(struct emitter *t, struct mirrored *o)
 }
 
 /* Get the names of the common properties of resources; NULL if the cluster does not answer. */
-static const struct value *common_names(struct emitter *t)
+static const struct value *fetch_common_names(struct emitter *t)
 {
     static const struct call call = {.method = "type.get", .name = "dummy"};
     const struct value *type = NULL;
@@ -92,7 +93,7 @@ static const struct value *common_names(struct emitter *t)
     return value_get(type, "common");
 }
 
-static bool is_private(const struct value *common, const char *name)
+static bool is_private_property(const struct value *common, const char *name)
 {
     for (uint32_t i = 0; i < answer_count(common); i++)
         if (name_equal(answer_text_at(common, i), name))
@@ -102,10 +103,10 @@ static bool is_private(const struct value *common, const char *name)
 
 /* Report what a `set` command has set. `text` lists that, unless the list was too long or the
  * functional level is too low: then all that it may have set is reported. */
-static void settings_emit(struct emitter *t, const struct mirrored *o, const char *text)
+static void emit_settings(struct emitter *t, const struct mirrored *o, const char *text)
 {
     enum handle_kind kind = o != NULL ? o->kind : HANDLE_CLUSTER;
-    const struct value *common = kind == HANDLE_RESOURCE ? common_names(t) : NULL;
+    const struct value *common = kind == HANDLE_RESOURCE ? fetch_common_names(t) : NULL;
     const char **names = arena_alloc(&t->arena, (strlen(text) + 1) * sizeof *names);
     const struct reason reason = reason_of_event("configured", "", text);
     bool is_whole = session_level(t->session) >= GUID_LEVEL && !reason_is(&reason, "many-settings");
@@ -119,7 +120,7 @@ static void settings_emit(struct emitter *t, const struct mirrored *o, const cha
         if (strcmp(item, SETTING_PREFERRED_OWNERS) == 0 ||
             strcmp(item, SETTING_POSSIBLE_OWNERS) == 0)
             has_owners = true;
-        else if (is_private(common, item))
+        else if (is_private_property(common, item))
             has_private = true;
         else
             names[count++] = item;
@@ -129,39 +130,39 @@ static void settings_emit(struct emitter *t, const struct mirrored *o, const cha
     if (has_private && o != NULL)
         emit(t, notice_of(t, o, CLUSTER_CHANGE_RESOURCE_PRIVATE_PROPERTY_V2), NULL, 0);
     if (has_owners && o != NULL)
-        owners_emit(t, o);
+        emit_owners(t, o);
 }
 
-static void configured_emit(struct emitter *t, struct mirrored *o, const struct value *event)
+static void emit_configured(struct emitter *t, struct mirrored *o, const struct value *event)
 {
     const char *command = value_text(event, "command");
 
     if (strstr(command, "-set") != NULL)
-        settings_emit(t, o, value_text(event, "text"));
+        emit_settings(t, o, value_text(event, "text"));
     else if (strstr(command, "depend") != NULL)
-        dependencies_emit(t, o);
+        emit_dependencies(t, o);
     else if (strstr(command, "-owner") != NULL)
-        owners_emit(t, o);
+        emit_owners(t, o);
     else if (o->kind != HANDLE_GROUP && o->kind != HANDLE_RESOURCE)
         emit_common(t, o, NULL);
 }
 
 /* ----------------------------------------------------------------- events */
 
-static void level_follow(struct emitter *t)
+static void refresh_level(struct emitter *t)
 {
     session_note_level(t->session, (uint32_t)value_number(emitter_fetch(t, NULL), "level"));
     t->level = session_level(t->session);
 }
 
-static void cluster_event_emit(struct emitter *t, const struct value *event)
+static void emit_cluster_event(struct emitter *t, const struct value *event)
 {
     if (answer_is(event, "cause", "level-raised")) {
-        level_follow(t);
+        refresh_level(t);
         emit(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_UPGRADED_V2),
              &(DWORD){CLUSTER_MAKE_VERSION(NT10_MAJOR_VERSION, 0)}, sizeof(DWORD));
     } else if (answer_is(event, "command", "cluster-set")) {
-        settings_emit(t, NULL, value_text(event, "text"));
+        emit_settings(t, NULL, value_text(event, "text"));
     } else if (answer_is(event, "command", "cluster-init")) {
         struct notice n = notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_RENAME_V2);
 
@@ -176,19 +177,19 @@ static bool is_move(const struct value *event)
 }
 
 /* Return whether the object of `event`, which the mirror lacks, belongs into it. */
-static bool is_new(const struct emitter *t, enum handle_kind kind, const struct value *event)
+static bool is_new_object(const struct emitter *t, enum handle_kind kind, const struct value *event)
 {
     const struct mirrored *namesake = mirror_find_name(&t->mirror, kind, value_text(event, "name"));
 
     /* A resource that changes its group while the mirror is read may be on none of the pages. */
     if (kind == HANDLE_RESOURCE && is_move(event))
-        return parent_in(t, kind, event) != 0;
+        return event_parent_id(t, kind, event) != 0;
     /* Ids rise. If the mirror has a later object of that name, this one is gone already. */
     return (namesake == NULL || namesake->id < value_number(event, "id")) &&
            begins_with_any(event, "cause", kind == HANDLE_NODE ? "joined node-up" : "created");
 }
 
-static struct mirrored *new_object_emit(struct emitter *t, enum handle_kind kind,
+static struct mirrored *emit_new_object(struct emitter *t, enum handle_kind kind,
                                         const struct value *event)
 {
     struct mirrored *replaced =
@@ -200,7 +201,7 @@ static struct mirrored *new_object_emit(struct emitter *t, enum handle_kind kind
         mirror_add(&t->mirror, kind, value_number(event, "id"), value_text(event, "name"));
     const char *type = NULL;
 
-    o->parent = parent_in(t, kind, event);
+    o->parent = event_parent_id(t, kind, event);
     o->state = (int)value_number(event, "from_code");
     if (kind == HANDLE_RESOURCE)
         type_name_of(t->session, event, &t->arena, &type);
@@ -213,9 +214,9 @@ static struct mirrored *new_object_emit(struct emitter *t, enum handle_kind kind
 
 /* Report the group of the resource `o`. An event has the group that the resource was in when the
  * event was sent. So a move that is reported late may seem to lead to its current group. */
-static void group_emit(struct emitter *t, struct mirrored *o, const struct value *event)
+static void emit_resource_group(struct emitter *t, struct mirrored *o, const struct value *event)
 {
-    uint64_t group = parent_in(t, o->kind, event);
+    uint64_t group = event_parent_id(t, o->kind, event);
 
     if (o->parent == 0) /* The group was created or renamed while the mirror was read. */
         o->parent = group;
@@ -230,7 +231,7 @@ static void group_emit(struct emitter *t, struct mirrored *o, const struct value
 
 /* Report the states that have changed with that of `node`, and that have no events: the cluster
  * records those of only a few of a node's interfaces (docs/reference/networks.md). */
-static void unrecorded_links_emit(struct emitter *t, const struct mirrored *node)
+static void emit_unrecorded_links(struct emitter *t, const struct mirrored *node)
 {
     enum { RECORDED = 4 };
     unsigned count = 0;
@@ -256,23 +257,23 @@ static void unrecorded_links_emit(struct emitter *t, const struct mirrored *node
     }
 }
 
-static void state_emit(struct emitter *t, struct mirrored *o, const struct value *event)
+static void emit_state_event(struct emitter *t, struct mirrored *o, const struct value *event)
 {
     int state = (int)value_number(event, "to_code");
 
     if ((o->kind == HANDLE_NETWORK || o->kind == HANDLE_INTERFACE) && o->state == state)
-        return; /* unrecorded_links_emit() has reported it. */
+        return; /* emit_unrecorded_links() has reported it. */
     if (o->copies != NULL && o->state == state)
-        return; /* emit_summed_state() has reported it. */
+        return; /* emit_derived_state() has reported it. */
     if (o->kind == HANDLE_RESOURCE && value_is_true(event, "may_still_run")) {
         emit_unconfirmed(t, o);
         return;
     }
     emit_confirmed(t, o);
     emit_state(t, o, state);
-    emit_summed_state(t, o->definition);
+    emit_derived_state(t, o->definition);
     if (o->kind == HANDLE_NODE)
-        unrecorded_links_emit(t, o);
+        emit_unrecorded_links(t, o);
 }
 
 /* A node that is evicted to be replaced stays a member until it comes back with another id. */
@@ -296,28 +297,28 @@ static bool changes_status(enum handle_kind kind, const struct value *event)
 void emit_event(struct emitter *t, const struct value *event)
 {
     static const char *const status[] = {"StatusInformation", "NodeDrainStatus", NULL};
-    enum handle_kind kind = kind_of(event);
+    enum handle_kind kind = event_object_kind(event);
 
     if (kind == HANDLE_CLUSTER)
-        cluster_event_emit(t, event);
+        emit_cluster_event(t, event);
     if (kind == HANDLE_CLUSTER || kind == HANDLE_NONE)
         return;
     struct mirrored *o = mirror_find(&t->mirror, kind, value_number(event, "id"));
-    if (o == NULL && is_new(t, kind, event))
-        o = new_object_emit(t, kind, event);
+    if (o == NULL && is_new_object(t, kind, event))
+        o = emit_new_object(t, kind, event);
     if (o == NULL) /* The mirror is newer than the event: the object was deleted later. */
         return;
     emit_name(t, o, value_text(event, "name"));
     if (kind == HANDLE_RESOURCE)
-        group_emit(t, o, event);
+        emit_resource_group(t, o, event);
     else
-        emit_parent(t, o, parent_in(t, kind, event));
+        emit_parent(t, o, event_parent_id(t, kind, event));
     if (kind == HANDLE_GROUP)
         emit_confirmations(t, o, event);
     if (value_number(event, "from_code") != value_number(event, "to_code"))
-        state_emit(t, o, event);
+        emit_state_event(t, o, event);
     else if (answer_is(event, "cause", "configured"))
-        configured_emit(t, o, event);
+        emit_configured(t, o, event);
     if (changes_status(kind, event))
         emit_common(t, o, status);
     if (changes_status(kind, event) && o->definition != NULL)
@@ -326,24 +327,24 @@ void emit_event(struct emitter *t, const struct value *event)
     if (kind == HANDLE_NODE)
         emit_states_of_sets(t);
     else if (kind == HANDLE_GROUP && answer_is(event, "cause", "configured"))
-        emit_summed_state(t, o->copies != NULL ? o : o->definition);
+        emit_derived_state(t, o->copies != NULL ? o : o->definition);
     if (is_deleted(t, o, event)) {
         struct mirrored *definition = o->definition;
 
         emit_deleted(t, o);
-        emit_summed_state(t, definition);
+        emit_derived_state(t, definition);
     }
 }
 
 /* ------------------------------------------------------------ after a gap */
 
 /* Resources are deleted before their groups. */
-static void deletions_emit(struct emitter *t, const struct mirror *now,
+static void emit_deletions(struct emitter *t, const struct mirror *now,
                            const enum handle_kind *kind)
 {
     if (*kind == HANDLE_NONE)
         return;
-    deletions_emit(t, now, kind + 1);
+    emit_deletions(t, now, kind + 1);
     for (struct mirrored *o = t->mirror.by_id[*kind], *next; o != NULL; o = next) {
         next = o->by_id.next;
         if (mirror_find(now, *kind, o->id) == NULL)
@@ -354,10 +355,10 @@ static void deletions_emit(struct emitter *t, const struct mirror *now,
 void emit_differences(struct emitter *t, struct mirror *now)
 {
     if (t->level < SET_OPERATION_LEVEL)
-        level_follow(t);
+        refresh_level(t);
     /* Deletions come first: a new object may have the name of a deleted one, and a port of the
      * first version reports only names. */
-    deletions_emit(t, now, mirror_kinds);
+    emit_deletions(t, now, mirror_kinds);
     for (const enum handle_kind *kind = mirror_kinds; *kind != HANDLE_NONE; kind++) {
         for (struct mirrored *n = now->by_id[*kind]; n != NULL; n = n->by_id.next) {
             struct mirrored *o = mirror_find(&t->mirror, *kind, n->id);
@@ -374,7 +375,7 @@ void emit_differences(struct emitter *t, struct mirror *now)
             emit_providers(t, o, &n->providers);
             o->is_unconfirmed = false;
             if (n->is_unconfirmed)
-                mirror_note_unconfirmed(&t->mirror, o);
+                mirror_set_unconfirmed(&t->mirror, o);
             if (o->state != n->state)
                 emit_state(t, o, n->state);
         }

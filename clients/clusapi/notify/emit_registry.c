@@ -14,7 +14,7 @@ static bool is_about_value(const struct value *change)
 }
 
 /* Notify the keys that were deleted with `path` that their subkeys and values are gone. */
-static void subtree_emit(struct emitter *t, const char *path)
+static void emit_subtree_deleted(struct emitter *t, const char *path)
 {
     struct notice n = {.topic = {CLUSTER_OBJECT_TYPE_REGISTRY, 0, path}, .is_for_subtree = true};
 
@@ -25,7 +25,7 @@ static void subtree_emit(struct emitter *t, const char *path)
 }
 
 /* Report the change of a value to its key, and that of a key to the key above. */
-static void key_emit(struct emitter *t, const struct value *change)
+static void emit_key_change(struct emitter *t, const struct value *change)
 {
     const char *path = value_text(change, "key"), *last = strrchr(path, '\\');
     struct notice n = {.topic = {CLUSTER_OBJECT_TYPE_REGISTRY, 0, path},
@@ -37,7 +37,7 @@ static void key_emit(struct emitter *t, const struct value *change)
     }
     emit(t, n, NULL, 0);
     if (answer_is(change, "do", "delete-key"))
-        subtree_emit(t, path);
+        emit_subtree_deleted(t, path);
 }
 
 static struct notice notice_of_type(const char *name)
@@ -48,8 +48,8 @@ static struct notice notice_of_type(const char *name)
 
 /* Make a notice about the object whose key is `path`, or has `path` below it: *ret_rest is what
  * follows. False if there is no such object. */
-static bool owner_find(struct emitter *t, const char *path, struct notice *ret,
-                       const char **ret_rest)
+static bool find_key_object(struct emitter *t, const char *path, struct notice *ret,
+                            const char **ret_rest)
 {
     const char *rest = NULL;
     enum handle_kind kind = key_path_kind(path, &rest);
@@ -70,7 +70,7 @@ static bool owner_find(struct emitter *t, const char *path, struct notice *ret,
 
 /* Report the values that `changes` sets in one key, from position `at` on, as a property list.
  * Returns the position of the last change of that key. */
-static uint32_t values_emit(struct emitter *t, struct notice n, const struct value *changes,
+static uint32_t emit_values(struct emitter *t, struct notice n, const struct value *changes,
                             uint32_t at)
 {
     const char *path = value_text(&changes->items[at], "key");
@@ -90,8 +90,9 @@ static uint32_t values_emit(struct emitter *t, struct notice n, const struct val
     return at - 1;
 }
 
-/* Note the name of a type that a program has made, which is written after the resource exists. */
-static void type_name_note(struct emitter *t, uint64_t resource, const struct value *change)
+/* Record the name of a type that a program has created, which is written after the resource
+ * exists. */
+static void record_type_name(struct emitter *t, uint64_t resource, const struct value *change)
 {
     struct mirrored *o = mirror_find(&t->mirror, HANDLE_RESOURCE, resource);
     struct key_value v = {0};
@@ -105,20 +106,20 @@ static void type_name_note(struct emitter *t, uint64_t resource, const struct va
 }
 
 /* Report what the change at `at` means for an object. Returns the last position reported. */
-static uint32_t owner_emit(struct emitter *t, const struct value *changes, uint32_t at)
+static uint32_t emit_object_change(struct emitter *t, const struct value *changes, uint32_t at)
 {
     const struct value *change = &changes->items[at];
     const char *rest = "";
     struct notice n;
 
-    if (!owner_find(t, value_text(change, "key"), &n, &rest))
+    if (!find_key_object(t, value_text(change, "key"), &n, &rest))
         return at;
     const struct type_flags *flags = filter_flags(n.topic.type);
     bool is_type = n.topic.type == CLUSTER_OBJECT_TYPE_RESOURCE_TYPE && rest[0] == '\0';
 
     if (n.topic.type == CLUSTER_OBJECT_TYPE_RESOURCE && rest[0] == '\0' &&
         answer_is(change, "value", "Type"))
-        type_name_note(t, n.topic.id, change);
+        record_type_name(t, n.topic.id, change);
     if (is_type && answer_is(change, "do", "delete-key")) {
         n.flag = flags->deleted;
         emit(t, n, NULL, 0);
@@ -127,11 +128,11 @@ static uint32_t owner_emit(struct emitter *t, const struct value *changes, uint3
 
         n.flag = is_new ? flags->added : flags->common;
         n.topic.type = is_new ? flags->added_to : n.topic.type;
-        return values_emit(t, n, changes, at);
+        return emit_values(t, n, changes, at);
     } else if (is_about_value(change) && name_equal(rest, PARAMETERS) &&
                n.topic.type != CLUSTER_OBJECT_TYPE_RESOURCE) {
         n.flag = flags->private;
-        return values_emit(t, n, changes, at);
+        return emit_values(t, n, changes, at);
     } else if (answer_is(change, "do", "delete-key") &&
                (rest[0] == '\0' || name_equal(rest, PARAMETERS)) &&
                n.topic.type != CLUSTER_OBJECT_TYPE_RESOURCE) {
@@ -147,9 +148,9 @@ void emit_registry(struct emitter *t, const struct value *changes)
                                  .flag = PORT_BATCHES};
 
     for (uint32_t i = 0; i < changes->len; i++)
-        key_emit(t, &changes->items[i]);
+        emit_key_change(t, &changes->items[i]);
     for (uint32_t i = 0; i < changes->len; i++)
-        i = owner_emit(t, changes, i);
+        i = emit_object_change(t, changes, i);
     if (queue_wants_buffer(t->queue, t->source, &batch)) {
         struct message m;
 

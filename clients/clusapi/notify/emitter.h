@@ -24,7 +24,7 @@ void emit_differences(struct emitter *t, struct mirror *now);
 void emit_registry(struct emitter *t, const struct value *changes);
 /* emit_derived.c: report the state of the set or original `o` (NULL is fine), or of all sets, if it
  * has changed without an event of its own. */
-void emit_summed_state(struct emitter *t, struct mirrored *o);
+void emit_derived_state(struct emitter *t, struct mirrored *o);
 void emit_states_of_sets(struct emitter *t);
 /* A resource has its event for Offline as soon as its node is lost. But it shows as OfflinePending
  * while it may still run there and its group is Pending. These report the beginning and the end of
@@ -57,7 +57,7 @@ void emit_deleted(struct emitter *t, struct mirrored *o);
 void emit_state(struct emitter *t, struct mirrored *o, int state);
 void emit_parent(struct emitter *t, struct mirrored *o, uint64_t parent);
 void emit_name(struct emitter *t, struct mirrored *o, const char *name);
-/* Takes `providers`, uint64_t[]. */
+/* Takes ownership of `providers`, uint64_t[]. */
 void emit_providers(struct emitter *t, struct mirrored *o, struct bytes *providers);
 
 #endif

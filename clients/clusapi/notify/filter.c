@@ -88,7 +88,7 @@ CLUSTER_OBJECT_TYPE filter_type_of(enum handle_kind kind)
 }
 
 /* Translate V2 flags of a type to the filter bits of a port. */
-static uint64_t translate(enum port_version version, DWORD type, uint64_t v2_flags)
+static uint64_t to_port_flags(enum port_version version, DWORD type, uint64_t v2_flags)
 {
     uint64_t bits = 0;
 
@@ -106,11 +106,13 @@ uint64_t filter_valid(enum port_version version, DWORD type)
         return 0;
     if (version == PORT_V1 && type == TYPE(CLUSTER))
         return V1(ALL);
-    return translate(version, type, flags[type].all) | (version == PORT_V1 ? V1(HANDLE_CLOSE) : 0);
+    return to_port_flags(version, type, flags[type].all) |
+           (version == PORT_V1 ? V1(HANDLE_CLOSE) : 0);
 }
 
 /* Return whether `r` covers the object that `n` is about. */
-static bool covers(enum port_version version, const struct registration *r, const struct notice *n)
+static bool covers_object(enum port_version version, const struct registration *r,
+                          const struct notice *n)
 {
     const struct topic *asked = &r->topic, *changed = &n->topic;
 
@@ -123,7 +125,7 @@ static bool covers(enum port_version version, const struct registration *r, cons
 
         return below != NULL &&
                (below[0] == '\0' ||
-                (r->filter & translate(version, TYPE(REGISTRY), V2(REGISTRY_SUBTREE))) != 0);
+                (r->filter & to_port_flags(version, TYPE(REGISTRY), V2(REGISTRY_SUBTREE))) != 0);
     }
     if (r->covers_all || n->flag == PORT_BATCHES)
         return true;
@@ -137,9 +139,9 @@ static bool covers(enum port_version version, const struct registration *r, cons
 uint64_t filter_match(enum port_version version, const struct registration *r,
                       const struct notice *n)
 {
-    uint64_t flag = r->filter & translate(version, n->topic.type, n->flag);
+    uint64_t flag = r->filter & to_port_flags(version, n->topic.type, n->flag);
 
-    return flag != 0 && covers(version, r, n) ? flag : 0;
+    return flag != 0 && covers_object(version, r, n) ? flag : 0;
 }
 
 uint64_t filter_close_flag(enum port_version version, const struct registration *r)
@@ -163,7 +165,7 @@ bool filter_needs_registry(enum port_version version, const struct registration 
         else if (type == TYPE(CLUSTER))
             kept |= V2(CLUSTER_RESOURCE_TYPE_ADDED);
         if ((version == PORT_V1 || type == r->topic.type) &&
-            (r->filter & translate(version, type, kept)) != 0)
+            (r->filter & to_port_flags(version, type, kept)) != 0)
             return true;
     }
     return false;

@@ -37,7 +37,7 @@ struct mirrored *mirror_find_name(const struct mirror *m, enum handle_kind kind,
 
 /* Link a member or copy, NAME@NODE, to the set or original NAME. A link that has failed because of
  * a rename during the load is made when that rename is reported. */
-static void definition_link(struct mirror *m, struct mirrored *o)
+static void link_to_definition(struct mirror *m, struct mirrored *o)
 {
     if (o->definition != NULL || o->id < COPY_ID_MIN ||
         (o->kind != HANDLE_GROUP && o->kind != HANDLE_RESOURCE))
@@ -51,7 +51,7 @@ static void definition_link(struct mirror *m, struct mirrored *o)
 static void name_set(struct mirror *m, struct mirrored *o, const char *name)
 {
     o->name = xstrdup(name);
-    definition_link(m, o);
+    link_to_definition(m, o);
     HASH_ADD_KEYPTR(by_name, m->by_name[o->kind], o->name, (unsigned)strlen(o->name), o);
 }
 
@@ -92,7 +92,7 @@ void mirror_remove(struct mirror *m, struct mirrored *o)
     free(o);
 }
 
-void mirror_note_unconfirmed(struct mirror *m, struct mirrored *resource)
+void mirror_set_unconfirmed(struct mirror *m, struct mirrored *resource)
 {
     struct mirrored *group = mirror_find(m, HANDLE_GROUP, resource->parent);
 
@@ -137,8 +137,8 @@ bool ids_have(const struct bytes *ids, uint64_t id)
 
 /* ---------------------------------------------------------------- loading */
 
-static uint32_t listed_add(struct mirror *m, struct session *s, enum handle_kind kind,
-                           const struct value *listed, struct arena *a)
+static uint32_t add_listed_object(struct mirror *m, struct session *s, enum handle_kind kind,
+                                  const struct value *listed, struct arena *a)
 {
     const char *parent_key = kind == HANDLE_GROUP      ? "owner"
                              : kind == HANDLE_RESOURCE ? "group"
@@ -157,7 +157,7 @@ static uint32_t listed_add(struct mirror *m, struct session *s, enum handle_kind
     o->parent = parent != NULL ? parent->id : 0;
     o->type = xstrdup(type);
     if (kind == HANDLE_RESOURCE && answer_is_unconfirmed(listed))
-        mirror_note_unconfirmed(m, o);
+        mirror_set_unconfirmed(m, o);
     return code;
 }
 
@@ -171,7 +171,7 @@ uint32_t mirror_load(struct mirror *m, struct session *s)
 
         code = listing_get(s, *kind, LISTING_STATES_WITH_SETS, &a, &all);
         for (uint32_t i = 0; code == ERROR_SUCCESS && i < answer_count(all); i++)
-            code = listed_add(m, s, *kind, &all->items[i], &a);
+            code = add_listed_object(m, s, *kind, &all->items[i], &a);
         for (uint32_t i = 0; code == 0 && *kind == HANDLE_RESOURCE && i < answer_count(all); i++)
             mirror_resource_ids(
                 m, value_get(&all->items[i], "providers"),

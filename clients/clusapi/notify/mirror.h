@@ -45,7 +45,7 @@ struct mirrored *mirror_find_name(const struct mirror *m, enum handle_kind kind,
 struct mirrored *mirror_add(struct mirror *m, enum handle_kind kind, uint64_t id, const char *name);
 void mirror_rename(struct mirror *m, struct mirrored *o, const char *name);
 void mirror_remove(struct mirror *m, struct mirrored *o);
-void mirror_note_unconfirmed(struct mirror *m, struct mirrored *resource);
+void mirror_set_unconfirmed(struct mirror *m, struct mirrored *resource);
 /* Return whether the cluster's answer shows a resource in that state. */
 bool answer_is_unconfirmed(const struct value *resource);
 

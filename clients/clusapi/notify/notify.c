@@ -43,8 +43,8 @@ BOOL WINAPI CloseClusterNotifyPort(HCHANGE hChange)
     return FALSE;
 }
 
-/* Where a caller wants a notification. Each pointer may be NULL. */
-struct wanted {
+/* The caller's output parameters for a notification. Each pointer may be NULL. */
+struct outputs {
     DWORD_PTR *key;
     DWORD *filter;
     NOTIFY_FILTER_AND_TYPE *filter_and_type;
@@ -57,9 +57,9 @@ struct wanted {
 };
 
 /* Fill in everything, even if one part does not fit, so that one call returns all sizes. */
-static uint32_t wanted_fill(const struct notification *n, void *data)
+static uint32_t fill_outputs(const struct notification *n, void *data)
 {
-    const struct wanted *w = data;
+    const struct outputs *w = data;
     const char *texts[] = {n->id, n->name, n->parent_id, n->type_name};
     uint32_t code = ERROR_SUCCESS;
 
@@ -81,7 +81,7 @@ static uint32_t wanted_fill(const struct notification *n, void *data)
 }
 
 /* Return whether the caller asks for sizes, and for nothing that has a size. */
-static bool wants_only_sizes(const struct wanted *w)
+static bool wants_only_sizes(const struct outputs *w)
 {
     bool has_size = w->buffer_size != NULL, has_buffer = w->buffer != NULL;
 
@@ -93,9 +93,9 @@ static bool wants_only_sizes(const struct wanted *w)
 }
 
 /* Fill in the sizes, and keep the notification for the call that will bring the buffers. */
-static uint32_t sizes_fill(const struct notification *n, void *data)
+static uint32_t fill_sizes(const struct notification *n, void *data)
 {
-    wanted_fill(n, data);
+    fill_outputs(n, data);
     return ERROR_MORE_DATA;
 }
 
@@ -118,10 +118,10 @@ DWORD WINAPI RegisterClusterNotify(HCHANGE hChange, DWORD dwFilterType, HANDLE h
 DWORD WINAPI GetClusterNotify(HCHANGE hChange, DWORD_PTR *lpdwNotifyKey, LPDWORD lpdwFilterType,
                               LPWSTR lpszName, LPDWORD lpcchName, DWORD dwMilliseconds)
 {
-    struct wanted w = {
+    struct outputs w = {
         .key = lpdwNotifyKey, .filter = lpdwFilterType, .texts[1] = {lpszName, lpcchName}};
 
-    return port_take(hChange, PORT_V1, dwMilliseconds, wanted_fill, &w);
+    return port_take(hChange, PORT_V1, dwMilliseconds, fill_outputs, &w);
 }
 
 /* ---------------------------------------------------------- second version */
@@ -167,17 +167,17 @@ DWORD WINAPI GetClusterNotifyV2(HCHANGE hChange, DWORD_PTR *lpdwNotifyKey,
                                 LPDWORD lpcchName, LPWSTR lpszType, LPDWORD lpcchType,
                                 DWORD dwMilliseconds)
 {
-    struct wanted w = {.key = lpdwNotifyKey,
-                       .filter_and_type = pFilterAndType,
-                       .buffer = buffer,
-                       .buffer_size = lpbBufferSize,
-                       .texts = {{lpszObjectId, lpcchObjectId},
-                                 {lpszName, lpcchName},
-                                 {lpszParentId, lpcchParentId},
-                                 {lpszType, lpcchType}}};
+    struct outputs w = {.key = lpdwNotifyKey,
+                        .filter_and_type = pFilterAndType,
+                        .buffer = buffer,
+                        .buffer_size = lpbBufferSize,
+                        .texts = {{lpszObjectId, lpcchObjectId},
+                                  {lpszName, lpcchName},
+                                  {lpszParentId, lpcchParentId},
+                                  {lpszType, lpcchType}}};
 
     return port_take(hChange, PORT_V2, dwMilliseconds,
-                     wants_only_sizes(&w) ? sizes_fill : wanted_fill, &w);
+                     wants_only_sizes(&w) ? fill_sizes : fill_outputs, &w);
 }
 
 DWORD WINAPI GetNotifyEventHandle(HCHANGE hChange, LPHANDLE lphTargetEvent)

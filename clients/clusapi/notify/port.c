@@ -31,7 +31,7 @@ static struct {
     struct port *first;
 } ports = {.mutex = PTHREAD_MUTEX_INITIALIZER};
 
-static enum handle_kind kind_of(enum port_version version)
+static enum handle_kind port_handle_kind(enum port_version version)
 {
     return version == PORT_OF_BATCHES ? HANDLE_BATCH_PORT : HANDLE_PORT;
 }
@@ -54,7 +54,7 @@ void *port_open(enum port_version version)
 {
     struct port *p = xmalloc(sizeof *p);
 
-    *p = (struct port){.handled = {.kind = kind_of(version), .free = port_free},
+    *p = (struct port){.handled = {.kind = port_handle_kind(version), .free = port_free},
                        .version = version,
                        .queue = queue_new(version),
                        .mutex = PTHREAD_MUTEX_INITIALIZER};
@@ -82,7 +82,7 @@ bool port_close(void *handle, enum handle_kind kind)
 
 static struct port *port_get(void *handle, enum port_version version)
 {
-    struct port *p = handle_get(handle, kind_of(version));
+    struct port *p = handle_get(handle, port_handle_kind(version));
 
     if (p == NULL || p->version == version)
         return p;
@@ -91,7 +91,7 @@ static struct port *port_get(void *handle, enum port_version version)
 }
 
 /* Get the port's watch of the cluster of `s`, and open one if there is none. */
-static uint32_t watch_of(struct port *p, struct session *s, struct watch **ret)
+static uint32_t get_or_open_watch(struct port *p, struct session *s, struct watch **ret)
 {
     uint32_t code = ERROR_SUCCESS;
     struct watched *w;
@@ -137,7 +137,7 @@ static uint32_t object_register(struct port *p, const struct object *o, struct r
         code = object_fetch(o, &a, &now); /* An object that is gone would never be reported. */
     }
     if (code == ERROR_SUCCESS)
-        code = watch_of(p, o->session, &watch);
+        code = get_or_open_watch(p, o->session, &watch);
     if (code == ERROR_SUCCESS)
         code = watch_register(watch, r, o->handled.kind);
     arena_release(&a);
@@ -198,7 +198,7 @@ void ports_forget_handle(const void *handle)
     pthread_mutex_unlock(&ports.mutex);
     for (size_t at = 0; at < open.len; at += sizeof(void *)) {
         struct port *p = *(void **)(void *)(open.data + at);
-        struct watch *watch = queue_awaits_closing(p->queue, handle);
+        struct watch *watch = queue_find_close_watcher(p->queue, handle);
 
         if (watch != NULL)
             watch_catch_up(watch, CLOSING_MS);

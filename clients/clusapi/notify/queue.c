@@ -57,7 +57,7 @@ static void events_update(struct queue *q)
     SetLastError(last_error);
 }
 
-static void first_drop(struct queue *q)
+static void drop_first(struct queue *q)
 {
     struct queued *first = q->waiting;
 
@@ -83,7 +83,7 @@ static void queue_free(struct handled *h)
     struct queue *q = (struct queue *)h;
 
     while (q->waiting != NULL)
-        first_drop(q);
+        drop_first(q);
     for (struct registered *r = q->registrations, *next; r != NULL; r = next) {
         next = r->next;
         registered_free(r);
@@ -122,8 +122,8 @@ void queue_close(struct queue *q)
 
 /* --------------------------------------------------- putting in; mutex held */
 
-static void append(struct queue *q, const struct registration *r, uint64_t flag,
-                   const struct notice *n)
+static void append_notification(struct queue *q, const struct registration *r, uint64_t flag,
+                                const struct notice *n)
 {
     const char *texts[] = {n->id, n->name, n->parent_id, n->type_name};
     size_t bytes = sizeof(struct queued);
@@ -153,44 +153,45 @@ static void append(struct queue *q, const struct registration *r, uint64_t flag,
 }
 
 /* A loss is reported whatever the filter is, or the program would trust stale data. */
-static void loss_append(struct queue *q, const struct registration *r)
+static void append_loss(struct queue *q, const struct registration *r)
 {
     const struct notice loss = {.topic.type = CLUSTER_OBJECT_TYPE_CLUSTER,
                                 .name = r->covers_all ? r->id : ""};
 
-    append(q, r,
-           q->version == PORT_V1 ? (uint64_t)CLUSTER_CHANGE_CLUSTER_RECONNECT
-                                 : CLUSTER_CHANGE_CLUSTER_LOST_NOTIFICATIONS_V2,
-           &loss);
+    append_notification(q, r,
+                        q->version == PORT_V1 ? (uint64_t)CLUSTER_CHANGE_CLUSTER_RECONNECT
+                                              : CLUSTER_CHANGE_CLUSTER_LOST_NOTIFICATIONS_V2,
+                        &loss);
 }
 
-static void put(struct queue *q, const struct registration *r, uint64_t flag,
-                const struct notice *n)
+static void append_unless_full(struct queue *q, const struct registration *r, uint64_t flag,
+                               const struct notice *n)
 {
     /* An overflow notice stays last until the program has read it. What the program reads
      * from the cluster afterwards is then newer than all that was dropped. */
     if (q->overflow != NULL)
         return;
     if (q->bytes <= QUEUE_BYTES_MAX) {
-        append(q, r, flag, n);
+        append_notification(q, r, flag, n);
         return;
     }
-    loss_append(q, r);
+    append_loss(q, r);
     q->overflow = q->waiting->prev;
 }
 
-static void offer_to(struct queue *q, const struct registration *r, const struct notice *n)
+static void offer_to_registration(struct queue *q, const struct registration *r,
+                                  const struct notice *n)
 {
     uint64_t flag = filter_match(q->version, r, n);
-    struct notice told = *n;
+    struct notice target = *n;
 
     if (flag == 0)
         return;
     if (flag == PORT_BATCHES)
-        told.name = r->topic.name;
+        target.name = r->topic.name;
     else if (n->topic.type == CLUSTER_OBJECT_TYPE_REGISTRY)
-        told.name = key_path_below(n->topic.name, r->covers_all ? "" : r->topic.name);
-    put(q, r, flag, &told);
+        target.name = key_path_below(n->topic.name, r->covers_all ? "" : r->topic.name);
+    append_unless_full(q, r, flag, &target);
 }
 
 /* ---------------------------------------------------------- registrations */
@@ -213,11 +214,11 @@ void queue_register(struct queue *q, const struct registration *r, const struct 
     }
     entry->r.filter |= r->filter;
     if (first != NULL)
-        offer_to(q, r, first);
+        offer_to_registration(q, r, first);
     pthread_mutex_unlock(&q->mutex);
 }
 
-void *queue_awaits_closing(struct queue *q, const void *handle)
+void *queue_find_close_watcher(struct queue *q, const void *handle)
 {
     void *source = NULL;
 
@@ -241,10 +242,10 @@ void queue_forget_handle(struct queue *q, const void *handle)
             continue;
         }
         if (flag != 0) /* Even into a full queue: programs exit their loops on it. */
-            append(q, r, flag,
-                   &(struct notice){.topic = r->topic,
-                                    .id = r->id,
-                                    .name = r->covers_all ? r->id : r->topic.name});
+            append_notification(q, r, flag,
+                                &(struct notice){.topic = r->topic,
+                                                 .id = r->id,
+                                                 .name = r->covers_all ? r->id : r->topic.name});
         *at = entry->next;
         registered_free(entry);
     }
@@ -271,7 +272,7 @@ void queue_offer(struct queue *q, const void *source, const struct notice *n)
     pthread_mutex_lock(&q->mutex);
     for (const struct registered *entry = q->registrations; entry != NULL; entry = entry->next)
         if (entry->r.source == source)
-            offer_to(q, &entry->r, n);
+            offer_to_registration(q, &entry->r, n);
     pthread_mutex_unlock(&q->mutex);
 }
 
@@ -281,7 +282,7 @@ void queue_report_loss(struct queue *q, const void *source, enum loss loss)
                                  .flag = q->version == PORT_V1
                                              ? CLUSTER_CHANGE_CLUSTER_RECONNECT_V2
                                              : CLUSTER_CHANGE_CLUSTER_LOST_NOTIFICATIONS_V2};
-    const struct registration *told = NULL;
+    const struct registration *target = NULL;
     bool matters = (loss == LOSS_OF_EVENTS && q->version != PORT_OF_BATCHES) ||
                    (loss == LOSS_OF_DETAILS && q->version == PORT_V2);
 
@@ -290,11 +291,11 @@ void queue_report_loss(struct queue *q, const void *source, enum loss loss)
         if (entry->r.source != source)
             continue;
         matters |= loss == LOSS_OF_REGISTRY && filter_needs_registry(q->version, &entry->r);
-        if (told == NULL || filter_match(q->version, &entry->r, &asked) != 0)
-            told = &entry->r;
+        if (target == NULL || filter_match(q->version, &entry->r, &asked) != 0)
+            target = &entry->r;
     }
-    if (told != NULL && matters && q->overflow == NULL)
-        loss_append(q, told);
+    if (target != NULL && matters && q->overflow == NULL)
+        append_loss(q, target);
     pthread_mutex_unlock(&q->mutex);
 }
 
@@ -314,7 +315,7 @@ uint32_t queue_take(struct queue *q, DWORD wait_ms, notification_reader *read, v
     if (q->closed)
         code = ERROR_INVALID_HANDLE;
     else if (q->waiting != NULL && (code = read(&q->waiting->n, data)) == ERROR_SUCCESS)
-        first_drop(q);
+        drop_first(q);
     pthread_mutex_unlock(&q->mutex);
     return code;
 }

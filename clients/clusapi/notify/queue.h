@@ -1,7 +1,7 @@
 /* The queue of a notification port, and the registrations that decide what gets into it.
  *
- * Changes are offered in the words of the second version of the API, which are the richest. A queue
- * of the first version translates them. The queue is bounded: when it is full, it keeps one
+ * Changes are offered in the terms of the second version of the API, which has the most detail. A
+ * queue of the first version translates them. The queue is bounded: when it is full, it keeps one
  * notification that reports the loss. Any thread. */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_QUEUE_H
 #define HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_QUEUE_H
@@ -60,13 +60,13 @@ struct queue;
 
 /* The caller has a reference to the result: see handled_release(). */
 struct queue *queue_new(enum port_version version);
-/* Wake all who wait, and refuse all later calls of queue_take(). */
+/* Wake all waiting threads, and refuse all later calls of queue_take(). */
 void queue_close(struct queue *q);
 
 /* Add a registration; its texts are copied. Offer `first` (NULL is fine) to it alone. */
 void queue_register(struct queue *q, const struct registration *r, const struct notice *first);
 /* Get the source of a registration that asks for the closing of `handle`; NULL if none does. */
-void *queue_awaits_closing(struct queue *q, const void *handle);
+void *queue_find_close_watcher(struct queue *q, const void *handle);
 /* Report the closing of `handle`, and drop its registrations. */
 void queue_forget_handle(struct queue *q, const void *handle);
 

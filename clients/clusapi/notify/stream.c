@@ -17,7 +17,7 @@ enum {
 
 struct stream {
     struct connection connection;
-    unsigned patience_ms;
+    unsigned timeout_total_ms;
     uint64_t epoch, position, registry_position;
     uint64_t broken_ms; /* Since when no node serves; 0: one does, or that was reported. */
     /* Items to deliver before anything else, in this order. */
@@ -33,14 +33,14 @@ uint64_t stream_newest(const struct value *answer)
 }
 
 /* Make a call at the present node, and at no other. */
-static uint32_t call_here(struct stream *s, const struct call *call, struct arena *a,
-                          const struct value **ret)
+static uint32_t call_current_node(struct stream *s, const struct call *call, struct arena *a,
+                                  const struct value **ret)
 {
     return call_read_at(s->connection.client, call, CHECK_MS, a, ret, NULL);
 }
 
 /* Set or clear s->client. Returns false if the stream was stopped. */
-static bool client_publish(struct stream *s, struct client *client)
+static bool set_current_client(struct stream *s, struct client *client)
 {
     pthread_mutex_lock(&s->mutex);
     s->client = client;
@@ -50,8 +50,8 @@ static bool client_publish(struct stream *s, struct client *client)
 }
 
 /* Find a node that has a quorum and all events so far, and follow its events. */
-static uint32_t follow(struct stream *s, unsigned timeout_ms, struct arena *a,
-                       const struct value **ret)
+static uint32_t follow_events(struct stream *s, unsigned timeout_ms, struct arena *a,
+                              const struct value **ret)
 {
     uint32_t code = connection_call(&s->connection, &STREAM_NEWEST_CALL, timeout_ms, a, ret);
 
@@ -62,7 +62,8 @@ static uint32_t follow(struct stream *s, unsigned timeout_ms, struct arena *a,
     const struct value *fields =
         TREE_OF(TREE_PAIR("registry", tree_bool(true)),
                 TREE_PAIR("after", s->epoch != 0 ? tree_uint(s->position) : TREE_NIL));
-    return call_here(s, &(struct call){.method = "events.follow", .fields = fields}, a, ret);
+    return call_current_node(s, &(struct call){.method = "events.follow", .fields = fields}, a,
+                             ret);
 }
 
 uint32_t stream_open(struct session *session, struct stream **ret)
@@ -72,8 +73,8 @@ uint32_t stream_open(struct session *session, struct stream **ret)
     struct arena a = {0};
 
     pthread_mutex_init(&s->mutex, NULL);
-    s->patience_ms = session_lend(session, &s->connection);
-    uint32_t code = follow(s, s->patience_ms, &a, &answer);
+    s->timeout_total_ms = session_lend(session, &s->connection);
+    uint32_t code = follow_events(s, s->timeout_total_ms, &a, &answer);
     if (code == ERROR_SUCCESS) {
         s->epoch = value_number(answer, "epoch");
         s->position = value_number(answer, "number");
@@ -118,9 +119,9 @@ void stream_skip(struct stream *s, uint64_t number)
 
 /* ------------------------------------------------------------ reconnecting */
 
-static void node_leave(struct stream *s)
+static void disconnect_node(struct stream *s)
 {
-    client_publish(s, NULL);
+    set_current_client(s, NULL);
     connection_leave(&s->connection);
     s->broken_ms = clock_boot_ms();
 }
@@ -128,7 +129,7 @@ static void node_leave(struct stream *s)
 static bool reconnect(struct stream *s, struct arena *a)
 {
     const struct value *answer = NULL;
-    uint32_t code = follow(s, ATTEMPT_MS, a, &answer);
+    uint32_t code = follow_events(s, ATTEMPT_MS, a, &answer);
 
     /* After a recovery, numbers may have gone back: follow again, from the present. */
     if (code == ERROR_SUCCESS && (value_number(answer, "epoch") != s->epoch ||
@@ -150,23 +151,23 @@ static bool reconnect(struct stream *s, struct arena *a)
 }
 
 /* Return whether the node answers, and has a quorum. */
-static bool node_serves(struct stream *s, struct arena *a)
+static bool node_has_quorum(struct stream *s, struct arena *a)
 {
-    return call_here(s, &STREAM_NEWEST_CALL, a, NULL) == ERROR_SUCCESS;
+    return call_current_node(s, &STREAM_NEWEST_CALL, a, NULL) == ERROR_SUCCESS;
 }
 
 /* ---------------------------------------------------------------- receiving */
 
 /* Wait for a notification of the node. False if none came, or if it is of no use. */
-static bool receive(struct stream *s, struct arena *a, enum stream_item *ret_item,
-                    const struct value **ret)
+static bool receive_item(struct stream *s, struct arena *a, enum stream_item *ret_item,
+                         const struct value **ret)
 {
     const char *method = "";
     uint32_t code = client_wait_notification(s->client, SILENCE_MS, a, &method, ret);
 
     if (code != ERROR_SUCCESS) {
-        if (code != ERROR_TIMEOUT || !node_serves(s, a))
-            node_leave(s);
+        if (code != ERROR_TIMEOUT || !node_has_quorum(s, a))
+            disconnect_node(s);
         return false;
     }
     uint64_t number = value_number(*ret, "number");
@@ -186,7 +187,7 @@ static bool receive(struct stream *s, struct arena *a, enum stream_item *ret_ite
     return false;
 }
 
-static bool flag_take(bool *flag)
+static bool test_and_clear(bool *flag)
 {
     bool was_set = *flag;
 
@@ -198,21 +199,21 @@ enum stream_item stream_next(struct stream *s, struct arena *a, const struct val
 {
     enum stream_item item = STREAM_STOPPED;
 
-    for (struct client *client = s->client; client_publish(s, client); arena_release(a)) {
+    for (struct client *client = s->client; set_current_client(s, client); arena_release(a)) {
         if (client == NULL && reconnect(s, a)) {
             client = s->connection.client;
         } else if (client == NULL) {
-            if (s->broken_ms != 0 && clock_boot_ms() - s->broken_ms >= s->patience_ms) {
+            if (s->broken_ms != 0 && clock_boot_ms() - s->broken_ms >= s->timeout_total_ms) {
                 s->broken_ms = 0;
                 return STREAM_UNAVAILABLE;
             }
-        } else if (flag_take(&s->reconnect_due)) {
+        } else if (test_and_clear(&s->reconnect_due)) {
             return STREAM_RECONNECTED;
-        } else if (flag_take(&s->gap_due)) {
+        } else if (test_and_clear(&s->gap_due)) {
             return STREAM_GAP;
-        } else if (flag_take(&s->registry_gap_due)) {
+        } else if (test_and_clear(&s->registry_gap_due)) {
             return STREAM_REGISTRY_GAP;
-        } else if (receive(s, a, &item, ret)) {
+        } else if (receive_item(s, a, &item, ret)) {
             return item;
         } else {
             client = s->client;

@@ -14,7 +14,7 @@ struct watch {
     struct handled handled; /* One reference is the thread's, one the port's. */
     struct stream *stream;
     atomic_bool closed;
-    pthread_mutex_t mutex; /* Protects what follows. The thread holds it while it tells a change. */
+    pthread_mutex_t mutex; /* Protects what follows. The thread holds it while it reports one. */
     pthread_cond_t advanced;
     struct emitter emitter;
     uint64_t position; /* The events up to this number were reported. */
@@ -34,7 +34,7 @@ static void watch_free(struct handled *h)
 }
 
 /* Ask the cluster for the number of its newest event. */
-static uint32_t newest_fetch(struct watch *w, unsigned wait_ms, uint64_t *ret)
+static uint32_t fetch_newest_number(struct watch *w, unsigned wait_ms, uint64_t *ret)
 {
     const struct value *answer = NULL;
     struct arena a = {0};
@@ -54,7 +54,7 @@ static bool mirror_reload(struct watch *w, struct mirror *ret)
 {
     uint64_t newest = 0;
 
-    while (!w->closed && (newest_fetch(w, SESSION_CALL_MS, &newest) != ERROR_SUCCESS ||
+    while (!w->closed && (fetch_newest_number(w, SESSION_CALL_MS, &newest) != ERROR_SUCCESS ||
                           mirror_load(ret, w->emitter.session) != ERROR_SUCCESS)) {
         mirror_release(ret);
         Sleep(RELOAD_PAUSE_MS);
@@ -63,8 +63,8 @@ static bool mirror_reload(struct watch *w, struct mirror *ret)
     return !w->closed;
 }
 
-static void item_emit(struct emitter *t, enum stream_item item, const struct value *value,
-                      struct mirror *now)
+static void emit_stream_item(struct emitter *t, enum stream_item item, const struct value *value,
+                             struct mirror *now)
 {
     switch (item) {
     case STREAM_EVENT:
@@ -104,7 +104,7 @@ static void *watch_run(void *data)
         if (item == STREAM_GAP && !mirror_reload(w, &now))
             item = STREAM_STOPPED;
         pthread_mutex_lock(&w->mutex);
-        item_emit(&w->emitter, item, value, &now);
+        emit_stream_item(&w->emitter, item, value, &now);
         arena_release(&w->emitter.arena);
         w->position = stream_position(w->stream);
         pthread_cond_broadcast(&w->advanced);
@@ -188,7 +188,7 @@ uint32_t watch_catch_up(struct watch *w, unsigned wait_ms)
 {
     struct timespec until = deadline_in(wait_ms);
     uint64_t newest = 0;
-    uint32_t code = newest_fetch(w, wait_ms, &newest);
+    uint32_t code = fetch_newest_number(w, wait_ms, &newest);
 
     if (code != ERROR_SUCCESS || pthread_mutex_clocklock(&w->mutex, CLOCK_MONOTONIC, &until) != 0)
         return code;

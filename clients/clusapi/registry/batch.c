@@ -65,7 +65,7 @@ static struct batch *batch_new(enum handle_kind kind, struct object *key)
 }
 
 /* Give the caller's reference to a new handle. */
-static void *batch_hand_over(struct batch *b)
+static void *batch_to_handle(struct batch *b)
 {
     void *handle = handle_new(&b->handled);
 
@@ -102,7 +102,7 @@ static void command_add(struct batch *b, CLUSTER_REG_COMMAND kind, struct key_st
     bytes_append(&b->commands, &(struct command){kind, step}, sizeof(struct command));
 }
 
-static struct key_step *steps_of(struct batch *b)
+static struct key_step *copy_steps(struct batch *b)
 {
     struct key_step *steps = arena_alloc(&b->arena, (command_count(b) + 1) * sizeof *steps);
 
@@ -120,7 +120,7 @@ LONG WINAPI ClusterRegCreateBatch(HKEY hKey, HREGBATCH *pHREGBATCH)
                                        : ERROR_INVALID_PARAMETER;
 
     if (code == ERROR_SUCCESS)
-        *pHREGBATCH = batch_hand_over(batch_new(HANDLE_BATCH, key));
+        *pHREGBATCH = batch_to_handle(batch_new(HANDLE_BATCH, key));
     return (LONG)code;
 }
 
@@ -139,7 +139,7 @@ LONG WINAPI ClusterRegBatchAddCommand(HREGBATCH hRegBatch, CLUSTER_REG_COMMAND d
     uint32_t code =
         forms[dwCommand].form == OF_KEY
             ? key_path_under(b->key, wzName, &b->arena, &step.key)
-            : key_value_of_caller(wzName, dwOptions, lpData, cbData, &b->arena, &step.value);
+            : key_value_from_arguments(wzName, dwOptions, lpData, cbData, &b->arena, &step.value);
     if (code == ERROR_SUCCESS && dwCommand == CLUSREG_DELETE_KEY && key_is_built_in(step.key))
         code = ERROR_ACCESS_DENIED;
     if (code != ERROR_SUCCESS)
@@ -155,21 +155,21 @@ LONG WINAPI ClusterRegBatchAddCommand(HREGBATCH hRegBatch, CLUSTER_REG_COMMAND d
 /* Write the steps if the batch's key is still there: they would create it again. */
 static uint32_t batch_write(struct batch *b, int *ret_failed)
 {
-    unsigned count = command_count(b), guards = !key_is_built_in(b->key->name);
-    struct key_step *steps = arena_alloc(&b->arena, (guards + count) * sizeof *steps);
+    unsigned count = command_count(b), conditions = !key_is_built_in(b->key->name);
+    struct key_step *steps = arena_alloc(&b->arena, (conditions + count) * sizeof *steps);
 
     steps[0] = (struct key_step){.does = "key-exists", .key = b->key->name};
-    memcpy(steps + guards, steps_of(b), count * sizeof *steps);
-    uint32_t code = store_write(b->key->session, steps, guards + count, ret_failed);
+    memcpy(steps + conditions, copy_steps(b), count * sizeof *steps);
+    uint32_t code = store_write(b->key->session, steps, conditions + count, ret_failed);
     if (*ret_failed < 0)
         return code;
-    *ret_failed -= (int)guards;
+    *ret_failed -= (int)conditions;
     return *ret_failed < 0 ? ERROR_KEY_DELETED : code;
 }
 
 static uint32_t batch_commit(struct batch *b, int *ret_failed)
 {
-    const struct key_step *steps = steps_of(b);
+    const struct key_step *steps = copy_steps(b);
 
     /* A property is set by a command of its own, so it cannot change together with the rest. */
     for (unsigned i = 0; i < command_count(b); i++) {
@@ -211,7 +211,7 @@ LONG WINAPI ClusterRegCreateReadBatch(HKEY hKey, HREGREADBATCH *phRegReadBatch)
     struct object *key = handle_get(hKey, HANDLE_KEY);
     if (key == NULL)
         return ERROR_INVALID_HANDLE;
-    *phRegReadBatch = batch_hand_over(batch_new(HANDLE_READ_BATCH, key));
+    *phRegReadBatch = batch_to_handle(batch_new(HANDLE_READ_BATCH, key));
     return ERROR_SUCCESS;
 }
 
@@ -225,7 +225,7 @@ LONG WINAPI ClusterRegReadBatchAddCommand(HREGREADBATCH hRegReadBatch, LPCWSTR w
         return ERROR_INVALID_HANDLE;
     uint32_t code = key_path_under(b->key, wzSubkeyName, &b->arena, &read.key);
     if (code == ERROR_SUCCESS)
-        code = key_value_of_caller(wzValueName, REG_NONE, NULL, 0, &b->arena, &read.value);
+        code = key_value_from_arguments(wzValueName, REG_NONE, NULL, 0, &b->arena, &read.value);
     if (code == ERROR_SUCCESS)
         command_add(b, CLUSREG_READ_VALUE, read);
     return batch_unlock(b, code);
@@ -240,7 +240,7 @@ LONG WINAPI ClusterRegCloseReadBatch(HREGREADBATCH hRegReadBatch,
         return ERROR_INVALID_HANDLE;
     if (phRegReadBatchReply == NULL)
         return batch_unlock(b, ERROR_INVALID_PARAMETER);
-    struct key_step *reads = steps_of(b);
+    struct key_step *reads = copy_steps(b);
     uint32_t code = key_read(b->key->session, reads, command_count(b), &b->arena);
     if (code == ERROR_SUCCESS) {
         struct batch *reply = batch_new(HANDLE_READ_REPLY, handled_retain(b->key));
@@ -251,7 +251,7 @@ LONG WINAPI ClusterRegCloseReadBatch(HREGREADBATCH hRegReadBatch,
                         reads[i]);
         reply->arena = b->arena;
         b->arena = (struct arena){0};
-        *phRegReadBatchReply = batch_hand_over(reply);
+        *phRegReadBatchReply = batch_to_handle(reply);
     }
     return batch_unlock(b, code);
 }
@@ -314,7 +314,7 @@ static void change_add(struct batch *b, const struct value *change, const char *
     command_add(b, kind, step);
 }
 
-static uint32_t notification_take(const struct notification *n, void *data)
+static uint32_t decode_notification(const struct notification *n, void *data)
 {
     struct batch **ret = data;
     const struct value *changes = NULL;
@@ -335,12 +335,12 @@ LONG WINAPI ClusterRegGetBatchNotification(HREGBATCHPORT hBatchNotify,
         return ERROR_INVALID_PARAMETER;
     for (;;) {
         struct batch *b = NULL;
-        uint32_t code = port_take(hBatchNotify, PORT_OF_BATCHES, INFINITE, notification_take, &b);
+        uint32_t code = port_take(hBatchNotify, PORT_OF_BATCHES, INFINITE, decode_notification, &b);
 
         if (code != ERROR_SUCCESS || b == NULL)
             return code != ERROR_SUCCESS ? (LONG)code : ERROR_RETRY;
         if (command_count(b) > 0) {
-            *phBatchNotification = batch_hand_over(b);
+            *phBatchNotification = batch_to_handle(b);
             return ERROR_SUCCESS;
         }
         handled_release(b);

@@ -26,7 +26,7 @@ static uint32_t key_new(struct session *s, const char *path, bool may_change, RE
     return ERROR_SUCCESS;
 }
 
-static HKEY object_key(void *handle, enum handle_kind kind, REGSAM desired)
+static HKEY open_object_key(void *handle, enum handle_kind kind, REGSAM desired)
 {
     struct object *o = handle_get(handle, kind);
     const struct value *now = NULL;
@@ -44,32 +44,32 @@ static HKEY object_key(void *handle, enum handle_kind kind, REGSAM desired)
 
 HKEY WINAPI GetClusterKey(HCLUSTER hCluster, REGSAM samDesired)
 {
-    return object_key(hCluster, HANDLE_CLUSTER, samDesired);
+    return open_object_key(hCluster, HANDLE_CLUSTER, samDesired);
 }
 
 HKEY WINAPI GetClusterGroupKey(HGROUP hGroup, REGSAM samDesired)
 {
-    return object_key(hGroup, HANDLE_GROUP, samDesired);
+    return open_object_key(hGroup, HANDLE_GROUP, samDesired);
 }
 
 HKEY WINAPI GetClusterResourceKey(HRESOURCE hResource, REGSAM samDesired)
 {
-    return object_key(hResource, HANDLE_RESOURCE, samDesired);
+    return open_object_key(hResource, HANDLE_RESOURCE, samDesired);
 }
 
 HKEY WINAPI GetClusterNodeKey(HNODE hNode, REGSAM samDesired)
 {
-    return object_key(hNode, HANDLE_NODE, samDesired);
+    return open_object_key(hNode, HANDLE_NODE, samDesired);
 }
 
 HKEY WINAPI GetClusterNetworkKey(HNETWORK hNetwork, REGSAM samDesired)
 {
-    return object_key(hNetwork, HANDLE_NETWORK, samDesired);
+    return open_object_key(hNetwork, HANDLE_NETWORK, samDesired);
 }
 
 HKEY WINAPI GetClusterNetInterfaceKey(HNETINTERFACE hNetInterface, REGSAM samDesired)
 {
-    return object_key(hNetInterface, HANDLE_INTERFACE, samDesired);
+    return open_object_key(hNetInterface, HANDLE_INTERFACE, samDesired);
 }
 
 HKEY WINAPI GetClusterResourceTypeKey(HCLUSTER hCluster, LPCWSTR lpszTypeName, REGSAM samDesired)
@@ -101,7 +101,7 @@ struct key_call {
     struct arena arena;
 };
 
-static uint32_t call_begin(struct key_call *c, HKEY key, LPCWSTR below)
+static uint32_t key_call_begin(struct key_call *c, HKEY key, LPCWSTR below)
 {
     *c = (struct key_call){.key = handle_get(key, HANDLE_KEY)};
     return c->key != NULL ? key_path_under(c->key, below, &c->arena, &c->path)
@@ -109,16 +109,16 @@ static uint32_t call_begin(struct key_call *c, HKEY key, LPCWSTR below)
 }
 
 /* Begin a call, and list its key. */
-static uint32_t call_list(struct key_call *c, HKEY key, LPCWSTR below)
+static uint32_t key_call_list(struct key_call *c, HKEY key, LPCWSTR below)
 {
-    uint32_t code = call_begin(c, key, below);
+    uint32_t code = key_call_begin(c, key, below);
 
     if (code == ERROR_SUCCESS)
         code = key_list(c->key->session, c->path, &c->arena, &c->content);
     return code == ERROR_FILE_NOT_FOUND && below == NULL ? ERROR_KEY_DELETED : code;
 }
 
-static LONG call_end(struct key_call *c, uint32_t code)
+static LONG key_call_end(struct key_call *c, uint32_t code)
 {
     arena_release(&c->arena);
     handled_release(c->key);
@@ -128,11 +128,11 @@ static LONG call_end(struct key_call *c, uint32_t code)
 LONG WINAPI ClusterRegOpenKey(HKEY hKey, LPCWSTR lpszSubKey, REGSAM samDesired, PHKEY phkResult)
 {
     struct key_call c;
-    uint32_t code = call_list(&c, hKey, lpszSubKey);
+    uint32_t code = key_call_list(&c, hKey, lpszSubKey);
 
     if (code == ERROR_SUCCESS)
         code = key_new(c.key->session, c.path, c.key->cluster_may_change, samDesired, phkResult);
-    return call_end(&c, code);
+    return key_call_end(&c, code);
 }
 
 /* Create the key of a call. The cluster creates all keys above it too, and would so bring back the
@@ -160,7 +160,7 @@ LONG WINAPI ClusterRegCreateKey(HKEY hKey, LPCWSTR lpszSubKey, DWORD dwOptions, 
     (void)lpSecurityAttributes;
     if (dwOptions != REG_OPTION_NON_VOLATILE || lpszSubKey == NULL || phkResult == NULL)
         return ERROR_INVALID_PARAMETER;
-    uint32_t code = call_list(&c, hKey, lpszSubKey);
+    uint32_t code = key_call_list(&c, hKey, lpszSubKey);
     if (code == ERROR_FILE_NOT_FOUND) {
         code = key_create(&c);
         if (code == ERROR_SUCCESS)
@@ -172,7 +172,7 @@ LONG WINAPI ClusterRegCreateKey(HKEY hKey, LPCWSTR lpszSubKey, DWORD dwOptions, 
         code = key_new(c.key->session, c.path, c.key->cluster_may_change, samDesired, phkResult);
     if (code == ERROR_SUCCESS && lpdwDisposition != NULL)
         *lpdwDisposition = disposition;
-    return call_end(&c, code);
+    return key_call_end(&c, code);
 }
 
 LONG WINAPI ClusterRegCloseKey(HKEY hKey)
@@ -183,7 +183,7 @@ LONG WINAPI ClusterRegCloseKey(HKEY hKey)
 LONG WINAPI ClusterRegDeleteKey(HKEY hKey, LPCWSTR lpszSubKey)
 {
     struct key_call c;
-    uint32_t code = call_begin(&c, hKey, lpszSubKey);
+    uint32_t code = key_call_begin(&c, hKey, lpszSubKey);
 
     if (code == ERROR_SUCCESS && lpszSubKey == NULL)
         code = ERROR_INVALID_PARAMETER;
@@ -192,14 +192,14 @@ LONG WINAPI ClusterRegDeleteKey(HKEY hKey, LPCWSTR lpszSubKey)
     if (code == ERROR_SUCCESS)
         code = store_write(c.key->session,
                            &(struct key_step){.does = "delete-empty-key", .key = c.path}, 1, NULL);
-    return call_end(&c, code);
+    return key_call_end(&c, code);
 }
 
 LONG WINAPI ClusterRegEnumKey(HKEY hKey, DWORD dwIndex, LPWSTR lpszName, LPDWORD lpcchName,
                               PFILETIME lpftLastWriteTime)
 {
     struct key_call c;
-    uint32_t code = call_list(&c, hKey, NULL);
+    uint32_t code = key_call_list(&c, hKey, NULL);
 
     if (code == ERROR_SUCCESS && dwIndex >= c.content.subkey_count)
         code = ERROR_NO_MORE_ITEMS;
@@ -207,10 +207,10 @@ LONG WINAPI ClusterRegEnumKey(HKEY hKey, DWORD dwIndex, LPWSTR lpszName, LPDWORD
         *lpftLastWriteTime = filetime_of_stamp(c.content.subkeys[dwIndex].written_ms);
     if (code == ERROR_SUCCESS)
         code = wide_copy_out(c.content.subkeys[dwIndex].name, lpszName, lpcchName);
-    return call_end(&c, code);
+    return key_call_end(&c, code);
 }
 
-static void count_put(DWORD *to, size_t count)
+static void store_count(DWORD *to, size_t count)
 {
     if (to != NULL)
         *to = (DWORD)count;
@@ -223,25 +223,25 @@ LONG WINAPI ClusterRegQueryInfoKey(HKEY hKey, LPDWORD lpcSubKeys, LPDWORD lpcchM
 {
     size_t key_len = 0, name_len = 0, value_len = 0;
     struct key_call c;
-    uint32_t code = call_list(&c, hKey, NULL);
+    uint32_t code = key_call_list(&c, hKey, NULL);
 
     if (code != ERROR_SUCCESS)
-        return call_end(&c, code);
+        return key_call_end(&c, code);
     for (unsigned i = 0; i < c.content.subkey_count; i++)
         key_len = max(key_len, wcslen(wide_from_utf8(c.content.subkeys[i].name, &c.arena)));
     for (unsigned i = 0; i < c.content.value_count; i++) {
         name_len = max(name_len, wcslen(wide_from_utf8(c.content.values[i].name, &c.arena)));
         value_len = max(value_len, c.content.values[i].len);
     }
-    count_put(lpcSubKeys, c.content.subkey_count);
-    count_put(lpcchMaxSubKeyLen, key_len);
-    count_put(lpcValues, c.content.value_count);
-    count_put(lpcchMaxValueNameLen, name_len);
-    count_put(lpcbMaxValueLen, value_len);
-    count_put(lpcbSecurityDescriptor, 0);
+    store_count(lpcSubKeys, c.content.subkey_count);
+    store_count(lpcchMaxSubKeyLen, key_len);
+    store_count(lpcValues, c.content.value_count);
+    store_count(lpcchMaxValueNameLen, name_len);
+    store_count(lpcbMaxValueLen, value_len);
+    store_count(lpcbSecurityDescriptor, 0);
     if (lpftLastWriteTime != NULL)
         *lpftLastWriteTime = filetime_of_stamp(c.content.written_ms);
-    return call_end(&c, ERROR_SUCCESS);
+    return key_call_end(&c, ERROR_SUCCESS);
 }
 
 /* ----------------------------------------------------------------- values */
@@ -250,18 +250,18 @@ static DWORD value_write(HKEY key, const char *does, LPCWSTR name, DWORD type, c
                          DWORD size)
 {
     struct key_call c;
-    uint32_t code = call_begin(&c, key, NULL);
+    uint32_t code = key_call_begin(&c, key, NULL);
     struct key_step step = {.does = does, .key = c.path};
 
     if (code == ERROR_SUCCESS && !c.key->may_change)
         code = ERROR_ACCESS_DENIED;
     if (code == ERROR_SUCCESS)
-        code = key_value_of_caller(name, type, data, size, &c.arena, &step.value);
+        code = key_value_from_arguments(name, type, data, size, &c.arena, &step.value);
     if (strcmp(does, "delete") == 0)
         step.value.data = NULL;
     if (code == ERROR_SUCCESS)
         code = key_write(c.key->session, &step);
-    return (DWORD)call_end(&c, code);
+    return (DWORD)key_call_end(&c, code);
 }
 
 DWORD WINAPI ClusterRegSetValue(HKEY hKey, LPCWSTR lpszValueName, DWORD dwType, CONST BYTE *lpData,
@@ -294,13 +294,13 @@ LONG WINAPI ClusterRegQueryValue(HKEY hKey, LPCWSTR lpszValueName, LPDWORD lpdwV
 {
     struct key_value asked;
     struct key_call c;
-    uint32_t code = call_begin(&c, hKey, NULL);
+    uint32_t code = key_call_begin(&c, hKey, NULL);
 
     if (code == ERROR_SUCCESS)
-        code = key_value_of_caller(lpszValueName, REG_NONE, NULL, 0, &c.arena, &asked);
+        code = key_value_from_arguments(lpszValueName, REG_NONE, NULL, 0, &c.arena, &asked);
     if (code == ERROR_SUCCESS)
         code = value_copy_out(&c, asked.name, lpdwValueType, lpData, lpcbData);
-    return call_end(&c, code);
+    return key_call_end(&c, code);
 }
 
 DWORD WINAPI ClusterRegEnumValue(HKEY hKey, DWORD dwIndex, LPWSTR lpszValueName,
@@ -308,7 +308,7 @@ DWORD WINAPI ClusterRegEnumValue(HKEY hKey, DWORD dwIndex, LPWSTR lpszValueName,
                                  LPDWORD lpcbData)
 {
     struct key_call c;
-    uint32_t code = call_list(&c, hKey, NULL);
+    uint32_t code = key_call_list(&c, hKey, NULL);
 
     if (code == ERROR_SUCCESS && dwIndex >= c.content.value_count)
         code = ERROR_NO_MORE_ITEMS;
@@ -321,7 +321,7 @@ DWORD WINAPI ClusterRegEnumValue(HKEY hKey, DWORD dwIndex, LPWSTR lpszValueName,
         if (code == ERROR_SUCCESS)
             code = name_code;
     }
-    return (DWORD)call_end(&c, code);
+    return (DWORD)key_call_end(&c, code);
 }
 
 LONG WINAPI ClusterRegSyncDatabase(HCLUSTER hCluster, DWORD flags)

@@ -6,16 +6,16 @@
 #include "clients/clusapi/listing.h"
 #include "clients/clusapi/wide.h"
 
-/* The meaning of a path. */
-struct meaning {
-    enum { STORED_ONLY, FOLDER, OBJECT, PARAMETERS } form;
+/* What a path of the registry stands for. */
+struct path_class {
+    enum { STORED_ONLY, PARENT_KEY, OBJECT, PARAMETERS } form;
     enum handle_kind kind; /* HANDLE_NONE: resource types. */
-    const char *rest;      /* The path below the directory. */
+    const char *rest;      /* The path below the parent key. */
 };
 
-static struct meaning meaning_of(const char *path)
+static struct path_class classify_path(const char *path)
 {
-    struct meaning m = {OBJECT, HANDLE_CLUSTER, ""};
+    struct path_class m = {OBJECT, HANDLE_CLUSTER, ""};
 
     if (path[0] == '\0')
         return m;
@@ -23,10 +23,10 @@ static struct meaning meaning_of(const char *path)
     if (m.kind == HANDLE_NONE)
         m.rest = key_path_below(path, KEY_OF_TYPES);
     if (m.rest == NULL)
-        return (struct meaning){STORED_ONLY, HANDLE_NONE, ""};
+        return (struct path_class){STORED_ONLY, HANDLE_NONE, ""};
     const char *below = strchr(m.rest, '\\');
     if (m.rest[0] == '\0')
-        m.form = FOLDER;
+        m.form = PARENT_KEY;
     else if (below != NULL)
         m.form = m.kind == HANDLE_RESOURCE && name_equal(below + 1, "Parameters") ? PARAMETERS
                                                                                   : STORED_ONLY;
@@ -35,7 +35,7 @@ static struct meaning meaning_of(const char *path)
 
 bool key_is_built_in(const char *path)
 {
-    return meaning_of(path).form != STORED_ONLY;
+    return classify_path(path).form != STORED_ONLY;
 }
 
 /* ------------------------------------------------------------- properties */
@@ -48,7 +48,7 @@ struct shown {
     enum property_set set;    /* Of the others. */
 };
 
-static uint32_t subject_find(struct subject *of, const struct meaning *m)
+static uint32_t subject_find(struct subject *of, const struct path_class *m)
 {
     const char *id = arena_strndup(of->arena, m->rest, strcspn(m->rest, "\\"));
     uint32_t code = m->kind == HANDLE_NONE ? type_look_up(of->session, id, of->arena, &of->type)
@@ -60,13 +60,13 @@ static uint32_t subject_find(struct subject *of, const struct meaning *m)
     if (code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND || object_is_missing(m->kind, code))
         return ERROR_FILE_NOT_FOUND;
     /* A look-up also takes the object's name, which is not the name of its key. */
-    if (code == ERROR_SUCCESS && key_path_folder(m->kind) != NULL &&
+    if (code == ERROR_SUCCESS && key_path_parent_key(m->kind) != NULL &&
         !name_equal(answer_id(of->answer, m->kind, of->arena), id))
         return ERROR_FILE_NOT_FOUND;
     return code;
 }
 
-static void values_take(struct key_content *content, struct proplist list, struct arena *a)
+static void values_from_list(struct key_content *content, struct proplist list, struct arena *a)
 {
     struct proplist_property p;
 
@@ -79,14 +79,15 @@ static void values_take(struct key_content *content, struct proplist list, struc
 }
 
 /* ERROR_FILE_NOT_FOUND if the key belongs to an object that does not exist. */
-static uint32_t shown_get(struct session *s, const char *path, struct arena *a, struct shown *ret)
+static uint32_t fetch_shown_properties(struct session *s, const char *path, struct arena *a,
+                                       struct shown *ret)
 {
-    struct meaning m = meaning_of(path);
+    struct path_class m = classify_path(path);
     struct proplist_builder list;
 
     *ret = (struct shown){.subject = {.session = s, .arena = a},
                           .set = m.form == PARAMETERS ? PROPERTIES_PRIVATE : PROPERTIES_COMMON};
-    if (m.form == STORED_ONLY || m.form == FOLDER)
+    if (m.form == STORED_ONLY || m.form == PARENT_KEY)
         return ERROR_SUCCESS;
     uint32_t code = subject_find(&ret->subject, &m);
     if (code != ERROR_SUCCESS || ret->subject.type.agent != NULL)
@@ -97,7 +98,7 @@ static uint32_t shown_get(struct session *s, const char *path, struct arena *a, 
     ret->read_only_count = wide_list_of(&list).count_left;
     if (code == ERROR_SUCCESS)
         code = properties_get(&ret->subject, ret->set, &list);
-    values_take(&ret->content, wide_list_of(&list), a);
+    values_from_list(&ret->content, wide_list_of(&list), a);
     proplist_builder_release(&list);
     return code;
 }
@@ -113,19 +114,19 @@ static void subkey_add(struct bytes *subkeys, const char *name)
 static uint32_t built_in_subkeys(struct session *s, const char *path, struct arena *a,
                                  struct bytes *subkeys)
 {
-    struct meaning m = meaning_of(path);
+    struct path_class m = classify_path(path);
     const struct value *objects = NULL;
     const char **types = NULL;
     uint32_t code = ERROR_SUCCESS;
 
     if (m.kind == HANDLE_CLUSTER) {
         for (enum handle_kind kind = 0; kind < HANDLE_KIND_COUNT; kind++)
-            if (key_path_folder(kind) != NULL)
-                subkey_add(subkeys, key_path_folder(kind));
+            if (key_path_parent_key(kind) != NULL)
+                subkey_add(subkeys, key_path_parent_key(kind));
         subkey_add(subkeys, KEY_OF_TYPES);
     } else if (m.form == OBJECT && m.kind == HANDLE_RESOURCE) {
         subkey_add(subkeys, "Parameters");
-    } else if (m.form == FOLDER) {
+    } else if (m.form == PARENT_KEY) {
         code = m.kind == HANDLE_NONE ? type_names(s, a, &types)
                                      : listing_get(s, m.kind, LISTING_NAMES, a, &objects);
     }
@@ -137,7 +138,7 @@ static uint32_t built_in_subkeys(struct session *s, const char *path, struct are
 }
 
 /* Move `b` into the arena. */
-static void *bytes_keep(struct bytes *b, struct arena *a)
+static void *move_to_arena(struct bytes *b, struct arena *a)
 {
     void *kept = arena_alloc(a, b->len + 1);
 
@@ -158,7 +159,7 @@ uint32_t key_list(struct session *s, const char *path, struct arena *a, struct k
         *ret = stored;
         return code;
     }
-    code = shown_get(s, path, a, &shown);
+    code = fetch_shown_properties(s, path, a, &shown);
     if (code == ERROR_SUCCESS)
         code = built_in_subkeys(s, path, a, &subkeys);
     bytes_append(&values, shown.content.values, shown.content.value_count * sizeof *ret->values);
@@ -171,8 +172,8 @@ uint32_t key_list(struct session *s, const char *path, struct arena *a, struct k
     *ret = (struct key_content){.written_ms = stored.written_ms,
                                 .value_count = (unsigned)(values.len / sizeof *ret->values),
                                 .subkey_count = (unsigned)(subkeys.len / sizeof *ret->subkeys)};
-    ret->values = bytes_keep(&values, a);
-    ret->subkeys = bytes_keep(&subkeys, a);
+    ret->values = move_to_arena(&values, a);
+    ret->subkeys = move_to_arena(&subkeys, a);
     return code;
 }
 
@@ -185,7 +186,7 @@ uint32_t key_read(struct session *s, struct key_step *reads, unsigned count, str
     for (unsigned i = 0; code == ERROR_SUCCESS && i < count; i++) {
         struct shown shown;
 
-        code = shown_get(s, reads[i].key, a, &shown);
+        code = fetch_shown_properties(s, reads[i].key, a, &shown);
         const struct key_value *property = key_value_find(&shown.content, reads[i].value.name);
         if (property != NULL)
             reads[i].value = *property;
@@ -201,7 +202,8 @@ static bool may_write(const struct shown *shown, const struct key_value *propert
     return step->value.data != NULL && property >= shown->content.values + shown->read_only_count;
 }
 
-static uint32_t shown_set(struct shown *shown, const struct proplist_builder *list, bool only_check)
+static uint32_t set_shown_properties(struct shown *shown, const struct proplist_builder *list,
+                                     bool only_check)
 {
     uint32_t code = properties_set(&shown->subject, shown->set, wide_list_of(list), only_check);
 
@@ -217,12 +219,12 @@ static uint32_t property_write(struct shown *shown, const struct key_value *prop
         return ERROR_ACCESS_DENIED;
     proplist_builder_init(&list, PROPLIST_WCHAR);
     key_value_add_to_list(&step->value, &list);
-    uint32_t code = shown_set(shown, &list, false);
+    uint32_t code = set_shown_properties(shown, &list, false);
     proplist_builder_release(&list);
     return code;
 }
 
-static uint32_t stored_write(struct session *s, const struct key_step *step)
+static uint32_t write_stored_value(struct session *s, const struct key_step *step)
 {
     bool deletes = step->value.data == NULL;
     const struct key_step steps[] = {
@@ -240,11 +242,12 @@ uint32_t key_write(struct session *s, const struct key_step *step)
 {
     struct arena a = {0};
     struct shown shown;
-    uint32_t code = shown_get(s, step->key, &a, &shown);
+    uint32_t code = fetch_shown_properties(s, step->key, &a, &shown);
     const struct key_value *property = key_value_find(&shown.content, step->value.name);
 
     if (code == ERROR_SUCCESS)
-        code = property != NULL ? property_write(&shown, property, step) : stored_write(s, step);
+        code =
+            property != NULL ? property_write(&shown, property, step) : write_stored_value(s, step);
     else if (code == ERROR_FILE_NOT_FOUND)
         code = ERROR_KEY_DELETED;
     arena_release(&a);
@@ -255,7 +258,8 @@ uint32_t key_step_is_property(struct session *s, const struct key_step *step, bo
 {
     struct arena a = {0};
     struct shown shown = {0};
-    uint32_t code = step->value.name != NULL ? shown_get(s, step->key, &a, &shown) : ERROR_SUCCESS;
+    uint32_t code =
+        step->value.name != NULL ? fetch_shown_properties(s, step->key, &a, &shown) : ERROR_SUCCESS;
 
     *ret = key_value_find(&shown.content, step->value.name) != NULL;
     arena_release(&a);
@@ -272,7 +276,7 @@ struct written_key {
 };
 
 /* Steps, sorted into the calls that apply them: one for each object, and one for the registry. */
-struct writing {
+struct write_plan {
     struct session *session;
     struct written_key *keys;
     unsigned key_count;
@@ -282,7 +286,7 @@ struct writing {
     struct arena arena;
 };
 
-static uint32_t writing_add(struct writing *w, const struct key_step *step)
+static uint32_t write_plan_add(struct write_plan *w, const struct key_step *step)
 {
     struct written_key *key = w->keys;
 
@@ -292,7 +296,7 @@ static uint32_t writing_add(struct writing *w, const struct key_step *step)
         w->key_count++;
         key->path = step->key;
         proplist_builder_init(&key->properties, PROPLIST_WCHAR);
-        uint32_t code = shown_get(w->session, step->key, &w->arena, &key->shown);
+        uint32_t code = fetch_shown_properties(w->session, step->key, &w->arena, &key->shown);
         if (code != ERROR_SUCCESS)
             return code == ERROR_FILE_NOT_FOUND ? ERROR_KEY_DELETED : code;
     }
@@ -308,15 +312,15 @@ static uint32_t writing_add(struct writing *w, const struct key_step *step)
     return ERROR_SUCCESS;
 }
 
-static uint32_t writing_apply(struct writing *w, bool only_check)
+static uint32_t write_plan_apply(struct write_plan *w, bool only_check)
 {
     uint32_t code = ERROR_SUCCESS;
 
     for (unsigned i = 0; code == ERROR_SUCCESS && i < w->key_count; i++)
         if (wide_list_of(&w->keys[i].properties).count_left > 0)
-            code = shown_set(&w->keys[i].shown, &w->keys[i].properties, only_check);
+            code = set_shown_properties(&w->keys[i].shown, &w->keys[i].properties, only_check);
     if (code == ERROR_SUCCESS && w->stored_count > 0)
-        code = only_check ? store_rehearse(w->session, w->stored, w->stored_count)
+        code = only_check ? store_dry_run(w->session, w->stored, w->stored_count)
                           : store_write(w->session, w->stored, w->stored_count, NULL);
     return code == ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED ? ERROR_KEY_DELETED : code;
 }
@@ -324,7 +328,7 @@ static uint32_t writing_apply(struct writing *w, bool only_check)
 uint32_t key_write_all(struct session *s, const char *top, const struct key_step *steps,
                        unsigned count)
 {
-    struct writing w = {.session = s};
+    struct write_plan w = {.session = s};
     uint32_t code = ERROR_SUCCESS;
 
     w.keys = arena_alloc(&w.arena, (count + 1) * sizeof *w.keys);
@@ -332,11 +336,11 @@ uint32_t key_write_all(struct session *s, const char *top, const struct key_step
     if (count > 0 && !key_is_built_in(top))
         w.stored[w.stored_count++] = (struct key_step){.does = "key-exists", .key = top};
     for (unsigned i = 0; code == ERROR_SUCCESS && i < count; i++)
-        code = writing_add(&w, &steps[i]);
+        code = write_plan_add(&w, &steps[i]);
     if (code == ERROR_SUCCESS && w.has_properties && (w.stored_count > 0 || w.key_count > 1))
-        code = writing_apply(&w, true);
+        code = write_plan_apply(&w, true);
     if (code == ERROR_SUCCESS)
-        code = writing_apply(&w, false);
+        code = write_plan_apply(&w, false);
     for (unsigned i = 0; i < w.key_count; i++)
         proplist_builder_release(&w.keys[i].properties);
     arena_release(&w.arena);
@@ -360,7 +364,7 @@ uint32_t key_path_under(const struct object *o, LPCWSTR below, struct arena *a, 
 
 /* Clear what follows the end of a string. Programs often pass a whole buffer, whose rest need not
  * be characters. */
-static void rest_clear(uint32_t type, uint8_t *data, size_t size)
+static void clear_after_string(uint32_t type, uint8_t *data, size_t size)
 {
     size_t at = 0, len;
 
@@ -374,15 +378,15 @@ static void rest_clear(uint32_t type, uint8_t *data, size_t size)
         memset(data + at, 0, size - at);
 }
 
-uint32_t key_value_of_caller(LPCWSTR name, DWORD type, const void *data, DWORD size,
-                             struct arena *a, struct key_value *ret)
+uint32_t key_value_from_arguments(LPCWSTR name, DWORD type, const void *data, DWORD size,
+                                  struct arena *a, struct key_value *ret)
 {
     if ((data == NULL && size > 0) || size > PROPLIST_BYTES_MAX)
         return ERROR_INVALID_PARAMETER;
     uint8_t *copy = arena_alloc(a, size + 1);
     if (size > 0)
         memcpy(copy, data, size);
-    rest_clear(type, copy, size);
+    clear_after_string(type, copy, size);
     *ret = (struct key_value){"", type, copy, size};
     return name != NULL ? wide_to_utf8(name, NAME_BYTES_MAX, a, &ret->name) : ERROR_SUCCESS;
 }

@@ -31,7 +31,7 @@ uint32_t key_step_is_property(struct session *s, const struct key_step *step, bo
 /* Get the path of `below` under the key `o`. Backslashes at its ends do not count; NULL is "". */
 uint32_t key_path_under(const struct object *o, LPCWSTR below, struct arena *a, const char **ret);
 /* Make a value of a caller's arguments, with copies in `a`. A name that is NULL is "". */
-uint32_t key_value_of_caller(LPCWSTR name, DWORD type, const void *data, DWORD size,
-                             struct arena *a, struct key_value *ret);
+uint32_t key_value_from_arguments(LPCWSTR name, DWORD type, const void *data, DWORD size,
+                                  struct arena *a, struct key_value *ret);
 
 #endif

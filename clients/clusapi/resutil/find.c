@@ -39,8 +39,8 @@ static uint32_t number_find(const void *list, DWORD size, LPCWSTR name, uint32_t
 }
 
 /* Find a string or bytes, and put the address of a copy at `to`. */
-static uint32_t copy_find(const void *list, DWORD size, LPCWSTR name, uint32_t syntax, void *to,
-                          DWORD *ret_size)
+static uint32_t find_and_copy(const void *list, DWORD size, LPCWSTR name, uint32_t syntax, void *to,
+                              DWORD *ret_size)
 {
     struct proplist_value value;
     uint32_t code = value_find(list, size, name, syntax, &value);
@@ -77,29 +77,29 @@ DWORD WINAPI ResUtilFindFileTimeProperty(const PVOID list, DWORD size, LPCWSTR n
 
 DWORD WINAPI ResUtilFindSzProperty(const PVOID list, DWORD size, LPCWSTR name, LPWSTR *ret)
 {
-    return copy_find(list, size, name, PROPLIST_SZ, ret, NULL);
+    return find_and_copy(list, size, name, PROPLIST_SZ, ret, NULL);
 }
 
 DWORD WINAPI ResUtilFindExpandSzProperty(const PVOID list, DWORD size, LPCWSTR name, LPWSTR *ret)
 {
-    return copy_find(list, size, name, PROPLIST_EXPAND_SZ, ret, NULL);
+    return find_and_copy(list, size, name, PROPLIST_EXPAND_SZ, ret, NULL);
 }
 
 DWORD WINAPI ResUtilFindExpandedSzProperty(const PVOID list, DWORD size, LPCWSTR name, LPWSTR *ret)
 {
-    return copy_find(list, size, name, PROPLIST_EXPANDED_SZ, ret, NULL);
+    return find_and_copy(list, size, name, PROPLIST_EXPANDED_SZ, ret, NULL);
 }
 
 DWORD WINAPI ResUtilFindMultiSzProperty(const PVOID list, DWORD size, LPCWSTR name, LPWSTR *ret,
                                         LPDWORD ret_size)
 {
-    return copy_find(list, size, name, PROPLIST_MULTI_SZ, ret, ret_size);
+    return find_and_copy(list, size, name, PROPLIST_MULTI_SZ, ret, ret_size);
 }
 
 DWORD WINAPI ResUtilFindBinaryProperty(const PVOID list, DWORD size, LPCWSTR name, LPBYTE *ret,
                                        LPDWORD ret_size)
 {
-    return copy_find(list, size, name, PROPLIST_BINARY, ret, ret_size);
+    return find_and_copy(list, size, name, PROPLIST_BINARY, ret, ret_size);
 }
 
 /* ------------------------------------------------- one value after another */
@@ -110,7 +110,7 @@ static size_t entry_size(const CLUSPROP_VALUE *value)
 }
 
 /* Return whether the value at `at` has `format`, has `len` bytes unless that is 0, and is whole. */
-static bool value_is(const void *at, WORD format, DWORD len, const DWORD *left)
+static bool value_has_format(const void *at, WORD format, DWORD len, const DWORD *left)
 {
     const CLUSPROP_VALUE *value = at;
 
@@ -119,7 +119,7 @@ static bool value_is(const void *at, WORD format, DWORD len, const DWORD *left)
            value->Syntax.wFormat == format && (len == 0 || value->cbLength == len);
 }
 
-static uint32_t value_pass(const void *value, LPBYTE *list, DWORD *left)
+static uint32_t skip_value(const void *value, LPBYTE *list, DWORD *left)
 {
     if (list != NULL)
         *list += entry_size(value);
@@ -132,22 +132,22 @@ DWORD WINAPI ResUtilGetDwordProperty(LPDWORD ret, const PCLUSPROP_DWORD value, D
                                      DWORD least, DWORD most, LPBYTE *list, LPDWORD left)
 {
     (void)old;
-    if (!value_is(value, CLUSPROP_FORMAT_DWORD, sizeof *ret, left) || value->dw < least ||
+    if (!value_has_format(value, CLUSPROP_FORMAT_DWORD, sizeof *ret, left) || value->dw < least ||
         value->dw > most)
         return ERROR_INVALID_PARAMETER;
     *ret = value->dw;
-    return value_pass(value, list, left);
+    return skip_value(value, list, left);
 }
 
 DWORD WINAPI ResUtilGetLongProperty(LPLONG ret, const PCLUSPROP_LONG value, LONG old, LONG least,
                                     LONG most, LPBYTE *list, LPDWORD left)
 {
     (void)old;
-    if (!value_is(value, CLUSPROP_FORMAT_LONG, sizeof *ret, left) || value->l < least ||
+    if (!value_has_format(value, CLUSPROP_FORMAT_LONG, sizeof *ret, left) || value->l < least ||
         value->l > most)
         return ERROR_INVALID_PARAMETER;
     *ret = value->l;
-    return value_pass(value, list, left);
+    return skip_value(value, list, left);
 }
 
 static uint64_t ticks_of(FILETIME time)
@@ -160,15 +160,15 @@ DWORD WINAPI ResUtilGetFileTimeProperty(LPFILETIME ret, const PCLUSPROP_FILETIME
                                         LPDWORD left)
 {
     (void)old;
-    if (!value_is(value, CLUSPROP_FORMAT_FILETIME, sizeof *ret, left) ||
+    if (!value_has_format(value, CLUSPROP_FORMAT_FILETIME, sizeof *ret, left) ||
         ticks_of(value->ft) < ticks_of(least) || ticks_of(value->ft) > ticks_of(most))
         return ERROR_INVALID_PARAMETER;
     *ret = value->ft;
-    return value_pass(value, list, left);
+    return skip_value(value, list, left);
 }
 
 /* Get `old` if it has the bytes of `value`, else those bytes. */
-static void *bytes_choose(void *value, const void *old, size_t old_size)
+static void *reuse_if_equal(void *value, const void *old, size_t old_size)
 {
     CLUSPROP_BINARY *bytes = value;
 
@@ -177,7 +177,7 @@ static void *bytes_choose(void *value, const void *old, size_t old_size)
     return bytes->rgb;
 }
 
-static bool text_ends(const CLUSPROP_SZ *value)
+static bool is_terminated(const CLUSPROP_SZ *value)
 {
     return proplist_text_len(value->sz, value->cbLength, PROPLIST_WCHAR) + sizeof(WCHAR) <=
            value->cbLength;
@@ -186,30 +186,30 @@ static bool text_ends(const CLUSPROP_SZ *value)
 DWORD WINAPI ResUtilGetSzProperty(LPWSTR *ret, const PCLUSPROP_SZ value, LPCWSTR old, LPBYTE *list,
                                   LPDWORD left)
 {
-    if (!(value_is(value, CLUSPROP_FORMAT_SZ, 0, left) ||
-          value_is(value, CLUSPROP_FORMAT_EXPAND_SZ, 0, left)) ||
-        !text_ends(value))
+    if (!(value_has_format(value, CLUSPROP_FORMAT_SZ, 0, left) ||
+          value_has_format(value, CLUSPROP_FORMAT_EXPAND_SZ, 0, left)) ||
+        !is_terminated(value))
         return ERROR_INVALID_PARAMETER;
-    *ret = bytes_choose(value, old, old != NULL ? (wcslen(old) + 1) * sizeof *old : 0);
-    return value_pass(value, list, left);
+    *ret = reuse_if_equal(value, old, old != NULL ? (wcslen(old) + 1) * sizeof *old : 0);
+    return skip_value(value, list, left);
 }
 
 DWORD WINAPI ResUtilGetMultiSzProperty(LPWSTR *ret, LPDWORD ret_size, const PCLUSPROP_SZ value,
                                        LPCWSTR old, DWORD old_size, LPBYTE *list, LPDWORD left)
 {
-    if (!value_is(value, CLUSPROP_FORMAT_MULTI_SZ, 0, left) || !text_ends(value))
+    if (!value_has_format(value, CLUSPROP_FORMAT_MULTI_SZ, 0, left) || !is_terminated(value))
         return ERROR_INVALID_PARAMETER;
-    *ret = bytes_choose(value, old, old_size);
+    *ret = reuse_if_equal(value, old, old_size);
     *ret_size = value->cbLength;
-    return value_pass(value, list, left);
+    return skip_value(value, list, left);
 }
 
 DWORD WINAPI ResUtilGetBinaryProperty(LPBYTE *ret, LPDWORD ret_size, const PCLUSPROP_BINARY value,
                                       const LPBYTE old, DWORD old_size, LPBYTE *list, LPDWORD left)
 {
-    if (!value_is(value, CLUSPROP_FORMAT_BINARY, 0, left))
+    if (!value_has_format(value, CLUSPROP_FORMAT_BINARY, 0, left))
         return ERROR_INVALID_PARAMETER;
-    *ret = bytes_choose(value, old, old_size);
+    *ret = reuse_if_equal(value, old, old_size);
     *ret_size = value->cbLength;
-    return value_pass(value, list, left);
+    return skip_value(value, list, left);
 }

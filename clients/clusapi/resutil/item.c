@@ -31,8 +31,8 @@ bool item_is_pointer(const RESUTIL_PROPERTY_ITEM *item)
 }
 
 /* `len` counts only for formats whose data does not show its size. */
-static struct proplist_value value_of(const RESUTIL_PROPERTY_ITEM *item, const void *data,
-                                      DWORD len)
+static struct proplist_value make_value(const RESUTIL_PROPERTY_ITEM *item, const void *data,
+                                        DWORD len)
 {
     if (data == NULL)
         len = 0;
@@ -53,7 +53,7 @@ struct proplist_value item_in_block(const RESUTIL_PROPERTY_ITEM *item, const BYT
         memcpy(&data, block + item->Offset, sizeof data);
     if (item_is_pointer(item) && !is_text(item->Format))
         memcpy(&len, block + item->Offset + sizeof data, sizeof len);
-    return value_of(item, data, len);
+    return make_value(item, data, len);
 }
 
 struct proplist_value item_default(const RESUTIL_PROPERTY_ITEM *item)
@@ -61,11 +61,11 @@ struct proplist_value item_default(const RESUTIL_PROPERTY_ITEM *item)
     static const ULONGLONG zero = 0;
 
     if (item_is_pointer(item))
-        return value_of(item, item->lpDefault, item->Minimum);
+        return make_value(item, item->lpDefault, item->Minimum);
     if (number_size(item) < sizeof zero)
-        return value_of(item, &item->Default, 0);
+        return make_value(item, &item->Default, 0);
     /* The three structures of 64-bit numbers all begin with the default. */
-    return value_of(item, item->lpDefault != NULL ? item->lpDefault : &zero, 0);
+    return make_value(item, item->lpDefault != NULL ? item->lpDefault : &zero, 0);
 }
 
 uint32_t item_put(const RESUTIL_PROPERTY_ITEM *item, BYTE *block, struct proplist_value value,
@@ -85,7 +85,8 @@ uint32_t item_put(const RESUTIL_PROPERTY_ITEM *item, BYTE *block, struct proplis
 }
 
 /* Map a number of `size` bytes to one that compares as unsigned in the same order. */
-static uint64_t rank_of(const RESUTIL_PROPERTY_ITEM *item, const void *number, uint32_t size)
+static uint64_t to_ordered_uint(const RESUTIL_PROPERTY_ITEM *item, const void *number,
+                                uint32_t size)
 {
     bool is_signed = item->Format == CLUSPROP_FORMAT_LONG ||
                      item->Format == CLUSPROP_FORMAT_LARGE_INTEGER ||
@@ -111,8 +112,8 @@ uint32_t item_check(const RESUTIL_PROPERTY_ITEM *item, const struct proplist_val
         least = (const BYTE *)item->lpDefault + offsetof(RESUTIL_ULARGEINT_DATA, Minimum);
         most = (const BYTE *)item->lpDefault + offsetof(RESUTIL_ULARGEINT_DATA, Maximum);
     }
-    uint64_t rank = rank_of(item, value->data, size);
-    return rank >= rank_of(item, least, size) && rank <= rank_of(item, most, size)
+    uint64_t rank = to_ordered_uint(item, value->data, size);
+    return rank >= to_ordered_uint(item, least, size) && rank <= to_ordered_uint(item, most, size)
                ? ERROR_SUCCESS
                : ERROR_INVALID_PARAMETER;
 }
@@ -127,11 +128,11 @@ uint32_t item_add(const RESUTIL_PROPERTY_ITEM *item, struct proplist_value value
 
     if (value.len == 0)
         values[0] =
-            value_of(item, L"", item->Format == CLUSPROP_FORMAT_MULTI_SZ ? sizeof(WCHAR) : 0);
+            make_value(item, L"", item->Format == CLUSPROP_FORMAT_MULTI_SZ ? sizeof(WCHAR) : 0);
     /* An EXPAND_SZ is followed by its expanded form. */
     if (item->Format == CLUSPROP_FORMAT_EXPAND_SZ) {
         expanded = ResUtilExpandEnvironmentStrings((const void *)values[0].data);
-        values[1] = value_of(item, expanded, 0);
+        values[1] = make_value(item, expanded, 0);
         values[1].syntax = PROPLIST_EXPANDED_SZ;
     }
     uint32_t code = wide_to_utf8(item->Name, PROPLIST_BYTES_MAX, &a, &name);

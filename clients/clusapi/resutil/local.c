@@ -48,12 +48,12 @@ LPWSTR WINAPI ResUtilExpandEnvironmentStrings(LPCWSTR pszSrc)
     WCHAR *text = NULL;
 
     /* Another thread may change the environment between two rounds. */
-    for (DWORD room = 0, needed; (needed = ExpandEnvironmentStringsW(pszSrc, text, room)) > room;) {
+    for (DWORD size = 0, needed; (needed = ExpandEnvironmentStringsW(pszSrc, text, size)) > size;) {
         LocalFree(text);
         text = LocalAlloc(LPTR, needed * sizeof *text);
         if (text == NULL)
             break;
-        room = needed;
+        size = needed;
     }
     return text;
 }

@@ -5,7 +5,7 @@
 #include "clients/clusapi/wide.h"
 
 /* Find the nearest provider of `self` that `q` asks for. Providers are in the same group. */
-static uint32_t provider_find(const struct object *self, const struct quest *q, bool recurses,
+static uint32_t provider_find(const struct object *self, const struct criteria *q, bool recurses,
                               struct arena *a, const struct value **ret)
 {
     const struct value *resource = NULL, *group = NULL;
@@ -29,7 +29,7 @@ static uint32_t provider_find(const struct object *self, const struct quest *q, 
                 continue;
             is_queued[*ret - all->items] = true;
             queue[seen++] = *ret;
-            code = quest_check(self->session, q, *ret, a, &found);
+            code = criteria_match(self->session, q, *ret, a, &found);
             if (found)
                 return ERROR_SUCCESS;
         }
@@ -37,7 +37,7 @@ static uint32_t provider_find(const struct object *self, const struct quest *q, 
     return code != ERROR_SUCCESS ? code : ERROR_RESOURCE_NOT_PRESENT;
 }
 
-static HRESOURCE provider_open(HANDLE handle, const struct quest *q, bool recurses, DWORD access)
+static HRESOURCE provider_open(HANDLE handle, const struct criteria *q, bool recurses, DWORD access)
 {
     struct object *self = handle_get(handle, HANDLE_RESOURCE);
     const struct value *provider = NULL;
@@ -60,7 +60,7 @@ static HRESOURCE provider_open(HANDLE handle, const struct quest *q, bool recurs
 
 HRESOURCE WINAPI ResUtilGetResourceDependencyEx(HANDLE self, LPCWSTR type, DWORD access)
 {
-    return provider_open(self, &(struct quest){.type = type}, false, access);
+    return provider_open(self, &(struct criteria){.type = type}, false, access);
 }
 
 HRESOURCE WINAPI ResUtilGetResourceDependency(HANDLE self, LPCWSTR type)
@@ -72,7 +72,7 @@ HRESOURCE WINAPI ResUtilGetResourceDependencyByNameEx(HCLUSTER cluster, HANDLE s
                                                       BOOL recurses, DWORD access)
 {
     (void)cluster;
-    return provider_open(self, &(struct quest){.type = type}, recurses, access);
+    return provider_open(self, &(struct criteria){.type = type}, recurses, access);
 }
 
 HRESOURCE WINAPI ResUtilGetResourceDependencyByName(HCLUSTER cluster, HANDLE self, LPCWSTR type,
@@ -86,7 +86,7 @@ HRESOURCE WINAPI ResUtilGetResourceDependencyByClassEx(HCLUSTER cluster, HANDLE 
                                                        BOOL recurses, DWORD access)
 {
     (void)cluster;
-    return provider_open(self, &(struct quest){.class = class}, recurses, access);
+    return provider_open(self, &(struct criteria){.class = class}, recurses, access);
 }
 
 HRESOURCE WINAPI ResUtilGetResourceDependencyByClass(HCLUSTER cluster, HANDLE self,
@@ -116,7 +116,7 @@ HRESOURCE WINAPI ResUtilGetResourceNameDependency(LPCWSTR name, LPCWSTR type)
 
 /* -------------------------------------------------- properties of providers */
 
-struct wanted_text {
+struct text_output {
     const char *property;
     WCHAR *buffer;
     DWORD *length;
@@ -124,8 +124,8 @@ struct wanted_text {
 };
 
 /* Copy private properties of the nearest provider of `type`. */
-static uint32_t provider_texts(HRESOURCE handle, LPCWSTR type, const struct wanted_text *texts,
-                               size_t count)
+static uint32_t copy_provider_texts(HRESOURCE handle, LPCWSTR type, const struct text_output *texts,
+                                    size_t count)
 {
     struct object *self = handle_get(handle, HANDLE_RESOURCE);
     struct arena a = {0};
@@ -136,7 +136,7 @@ static uint32_t provider_texts(HRESOURCE handle, LPCWSTR type, const struct want
         return ERROR_INVALID_HANDLE;
     of.session = self->session;
     proplist_builder_init(&list, PROPLIST_WCHAR);
-    uint32_t code = provider_find(self, &(struct quest){.type = type}, true, &a, &of.answer);
+    uint32_t code = provider_find(self, &(struct criteria){.type = type}, true, &a, &of.answer);
     if (code == ERROR_SUCCESS)
         code = properties_get(&of, PROPERTIES_PRIVATE, &list);
     struct proplist properties = wide_list_of(&list);
@@ -160,17 +160,18 @@ DWORD WINAPI ResUtilGetResourceDependentIPAddressProps(HRESOURCE hResource, LPWS
                                                        DWORD *pcchSubnetMask, LPWSTR pszNetwork,
                                                        DWORD *pcchNetwork)
 {
-    const struct wanted_text texts[] = {{"Address", pszAddress, pcchAddress, NULL},
+    const struct text_output texts[] = {{"Address", pszAddress, pcchAddress, NULL},
                                         {"SubnetMask", pszSubnetMask, pcchSubnetMask, NULL},
                                         {"Network", pszNetwork, pcchNetwork, NULL}};
 
-    return provider_texts(hResource, CLUS_RESTYPE_NAME_IPADDR, texts, ARRAYSIZE(texts));
+    return copy_provider_texts(hResource, CLUS_RESTYPE_NAME_IPADDR, texts, ARRAYSIZE(texts));
 }
 
 BOOL WINAPI GetClusterResourceNetworkName(HRESOURCE hResource, LPWSTR lpBuffer, LPDWORD nSize)
 {
-    uint32_t code = provider_texts(hResource, CLUS_RESTYPE_NAME_NETNAME,
-                                   &(struct wanted_text){"Name", lpBuffer, nSize, "DnsName"}, 1);
+    uint32_t code =
+        copy_provider_texts(hResource, CLUS_RESTYPE_NAME_NETNAME,
+                            &(struct text_output){"Name", lpBuffer, nSize, "DnsName"}, 1);
 
     if (code != ERROR_SUCCESS)
         SetLastError(code == ERROR_RESOURCE_NOT_PRESENT ? ERROR_DEPENDENCY_NOT_FOUND : code);

@@ -6,8 +6,8 @@
 #include "clients/clusapi/resutil/resutil.h"
 #include "clients/clusapi/wide.h"
 
-uint32_t quest_check(struct session *s, const struct quest *q, const struct value *resource,
-                     struct arena *a, bool *ret)
+uint32_t criteria_match(struct session *s, const struct criteria *q, const struct value *resource,
+                        struct arena *a, bool *ret)
 {
     const char *asked = NULL, *own = "";
     struct type t;
@@ -24,7 +24,7 @@ uint32_t quest_check(struct session *s, const struct quest *q, const struct valu
     return code;
 }
 
-static BOOL resource_is(HRESOURCE handle, const struct quest *q)
+static BOOL resource_matches(HRESOURCE handle, const struct criteria *q)
 {
     struct object *o = handle_get(handle, HANDLE_RESOURCE);
     const struct value *resource = NULL;
@@ -33,7 +33,7 @@ static BOOL resource_is(HRESOURCE handle, const struct quest *q)
     uint32_t code = o != NULL ? object_fetch(o, &a, &resource) : ERROR_INVALID_HANDLE;
 
     if (code == ERROR_SUCCESS)
-        code = quest_check(o->session, q, resource, &a, &is);
+        code = criteria_match(o->session, q, resource, &a, &is);
     if (code != ERROR_SUCCESS)
         SetLastError(code);
     arena_release(&a);
@@ -43,12 +43,12 @@ static BOOL resource_is(HRESOURCE handle, const struct quest *q)
 
 BOOL WINAPI ResUtilResourceTypesEqual(LPCWSTR lpszResourceTypeName, HRESOURCE hResource)
 {
-    return resource_is(hResource, &(struct quest){.type = lpszResourceTypeName});
+    return resource_matches(hResource, &(struct criteria){.type = lpszResourceTypeName});
 }
 
 BOOL WINAPI ResUtilIsResourceClassEqual(PCLUS_RESOURCE_CLASS_INFO prci, HRESOURCE hResource)
 {
-    return resource_is(hResource, &(struct quest){.class = prci});
+    return resource_matches(hResource, &(struct criteria){.class = prci});
 }
 
 BOOL WINAPI ResUtilResourcesEqual(HRESOURCE hSelf, HRESOURCE hResource)
@@ -56,7 +56,7 @@ BOOL WINAPI ResUtilResourcesEqual(HRESOURCE hSelf, HRESOURCE hResource)
     struct object *self = handle_get(hSelf, HANDLE_RESOURCE), *other = NULL;
 
     if (self != NULL)
-        object_get_second(self, hResource, HANDLE_RESOURCE, &other);
+        object_get_argument(self, hResource, HANDLE_RESOURCE, &other);
     bool equal = other != NULL && other->id == self->id;
     handled_release(other);
     handled_release(self);
@@ -112,7 +112,7 @@ struct walk {
     void *parameter;
 };
 
-static uint32_t one_visit(const struct walk *w, const struct value *listed, struct arena *a)
+static uint32_t visit_object(const struct walk *w, const struct value *listed, struct arena *a)
 {
     void *handle = object_open(w->cluster, w->kind, wide_from_utf8(value_text(listed, "name"), a),
                                w->access, NULL);
@@ -127,8 +127,8 @@ static uint32_t one_visit(const struct walk *w, const struct value *listed, stru
     return code;
 }
 
-static uint32_t walked_list(struct session *s, enum handle_kind kind, LPCWSTR type, struct arena *a,
-                            const struct value **ret)
+static uint32_t list_walked_objects(struct session *s, enum handle_kind kind, LPCWSTR type,
+                                    struct arena *a, const struct value **ret)
 {
     const char *name = NULL;
     struct type t;
@@ -143,7 +143,7 @@ static uint32_t walked_list(struct session *s, enum handle_kind kind, LPCWSTR ty
     return code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND ? ERROR_SUCCESS : code;
 }
 
-static DWORD walk(const struct walk *w, LPCWSTR type)
+static DWORD walk_objects(const struct walk *w, LPCWSTR type)
 {
     struct object *cluster = handle_get(w->cluster, HANDLE_CLUSTER);
     struct object *self = handle_get(w->self, w->kind);
@@ -152,11 +152,11 @@ static DWORD walk(const struct walk *w, LPCWSTR type)
     uint32_t code = ERROR_INVALID_PARAMETER;
 
     if (w->resource != NULL || w->resource_ex != NULL || w->group != NULL)
-        code = cluster != NULL ? walked_list(cluster->session, w->kind, type, &a, &all)
+        code = cluster != NULL ? list_walked_objects(cluster->session, w->kind, type, &a, &all)
                                : ERROR_INVALID_HANDLE;
     for (uint32_t i = 0; code == ERROR_SUCCESS && i < answer_count(all); i++)
         if (self == NULL || value_number(&all->items[i], "id") != self->id)
-            code = one_visit(w, &all->items[i], &a);
+            code = visit_object(w, &all->items[i], &a);
     arena_release(&a);
     handled_release(self);
     handled_release(cluster);
@@ -171,9 +171,9 @@ DWORD WINAPI ResUtilEnumResources(HRESOURCE hSelf, LPCWSTR lpszResTypeName,
 
     if (cluster == NULL)
         return GetLastError();
-    DWORD code = walk(&(struct walk){cluster, HANDLE_RESOURCE, hSelf, MAXIMUM_ALLOWED,
-                                     .resource = pResCallBack, .parameter = pParameter},
-                      lpszResTypeName);
+    DWORD code = walk_objects(&(struct walk){cluster, HANDLE_RESOURCE, hSelf, MAXIMUM_ALLOWED,
+                                             .resource = pResCallBack, .parameter = pParameter},
+                              lpszResTypeName);
     CloseCluster(cluster);
     return code;
 }
@@ -182,9 +182,9 @@ DWORD WINAPI ResUtilEnumResourcesEx2(HCLUSTER hCluster, HRESOURCE hSelf, LPCWSTR
                                      LPRESOURCE_CALLBACK_EX pResCallBack, PVOID pParameter,
                                      DWORD dwDesiredAccess)
 {
-    return walk(&(struct walk){hCluster, HANDLE_RESOURCE, hSelf, dwDesiredAccess,
-                               .resource_ex = pResCallBack, .parameter = pParameter},
-                lpszResTypeName);
+    return walk_objects(&(struct walk){hCluster, HANDLE_RESOURCE, hSelf, dwDesiredAccess,
+                                       .resource_ex = pResCallBack, .parameter = pParameter},
+                        lpszResTypeName);
 }
 
 DWORD WINAPI ResUtilEnumResourcesEx(HCLUSTER hCluster, HRESOURCE hSelf, LPCWSTR lpszResTypeName,
@@ -197,7 +197,7 @@ DWORD WINAPI ResUtilEnumResourcesEx(HCLUSTER hCluster, HRESOURCE hSelf, LPCWSTR 
 DWORD WINAPI ResUtilEnumGroups(HCLUSTER hCluster, HGROUP hSelf, LPGROUP_CALLBACK_EX pResCallBack,
                                PVOID pParameter)
 {
-    return walk(&(struct walk){hCluster, HANDLE_GROUP, hSelf, MAXIMUM_ALLOWED,
-                               .group = pResCallBack, .parameter = pParameter},
-                NULL);
+    return walk_objects(&(struct walk){hCluster, HANDLE_GROUP, hSelf, MAXIMUM_ALLOWED,
+                                       .group = pResCallBack, .parameter = pParameter},
+                        NULL);
 }

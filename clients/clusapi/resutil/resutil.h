@@ -16,15 +16,15 @@ uint32_t required_copy_out(uint32_t code, const struct bytes *data, void *buffer
                            DWORD *ret_returned, DWORD *ret_required);
 
 /* The criteria of a search for a resource. */
-struct quest {
+struct criteria {
     LPCWSTR type; /* NULL: any type of `class`. */
     const CLUS_RESOURCE_CLASS_INFO *class;
 };
 
 /* Report whether `resource`, an answer of the cluster, is what `q` asks for. A type counts by each
  * of its names. */
-uint32_t quest_check(struct session *s, const struct quest *q, const struct value *resource,
-                     struct arena *a, bool *ret);
+uint32_t criteria_match(struct session *s, const struct criteria *q, const struct value *resource,
+                        struct arena *a, bool *ret);
 
 /* ------------------------------------------------------------------ item.c
  * The value of a table's item has the syntax of the item's format. Its `data` is NULL for a string

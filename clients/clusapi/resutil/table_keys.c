@@ -9,9 +9,9 @@
 /* The properties that a table has, and the others. */
 enum { KNOWN = 1, UNKNOWN = 2 };
 
-/* Get the place of an item's value. */
-static uint32_t place_of(const struct object *key, const RESUTIL_PROPERTY_ITEM *item,
-                         struct arena *a, struct key_step *ret)
+/* Get the key and the name of an item's value. */
+static uint32_t locate_item(const struct object *key, const RESUTIL_PROPERTY_ITEM *item,
+                            struct arena *a, struct key_step *ret)
 {
     *ret = (struct key_step){.does = "set"};
     uint32_t code = key_path_under(key, item->KeyName, a, &ret->key);
@@ -26,7 +26,7 @@ static uint32_t item_read(HKEY handle, const RESUTIL_PROPERTY_ITEM *item, struct
 {
     struct object *key = handle_get(handle, HANDLE_KEY);
     struct key_step read = {0};
-    uint32_t code = key != NULL ? place_of(key, item, a, &read) : ERROR_INVALID_HANDLE;
+    uint32_t code = key != NULL ? locate_item(key, item, a, &read) : ERROR_INVALID_HANDLE;
 
     *ret = item_default(item);
     if (code == ERROR_SUCCESS && (item->Flags & RESUTIL_PROPITEM_IN_MEMORY) == 0)
@@ -47,8 +47,8 @@ static uint32_t item_read(HKEY handle, const RESUTIL_PROPERTY_ITEM *item, struct
 
 /* ---------------------------------------------------------------- reading */
 
-static uint32_t stored_add(HKEY key, const RESUTIL_PROPERTY_ITEM *item,
-                           struct proplist_builder *list)
+static uint32_t add_stored_item(HKEY key, const RESUTIL_PROPERTY_ITEM *item,
+                                struct proplist_builder *list)
 {
     struct proplist_value value;
     struct arena a = {0};
@@ -61,8 +61,8 @@ static uint32_t stored_add(HKEY key, const RESUTIL_PROPERTY_ITEM *item,
 }
 
 /* Append the values of a key that `table` (NULL is fine) lacks to `list`. */
-static uint32_t unknown_add(HKEY handle, const RESUTIL_PROPERTY_ITEM *table,
-                            struct proplist_builder *list)
+static uint32_t add_unknown_values(HKEY handle, const RESUTIL_PROPERTY_ITEM *table,
+                                   struct proplist_builder *list)
 {
     struct object *key = handle_get(handle, HANDLE_KEY);
     struct key_content content = {0};
@@ -83,8 +83,8 @@ static uint32_t unknown_add(HKEY handle, const RESUTIL_PROPERTY_ITEM *table,
     return code;
 }
 
-static DWORD list_get(HKEY key, const RESUTIL_PROPERTY_ITEM *table, unsigned parts, void *buffer,
-                      DWORD size, DWORD *ret_returned, DWORD *ret_required)
+static DWORD get_property_list(HKEY key, const RESUTIL_PROPERTY_ITEM *table, unsigned parts,
+                               void *buffer, DWORD size, DWORD *ret_returned, DWORD *ret_required)
 {
     uint32_t code = table != NULL || parts == UNKNOWN ? ERROR_SUCCESS : ERROR_BAD_ARGUMENTS;
     struct proplist_builder list;
@@ -92,9 +92,9 @@ static DWORD list_get(HKEY key, const RESUTIL_PROPERTY_ITEM *table, unsigned par
     proplist_builder_init(&list, PROPLIST_WCHAR);
     for (const RESUTIL_PROPERTY_ITEM *item = table; code == 0 && item != NULL && item->Name != NULL;
          item++)
-        code = stored_add(key, item, &list);
+        code = add_stored_item(key, item, &list);
     if (code == ERROR_SUCCESS && (parts & UNKNOWN) != 0)
-        code = unknown_add(key, table, &list);
+        code = add_unknown_values(key, table, &list);
     code = required_copy_out(code, &list.bytes, buffer, size, ret_returned, ret_required);
     proplist_builder_release(&list);
     return code;
@@ -103,19 +103,19 @@ static DWORD list_get(HKEY key, const RESUTIL_PROPERTY_ITEM *table, unsigned par
 DWORD WINAPI ResUtilGetProperties(HKEY key, const PRESUTIL_PROPERTY_ITEM table, PVOID buffer,
                                   DWORD size, LPDWORD ret_returned, LPDWORD ret_required)
 {
-    return list_get(key, table, KNOWN, buffer, size, ret_returned, ret_required);
+    return get_property_list(key, table, KNOWN, buffer, size, ret_returned, ret_required);
 }
 
 DWORD WINAPI ResUtilGetAllProperties(HKEY key, const PRESUTIL_PROPERTY_ITEM table, PVOID buffer,
                                      DWORD size, LPDWORD ret_returned, LPDWORD ret_required)
 {
-    return list_get(key, table, KNOWN | UNKNOWN, buffer, size, ret_returned, ret_required);
+    return get_property_list(key, table, KNOWN | UNKNOWN, buffer, size, ret_returned, ret_required);
 }
 
 DWORD WINAPI ResUtilGetPrivateProperties(HKEY key, PVOID buffer, DWORD size, LPDWORD ret_returned,
                                          LPDWORD ret_required)
 {
-    return list_get(key, NULL, UNKNOWN, buffer, size, ret_returned, ret_required);
+    return get_property_list(key, NULL, UNKNOWN, buffer, size, ret_returned, ret_required);
 }
 
 /* On input, `buffer` has a list of *returned bytes; or it was too small, and *required is the size
@@ -132,7 +132,7 @@ DWORD WINAPI ResUtilAddUnknownProperties(HKEY key, const PRESUTIL_PROPERTY_ITEM 
         bytes_clear(&list.bytes);
         bytes_append(&list.bytes, buffer, wide_list_size(buffer, *returned));
     }
-    uint32_t code = unknown_add(key, table, &list);
+    uint32_t code = add_unknown_values(key, table, &list);
     code = required_copy_out(code, &list.bytes, buffer, missing > 0 ? 0 : size, returned, required);
     *required += missing;
     proplist_builder_release(&list);
@@ -146,7 +146,7 @@ DWORD WINAPI ResUtilEnumPrivateProperties(HKEY key, LPWSTR buffer, DWORD size, L
     struct proplist_builder list;
 
     proplist_builder_init(&list, PROPLIST_WCHAR);
-    uint32_t code = unknown_add(key, NULL, &list);
+    uint32_t code = add_unknown_values(key, NULL, &list);
     properties_names(&list, &names);
     code = required_copy_out(code, &names, buffer, size, ret_returned, ret_required);
     proplist_builder_release(&list);
@@ -160,7 +160,7 @@ DWORD WINAPI ResUtilGetPropertySize(HKEY key, const PRESUTIL_PROPERTY_ITEM item,
     struct proplist_builder list;
 
     proplist_builder_init(&list, PROPLIST_WCHAR);
-    uint32_t code = stored_add(key, item, &list);
+    uint32_t code = add_stored_item(key, item, &list);
     if (code == ERROR_SUCCESS) {
         *total += (DWORD)(list.bytes.len - sizeof(DWORD));
         *count += 1;
@@ -176,7 +176,7 @@ DWORD WINAPI ResUtilGetProperty(HKEY key, const PRESUTIL_PROPERTY_ITEM item, PVO
     DWORD len = 0;
 
     proplist_builder_init(&list, PROPLIST_WCHAR);
-    uint32_t code = stored_add(key, item, &list);
+    uint32_t code = add_stored_item(key, item, &list);
     if (code == ERROR_SUCCESS)
         code = bytes_copy_out(list.bytes.data + sizeof(DWORD), list.bytes.len - sizeof(DWORD), *at,
                               *left, &len);
@@ -248,12 +248,12 @@ static uint32_t update_finish(struct update *u, uint32_t code)
     return code;
 }
 
-/* Add a value, or its deletion if it has no bytes. `item` gives only its place. */
+/* Add a value, or its deletion if it has no bytes. `item` gives only its key and name. */
 static uint32_t update_add(struct update *u, const RESUTIL_PROPERTY_ITEM *item,
                            const struct proplist_value *value)
 {
     struct key_step step = {0};
-    uint32_t code = place_of(u->key, item, &u->arena, &step);
+    uint32_t code = locate_item(u->key, item, &u->arena, &step);
     struct key_step had = step;
 
     if (code == ERROR_SUCCESS)
@@ -299,8 +299,8 @@ static uint32_t update_add_list(struct update *u, const RESUTIL_PROPERTY_ITEM *t
     return code;
 }
 
-static uint32_t list_write(HKEY key, const RESUTIL_PROPERTY_ITEM *table, unsigned parts,
-                           const void *list, DWORD size, bool forces)
+static uint32_t write_property_list(HKEY key, const RESUTIL_PROPERTY_ITEM *table, unsigned parts,
+                                    const void *list, DWORD size, bool forces)
 {
     struct update u;
     uint32_t code = update_begin(&u, key, forces);
@@ -317,7 +317,7 @@ DWORD WINAPI ResUtilSetPropertyTableEx(HKEY key, const PRESUTIL_PROPERTY_ITEM ta
     DWORD code = ResUtilVerifyPropertyTable(table, reserved, allows_unknown, list, size, NULL);
 
     if (code == ERROR_SUCCESS)
-        code = list_write(key, table, KNOWN | UNKNOWN, list, size, forces);
+        code = write_property_list(key, table, KNOWN | UNKNOWN, list, size, forces);
     if (code == ERROR_SUCCESS)
         code = ResUtilVerifyPropertyTable(table, reserved, allows_unknown, list, size, block);
     return code;
@@ -369,10 +369,10 @@ DWORD WINAPI ResUtilSetPropertyParameterBlock(HKEY key, const PRESUTIL_PROPERTY_
 DWORD WINAPI ResUtilSetUnknownProperties(HKEY key, const PRESUTIL_PROPERTY_ITEM table,
                                          const PVOID list, DWORD size)
 {
-    return list_write(key, table, UNKNOWN, list, size, false);
+    return write_property_list(key, table, UNKNOWN, list, size, false);
 }
 
 DWORD WINAPI ResUtilSetPrivatePropertyList(HKEY key, const PVOID list, DWORD size)
 {
-    return list_write(key, NULL, UNKNOWN, list, size, false);
+    return write_property_list(key, NULL, UNKNOWN, list, size, false);
 }

@@ -3,8 +3,8 @@
 
 /* Read a value into memory from LocalAlloc(). Zeros follow the data, so that a string always
  * ends. */
-static uint32_t local_query(HKEY key, LPCWSTR name, DWORD *ret_type, BYTE **ret_data,
-                            DWORD *ret_size)
+static uint32_t query_value_alloc(HKEY key, LPCWSTR name, DWORD *ret_type, BYTE **ret_data,
+                                  DWORD *ret_size)
 {
     DWORD size = 256;
 
@@ -26,14 +26,14 @@ static uint32_t local_query(HKEY key, LPCWSTR name, DWORD *ret_type, BYTE **ret_
 }
 
 /* Read a number into `ret`, which keeps its default if the value is missing. */
-static DWORD number_get(HKEY key, LPCWSTR name, DWORD wanted_type, void *ret, DWORD wanted_size)
+static DWORD number_get(HKEY key, LPCWSTR name, DWORD expected_type, void *ret, DWORD expected_size)
 {
     ULONGLONG number = 0;
     DWORD type = REG_NONE, size = sizeof number;
     DWORD code = (DWORD)ClusterRegQueryValue(key, name, &type, (BYTE *)&number, &size);
 
     if (code == ERROR_MORE_DATA ||
-        (code == ERROR_SUCCESS && (type != wanted_type || size != wanted_size)))
+        (code == ERROR_SUCCESS && (type != expected_type || size != expected_size)))
         return ERROR_INVALID_PARAMETER;
     if (code == ERROR_SUCCESS)
         memcpy(ret, &number, size);
@@ -56,7 +56,7 @@ LPWSTR WINAPI ResUtilGetExpandSzValue(HKEY key, LPCWSTR name, BOOL expands)
 {
     DWORD type = REG_NONE, size;
     BYTE *data = NULL;
-    uint32_t code = local_query(key, name, &type, &data, &size);
+    uint32_t code = query_value_alloc(key, name, &type, &data, &size);
     WCHAR *text = (void *)data;
 
     if (code == ERROR_SUCCESS && type != REG_SZ && type != REG_EXPAND_SZ && type != REG_MULTI_SZ)
@@ -77,7 +77,7 @@ DWORD WINAPI ResUtilGetBinaryValue(HKEY key, LPCWSTR name, LPBYTE *ret, LPDWORD 
 {
     *ret = NULL;
     *ret_size = 0;
-    return local_query(key, name, NULL, ret, ret_size);
+    return query_value_alloc(key, name, NULL, ret, ret_size);
 }
 
 DWORD WINAPI ResUtilGetMultiSzValue(HKEY key, LPCWSTR name, LPWSTR *ret, LPDWORD ret_size)

@@ -4,7 +4,7 @@
 
 enum { REPLACEMENT = 0xFFFD };
 
-static bool call_is_valid(UINT page, const void *from, int len, const void *to, int size)
+static bool arguments_are_valid(UINT page, const void *from, int len, const void *to, int size)
 {
     bool is_known = page == CP_ACP || page == CP_OEMCP || page == CP_THREAD_ACP || page == CP_UTF8;
 
@@ -20,7 +20,7 @@ static enum encoding encoding_of(UINT page)
 int WINAPI MultiByteToWideChar(UINT CodePage, DWORD dwFlags, LPCCH lpMultiByteStr, int cbMultiByte,
                                LPWSTR lpWideCharStr, int cchWideChar)
 {
-    if (!call_is_valid(CodePage, lpMultiByteStr, cbMultiByte, lpWideCharStr, cchWideChar))
+    if (!arguments_are_valid(CodePage, lpMultiByteStr, cbMultiByte, lpWideCharStr, cchWideChar))
         return fail(ERROR_INVALID_PARAMETER);
     enum encoding e = encoding_of(CodePage);
     size_t len = cbMultiByte < 0 ? strlen(lpMultiByteStr) + 1 : (size_t)cbMultiByte;
@@ -44,11 +44,11 @@ int WINAPI WideCharToMultiByte(UINT CodePage, DWORD dwFlags, LPCWCH lpWideCharSt
                                LPSTR lpMultiByteStr, int cbMultiByte, LPCCH lpDefaultChar,
                                LPBOOL lpUsedDefaultChar)
 {
-    if (!call_is_valid(CodePage, lpWideCharStr, cchWideChar, lpMultiByteStr, cbMultiByte))
+    if (!arguments_are_valid(CodePage, lpWideCharStr, cchWideChar, lpMultiByteStr, cbMultiByte))
         return fail(ERROR_INVALID_PARAMETER);
     enum encoding e = encoding_of(CodePage);
     size_t len = cchWideChar < 0 ? wcslen(lpWideCharStr) + 1 : (size_t)cchWideChar;
-    size_t room = cbMultiByte > 0 ? (size_t)cbMultiByte : INT_MAX;
+    size_t capacity = cbMultiByte > 0 ? (size_t)cbMultiByte : INT_MAX;
     size_t count = 0;
     BOOL replaced = FALSE;
 
@@ -62,7 +62,7 @@ int WINAPI WideCharToMultiByte(UINT CodePage, DWORD dwFlags, LPCWCH lpWideCharSt
             encoded[0] = *(lpDefaultChar != NULL ? lpDefaultChar : "?");
             size = e == ENCODING_UTF8 ? encoding_encode(e, REPLACEMENT, encoded) : 1;
         }
-        if (size > room - count)
+        if (size > capacity - count)
             return fail(ERROR_INSUFFICIENT_BUFFER);
         if (cbMultiByte > 0)
             memcpy(lpMultiByteStr + count, encoded, size);

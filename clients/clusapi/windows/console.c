@@ -34,7 +34,7 @@ static _Atomic pid_t listening_pid; /* The process that has the thread; 0 before
 static sem_t signalled;
 
 /* Let the signal do what it does without a handler. */
-static void signal_pass(int number)
+static void raise_with_default_action(int number)
 {
     signal(number, SIG_DFL);
     kill(getpid(), number);
@@ -46,7 +46,7 @@ static void on_signal(int number)
 
     /* The child of a fork has this handler, but not the thread. */
     if (getpid() != listening_pid)
-        signal_pass(number);
+        raise_with_default_action(number);
     for (size_t i = 0; i < ARRAYSIZE(controls); i++) {
         if (controls[i].signal == number)
             controls[i].is_pending = true;
@@ -66,7 +66,7 @@ static DWORD WINAPI handlers_call(void *control)
     while (called.count > 0 && !is_handled)
         is_handled = called.routines[--called.count](c->event);
     if (!is_handled || c->event >= CTRL_CLOSE_EVENT)
-        signal_pass(c->signal);
+        raise_with_default_action(c->signal);
     return 0;
 }
 
@@ -89,7 +89,7 @@ static void signal_catch(int number)
     sigaction(number, &(struct sigaction){.sa_handler = on_signal, .sa_flags = SA_RESTART}, NULL);
 }
 
-/* Lock held. */
+/* The caller holds the lock. */
 static DWORD handler_add(PHANDLER_ROUTINE routine)
 {
     if (handlers.count == HANDLERS_MAX)
@@ -109,7 +109,7 @@ static DWORD handler_add(PHANDLER_ROUTINE routine)
     return ERROR_SUCCESS;
 }
 
-/* Lock held. */
+/* The caller holds the lock. */
 static DWORD handler_remove(PHANDLER_ROUTINE routine)
 {
     for (size_t i = handlers.count; i-- > 0;) {

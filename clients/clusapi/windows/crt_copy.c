@@ -8,7 +8,7 @@
 #include <windows.h>
 
 /* Leave an empty text, and set errno. */
-static errno_t refuse(enum width w, void *to, size_t size, errno_t errnum)
+static errno_t fail_with_empty(enum width w, void *to, size_t size, errno_t errnum)
 {
     if (to != NULL && size > 0)
         units_put(w, to, 0, NULL, 0);
@@ -17,20 +17,20 @@ static errno_t refuse(enum width w, void *to, size_t size, errno_t errnum)
 }
 
 /* Copy or append up to `count` units. */
-static errno_t copy(enum width w, void *to, size_t size, bool appends, const void *from,
-                    size_t count)
+static errno_t copy_text(enum width w, void *to, size_t size, bool appends, const void *from,
+                         size_t count)
 {
     if (to == NULL || size == 0 || (from == NULL && count > 0))
-        return refuse(w, to, size, EINVAL);
+        return fail_with_empty(w, to, size, EINVAL);
     size_t at = appends ? units_len(w, to, size) : 0;
     if (at == size)
-        return refuse(w, to, size, EINVAL);
-    size_t room = size - at;
-    size_t len = units_len(w, from, min(count, room));
-    if (len == room && count != _TRUNCATE)
-        return refuse(w, to, size, ERANGE);
-    units_put(w, to, at, from, min(len, room - 1));
-    return len == room ? STRUNCATE : 0;
+        return fail_with_empty(w, to, size, EINVAL);
+    size_t space = size - at;
+    size_t len = units_len(w, from, min(count, space));
+    if (len == space && count != _TRUNCATE)
+        return fail_with_empty(w, to, size, ERANGE);
+    units_put(w, to, at, from, min(len, space - 1));
+    return len == space ? STRUNCATE : 0;
 }
 
 /* A count that takes the whole text, and is not _TRUNCATE. */
@@ -38,42 +38,42 @@ static errno_t copy(enum width w, void *to, size_t size, bool appends, const voi
 
 errno_t wcscpy_s(wchar_t *to, size_t size, const wchar_t *from)
 {
-    return copy(WIDE, to, size, false, from, WHOLE);
+    return copy_text(WIDE, to, size, false, from, WHOLE);
 }
 
 errno_t wcsncpy_s(wchar_t *to, size_t size, const wchar_t *from, size_t count)
 {
-    return copy(WIDE, to, size, false, from, count);
+    return copy_text(WIDE, to, size, false, from, count);
 }
 
 errno_t wcscat_s(wchar_t *to, size_t size, const wchar_t *from)
 {
-    return copy(WIDE, to, size, true, from, WHOLE);
+    return copy_text(WIDE, to, size, true, from, WHOLE);
 }
 
 errno_t wcsncat_s(wchar_t *to, size_t size, const wchar_t *from, size_t count)
 {
-    return copy(WIDE, to, size, true, from, count);
+    return copy_text(WIDE, to, size, true, from, count);
 }
 
 errno_t strcpy_s(char *to, size_t size, const char *from)
 {
-    return copy(NARROW, to, size, false, from, WHOLE);
+    return copy_text(NARROW, to, size, false, from, WHOLE);
 }
 
 errno_t strncpy_s(char *to, size_t size, const char *from, size_t count)
 {
-    return copy(NARROW, to, size, false, from, count);
+    return copy_text(NARROW, to, size, false, from, count);
 }
 
 errno_t strcat_s(char *to, size_t size, const char *from)
 {
-    return copy(NARROW, to, size, true, from, WHOLE);
+    return copy_text(NARROW, to, size, true, from, WHOLE);
 }
 
 errno_t strncat_s(char *to, size_t size, const char *from, size_t count)
 {
-    return copy(NARROW, to, size, true, from, count);
+    return copy_text(NARROW, to, size, true, from, count);
 }
 
 errno_t memmove_s(void *to, size_t size, const void *from, size_t count)
@@ -107,9 +107,9 @@ static errno_t converted_store(enum width w, size_t *converted, void *to, size_t
 
     units_append(w, text, 0);
     if (!is_valid)
-        errnum = refuse(w, to, size, EILSEQ);
+        errnum = fail_with_empty(w, to, size, EILSEQ);
     else if (to != NULL || size > 0)
-        errnum = copy(w, to, size, false, text->data, count);
+        errnum = copy_text(w, to, size, false, text->data, count);
     if (converted != NULL)
         *converted = errnum == 0 ? len + 1 : errnum == STRUNCATE ? size : 0;
     bytes_release(text);
@@ -123,7 +123,7 @@ errno_t mbstowcs_s(size_t *converted, wchar_t *to, size_t size, const char *from
     size_t used = 1;
 
     if (from == NULL)
-        return refuse(WIDE, to, size, EINVAL);
+        return fail_with_empty(WIDE, to, size, EINVAL);
     for (size_t i = 0; (to == NULL || i < count) && used > 0 && *from != '\0'; i++) {
         wchar_t character = 0;
         used = encoding_decode(e, from, MB_LEN_MAX, &character);
@@ -141,7 +141,7 @@ errno_t wcstombs_s(size_t *converted, char *to, size_t size, const wchar_t *from
     size_t used = 1;
 
     if (from == NULL)
-        return refuse(NARROW, to, size, EINVAL);
+        return fail_with_empty(NARROW, to, size, EINVAL);
     for (; text.len < bytes_max && used > 0 && *from != '\0'; from++) {
         char encoded[MB_LEN_MAX];
         used = encoding_encode(e, *from, encoded);
@@ -160,7 +160,7 @@ static errno_t number_store(enum width w, unsigned value, bool is_negative, void
     struct bytes text = BYTES_INIT;
 
     if (radix < 2 || radix > 36)
-        return refuse(w, to, size, EINVAL);
+        return fail_with_empty(w, to, size, EINVAL);
     if (is_negative)
         value = -value;
     do {
@@ -170,7 +170,7 @@ static errno_t number_store(enum width w, unsigned value, bool is_negative, void
     if (is_negative)
         *--first = '-';
     units_append_narrow(w, &text, first);
-    errno_t errnum = copy(w, to, size, false, text.data, text.len / w);
+    errno_t errnum = copy_text(w, to, size, false, text.data, text.len / w);
     bytes_release(&text);
     return errnum;
 }

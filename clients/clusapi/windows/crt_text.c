@@ -19,13 +19,13 @@ static void unicode_load(void)
     unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
 }
 
-static wchar_t lower(wchar_t c)
+static wchar_t to_lower(wchar_t c)
 {
     pthread_once(&unicode_once, unicode_load);
     return (wchar_t)(unicode ? towlower_l((wint_t)c, unicode) : towlower((wint_t)c));
 }
 
-static wchar_t upper(wchar_t c)
+static wchar_t to_upper(wchar_t c)
 {
     pthread_once(&unicode_once, unicode_load);
     return (wchar_t)(unicode ? towupper_l((wint_t)c, unicode) : towupper((wint_t)c));
@@ -34,8 +34,8 @@ static wchar_t upper(wchar_t c)
 static int wide_compare(const wchar_t *a, const wchar_t *b, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        if (lower(a[i]) != lower(b[i]))
-            return lower(a[i]) < lower(b[i]) ? -1 : 1;
+        if (to_lower(a[i]) != to_lower(b[i]))
+            return to_lower(a[i]) < to_lower(b[i]) ? -1 : 1;
         if (a[i] == 0)
             break;
     }
@@ -71,24 +71,24 @@ COMPARISON(strnicmp, strncasecmp(a, b, count), const char *a, const char *b, siz
 
 wchar_t *_wcslwr(wchar_t *text)
 {
-    case_change(text, SIZE_MAX, lower);
+    case_change(text, SIZE_MAX, to_lower);
     return text;
 }
 
 errno_t _wcslwr_s(wchar_t *text, size_t size)
 {
-    return case_change(text, size, lower);
+    return case_change(text, size, to_lower);
 }
 
 wchar_t *_wcsupr(wchar_t *text)
 {
-    case_change(text, SIZE_MAX, upper);
+    case_change(text, SIZE_MAX, to_upper);
     return text;
 }
 
 errno_t _wcsupr_s(wchar_t *text, size_t size)
 {
-    return case_change(text, size, upper);
+    return case_change(text, size, to_upper);
 }
 
 size_t wcsnlen_s(const wchar_t *text, size_t size)
@@ -121,7 +121,7 @@ char *_strdup(const char *text)
     return text == NULL ? NULL : strdup(text);
 }
 
-static int int_read(const wchar_t *text)
+static int parse_clamped_int(const wchar_t *text)
 {
     long long number = text == NULL ? 0 : wcstoll(text, NULL, 10);
 
@@ -133,12 +133,12 @@ static int int_read(const wchar_t *text)
 
 int _wtoi(const wchar_t *text)
 {
-    return int_read(text);
+    return parse_clamped_int(text);
 }
 
 LONG _wtol(const wchar_t *text)
 {
-    return int_read(text);
+    return parse_clamped_int(text);
 }
 
 long long _wtoi64(const wchar_t *text)

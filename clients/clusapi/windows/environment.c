@@ -87,7 +87,7 @@ BOOL WINAPI SetEnvironmentVariableW(LPCWSTR lpName, LPCWSTR lpValue)
     return done;
 }
 
-static DWORD expand(enum width w, const char *at, void *to, DWORD size)
+static DWORD expand_variables(enum width w, const char *at, void *to, DWORD size)
 {
     struct bytes text = BYTES_INIT;
 
@@ -110,13 +110,13 @@ static DWORD expand(enum width w, const char *at, void *to, DWORD size)
 
 DWORD WINAPI ExpandEnvironmentStringsA(LPCSTR lpSrc, LPSTR lpDst, DWORD nSize)
 {
-    return expand(NARROW, lpSrc, lpDst, nSize);
+    return expand_variables(NARROW, lpSrc, lpDst, nSize);
 }
 
 DWORD WINAPI ExpandEnvironmentStringsW(LPCWSTR lpSrc, LPWSTR lpDst, DWORD nSize)
 {
     char *source = encoding_narrow(lpSrc);
-    DWORD size = expand(WIDE, source, lpDst, nSize);
+    DWORD size = expand_variables(WIDE, source, lpDst, nSize);
 
     free(source);
     return size;
@@ -165,13 +165,13 @@ BOOL WINAPI GetComputerNameExA(COMPUTER_NAME_FORMAT NameType, LPSTR lpBuffer, LP
 
 static DWORD temp_path_get(enum width w, void *to, DWORD size)
 {
-    const char *folder = getenv("TMPDIR");
+    const char *directory = getenv("TMPDIR");
     struct bytes path = BYTES_INIT;
 
-    if (folder == NULL || folder[0] == '\0')
-        folder = "/tmp";
-    units_append_narrow(NARROW, &path, folder);
-    if (folder[strlen(folder) - 1] != '/')
+    if (directory == NULL || directory[0] == '\0')
+        directory = "/tmp";
+    units_append_narrow(NARROW, &path, directory);
+    if (directory[strlen(directory) - 1] != '/')
         units_append(NARROW, &path, '/');
     units_append(NARROW, &path, '\0');
     DWORD len = text_copy_out(w, (const char *)path.data, to, size);

@@ -30,13 +30,13 @@ struct formatter {
     int errnum; /* The caller's errno, for %m. */
 };
 
-static wchar_t peek(const struct formatter *f)
+static wchar_t peek_char(const struct formatter *f)
 {
     return units_at(f->w, f->format, f->at);
 }
 
 /* Skip `word` if the format goes on with it. */
-static bool skip(struct formatter *f, const char *word)
+static bool skip_prefix(struct formatter *f, const char *word)
 {
     size_t len = 0;
 
@@ -49,7 +49,7 @@ static bool skip(struct formatter *f, const char *word)
 }
 
 /* Get the kind of the next argument; the caller then takes the argument. */
-static unsigned kind_take(struct formatter *f)
+static unsigned next_argument_kind(struct formatter *f)
 {
     unsigned kind = f->kinds & 3;
 
@@ -63,13 +63,13 @@ static int number_read(struct formatter *f)
 {
     long long number = 0;
 
-    if (skip(f, "*")) {
-        kind_take(f);
+    if (skip_prefix(f, "*")) {
+        next_argument_kind(f);
         number = va_arg(f->arguments, int);
         return number == INT_MIN ? -INT_MAX : (int)number;
     }
-    for (; peek(f) >= '0' && peek(f) <= '9'; f->at++)
-        number = min(number * 10 + (peek(f) - '0'), INT_MAX);
+    for (; peek_char(f) >= '0' && peek_char(f) <= '9'; f->at++)
+        number = min(number * 10 + (peek_char(f) - '0'), INT_MAX);
     return (int)number;
 }
 
@@ -86,7 +86,7 @@ static enum size size_read(struct formatter *f)
     };
 
     for (size_t i = 0; i < ARRAYSIZE(sizes); i++) {
-        if (skip(f, sizes[i].word))
+        if (skip_prefix(f, sizes[i].word))
             return sizes[i].size;
     }
     return SIZE_NONE;
@@ -103,23 +103,23 @@ static struct conversion conversion_read(struct formatter *f)
 {
     struct conversion c = {.precision = -1};
 
-    for (; peek(f) != 0 && wcschr(L"-+ #0'", peek(f)) != NULL; f->at++)
-        flag_add(&c, (char)peek(f));
+    for (; peek_char(f) != 0 && wcschr(L"-+ #0'", peek_char(f)) != NULL; f->at++)
+        flag_add(&c, (char)peek_char(f));
     c.width = number_read(f);
     if (c.width < 0) {
         flag_add(&c, '-');
         c.width = -c.width;
     }
-    if (skip(f, "."))
+    if (skip_prefix(f, "."))
         c.precision = number_read(f);
     c.size = size_read(f);
-    c.letter = peek(f);
+    c.letter = peek_char(f);
     f->at += c.letter != 0;
     return c;
 }
 
 /* Let the C library print. Returns false with errno if it cannot. */
-static bool library_vprint(struct formatter *f, const char *format, va_list arguments)
+static bool libc_vprint(struct formatter *f, const char *format, va_list arguments)
 {
     char *text;
 
@@ -132,32 +132,32 @@ static bool library_vprint(struct formatter *f, const char *format, va_list argu
 }
 
 /* Print one value. The arguments after `size` are the width, the precision and the value. */
-static bool library_print(struct formatter *f, const struct conversion *c, const char *size, ...)
+static bool libc_print(struct formatter *f, const struct conversion *c, const char *size, ...)
 {
     char format[24];
     bool printed;
 
     snprintf(format, sizeof format, "%%%s*.*%s%c", c->flags, size, (char)c->letter);
-    WITH_ARGUMENTS(printed, size, library_vprint(f, format, arguments));
+    WITH_ARGUMENTS(printed, size, libc_vprint(f, format, arguments));
     return printed;
 }
 
 static bool integer_print(struct formatter *f, const struct conversion *c)
 {
-    unsigned kind = kind_take(f);
+    unsigned kind = next_argument_kind(f);
 
     if (c->size >= SIZE_64 || (c->size == SIZE_LONG && kind != HOLDFAST_KIND_32))
-        return library_print(f, c, "ll", c->width, c->precision, va_arg(f->arguments, long long));
+        return libc_print(f, c, "ll", c->width, c->precision, va_arg(f->arguments, long long));
     const char *size = c->size == SIZE_CHAR ? "hh" : c->size == SIZE_SHORT ? "h" : "";
-    return library_print(f, c, size, c->width, c->precision, va_arg(f->arguments, int));
+    return libc_print(f, c, size, c->width, c->precision, va_arg(f->arguments, int));
 }
 
 static bool float_print(struct formatter *f, const struct conversion *c)
 {
-    kind_take(f);
+    next_argument_kind(f);
     if (c->size == SIZE_LONG_DOUBLE)
-        return library_print(f, c, "L", c->width, c->precision, va_arg(f->arguments, long double));
-    return library_print(f, c, "", c->width, c->precision, va_arg(f->arguments, double));
+        return libc_print(f, c, "L", c->width, c->precision, va_arg(f->arguments, long double));
+    return libc_print(f, c, "", c->width, c->precision, va_arg(f->arguments, double));
 }
 
 /* Get the width of the text or character that the format asks for. */
@@ -192,7 +192,7 @@ static void field_pad(struct formatter *f, const struct conversion *c, size_t st
 
 static void text_print(struct formatter *f, const struct conversion *c)
 {
-    unsigned kind = kind_take(f);
+    unsigned kind = next_argument_kind(f);
     const void *text = va_arg(f->arguments, const void *);
     size_t len_max = c->precision < 0 ? SIZE_MAX : (size_t)c->precision;
     size_t start = f->out->len;
@@ -213,7 +213,7 @@ static void text_print(struct formatter *f, const struct conversion *c)
 
 static void character_print(struct formatter *f, const struct conversion *c)
 {
-    kind_take(f);
+    next_argument_kind(f);
     wchar_t character = (wchar_t)va_arg(f->arguments, int);
     char byte = (char)character;
     size_t start = f->out->len;
@@ -243,10 +243,10 @@ static bool conversion_print(struct formatter *f)
     if (wcschr(L"aAeEfFgG", c.letter) != NULL)
         return float_print(f, &c);
     if (c.letter == 'm')
-        return library_print(f, &c, "", c.width, c.precision);
+        return libc_print(f, &c, "", c.width, c.precision);
     if (c.letter == 'p') {
-        kind_take(f);
-        return library_print(f, &c, "", c.width, c.precision, va_arg(f->arguments, void *));
+        next_argument_kind(f);
+        return libc_print(f, &c, "", c.width, c.precision, va_arg(f->arguments, void *));
     }
     if (c.letter == 's' || c.letter == 'S')
         text_print(f, &c);
@@ -260,32 +260,32 @@ static bool conversion_print(struct formatter *f)
 }
 
 /* Return whether the format has %1$d or %n. Windows has neither, so it is a format of C. */
-static bool is_for_library(struct formatter f)
+static bool is_c_only_format(struct formatter f)
 {
-    while (peek(&f) != 0) {
-        if (!skip(&f, "%")) {
+    while (peek_char(&f) != 0) {
+        if (!skip_prefix(&f, "%")) {
             f.at++;
             continue;
         }
-        while (peek(&f) != 0 && wcschr(L"0123456789hljzt", peek(&f)) != NULL)
+        while (peek_char(&f) != 0 && wcschr(L"0123456789hljzt", peek_char(&f)) != NULL)
             f.at++;
-        if (peek(&f) == '$' || peek(&f) == 'n')
+        if (peek_char(&f) == '$' || peek_char(&f) == 'n')
             return true;
-        skip(&f, "%");
+        skip_prefix(&f, "%");
     }
     return false;
 }
 
-static bool all_print(struct formatter *f)
+static bool format_print(struct formatter *f)
 {
-    if (is_for_library((struct formatter){.w = f->w, .format = f->format})) {
+    if (is_c_only_format((struct formatter){.w = f->w, .format = f->format})) {
         char *narrow = f->w == WIDE ? encoding_narrow(f->format) : NULL;
-        bool printed = library_vprint(f, narrow != NULL ? narrow : f->format, f->arguments);
+        bool printed = libc_vprint(f, narrow != NULL ? narrow : f->format, f->arguments);
         free(narrow);
         return printed;
     }
-    while (peek(f) != 0) {
-        wchar_t unit = peek(f);
+    while (peek_char(f) != 0) {
+        wchar_t unit = peek_char(f);
         f->at++;
         if (unit != '%')
             units_append(f->w, f->out, unit);
@@ -315,7 +315,7 @@ int format_append(struct bytes *out, enum width w, holdfast_kinds kinds, const v
         return -1;
     }
     va_copy(f.arguments, arguments);
-    bool printed = all_print(&f);
+    bool printed = format_print(&f);
     va_end(f.arguments);
     if (!printed)
         return -1;

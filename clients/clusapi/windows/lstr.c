@@ -16,7 +16,7 @@ static int sign(int number)
     return (number > 0) - (number < 0);
 }
 
-static void *copy(enum width w, void *to, size_t at, const void *from, size_t len_max)
+static void *copy_text(enum width w, void *to, size_t at, const void *from, size_t len_max)
 {
     if (to == NULL || from == NULL)
         return NULL;
@@ -45,19 +45,19 @@ int WINAPI lstrcmpiW(LPCWSTR lpString1, LPCWSTR lpString2)
 
 LPWSTR WINAPI lstrcpyW(LPWSTR lpString1, LPCWSTR lpString2)
 {
-    return copy(WIDE, lpString1, 0, lpString2, SIZE_MAX);
+    return copy_text(WIDE, lpString1, 0, lpString2, SIZE_MAX);
 }
 
 LPWSTR WINAPI lstrcpynW(LPWSTR lpString1, LPCWSTR lpString2, int iMaxLength)
 {
     if (iMaxLength == 0)
         return lpString1;
-    return copy(WIDE, lpString1, 0, lpString2, (size_t)iMaxLength - 1);
+    return copy_text(WIDE, lpString1, 0, lpString2, (size_t)iMaxLength - 1);
 }
 
 LPWSTR WINAPI lstrcatW(LPWSTR lpString1, LPCWSTR lpString2)
 {
-    return copy(WIDE, lpString1, (size_t)lstrlenW(lpString1), lpString2, SIZE_MAX);
+    return copy_text(WIDE, lpString1, (size_t)lstrlenW(lpString1), lpString2, SIZE_MAX);
 }
 
 int WINAPI lstrcmpA(LPCSTR lpString1, LPCSTR lpString2)
@@ -76,17 +76,17 @@ int WINAPI lstrcmpiA(LPCSTR lpString1, LPCSTR lpString2)
 
 LPSTR WINAPI lstrcpyA(LPSTR lpString1, LPCSTR lpString2)
 {
-    return copy(NARROW, lpString1, 0, lpString2, SIZE_MAX);
+    return copy_text(NARROW, lpString1, 0, lpString2, SIZE_MAX);
 }
 
 LPSTR WINAPI lstrcpynA(LPSTR lpString1, LPCSTR lpString2, int iMaxLength)
 {
     if (iMaxLength == 0)
         return lpString1;
-    return copy(NARROW, lpString1, 0, lpString2, (size_t)iMaxLength - 1);
+    return copy_text(NARROW, lpString1, 0, lpString2, (size_t)iMaxLength - 1);
 }
 
 LPSTR WINAPI lstrcatA(LPSTR lpString1, LPCSTR lpString2)
 {
-    return copy(NARROW, lpString1, (size_t)lstrlenA(lpString1), lpString2, SIZE_MAX);
+    return copy_text(NARROW, lpString1, (size_t)lstrlenA(lpString1), lpString2, SIZE_MAX);
 }

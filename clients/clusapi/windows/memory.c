@@ -8,7 +8,7 @@
 /* A block does not know the size that was asked for. So the bytes from there up to its usable
  * size are always zero, and growing it has to clear only what lies beyond. Volatile, because
  * _FORTIFY_SOURCE takes the bytes after the size asked for as out of bounds. */
-static void tail_clear(void *volatile memory, size_t from)
+static void zero_unused_tail(void *volatile memory, size_t from)
 {
     size_t size = malloc_usable_size(memory);
 
@@ -23,7 +23,7 @@ static void *allocate(size_t size, bool zeroes)
 
     if (memory == NULL)
         return fail_null(ERROR_NOT_ENOUGH_MEMORY);
-    tail_clear(memory, size);
+    zero_unused_tail(memory, size);
     return memory;
 }
 
@@ -36,7 +36,7 @@ static void *resize(void *memory, size_t size, bool may_move)
 
     if (resized == NULL)
         return fail_null(ERROR_NOT_ENOUGH_MEMORY);
-    tail_clear(resized, kept);
+    zero_unused_tail(resized, kept);
     return resized;
 }
 

@@ -8,7 +8,7 @@
 
 enum { INSERT_FORMAT_MAX = 32 };
 
-struct message {
+struct message_builder {
     struct bytes text; /* Wide. */
     enum width w;      /* Of the caller's texts. */
     DWORD flags;
@@ -40,18 +40,18 @@ static const char *system_text(DWORD id)
     return strcmp(error_name(id), "unknown") == 0 ? NULL : error_text(id);
 }
 
-static void append(struct message *m, const wchar_t *text)
+static void append_text(struct message_builder *m, const wchar_t *text)
 {
     bytes_append(&m->text, text, wcslen(text) * sizeof *text);
 }
 
 /* Append a line break of the source, which a width turns into a blank. */
-static void line_end(struct message *m)
+static void append_line_break(struct message_builder *m)
 {
-    append(m, m->flags & FORMAT_MESSAGE_MAX_WIDTH_MASK ? L" " : L"\r\n");
+    append_text(m, m->flags & FORMAT_MESSAGE_MAX_WIDTH_MASK ? L" " : L"\r\n");
 }
 
-static DWORD system_message_build(struct message *m, DWORD id)
+static DWORD system_message_build(struct message_builder *m, DWORD id)
 {
     const char *text = system_text(id);
 
@@ -59,13 +59,13 @@ static DWORD system_message_build(struct message *m, DWORD id)
         return ERROR_MR_MID_NOT_FOUND;
     units_append(WIDE, &m->text, (wchar_t)towupper((unsigned char)text[0]));
     units_append_narrow(WIDE, &m->text, text + 1);
-    append(m, L".");
-    line_end(m);
+    append_text(m, L".");
+    append_line_break(m);
     return ERROR_SUCCESS;
 }
 
 /* Get the argument `number`, counted from 1. Each has the size of a pointer, in a list too. */
-static DWORD_PTR argument_get(const struct message *m, unsigned number)
+static DWORD_PTR argument_get(const struct message_builder *m, unsigned number)
 {
     DWORD_PTR value = 0;
     va_list list;
@@ -80,7 +80,7 @@ static DWORD_PTR argument_get(const struct message *m, unsigned number)
 }
 
 /* Append one value, with the meaning that `format` has in a function of the caller's width. */
-static bool value_append(struct message *m, const wchar_t *format, ...)
+static bool value_append(struct message_builder *m, const wchar_t *format, ...)
 {
     struct bytes narrow = BYTES_INIT;
     char *narrow_format = encoding_narrow(format);
@@ -96,7 +96,7 @@ static bool value_append(struct message *m, const wchar_t *format, ...)
 }
 
 /* Append the insert whose number is at `at`. Returns where the source goes on; NULL on failure. */
-static const wchar_t *insert_append(struct message *m, const wchar_t *at)
+static const wchar_t *insert_append(struct message_builder *m, const wchar_t *at)
 {
     wchar_t format[INSERT_FORMAT_MAX + 2] = L"%s";
     unsigned number = (unsigned)(*at++ - '0');
@@ -114,7 +114,7 @@ static const wchar_t *insert_append(struct message *m, const wchar_t *at)
     return m->arguments != NULL && value_append(m, format, argument_get(m, number)) ? at : NULL;
 }
 
-static DWORD string_message_build(struct message *m, const wchar_t *at)
+static DWORD string_message_build(struct message_builder *m, const wchar_t *at)
 {
     bool keeps_inserts = m->flags & FORMAT_MESSAGE_IGNORE_INSERTS;
 
@@ -122,25 +122,25 @@ static DWORD string_message_build(struct message *m, const wchar_t *at)
         wchar_t c = *at++;
         if (c == '\r' || c == '\n') {
             at += c == '\r' && *at == '\n';
-            line_end(m);
+            append_line_break(m);
         } else if (c != '%') {
             units_append(WIDE, &m->text, c);
         } else if (*at == '0' || *at == 0) {
             return *at == '0' ? ERROR_SUCCESS : ERROR_INVALID_PARAMETER;
         } else if (*at == 'n' || *at == 'r' || *at == 't') {
-            append(m, *at == 'n' ? L"\r\n" : *at == 'r' ? L"\r" : L"\t");
+            append_text(m, *at == 'n' ? L"\r\n" : *at == 'r' ? L"\r" : L"\t");
             at++;
         } else if (*at >= '1' && *at <= '9' && !keeps_inserts) {
             at = insert_append(m, at);
         } else {
-            append(m, keeps_inserts ? L"%" : L"");
+            append_text(m, keeps_inserts ? L"%" : L"");
             units_append(WIDE, &m->text, *at++);
         }
     }
     return at == NULL ? ERROR_INVALID_PARAMETER : ERROR_SUCCESS;
 }
 
-static DWORD message_build(struct message *m, const void *source, DWORD id)
+static DWORD message_build(struct message_builder *m, const void *source, DWORD id)
 {
     if (m->flags & FORMAT_MESSAGE_FROM_STRING) {
         wchar_t *wide = m->w == NARROW ? encoding_widen(source) : NULL;
@@ -155,7 +155,8 @@ static DWORD message_build(struct message *m, const void *source, DWORD id)
                                                   : ERROR_INVALID_PARAMETER;
 }
 
-static DWORD message_format(struct message m, const void *source, DWORD id, void *to, size_t size)
+static DWORD message_format(struct message_builder m, const void *source, DWORD id, void *to,
+                            size_t size)
 {
     struct bytes narrow = BYTES_INIT;
     DWORD code = to == NULL ? ERROR_INVALID_PARAMETER : message_build(&m, source, id);
@@ -184,14 +185,16 @@ DWORD WINAPI FormatMessageW(DWORD dwFlags, LPCVOID lpSource, DWORD dwMessageId, 
                             LPWSTR lpBuffer, DWORD nSize, va_list *Arguments)
 {
     (void)dwLanguageId;
-    return message_format((struct message){.w = WIDE, .flags = dwFlags, .arguments = Arguments},
-                          lpSource, dwMessageId, lpBuffer, nSize);
+    return message_format(
+        (struct message_builder){.w = WIDE, .flags = dwFlags, .arguments = Arguments}, lpSource,
+        dwMessageId, lpBuffer, nSize);
 }
 
 DWORD WINAPI FormatMessageA(DWORD dwFlags, LPCVOID lpSource, DWORD dwMessageId, DWORD dwLanguageId,
                             LPSTR lpBuffer, DWORD nSize, va_list *Arguments)
 {
     (void)dwLanguageId;
-    return message_format((struct message){.w = NARROW, .flags = dwFlags, .arguments = Arguments},
-                          lpSource, dwMessageId, lpBuffer, nSize);
+    return message_format(
+        (struct message_builder){.w = NARROW, .flags = dwFlags, .arguments = Arguments}, lpSource,
+        dwMessageId, lpBuffer, nSize);
 }

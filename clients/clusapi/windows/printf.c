@@ -19,18 +19,18 @@ static bool stream_write(FILE *stream, enum width w, const void *text, size_t le
     if (len == 0)
         return true;
     flockfile(stream);
-    enum width wanted = fwide(stream, 0) > 0 ? WIDE : NARROW;
-    if (wanted != w) {
+    enum width target = fwide(stream, 0) > 0 ? WIDE : NARROW;
+    if (target != w) {
         if (w == WIDE)
             encoding_append_narrow(&other, text, len, SIZE_MAX);
         else
             encoding_append_wide(&other, text, len, SIZE_MAX);
         text = other.data;
-        len = other.len / wanted;
+        len = other.len / target;
     }
-    if (wanted == NARROW)
+    if (target == NARROW)
         written = fwrite(text, 1, len, stream) == len;
-    for (size_t i = 0; wanted == WIDE && written && i < len; i++)
+    for (size_t i = 0; target == WIDE && written && i < len; i++)
         written = fputwc(units_at(WIDE, text, i), stream) != WEOF;
     funlockfile(stream);
     bytes_release(&other);
@@ -79,9 +79,9 @@ static int checked_print(void *to, size_t size, size_t count, enum width w, cons
         errno = EINVAL;
         return -1;
     }
-    size_t room = count < size ? count + 1 : size;
-    int len = buffer_print(to, room, w, WINDOWS, format, arguments);
-    if (len < 0 || (size_t)len < room)
+    size_t space = count < size ? count + 1 : size;
+    int len = buffer_print(to, space, w, WINDOWS, format, arguments);
+    if (len < 0 || (size_t)len < space)
         return len;
     if (count >= size && count != _TRUNCATE) {
         units_put(w, to, 0, NULL, 0);

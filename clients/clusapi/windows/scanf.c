@@ -5,7 +5,7 @@
 #include "base/memory.h"
 #include "clients/clusapi/windows/format.h"
 
-static void append(struct bytes *out, const wchar_t *text, size_t len)
+static void append_wide(struct bytes *out, const wchar_t *text, size_t len)
 {
     bytes_append(out, text, len * sizeof *text);
 }
@@ -39,13 +39,13 @@ static const wchar_t *conversion_translate(struct bytes *out, const wchar_t *at,
         *kinds >>= 2;
     }
     size_t len = wcsspn(at, L"*0123456789$m'");
-    append(out, at, len);
+    append_wide(out, at, len);
     at += len;
     len = *at == 'I' ? 1 + wcsspn(at + 1, L"2346") : wcsspn(at, L"hlwLjzt");
     if (at[len] == '\0')
         return at + len;
     const wchar_t *size = size_translate(at, len, kind);
-    append(out, size != NULL ? size : at, size != NULL ? wcslen(size) : len);
+    append_wide(out, size != NULL ? size : at, size != NULL ? wcslen(size) : len);
     at += len;
     units_append(WIDE, out, *at == 'S' ? 's' : *at == 'C' ? 'c' : *at);
     if (*at++ != '[')
@@ -54,7 +54,7 @@ static const wchar_t *conversion_translate(struct bytes *out, const wchar_t *at,
     len += at[len] == ']';
     len += wcscspn(at + len, L"]");
     len += at[len] == ']';
-    append(out, at, len);
+    append_wide(out, at, len);
     return at + len;
 }
 
@@ -62,10 +62,10 @@ static const wchar_t *conversion_translate(struct bytes *out, const wchar_t *at,
 static const wchar_t *format_translate(struct bytes *out, const wchar_t *at, holdfast_kinds kinds)
 {
     while (*at != '\0') {
-        append(out, at, 1);
+        append_wide(out, at, 1);
         at = *at == '%' ? conversion_translate(out, at + 1, &kinds) : at + 1;
     }
-    append(out, L"", 1);
+    append_wide(out, L"", 1);
     return (const wchar_t *)(const void *)out->data;
 }
 
@@ -102,7 +102,7 @@ struct step {
 static const wchar_t *step_read(struct step *s, enum width w, const wchar_t *at)
 {
     while (*at != '\0' && s->letter == 0) {
-        append(&s->format, at, 1);
+        append_wide(&s->format, at, 1);
         if (*at++ != '%')
             continue;
         const wchar_t *size = at + wcsspn(at, L"0123456789");
@@ -116,7 +116,7 @@ static const wchar_t *step_read(struct step *s, enum width w, const wchar_t *at)
         s->width = *size == 'l' || *size == 'w' || (*size != 'h' && is_wide) ? WIDE : NARROW;
         at = conversion_translate(&s->format, at, &kind);
     }
-    append(&s->format, L"%n", 3);
+    append_wide(&s->format, L"%n", 3);
     return at;
 }
 
@@ -126,7 +126,7 @@ static bool text_store(const struct step *s, const wchar_t *text, void *to, unsi
     struct bytes units = BYTES_INIT;
 
     if (s->width == WIDE)
-        append(&units, text, wcslen(text));
+        append_wide(&units, text, wcslen(text));
     else
         encoding_append_narrow(&units, text, wcslen(text), SIZE_MAX);
     if (s->letter != 'c' && s->letter != 'C')

@@ -1,4 +1,4 @@
-/* The functions of strsafe.h. All that write go through store(). */
+/* The functions of strsafe.h. All that write go through store_text(). */
 #include <stdbool.h>
 
 #include "clients/clusapi/windows/format.h"
@@ -16,21 +16,21 @@ struct target {
     DWORD flags;
 };
 
-static size_t room_of(const struct target *t)
+static size_t capacity_of(const struct target *t)
 {
-    size_t room = t->size / t->scale;
+    size_t capacity = t->size / t->scale;
 
-    return t->buffer == NULL || room > STRSAFE_MAX_CCH ? 0 : room;
+    return t->buffer == NULL || capacity > STRSAFE_MAX_CCH ? 0 : capacity;
 }
 
 /* Do what the flags ask for after a failure. Returns the length of the text in the buffer. */
-static size_t failure_clean(const struct target *t, size_t len_before, size_t len)
+static size_t apply_failure_flags(const struct target *t, size_t len_before, size_t len)
 {
     if (t->flags & STRSAFE_NO_TRUNCATION)
         len = len_before;
     if (t->flags & STRSAFE_FILL_ON_FAILURE) {
-        memset(t->buffer, LOBYTE(t->flags), room_of(t) * t->w);
-        len = LOBYTE(t->flags) == 0 ? 0 : room_of(t) - 1;
+        memset(t->buffer, LOBYTE(t->flags), capacity_of(t) * t->w);
+        len = LOBYTE(t->flags) == 0 ? 0 : capacity_of(t) - 1;
     }
     if (t->flags & STRSAFE_NULL_ON_FAILURE)
         len = 0;
@@ -39,17 +39,17 @@ static size_t failure_clean(const struct target *t, size_t len_before, size_t le
 }
 
 /* Write `len` units from the index `at` on, which is inside the buffer. */
-static HRESULT store(const struct target *t, size_t at, const void *text, size_t len)
+static HRESULT store_text(const struct target *t, size_t at, const void *text, size_t len)
 {
-    size_t fits = min(len, room_of(t) - 1 - at);
+    size_t fits = min(len, capacity_of(t) - 1 - at);
     size_t end = at + fits;
 
     units_put(t->w, t->buffer, at, text, fits);
     if (fits < len)
-        end = failure_clean(t, at, end);
+        end = apply_failure_flags(t, at, end);
     char *nul = (char *)t->buffer + end * t->w;
     if (fits == len && (t->flags & STRSAFE_FILL_BEHIND_NULL))
-        memset(nul + t->w, LOBYTE(t->flags), (room_of(t) - end - 1) * t->w);
+        memset(nul + t->w, LOBYTE(t->flags), (capacity_of(t) - end - 1) * t->w);
     if (t->end != NULL)
         memcpy(t->end, &nul, sizeof nul);
     if (t->left != NULL)
@@ -60,35 +60,36 @@ static HRESULT store(const struct target *t, size_t at, const void *text, size_t
 /* Copy or append up to `count` of `from`, as the caller counts. */
 static HRESULT copy(const struct target *t, bool appends, const void *from, size_t count)
 {
-    size_t room = room_of(t);
-    size_t at = appends ? units_len(t->w, t->buffer, room) : 0;
+    size_t capacity = capacity_of(t);
+    size_t at = appends ? units_len(t->w, t->buffer, capacity) : 0;
 
-    if (at == room || (from == NULL && !(t->flags & STRSAFE_IGNORE_NULLS)))
+    if (at == capacity || (from == NULL && !(t->flags & STRSAFE_IGNORE_NULLS)))
         return STRSAFE_E_INVALID_PARAMETER;
-    return store(t, at, from,
-                 from == NULL ? 0 : units_len(t->w, from, min(count / t->scale, room)));
+    return store_text(t, at, from,
+                      from == NULL ? 0 : units_len(t->w, from, min(count / t->scale, capacity)));
 }
 
-static HRESULT print(const struct target *t, const void *format, va_list arguments)
+static HRESULT print_to(const struct target *t, const void *format, va_list arguments)
 {
     struct bytes text = BYTES_INIT;
 
-    if (format == NULL || room_of(t) == 0)
+    if (format == NULL || capacity_of(t) == 0)
         return copy(t, false, NULL, 0);
     int len = format_append(&text, t->w, HOLDFAST_KINDS_WINDOWS, format, arguments);
-    HRESULT result = store(t, 0, text.data, len < 0 ? 0 : (size_t)len);
+    HRESULT result = store_text(t, 0, text.data, len < 0 ? 0 : (size_t)len);
     bytes_release(&text);
     return len < 0 ? STRSAFE_E_INVALID_PARAMETER : result;
 }
 
-static HRESULT measure(enum width w, size_t scale, const void *text, size_t size, size_t *length)
+static HRESULT measure_text(enum width w, size_t scale, const void *text, size_t size,
+                            size_t *length)
 {
-    size_t room = text == NULL || size / scale > STRSAFE_MAX_CCH ? 0 : size / scale;
-    size_t len = units_len(w, text, room);
+    size_t capacity = text == NULL || size / scale > STRSAFE_MAX_CCH ? 0 : size / scale;
+    size_t len = units_len(w, text, capacity);
 
     if (length != NULL)
-        *length = len < room ? len * scale : 0;
-    return len < room ? S_OK : STRSAFE_E_INVALID_PARAMETER;
+        *length = len < capacity ? len * scale : 0;
+    return len < capacity ? S_OK : STRSAFE_E_INVALID_PARAMETER;
 }
 
 #define PLAIN(w, scale) (&(struct target){w, scale, to, size, NULL, NULL, 0})
@@ -113,25 +114,25 @@ static HRESULT measure(enum width w, size_t scale, const void *text, size_t size
                                          DWORD flags)                                             \
     { return copy(EX(w, scale), true, from, SIZE_MAX); }                                          \
     HRESULT String##count##VPrintf##suffix(STR to, size_t size, CSTR format, va_list arguments)   \
-    { return print(PLAIN(w, scale), format, arguments); }                                         \
+    { return print_to(PLAIN(w, scale), format, arguments); }                                      \
     HRESULT String##count##VPrintfEx##suffix(STR to, size_t size, STR *end, size_t *left,         \
                                              DWORD flags, CSTR format, va_list arguments)         \
-    { return print(EX(w, scale), format, arguments); }                                            \
+    { return print_to(EX(w, scale), format, arguments); }                                         \
     HRESULT String##count##Printf##suffix(STR to, size_t size, CSTR format, ...)                  \
     {                                                                                             \
         HRESULT result;                                                                           \
-        WITH_ARGUMENTS(result, format, print(PLAIN(w, scale), format, arguments));                \
+        WITH_ARGUMENTS(result, format, print_to(PLAIN(w, scale), format, arguments));             \
         return result;                                                                            \
     }                                                                                             \
     HRESULT String##count##PrintfEx##suffix(STR to, size_t size, STR *end, size_t *left,          \
                                             DWORD flags, CSTR format, ...)                        \
     {                                                                                             \
         HRESULT result;                                                                           \
-        WITH_ARGUMENTS(result, format, print(EX(w, scale), format, arguments));                   \
+        WITH_ARGUMENTS(result, format, print_to(EX(w, scale), format, arguments));                \
         return result;                                                                            \
     }                                                                                             \
     HRESULT String##count##Length##suffix(CSTR text, size_t size, size_t *length)                 \
-    { return measure(w, scale, text, size, length); }
+    { return measure_text(w, scale, text, size, length); }
 /* NOLINTEND(bugprone-macro-parentheses) */
 /* clang-format on */
 

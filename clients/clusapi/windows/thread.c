@@ -23,10 +23,10 @@ static _Thread_local struct thread *current; /* NULL unless CreateThread() made 
 
 /* A key's destructor signals the exit, so that this also happens after pthread_exit(), and after
  * the destructors of the program's thread_local objects. */
-static pthread_key_t end_key;
-static pthread_once_t end_once = PTHREAD_ONCE_INIT;
+static pthread_key_t exit_key;
+static pthread_once_t exit_once = PTHREAD_ONCE_INIT;
 
-static void thread_end(void *thread)
+static void on_thread_exit(void *thread)
 {
     struct thread *t = thread;
 
@@ -38,9 +38,9 @@ static void thread_end(void *thread)
     handled_release(t);
 }
 
-static void end_key_create(void)
+static void exit_key_create(void)
 {
-    if (pthread_key_create(&end_key, thread_end) != 0)
+    if (pthread_key_create(&exit_key, on_thread_exit) != 0)
         abort();
 }
 
@@ -54,7 +54,7 @@ static void *thread_run(void *thread)
 {
     struct thread *t = current = thread;
 
-    pthread_setspecific(end_key, t);
+    pthread_setspecific(exit_key, t);
     t->id = GetCurrentThreadId();
     sem_post(&t->has_id);
     semaphore_wait(&t->may_run);
@@ -68,7 +68,7 @@ static bool thread_start(struct thread *t, size_t stack_size)
     pthread_t thread;
     size_t default_size = 0;
 
-    pthread_once(&end_once, end_key_create);
+    pthread_once(&exit_once, exit_key_create);
     pthread_attr_init(&attributes);
     pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
     pthread_attr_getstacksize(&attributes, &default_size);

@@ -26,8 +26,8 @@ struct wait {
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct wait *waits; /* The oldest first. */
 static _Thread_local struct owner self;
-static pthread_key_t thread_end_key;
-static pthread_once_t thread_end_once = PTHREAD_ONCE_INIT;
+static pthread_key_t thread_exit_key;
+static pthread_once_t thread_exit_once = PTHREAD_ONCE_INIT;
 
 static void waitable_free(struct handled *h)
 {
@@ -54,23 +54,23 @@ void *waitable_get(HANDLE handle, enum waitable_type type)
     return fail_null(ERROR_INVALID_HANDLE);
 }
 
-static void on_thread_end(void *owner)
+static void on_thread_exit(void *owner)
 {
     (void)owner;
     waitables_abandon();
 }
 
-static void thread_end_key_create(void)
+static void thread_exit_key_create(void)
 {
-    if (pthread_key_create(&thread_end_key, on_thread_end) != 0)
+    if (pthread_key_create(&thread_exit_key, on_thread_exit) != 0)
         abort();
 }
 
 /* Get the calling thread as an owner, and ensure that its exit abandons its mutexes. */
 static struct owner *owner_self(void)
 {
-    pthread_once(&thread_end_once, thread_end_key_create);
-    pthread_setspecific(thread_end_key, &self);
+    pthread_once(&thread_exit_once, thread_exit_key_create);
+    pthread_setspecific(thread_exit_key, &self);
     return &self;
 }
 
@@ -85,7 +85,7 @@ static void mutex_take(struct waitable *mutex, struct owner *owner)
 }
 
 /* Free the mutex that `link` points to in its owner's list. */
-static void mutex_free(struct waitable **link)
+static void mutex_unown(struct waitable **link)
 {
     struct waitable *mutex = *link;
 
@@ -110,7 +110,7 @@ bool waitable_disown(struct waitable *mutex)
         return true;
     while (*link != mutex)
         link = &(*link)->next_owned;
-    mutex_free(link);
+    mutex_unown(link);
     return true;
 }
 
@@ -119,7 +119,7 @@ void waitables_abandon(void)
     waitables_lock();
     while (self.mutexes != NULL) {
         self.mutexes->is_abandoned = true;
-        mutex_free(&self.mutexes);
+        mutex_unown(&self.mutexes);
     }
     waitables_unlock();
 }
@@ -143,7 +143,7 @@ static DWORD object_take(const struct wait *wait, DWORD index)
 }
 
 /* Finish the wait if its objects allow it. Lock held. */
-static bool wait_try(struct wait *wait)
+static bool wait_try_finish(struct wait *wait)
 {
     for (DWORD i = 0; i < wait->count; i++) {
         bool signalled = is_signalled(wait->objects[i], wait->owner);
@@ -172,7 +172,7 @@ void waitables_lock(void)
 void waitables_unlock(void)
 {
     for (struct wait *wait = waits; wait != NULL; wait = wait->next) {
-        if (wait->result == WAIT_TIMEOUT && wait_try(wait))
+        if (wait->result == WAIT_TIMEOUT && wait_try_finish(wait))
             pthread_cond_signal(&wait->ended);
     }
     pthread_mutex_unlock(&lock);
@@ -206,7 +206,7 @@ static void wait_block(struct wait *wait, DWORD timeout_ms)
 }
 
 /* Get references to the objects; on failure `wait` has those that were got. */
-static DWORD wait_fill(struct wait *wait, const HANDLE *handles, DWORD count)
+static DWORD wait_get_objects(struct wait *wait, const HANDLE *handles, DWORD count)
 {
     if (handles == NULL || count == 0 || count > MAXIMUM_WAIT_OBJECTS)
         return ERROR_INVALID_PARAMETER;
@@ -227,11 +227,11 @@ DWORD WINAPI WaitForMultipleObjects(DWORD nCount, const HANDLE *lpHandles, BOOL 
                                     DWORD dwMilliseconds)
 {
     struct wait wait = {.needs_all = bWaitAll, .owner = owner_self(), .result = WAIT_TIMEOUT};
-    DWORD code = wait_fill(&wait, lpHandles, nCount);
+    DWORD code = wait_get_objects(&wait, lpHandles, nCount);
 
     if (code == ERROR_SUCCESS) {
         pthread_mutex_lock(&lock);
-        if (!wait_try(&wait) && dwMilliseconds > 0)
+        if (!wait_try_finish(&wait) && dwMilliseconds > 0)
             wait_block(&wait, dwMilliseconds);
         pthread_mutex_unlock(&lock);
     } else {

@@ -1,8 +1,8 @@
 /* The objects that WaitForMultipleObjects() waits for.
  *
- * One lock guards the state of all of them, because a wait for several takes them all at once. The
- * thread that signals an object also finishes the waits for it. So a wait does not miss an event
- * that is reset before the waiting thread runs again. Any thread. */
+ * One lock protects the state of all of them, because a wait for several takes them all at once.
+ * The thread that signals an object also finishes the waits for it. So a wait does not miss an
+ * event that is reset before the waiting thread runs again. Any thread. */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_WINDOWS_WAITABLE_H
 #define HOLDFAST_CLIENTS_CLUSAPI_WINDOWS_WAITABLE_H
 
