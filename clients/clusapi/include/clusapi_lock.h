@@ -3,10 +3,10 @@
 #ifndef HOLDFAST_CLUSAPI_LOCK_H
 #define HOLDFAST_CLUSAPI_LOCK_H
 
-/* For PauseClusterNodeEx: the drain waits until the locks on the node have ended. */
+/* For PauseClusterNodeEx: the drain waits until the locks on the node are gone. */
 #define HOLDFAST_NODE_PAUSE_WAIT_FOR_LOCKS 0x00010000
 
-/* A service passes this to lock, renew and unlock its own resource. It needs no access rights. */
+/* A service passes this to lock, renew and unlock its own resource. It needs no permissions. */
 #define HOLDFAST_OWN_RESOURCE ((HRESOURCE)(LONG_PTR)-2)
 
 typedef enum HOLDFAST_LOCK_HOLDER {
@@ -27,7 +27,8 @@ typedef struct HOLDFAST_LOCK {
 
 /* HoldfastLockResource locks a running resource for dwMilliseconds, at most 7 days, and gives the
  * lock's id. HoldfastRenewResourceLock makes the lock last dwMilliseconds from now.
- * HoldfastUnlockResource releases it. Both return ERROR_NOT_FOUND if the lock has ended.
+ * HoldfastUnlockResource releases it. Both return ERROR_NOT_FOUND if the lock has expired or was
+ * released.
  *
  * For HoldfastGetResourceLocks, *lpcLocks is the size of the array on input, and the number of
  * locks on output. It returns ERROR_MORE_DATA if the array is too short; NULL asks for the number.

@@ -13,7 +13,7 @@ typedef enum HOLDFAST_RESULT {
 typedef struct HOLDFAST_OUTCOME {
     HOLDFAST_RESULT Result;
     DWORD Code;          /* 0 only with HoldfastResultDone. */
-    WCHAR Message[1024]; /* A sentence for people; cut off if it is longer. */
+    WCHAR Message[1024]; /* A message for users; truncated if it is longer. */
 } HOLDFAST_OUTCOME;
 
 /* Right after an online, offline, move, restart or drain, HoldfastGetLastOperation gives the number

@@ -2,8 +2,8 @@
  * ClusAPI.h.
  *
  * A change is in force on all nodes when its call returns. The keys of objects show their
- * properties as values; docs/api/c.md has the tree. Texts are made of WCHARs. A key that was
- * opened without a right to write refuses changes with ERROR_ACCESS_DENIED. */
+ * properties as values; docs/api/c.md has the tree. Texts are made of WCHARs. A key that was opened
+ * without write access refuses changes with ERROR_ACCESS_DENIED. */
 #ifndef HOLDFAST_CLUSAPI_REGISTRY_H
 #define HOLDFAST_CLUSAPI_REGISTRY_H
 

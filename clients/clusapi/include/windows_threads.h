@@ -58,7 +58,7 @@ BOOL WINAPI SetEvent(HANDLE hEvent);
 BOOL WINAPI ResetEvent(HANDLE hEvent);
 #define CreateEvent CreateEventW
 
-/* A wait takes a mutex; its owner may take it again. If the owner ends without releasing it, the
+/* A wait takes a mutex; its owner may take it again. If the owner exits without releasing it, the
  * next wait takes it with WAIT_ABANDONED. ReleaseMutex() by another thread: ERROR_NOT_OWNER. */
 HANDLE WINAPI CreateMutexW(LPSECURITY_ATTRIBUTES lpMutexAttributes, BOOL bInitialOwner,
                            LPCWSTR lpName);
