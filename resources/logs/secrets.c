@@ -158,40 +158,6 @@ void log_secrets_release(struct log_secrets *set)
 
 /* ----------------------------------------------------------------- searching */
 
-/* Flag in `m` the pieces of secrets that have `len` bytes. `filter` records which values of
- * filter_bits() they have. */
-static void flag_pieces_of_set(const struct log_secrets *set, size_t len, const bool *filter,
-                               struct secret_marks *m)
-{
-    uint64_t hash = 0, leaving = 1;
-
-    for (size_t i = 0; i < len; i++)
-        leaving *= ROLLING_FACTOR;
-    for (size_t i = 0; i < m->len; i++) {
-        if (i >= len)
-            hash -= (unsigned char)m->text[i - len] * leaving;
-        hash = roll_hash(hash, m->text[i]);
-        if (filter[filter_bits(hash)] && i + 1 >= len &&
-            has_fingerprint(set, make_fingerprint(set, len, hash)))
-            memset(m->marked + i + 1 - len, true, len);
-    }
-}
-
-void log_secrets_mark(const struct log_secrets *set, struct secret_marks *m)
-{
-    const uint64_t *prints = fingerprints_of(set);
-
-    for (size_t i = 0; i < fingerprint_count(set);) {
-        bool filter[1 << FILTER_BITS] = {0};
-        size_t len = fingerprint_piece_len(prints[i]);
-
-        for (; i < fingerprint_count(set) && fingerprint_piece_len(prints[i]) == len; i++)
-            filter[prints[i] >> CHECK_BITS & ((1 << FILTER_BITS) - 1)] = true;
-        if (len >= SECRET_STRUCK_BYTES_MIN && len <= SECRET_PIECE_BYTES_MAX)
-            flag_pieces_of_set(set, len, filter, m);
-    }
-}
-
 /* The sets that have a piece of one length, chained by filter_bits(), which needs no salt. */
 struct holder {
     const struct log_secrets *set;

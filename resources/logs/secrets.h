@@ -29,9 +29,8 @@ int log_secrets_record(const char *path, const struct secrets *s);
 int log_secrets_load(struct log_secrets *set, const char *path);
 void log_secrets_add(struct log_secrets *set, const struct secrets *s);
 void log_secrets_release(struct log_secrets *set);
-/* Do what secret_mark() does for each secret of `set`. */
-void log_secrets_mark(const struct log_secrets *set, struct secret_marks *m);
-/* Do the same for `count` sets, with one pass for each length of a piece, however many sets. */
+/* Do what secret_mark() does for each secret of `count` sets. It takes one pass for each length of
+ * a piece, however many sets there are. */
 void log_secrets_mark_all(const struct log_secrets *sets, size_t count, struct secret_marks *m);
 
 #endif
