@@ -24,7 +24,7 @@ static bool is_text(const struct value *v)
     return v->type == VALUE_STR && strlen(v->str) == v->len;
 }
 
-static bool are_texts(const struct value *v)
+static bool all_items_are_texts(const struct value *v)
 {
     for (uint32_t i = 0; i < v->len; i++)
         if (!is_text(&v->items[i]))
@@ -49,7 +49,7 @@ static bool has_type(const struct value *v, enum param_type type)
     case PARAM_BYTES:
         return v->type == VALUE_BIN;
     case PARAM_TEXTS:
-        return is_empty || (v->type == VALUE_ARRAY && are_texts(v));
+        return is_empty || (v->type == VALUE_ARRAY && all_items_are_texts(v));
     case PARAM_LIST:
         return is_empty || v->type == VALUE_ARRAY;
     case PARAM_MAP:
@@ -60,7 +60,7 @@ static bool has_type(const struct value *v, enum param_type type)
     return false;
 }
 
-static const struct param *param_named(const struct param *list, const struct value *key)
+static const struct param *find_param_by_name(const struct param *list, const struct value *key)
 {
     for (; list->type != PARAM_END; list++)
         if (value_is_str(key, list->name))
@@ -75,7 +75,7 @@ bool param_is_given(const struct value *params, const char *key)
     return v != NULL && v->type != VALUE_NIL;
 }
 
-static uint32_t refuse_unknown(const struct method *m, const struct value *key, char *fault)
+static uint32_t refuse_unknown_param(const struct method *m, const struct value *key, char *fault)
 {
     const struct param *const lists[] = {m->params, common_params};
     size_t len = (size_t)snprintf(fault, PARAMS_FAULT_BYTES,
@@ -90,8 +90,8 @@ static uint32_t refuse_unknown(const struct method *m, const struct value *key, 
     return ERROR_INVALID_PARAMETER;
 }
 
-static uint32_t check_value(const struct method *m, const struct param *p, const struct value *v,
-                            char *fault)
+static uint32_t check_param_value(const struct method *m, const struct param *p,
+                                  const struct value *v, char *fault)
 {
     if (v->type == VALUE_NIL || p->need == UNUSED || has_type(v, p->type))
         return 0;
@@ -109,17 +109,17 @@ uint32_t method_check(const struct method *m, const struct value *params, const 
     assert(params->type == VALUE_MAP || params->type == VALUE_NIL);
     for (uint32_t i = 0; params->type == VALUE_MAP && i < params->len; i++) {
         const struct value *key = &params->pairs[i].key;
-        const struct param *p = param_named(m->params, key);
+        const struct param *p = find_param_by_name(m->params, key);
         uint32_t code;
 
         /* COMPAT(level 2): accept common parameters of any type: clients of the first release may
          * send a `timeout_ms` of 5000.0, which is ignored. */
-        if (p == NULL && param_named(common_params, key) != NULL)
+        if (p == NULL && find_param_by_name(common_params, key) != NULL)
             continue;
         if (p == NULL && (method_is_internal(m) || (beside != NULL && value_is_str(key, beside))))
             continue;
-        code = p == NULL ? refuse_unknown(m, key, fault)
-                         : check_value(m, p, &params->pairs[i].value, fault);
+        code = p == NULL ? refuse_unknown_param(m, key, fault)
+                         : check_param_value(m, p, &params->pairs[i].value, fault);
         if (code != 0)
             return code;
     }

@@ -52,8 +52,8 @@ static struct value steps_with_bytes(const struct value *steps, struct arena *a)
 
 /* Libraries that keep to the first MessagePack have one type for texts and bytes, which reads as a
  * text today. */
-static struct value_pair pair_of(const struct method *m, struct value key, struct value value,
-                                 struct arena *a)
+static struct value_pair pair_with_bytes(const struct method *m, struct value key,
+                                         struct value value, struct arena *a)
 {
     if (value.type == VALUE_STR && takes_bytes(m, &key))
         value.type = VALUE_BIN;
@@ -62,19 +62,20 @@ static struct value_pair pair_of(const struct method *m, struct value key, struc
     return (struct value_pair){key, value};
 }
 
-static struct value map_of_named(const struct method *m, const struct value *map, struct arena *a)
+static struct value convert_named_params(const struct method *m, const struct value *map,
+                                         struct arena *a)
 {
     struct value_pair *pairs = map->len > 0 ? arena_alloc(a, map->len * sizeof *pairs) : NULL;
 
     for (uint32_t i = 0; i < map->len; i++)
-        pairs[i] = pair_of(m, map->pairs[i].key, map->pairs[i].value, a);
+        pairs[i] = pair_with_bytes(m, map->pairs[i].key, map->pairs[i].value, a);
     return (struct value){.type = VALUE_MAP, .len = map->len, .pairs = pairs};
 }
 
 /* Returns false if `array` has a value beyond the last parameter. A nil may stand there: some
  * clients send `[nil]` for no parameters. */
-static bool map_of_positions(const struct method *m, const struct value *array, struct arena *a,
-                             struct value *ret)
+static bool convert_positional_params(const struct method *m, const struct value *array,
+                                      struct arena *a, struct value *ret)
 {
     struct value_pair *pairs = arena_alloc(a, PARAMS_MAX * sizeof *pairs);
     uint32_t count = 0;
@@ -86,7 +87,7 @@ static bool map_of_positions(const struct method *m, const struct value *array, 
         if (p == NULL)
             return false;
         struct value key = {.type = VALUE_STR, .len = (uint32_t)strlen(p->name), .str = p->name};
-        pairs[count++] = pair_of(m, key, array->items[i], a);
+        pairs[count++] = pair_with_bytes(m, key, array->items[i], a);
     }
     *ret = (struct value){.type = VALUE_MAP, .len = count, .pairs = pairs};
     return true;
@@ -100,8 +101,8 @@ const struct value *positional_to_map(const struct method *m, const struct value
     struct value *map = arena_alloc(a, sizeof *map);
 
     if (params->len == 1 && params->items[0].type == VALUE_MAP)
-        *map = map_of_named(m, &params->items[0], a);
-    else if (!map_of_positions(m, params, a, map))
+        *map = convert_named_params(m, &params->items[0], a);
+    else if (!convert_positional_params(m, params, a, map))
         return params;
     return map;
 }

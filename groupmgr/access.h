@@ -131,9 +131,9 @@ const struct access_entry *cluster_next_access(const struct cluster *c,
 const struct access_entry *cluster_access_entry(const struct cluster *c, const char *name);
 const struct access_entry *cluster_user_with_key(const struct cluster *c, const struct key_id *key);
 /* Call `visit` for each entry that names `who`: its key, subject, uid, or one of its groups. */
-typedef void (*access_visitor)(const struct access_entry *e, void *data);
-void cluster_each_entry_of(const struct cluster *c, const struct author *who, access_visitor visit,
-                           void *data);
+typedef void (*access_entry_callback)(const struct access_entry *e, void *data);
+void cluster_each_entry_of(const struct cluster *c, const struct author *who,
+                           access_entry_callback visit, void *data);
 /* Get the index of the last command that changed an entry, a key of a node, or whether the cluster
  * is secured; 0: none has. As in a fencing token, the number of recoveries is in the high bits. */
 uint64_t cluster_access_index(const struct cluster *c);

@@ -49,7 +49,7 @@ static void timer_due(struct cluster *c, struct timer *t)
 {
     switch (t->kind) {
     case TIMER_FORMING:
-        forming_due(c);
+        cold_start_wait_due(c);
         break;
     case TIMER_PROBES:
         cluster_maintenance_end(c);
@@ -126,8 +126,8 @@ static command_handler *const handlers[COMMAND_KIND_END] = {
  * when it starts or stops something; the next round finds nothing more to do. */
 static void settle_touched(struct cluster *c)
 {
-    unconfirmed_review(c);
-    dependencies_review(c);
+    unconfirmed_recheck_lost_nodes(c);
+    dependencies_recheck_all(c);
     while (c->touched != NULL) {
         struct group_record *g = c->touched;
 
@@ -156,7 +156,7 @@ static bool settle_all(struct cluster *c)
 {
     bool is_review_due = c->review_due;
 
-    drains_review(c);
+    drains_recheck_locks(c);
     sets_run(c); /* First, so that dependents see which members are about to start. */
     do {
         settle_touched(c);
@@ -170,18 +170,19 @@ static bool settle_all(struct cluster *c)
                 drains_retry(c);
             queue_run(c);
             if (freed)
-                failures_look_elsewhere(c);
+                failed_groups_retry_failover(c);
             give_way_run(c);
             settle_touched(c);
         }
-    } while ((unconfirmed_run(c) || sets_run(c) || drains_run(c) || elections_run(c)) &&
-             effort_round(c));
+    } while (
+        (unconfirmed_recheck_providers(c) || sets_run(c) || drains_run(c) || elections_run(c)) &&
+        effort_round(c));
     if (is_review_due)
-        dead_ports_review(c);
+        dead_ports_update_all(c);
     bool cut_off = c->effort.cut_off;
     if (cut_off)
         wakes_forget(c);
-    promises_end(c);
+    capacity_promises_clear(c);
     effort_end_phase(c);
     c->review_due = c->unconfirmed_due = false;
     return !cut_off;
@@ -212,7 +213,8 @@ static void answer_unconfirmed_offline(const struct cluster *c, struct reply *re
         return;
     const struct group_record *g = find_group(c, o->group);
     const struct node_record *owner = find_node(c, g->group.owner);
-    const struct resource *lost = c->level >= PROVED_STOPS_LEVEL ? call_unconfirmed(c, o) : NULL;
+    const struct resource *lost =
+        c->level >= PROVED_STOPS_LEVEL ? call_unconfirmed_resource(c, o) : NULL;
 
     if (owner != NULL && group_may_still_run(g))
         reply->code = refuse(reply, ERROR_IO_PENDING, "it may still run on %s, which is down",
@@ -258,7 +260,7 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
         reply->code = promotions_check(c, cmd, reply);
     if (reply->code != 0)
         return;
-    c->by = authorship_of(c, cmd);
+    c->by = authorship_from_command(c, cmd);
     c->review_due =
         cmd->kind != COMMAND_TICK && cmd->kind != COMMAND_PULSE && cmd->kind != COMMAND_REPORT;
     if (cmd->kind >= COMMAND_TICK && cmd->kind < COMMAND_KIND_END && handlers[cmd->kind] != NULL)
@@ -267,10 +269,10 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
         reply->code = refuse(reply, ERROR_INVALID_PARAMETER, "command %u", (unsigned)cmd->kind);
     INVARIANT(!is_refusal(reply->code) || cluster_change_count(c) == first_event);
     bool settled = settle_all(c);
-    if (cluster_maintenance_follow(c))
+    if (cluster_maintenance_try_finish(c))
         settled &= settle_all(c);
     outcome_open(c, cmd, reply->code);
-    outcomes_follow(c, first_event);
+    outcomes_decide_due(c, first_event);
     if (reply->code == ERROR_IO_PENDING && c->linked.count > 0)
         answer_dependents(c, reply);
     if (!settled)
@@ -320,7 +322,7 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
 {
     unsigned dirty_before = c->dirty_count;
 
-    events_absorb(&c->events);
+    events_archive_latest(&c->events);
     authorships_sweep(c);
     registry_begin_command(c);
     c->index++;
@@ -328,26 +330,26 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
     c->command = COMMAND_TICK;
     if (cmd->kind == COMMAND_PULSE) /* First, or a clock that was set back would delay timers. */
         cluster_pass_rest(c, cmd->pulse.rest_from_ms, cmd->pulse.rest_ms);
-    time_follow(c, stamp_ms);
+    time_advance_to_stamp(c, stamp_ms);
     memset(ret, 0, sizeof *ret);
     ret->index = c->index;
 
     timers_run(c);
     settle_all(c);
-    outcomes_follow(c, 0);
-    sessions_forget(c);
+    outcomes_decide_due(c, 0);
+    sessions_expire(c);
 
     if (cmd->client == 0)
         dispatch(c, cmd, ret);
     else
         dispatch_once(c, cmd, ret);
     registry_end_command(c);
-    agenda_keep_up(c);
-    queue_keep_up(c);
+    agenda_renew_some(c);
+    queue_update_sleepers(c);
     if (cmd->kind == COMMAND_PULSE)
-        digests_catch_up(c);
+        digests_renew_backlog(c);
     else
-        digests_keep_up(c, dirty_before);
+        digests_renew_after_command(c, dirty_before);
     INVARIANT(c->by == NULL && c->turn_ms == 0 && !c->effort.cut_off);
     INVARIANT(!c->review_due && !c->unconfirmed_due);
     INVARIANT(c->promised.count == 0 && c->outcomes->noted == NULL);

@@ -44,7 +44,7 @@ const char *cluster_attribute_for(const struct cluster *c, uint32_t node, const 
 /* Get the written attributes, ordered by name and lifetime; NULL after the last. */
 const struct attribute *cluster_attribute_at(const struct cluster *c, uint32_t node, unsigned at);
 /* Return whether an ATTRIBUTE_SET or ATTRIBUTE_DELETE would succeed and change nothing. */
-bool attribute_write_is_idle(const struct cluster *c, const struct command *cmd);
+bool attribute_write_is_noop(const struct cluster *c, const struct command *cmd);
 
 /* Get the first condition in the Requires of `g` that `n` does not meet; NULL: it meets all. */
 const char *group_unmet_requirement(const struct group *g, const struct node *n);

@@ -172,7 +172,7 @@ static const char *plan_fault(const struct cluster *c, const struct resource_rec
     MUST(!r->waits || !resource_runs(r) || (r->plan & PLAN_STOP) != 0);
     /* group_settle() has started and stopped all that may start and stop now. */
     MUST(!resource_may_start(r) && !resource_may_stop(r));
-    MUST(!start_is_vain(r) && !wait_is_over(c, r));
+    MUST(!start_is_futile(r) && !provider_wait_is_over(c, r));
     return NULL;
 }
 
@@ -189,7 +189,7 @@ static const char *providers_fault(const struct resource_record *r)
 {
     /* A running resource that has lost its providers must be about to stop. */
     MUST(!resource_runs(r) || (r->plan & PLAN_STOP) != 0 ||
-         resource_is_provided(r, resource_supports));
+         resource_dependencies_hold(r, resource_supports_dependents));
     for (unsigned i = 0; i < r->resource.provider_count; i++) {
         const struct resource_record *p = resource_record(r->resource.providers[i]);
 
@@ -368,7 +368,7 @@ static const char *plans_fault(const struct cluster *c, const struct group_recor
              (group->auto_failback == 1));
     /* `drained_from` stays set only in three cases: that node can take the group back, that node is
      * paused, or the group has something under way. */
-    MUST(from == NULL || from->node.paused || node_can_host(from) || !group_rests(g));
+    MUST(from == NULL || from->node.paused || node_can_host(from) || !group_is_quiescent(g));
     return NULL;
 }
 

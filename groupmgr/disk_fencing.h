@@ -28,7 +28,7 @@ bool resource_uses_disk(const struct resource *r);
 enum disk_guard resource_guard(const struct resource *r);
 /* Get the first resource for which `g` would wait if its owner were lost now; NULL: none. After the
  * loss, see group.fencing_resource. */
-const struct resource *group_would_wait_for(const struct group *g);
+const struct resource *group_disk_needing_fencing(const struct group *g);
 
 /* Get a lost node that may still have the disk of `r` in use; NULL: none. */
 const struct node *resource_lost_writer(const struct resource *r);

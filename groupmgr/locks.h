@@ -45,7 +45,7 @@ const struct resource *group_running_job(const struct group *g);
 const struct resource *drain_awaited_job(const struct group *g);
 /* Return whether `r` is a timer that stops for a drain, of its node or a provider's, which must not
  * interrupt a run. */
-bool drain_spares_job(const struct resource *r);
+bool drain_lets_job_finish(const struct resource *r);
 /* Get the timer whose run must end before `r` begins one; NULL: none. Runs that always overlap
  * would hold up a drain or a queued move for ever. So those that begin during its wait take turns,
  * and the first gap between them is the group's. An earlier run, which may be long, delays none. */

@@ -97,8 +97,9 @@ static const char *known_lack(const struct cluster *c, const struct resource *r,
         return "its interface has no link";
     if (c->level >= DEAD_PORT_LEVEL && interface_is_dead_port(on))
         return "its interface reaches no other node";
-    return is_among(n->id, r->refused, r->refused_count) ? "its last start on this node has failed"
-                                                         : NULL;
+    return node_list_contains(n->id, r->refused, r->refused_count)
+               ? "its last start on this node has failed"
+               : NULL;
 }
 
 /* Only an agent knows the score that it will give to a copy that starts. Assume the lowest. */

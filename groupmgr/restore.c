@@ -147,8 +147,8 @@ static bool cluster_read_all(struct cluster *c, const struct value *v)
     c->maintenance.by = authorship_read(c, &r, "maintenance_by");
     c->management = (enum management)read_uint(&r, "management", MANAGEMENT_COUNT - 1);
     c->epoch = read_number(&r, "epoch", 1);
-    c->settings.changed_index = changed_read(c, &r, "changed");
-    c->settings.removed_index = changed_read(c, &r, "removed");
+    c->settings.changed_index = changed_index_read(c, &r, "changed");
+    c->settings.removed_index = changed_index_read(c, &r, "removed");
     commons_read(OBJECT_CLUSTER, &c->settings, &r);
     c->events.total = read_uint(&r, "events_total", UINT64_MAX);
     c->copy_ids = read_uint(&r, "copy_ids", UINT64_MAX / 2);

@@ -48,14 +48,14 @@ uint32_t author_check(const struct cluster *c, const struct command *cmd, struct
         needed = ACCESS_NONE;
     if (cluster_access(c, by) < needed)
         return refuse(reply, ERROR_ACCESS_DENIED, "%s", author_refusal(c, by, needed).text);
-    if (c->access.secured && departed_find(c, by->node) != NULL && !access_needs_gone_nodes(c))
+    if (c->access.secured && departed_find(c, by->node) != NULL && !access_allows_evicted_nodes(c))
         return refuse(reply, ERROR_ACCESS_DENIED, "node %u was evicted: call a member", by->node);
     return 0;
 }
 
 /* ---------------------------------------------------------------- entries */
 
-uint32_t entry_room_check(const struct cluster *c, struct reply *reply)
+uint32_t entry_limit_check(const struct cluster *c, struct reply *reply)
 {
     if (c->access.entry_count < ACCESS_ENTRIES_MAX)
         return 0;
@@ -77,7 +77,7 @@ static uint32_t access_set_check(const struct cluster *c, const struct command *
                                  struct reply *reply)
 {
     uint32_t change = cmd->access.change, number = 0;
-    enum entry_form form = entry_form_of(cmd->name, &number);
+    enum entry_form form = entry_form_from_name(cmd->name, &number);
     bool grants = change == ACCESS_GRANT_READ || change == ACCESS_GRANT_FULL;
 
     if (!grants && change != ACCESS_DENY && change != ACCESS_REMOVE && change != ACCESS_UNDENY)
@@ -106,11 +106,11 @@ static uint32_t access_set_check(const struct cluster *c, const struct command *
                       "named uid:NUMBER",
                       cmd->name);
     if (e == NULL)
-        return entry_room_check(c, reply);
+        return entry_limit_check(c, reply);
     return grants ? entry_grant_check(e, reply) : 0;
 }
 
-static void undeny(struct cluster *c, struct access_entry *e)
+static void lift_entry_denial(struct cluster *c, struct access_entry *e)
 {
     if (!e->denied)
         return;
@@ -121,7 +121,7 @@ static void undeny(struct cluster *c, struct access_entry *e)
     access_changed(c);
 }
 
-static const char *level_words(enum access level)
+static const char *access_level_text(enum access level)
 {
     return level == ACCESS_FULL      ? "has full access"
            : level == ACCESS_OPERATE ? "may operate"
@@ -132,7 +132,7 @@ static uint32_t token_check(const struct cluster *c, const struct command *cmd, 
 {
     uint32_t number, code;
 
-    if (entry_form_of(cmd->name, &number) != ENTRY_TOKEN)
+    if (entry_form_from_name(cmd->name, &number) != ENTRY_TOKEN)
         return refuse(reply, ERROR_INVALID_NAME,
                       "the name of a token has 1 to %u bytes, without colon or blank",
                       (unsigned)USER_NAME_BYTES_MAX);
@@ -143,7 +143,7 @@ static uint32_t token_check(const struct cluster *c, const struct command *cmd, 
                       "%s exists: choose another name, or first `holdfast token revoke` it",
                       cmd->name);
     code = key_check(c, &cmd->by, &cmd->access.digest, 0, NULL, reply);
-    return code != 0 ? code : entry_room_check(c, reply);
+    return code != 0 ? code : entry_limit_check(c, reply);
 }
 
 static uint32_t token_create(struct cluster *c, const struct command *cmd, struct reply *reply)
@@ -157,7 +157,7 @@ static uint32_t token_create(struct cluster *c, const struct command *cmd, struc
     e->granted = (enum access)cmd->access.role;
     entry_set_by(e, author_name(c, &cmd->by).text);
     access_event(c, CAUSE_ACCESS_CHANGED, "%s is created, and %s", e->name,
-                 level_words(e->granted));
+                 access_level_text(e->granted));
     access_changed(c);
     return 0;
 }
@@ -174,7 +174,7 @@ uint32_t apply_access_set(struct cluster *c, const struct command *cmd, struct r
         return code;
     struct access_entry *e = entry_find(c, cmd->name);
     if (change == ACCESS_UNDENY) {
-        undeny(c, e);
+        lift_entry_denial(c, e);
         return 0;
     }
     if (e == NULL)
@@ -192,11 +192,11 @@ uint32_t apply_access_set(struct cluster *c, const struct command *cmd, struct r
     } else {
         if (e->granted == level)
             return 0;
-        access_event(c, CAUSE_ACCESS_CHANGED, "%s %s", e->name, level_words(level));
+        access_event(c, CAUSE_ACCESS_CHANGED, "%s %s", e->name, access_level_text(level));
         e->granted = level;
         entry_set_by(e, author_name(c, &cmd->by).text);
     }
-    invitations_limit(c, cmd->name, level);
+    invitations_revoke_above(c, cmd->name, level);
     access_changed(c);
     return 0;
 }
@@ -220,7 +220,7 @@ uint32_t key_check(const struct cluster *c, const struct author *by, const struc
     return 0;
 }
 
-static unsigned founders_with_keys(const struct cluster *c)
+static unsigned count_keyed_initial_members(const struct cluster *c)
 {
     unsigned count = 0;
 
@@ -255,12 +255,12 @@ static uint32_t node_keys_check(const struct cluster *c, const struct command *c
         memcmp(had->keys, keys, sizeof had->keys) != 0)
         return refuse(reply, ERROR_ACCESS_DENIED,
                       "node %u has a key already: `holdfast node invite` admits another one", id);
-    if (had == NULL && find_node(c, id) == NULL && founders_with_keys(c) == NODES_MAX)
+    if (had == NULL && find_node(c, id) == NULL && count_keyed_initial_members(c) == NODES_MAX)
         return refuse(reply, ERROR_CLUSTER_TOO_MANY_NODES, "%u founders", (unsigned)NODES_MAX);
     return 0;
 }
 
-void node_keys_enter(struct cluster *c, const struct node_keys *keys)
+void node_keys_register(struct cluster *c, const struct node_keys *keys)
 {
     const struct node_keys *had = cluster_node_keys(c, keys->node);
     const struct node *n = cluster_node(c, keys->node);
@@ -286,7 +286,7 @@ uint32_t apply_node_keys(struct cluster *c, const struct command *cmd, struct re
     if (code != 0)
         return code;
     memcpy(keys.keys, cmd->node_keys.keys, sizeof keys.keys);
-    node_keys_enter(c, &keys);
+    node_keys_register(c, &keys);
     return 0;
 }
 

@@ -13,10 +13,10 @@ uint32_t author_check(const struct cluster *c, const struct command *cmd, struct
 uint32_t key_check(const struct cluster *c, const struct author *by, const struct key_id *key,
                    uint32_t node, const struct access_entry *user, struct reply *reply);
 /* Check that there is space for one more entry: 0, or refuses. */
-uint32_t entry_room_check(const struct cluster *c, struct reply *reply);
+uint32_t entry_limit_check(const struct cluster *c, struct reply *reply);
 /* Check that `e` may be granted access. */
 uint32_t entry_grant_check(const struct access_entry *e, struct reply *reply);
 /* Give a node these keys, and record that. */
-void node_keys_enter(struct cluster *c, const struct node_keys *keys);
+void node_keys_register(struct cluster *c, const struct node_keys *keys);
 
 #endif

@@ -13,19 +13,19 @@
 #include "groupmgr/state/settings/attribute_store.h"
 #include "groupmgr/state/transition.h"
 
-void attributes_follow_settings(struct cluster *c, struct node_record *n,
-                                const struct property_list *properties)
+void attributes_on_node_settings(struct cluster *c, struct node_record *n,
+                                 const struct property_list *properties)
 {
     for (unsigned i = 0; i < properties->count; i++) {
         if (!name_equal(properties->items[i].name, "Attributes"))
             continue;
-        attributes_uncover_configured(n);
+        attributes_drop_shadowing(n);
         elections_note_attribute(c, NULL);
         return;
     }
 }
 
-static const struct attribute *stored(const struct cluster *c, const struct command *cmd)
+static const struct attribute *stored_attribute(const struct cluster *c, const struct command *cmd)
 {
     return attribute_find(c, find_node_by_name(c, cmd->attribute.node), cmd->name,
                           cmd->attribute.lifetime);
@@ -42,8 +42,8 @@ static bool writer_is_outdated(const struct cluster *c, const struct node_record
            attribute_find(c, writer, cmd->name, ATTRIBUTE_FOREVER) != NULL;
 }
 
-static uint32_t set_check(const struct cluster *c, const struct node_record *n,
-                          const struct command *cmd, struct reply *reply)
+static uint32_t attribute_set_check(const struct cluster *c, const struct node_record *n,
+                                    const struct command *cmd, struct reply *reply)
 {
     if (!attribute_value_is_valid(cmd->attribute.value))
         return refuse(reply, ERROR_INVALID_PARAMETER,
@@ -56,10 +56,11 @@ static uint32_t set_check(const struct cluster *c, const struct node_record *n,
         return refuse(reply, ERROR_INVALID_DATA, "a node that has %s cannot set it for %s",
                       cmd->name, n->node.name);
     if (cmd->attribute.if_value != NULL &&
-        strcmp(stored(c, cmd) != NULL ? stored(c, cmd)->value : "", cmd->attribute.if_value) != 0)
+        strcmp(stored_attribute(c, cmd) != NULL ? stored_attribute(c, cmd)->value : "",
+               cmd->attribute.if_value) != 0)
         return refuse(reply, ERROR_INVALID_DATA,
                       "%s does not have the value in `if_value`: read it again", cmd->name);
-    if (stored(c, cmd) == NULL &&
+    if (stored_attribute(c, cmd) == NULL &&
         (n != NULL ? n->attributes : c->attributes).count == ATTRIBUTES_MAX)
         return refuse(reply, ERROR_NOT_ENOUGH_QUOTA,
                       "%s has %d attributes: remove some with `holdfast attribute delete`",
@@ -67,13 +68,15 @@ static uint32_t set_check(const struct cluster *c, const struct node_record *n,
     return 0;
 }
 
-static uint32_t write_check(const struct cluster *c, const struct command *cmd, struct reply *reply)
+static uint32_t attribute_write_check(const struct cluster *c, const struct command *cmd,
+                                      struct reply *reply)
 {
     const struct node_record *n = find_node_by_name(c, cmd->attribute.node);
     uint32_t writer = cmd->attribute.writer, code = cluster_level_check(c, cmd, reply);
 
     if (code == 0 && writer != 0)
-        code = node_life_check(find_node(c, writer), writer, cmd->attribute.incarnation, reply);
+        code =
+            node_incarnation_check(find_node(c, writer), writer, cmd->attribute.incarnation, reply);
     if (code != 0)
         return code;
     if (n == NULL && cmd->attribute.node != NULL)
@@ -85,20 +88,20 @@ static uint32_t write_check(const struct cluster *c, const struct command *cmd, 
         return refuse(reply, ERROR_INVALID_PARAMETER,
                       "the lifetime must be `forever`, or for a node's attribute `reboot`");
     if (cmd->kind == COMMAND_ATTRIBUTE_SET)
-        return set_check(c, n, cmd, reply);
-    if (n != NULL && cmd->attribute.lifetime == ATTRIBUTE_FOREVER && stored(c, cmd) == NULL &&
-        attribute_configured(n, cmd->name) != NULL)
+        return attribute_set_check(c, n, cmd, reply);
+    if (n != NULL && cmd->attribute.lifetime == ATTRIBUTE_FOREVER &&
+        stored_attribute(c, cmd) == NULL && attribute_configured(n, cmd->name) != NULL)
         return refuse(reply, ERROR_INVALID_PARAMETER,
                       "%s is in the property Attributes of %s: change it with `holdfast node set`",
                       cmd->name, n->node.name);
     return 0;
 }
 
-bool attribute_write_is_idle(const struct cluster *c, const struct command *cmd)
+bool attribute_write_is_noop(const struct cluster *c, const struct command *cmd)
 {
-    if (write_check(c, cmd, &(struct reply){0}) != 0)
+    if (attribute_write_check(c, cmd, &(struct reply){0}) != 0)
         return false;
-    const struct attribute *a = stored(c, cmd);
+    const struct attribute *a = stored_attribute(c, cmd);
     if (cmd->kind == COMMAND_ATTRIBUTE_DELETE)
         return a == NULL ||
                (cmd->attribute.value != NULL && strcmp(a->value, cmd->attribute.value) != 0);
@@ -108,14 +111,14 @@ bool attribute_write_is_idle(const struct cluster *c, const struct command *cmd)
 uint32_t apply_attribute_write(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct node_record *n = find_node_by_name(c, cmd->attribute.node);
-    uint32_t code = write_check(c, cmd, reply);
+    uint32_t code = attribute_write_check(c, cmd, reply);
 
     /* An operator's score confirms a copy even if its value does not change. */
     if (code == 0 && cmd->kind == COMMAND_ATTRIBUTE_SET)
         last_primary_note_attribute(c, n, cmd->name, cmd->attribute.writer);
-    if (code != 0 || attribute_write_is_idle(c, cmd))
+    if (code != 0 || attribute_write_is_noop(c, cmd))
         return code;
-    bool *was_met = n != NULL ? requirements_survey(c, n) : NULL;
+    bool *was_met = n != NULL ? requirements_capture(c, n) : NULL;
     if (cmd->kind == COMMAND_ATTRIBUTE_DELETE)
         attribute_remove(c, n, cmd->name, cmd->attribute.lifetime);
     else
@@ -130,7 +133,7 @@ uint32_t apply_attribute_write(struct cluster *c, const struct command *cmd, str
     /* Some agents write at every health check, which would displace all other events. */
     if (cmd->attribute.writer == 0)
         node_note(c, n, CAUSE_CONFIGURED, cmd->name);
-    requirements_compare(c, n, was_met);
+    requirements_apply_changes(c, n, was_met);
     elections_note_attribute(c, cmd->name);
     return 0;
 }

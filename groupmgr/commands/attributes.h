@@ -12,7 +12,7 @@
 #include "groupmgr/state/record.h"
 
 /* Follow a NODE_SET that has just stored `properties`. */
-void attributes_follow_settings(struct cluster *c, struct node_record *n,
-                                const struct property_list *properties);
+void attributes_on_node_settings(struct cluster *c, struct node_record *n,
+                                 const struct property_list *properties);
 
 #endif

@@ -29,7 +29,7 @@ static uint32_t cluster_rename(struct cluster *c, const char *name, struct reply
     snprintf(text, sizeof text, "its name was %s", c->name);
     event_name_free(&c->events, c->name);
     c->name = xstrdup(name);
-    changed_cluster(c);
+    cluster_settings_changed(c);
     e.name = c->name;
     e.text = text;
     event_record(c, &e);
@@ -61,8 +61,9 @@ uint32_t apply_cluster_init(struct cluster *c, const struct command *cmd, struct
 /* Get a working network that `n` would lose with these ClusterNetworks, if it kept none. Without an
  * interface, the configured address is missing if the cluster has its subnet, or else behind NAT.
  */
-static const struct network *last_network_of(const struct cluster *c, const struct node *n,
-                                             const struct strings *subnets)
+static const struct network *last_working_network_lost(const struct cluster *c,
+                                                       const struct node *n,
+                                                       const struct strings *subnets)
 {
     const struct network *lost = NULL;
     struct ip_address own;
@@ -94,7 +95,7 @@ static uint32_t subnets_check(const struct cluster *c, const struct strings *sub
                           "the Role of %.100s is none: set it to cluster or all first", n->name);
     }
     for (unsigned i = 0; i < c->node_count; i++) {
-        const struct network *last = last_network_of(c, &c->nodes[i]->node, subnets);
+        const struct network *last = last_working_network_lost(c, &c->nodes[i]->node, subnets);
 
         if (last != NULL)
             return refuse(reply, ERROR_CLUSTER_LAST_INTERNAL_NETWORK,
@@ -136,7 +137,7 @@ uint32_t apply_cluster_set(struct cluster *c, const struct command *cmd, struct 
     if (code != 0)
         return code;
     commons_set(c, OBJECT_CLUSTER, &c->settings, &cmd->settings.properties);
-    changed_cluster(c);
+    cluster_settings_changed(c);
     if (c->settings.utc_offset_min != offset_min && c->level >= REPLAN_LEVEL)
         failbacks_replan(c);
     if (c->forming_until_ms == 0)

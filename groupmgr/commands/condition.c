@@ -4,8 +4,8 @@
 
 #include "groupmgr/state/refuse.h"
 
-static uint32_t compare(const struct command *cmd, const char *name, uint64_t changed_index,
-                        struct reply *reply)
+static uint32_t check_changed_index(const struct command *cmd, const char *name,
+                                    uint64_t changed_index, struct reply *reply)
 {
     if (changed_index == cmd->expect)
         return 0;
@@ -26,17 +26,20 @@ uint32_t condition_check(const struct cluster *c, const struct command *cmd, str
         return cluster_level_check(c, cmd, reply);
     switch (command_info(cmd->kind)->object) {
     case OBJECT_CLUSTER:
-        return compare(cmd, "the cluster", c->settings.changed_index, reply);
+        return check_changed_index(cmd, "the cluster", c->settings.changed_index, reply);
     case OBJECT_NODE:
         n = find_node_by_name(c, cmd->name);
-        return n != NULL ? compare(cmd, n->node.name, n->node.changed_index, reply) : 0;
+        return n != NULL ? check_changed_index(cmd, n->node.name, n->node.changed_index, reply) : 0;
     case OBJECT_GROUP:
         g = find_group_by_name(c, cmd->kind == COMMAND_RESOURCE_CREATE ? cmd->settings.group
                                                                        : cmd->name);
-        return g != NULL ? compare(cmd, g->group.name, g->group.changed_index, reply) : 0;
+        return g != NULL ? check_changed_index(cmd, g->group.name, g->group.changed_index, reply)
+                         : 0;
     case OBJECT_RESOURCE:
         r = find_resource_by_name(c, cmd->name);
-        return r != NULL ? compare(cmd, r->resource.name, r->resource.changed_index, reply) : 0;
+        return r != NULL
+                   ? check_changed_index(cmd, r->resource.name, r->resource.changed_index, reply)
+                   : 0;
     default:
         return refuse(reply, ERROR_INVALID_PARAMETER, "this command takes no `expect`");
     }

@@ -22,14 +22,14 @@ static bool is_expired(const struct cluster *c, const struct invitation *i)
     return cluster_call_ms(c) > i->until_ms;
 }
 
-static enum access level_of(enum invitation_role role)
+static enum access access_of_invitation_role(enum invitation_role role)
 {
     return role == INVITE_READER ? ACCESS_READ : ACCESS_FULL;
 }
 
 /* ------------------------------------------------------- create and revoke */
 
-static struct invitation *oldest_spent(const struct cluster *c)
+static struct invitation *oldest_used_or_expired(const struct cluster *c)
 {
     for (unsigned at = 0; at < c->access.invitation_count; at++)
         if (is_used(&c->access.invitations[at]) || is_expired(c, &c->access.invitations[at]))
@@ -38,7 +38,8 @@ static struct invitation *oldest_spent(const struct cluster *c)
 }
 
 /* Find the open invitation that the new one `cmd` takes the place of; NULL: there is none. */
-static struct invitation *predecessor(const struct cluster *c, const struct command *cmd)
+static struct invitation *find_replaced_invitation(const struct cluster *c,
+                                                   const struct command *cmd)
 {
     for (unsigned at = 0; cmd->name != NULL && at < c->access.invitation_count; at++) {
         struct invitation *i = &c->access.invitations[at];
@@ -57,17 +58,17 @@ static uint32_t guest_name_check(const struct cluster *c, const struct command *
 
     if (cmd->invite.role == INVITE_NODE)
         return name_is_valid(cmd->name) ? 0 : refuse(reply, ERROR_INVALID_NAME, "name of the node");
-    if (entry_form_of(cmd->name, &number) != ENTRY_USER)
+    if (entry_form_from_name(cmd->name, &number) != ENTRY_USER)
         return refuse(reply, ERROR_INVALID_NAME,
                       "a user's name has at most %u bytes, no colon and no blank, and is not root, "
                       "cluster or anonymous",
                       (unsigned)USER_NAME_BYTES_MAX);
     const struct access_entry *e = entry_find(c, cmd->name);
-    return e == NULL ? entry_room_check(c, reply) : entry_grant_check(e, reply);
+    return e == NULL ? entry_limit_check(c, reply) : entry_grant_check(e, reply);
 }
 
-static uint32_t create_check(const struct cluster *c, const struct command *cmd,
-                             struct reply *reply)
+static uint32_t invitation_create_check(const struct cluster *c, const struct command *cmd,
+                                        struct reply *reply)
 {
     if (cmd->invite.role < INVITE_NODE || cmd->invite.role > INVITE_ADMINISTRATOR)
         return refuse(reply, ERROR_INVALID_PARAMETER, "role %u", cmd->invite.role);
@@ -81,15 +82,15 @@ static uint32_t create_check(const struct cluster *c, const struct command *cmd,
                       cmd->by.node);
     if (invitation_find(c, &cmd->invite.id) != NULL)
         return refuse(reply, ERROR_ALREADY_EXISTS, "there is an invitation with this id");
-    if (c->access.invitation_count == INVITATIONS_MAX && oldest_spent(c) == NULL &&
-        predecessor(c, cmd) == NULL)
+    if (c->access.invitation_count == INVITATIONS_MAX && oldest_used_or_expired(c) == NULL &&
+        find_replaced_invitation(c, cmd) == NULL)
         return refuse(reply, ERROR_NOT_ENOUGH_QUOTA,
                       "%u invitations are open: `holdfast access revoke` makes room",
                       (unsigned)INVITATIONS_MAX);
     return guest_name_check(c, cmd, reply);
 }
 
-static void invitations_make_room(struct cluster *c)
+static void invitations_prune(struct cluster *c)
 {
     for (unsigned at = c->access.invitation_count; at-- > 0;) {
         struct invitation *i = &c->access.invitations[at];
@@ -98,7 +99,7 @@ static void invitations_make_room(struct cluster *c)
             invitation_remove(c, i);
     }
     if (c->access.invitation_count == INVITATIONS_MAX)
-        invitation_remove(c, oldest_spent(c));
+        invitation_remove(c, oldest_used_or_expired(c));
 }
 
 uint32_t apply_invitation_create(struct cluster *c, const struct command *cmd, struct reply *reply)
@@ -106,14 +107,14 @@ uint32_t apply_invitation_create(struct cluster *c, const struct command *cmd, s
     static const char *const as[] = {[INVITE_NODE] = "as a node",
                                      [INVITE_READER] = "to read",
                                      [INVITE_ADMINISTRATOR] = "with full access"};
-    uint32_t code = create_check(c, cmd, reply);
+    uint32_t code = invitation_create_check(c, cmd, reply);
     uint32_t valid_s = cmd->invite.valid_s != 0 ? cmd->invite.valid_s : INVITATION_VALID_S;
     uint64_t now_ms = cluster_call_ms(c), valid_ms = 1000 * (uint64_t)valid_s;
 
     if (code != 0)
         return code;
     struct author_text maker = author_name(c, &cmd->by);
-    struct invitation *former = predecessor(c, cmd);
+    struct invitation *former = find_replaced_invitation(c, cmd);
     struct invitation i = {
         .id = cmd->invite.id,
         .name = (char *)cmd->name,
@@ -127,7 +128,7 @@ uint32_t apply_invitation_create(struct cluster *c, const struct command *cmd, s
         access_event(c, CAUSE_INVITATION_REVOKED, "for %s: there is a new one", former->name);
         invitation_remove(c, former);
     }
-    invitations_make_room(c);
+    invitations_prune(c);
     invitation_insert(c, &i);
     struct arena a = {0};
     access_event(c, CAUSE_INVITED, "%s, %s, for %s", i.name, as[i.role],
@@ -154,13 +155,13 @@ uint32_t apply_invitation_revoke(struct cluster *c, const struct command *cmd, s
     return 0;
 }
 
-void invitations_limit(struct cluster *c, const char *name, enum access most)
+void invitations_revoke_above(struct cluster *c, const char *name, enum access most)
 {
     for (unsigned at = c->access.invitation_count; at-- > 0;) {
         struct invitation *i = &c->access.invitations[at];
 
         if (i->role == INVITE_NODE || is_used(i) || !name_equal(i->name, name) ||
-            level_of(i->role) <= most)
+            access_of_invitation_role(i->role) <= most)
             continue;
         if (!is_expired(c, i))
             access_event(c, CAUSE_INVITATION_REVOKED, "for %s: that user has lost access", i->name);
@@ -172,8 +173,9 @@ void invitations_limit(struct cluster *c, const char *name, enum access most)
 
 /* Check that `key` may present the invitation `i` (NULL: unknown). `listed` says whether the key is
  * listed under the invitation's name already. */
-static uint32_t use_check(const struct cluster *c, const struct invitation *i, bool as_node,
-                          const struct key_id *key, bool listed, struct reply *reply)
+static uint32_t invitation_use_check(const struct cluster *c, const struct invitation *i,
+                                     bool as_node, const struct key_id *key, bool listed,
+                                     struct reply *reply)
 {
     const char *fault = NULL;
 
@@ -205,12 +207,12 @@ uint32_t apply_user_join(struct cluster *c, const struct command *cmd, struct re
     struct invitation *i = invitation_find(c, &cmd->user_join.invitation);
     struct access_entry *e = i != NULL ? entry_find(c, i->name) : NULL;
     bool listed = e != NULL && !e->denied && key_id_equal(&e->key, key);
-    uint32_t code = use_check(c, i, false, key, listed, reply);
+    uint32_t code = invitation_use_check(c, i, false, key, listed, reply);
 
     if (code == 0)
         code = key_check(c, &cmd->by, key, 0, e, reply);
     if (code == 0 && e == NULL)
-        code = entry_room_check(c, reply);
+        code = entry_limit_check(c, reply);
     if (code != 0 || i == NULL || is_used(i))
         return code;
     if (e == NULL)
@@ -218,7 +220,7 @@ uint32_t apply_user_join(struct cluster *c, const struct command *cmd, struct re
     struct key_id former = e->key;
     bool replaces = !key_id_is_none(&former) && !key_id_equal(&former, key);
     e->key = *key;
-    e->granted = level_of(i->role);
+    e->granted = access_of_invitation_role(i->role);
     entry_set_by(e, i->by_name);
     invitation_use(c, i, key);
     access_event(c, CAUSE_ACCESS_CHANGED, "%s has logged in with %s%s%s, and %s", e->name,
@@ -255,7 +257,7 @@ uint32_t admission_check(const struct cluster *c, const struct command *cmd, str
     if (c->level < ACCESS_LEVEL || (!c->access.secured && !invited && key_id_is_none(key)))
         return 0;
     if (invited)
-        code = use_check(c, i, true, key, listed, reply);
+        code = invitation_use_check(c, i, true, key, listed, reply);
     else if (c->access.secured && !listed)
         code = uninvited_check(c, cmd, reply);
     if (code != 0)
@@ -273,7 +275,7 @@ uint32_t admission_check(const struct cluster *c, const struct command *cmd, str
     return code != 0 ? code : key_check(c, &cmd->by, key, id, NULL, reply);
 }
 
-void admission_enter(struct cluster *c, const struct command *cmd, uint32_t id)
+void admission_register_key(struct cluster *c, const struct command *cmd, uint32_t id)
 {
     struct invitation *i = invitation_find(c, &cmd->join.invitation);
 
@@ -282,5 +284,5 @@ void admission_enter(struct cluster *c, const struct command *cmd, uint32_t id)
     if (i != NULL)
         invitation_use(c, i, &cmd->join.key);
     if (node_with_key(c, &cmd->join.key) != id)
-        node_keys_enter(c, &(struct node_keys){.node = id, .keys = {cmd->join.key}});
+        node_keys_register(c, &(struct node_keys){.node = id, .keys = {cmd->join.key}});
 }

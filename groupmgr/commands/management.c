@@ -37,7 +37,7 @@ static void forget_primaries(struct cluster *c)
         }
 }
 
-static void note_mode(struct cluster *c, const char *text)
+static void record_management_event(struct cluster *c, const char *text)
 {
     struct event e = {.object = OBJECT_CLUSTER,
                       .name = c->name,
@@ -70,7 +70,7 @@ uint32_t management_enter(struct cluster *c, enum management next, struct reply 
     if (cluster_is_released(c))
         forget_primaries(c);
     c->management = next;
-    note_mode(c, texts[next]);
+    record_management_event(c, texts[next]);
     if (next == MANAGEMENT_MANAGED)
         cluster_maintenance_probe(c);
     else if (!c->maintenance.on)

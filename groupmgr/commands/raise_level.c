@@ -67,7 +67,7 @@ void level_enter(struct cluster *c, uint32_t level)
     if (c->level < KEPT_OFFLINE_LEVEL && level >= KEPT_OFFLINE_LEVEL)
         cluster_stop_migrate(c);
     c->level = level;
-    changed_all(c);
+    all_settings_changed(c);
     DL_FOREACH(c->groups, g)
     {
         if (level >= HELD_MOVE_LEVEL && group_runs(g))
@@ -79,7 +79,7 @@ void level_enter(struct cluster *c, uint32_t level)
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
 
-        resource_private_adopt(r, level);
+        resource_migrate_private_properties(r, level);
         if (gains_suspension)
             r->resource.lease_loss_action = LEASE_LOSS_STOP;
         if (disks_change)
@@ -98,7 +98,7 @@ void level_enter(struct cluster *c, uint32_t level)
     if (retries_change)
         retries_migrate(c);
     if (gains_backoff)
-        retries_take_default(c);
+        retries_migrate_default(c);
     if (gains_locks) /* Locked groups can be preempted now. */
         room_freed(c);
 }

@@ -12,21 +12,21 @@
 #include "groupmgr/state/settings/registry_store.h"
 
 /* One thing that was put into `in`, or taken out of it: a subkey or a value. */
-struct deed {
+struct journal_entry {
     bool added;
     struct key_record *in;
     uint64_t written_ms; /* Of `in`, before. */
     struct key_record *subkey;
     struct value_record *value;
-    struct deed *earlier;
+    struct journal_entry *earlier;
 };
 
-struct writing {
+struct transaction {
     struct cluster *cluster;
     struct reply *reply;
     unsigned position;         /* Of the present step. */
     struct registry_step step; /* The present step, without NULL for a name. */
-    struct deed *journal;      /* The latest first. */
+    struct journal_entry *journal; /* The latest first. */
     struct arena arena;
 };
 
@@ -35,7 +35,7 @@ struct writing {
 
 /* ---------------------------------------------------------------- journal */
 
-static void deed_apply(const struct deed *d, bool add)
+static void journal_entry_apply(const struct journal_entry *d, bool add)
 {
     if (d->subkey != NULL && add)
         key_attach(d->in, d->subkey);
@@ -47,22 +47,22 @@ static void deed_apply(const struct deed *d, bool add)
         value_detach(d->in, d->value);
 }
 
-static void deed_do(struct writing *w, struct deed d)
+static void apply_and_journal(struct transaction *w, struct journal_entry d)
 {
     assert(d.in != NULL);
     d.written_ms = d.in->key.written_ms;
     d.earlier = w->journal;
     w->journal = memcpy(arena_alloc(&w->arena, sizeof d), &d, sizeof d);
-    deed_apply(&d, d.added);
+    journal_entry_apply(&d, d.added);
     key_set_time(d.in, w->cluster->now_ms);
 }
 
 /* Undo all deeds unless `keep`, and free what is then no longer in the tree. */
-static void audit_log_close(struct writing *w, bool keep)
+static void journal_commit_or_undo(struct transaction *w, bool keep)
 {
-    for (const struct deed *d = w->journal; d != NULL; d = d->earlier) {
+    for (const struct journal_entry *d = w->journal; d != NULL; d = d->earlier) {
         if (!keep) {
-            deed_apply(d, !d->added);
+            journal_entry_apply(d, !d->added);
             key_set_time(d->in, d->written_ms);
         }
         if (d->added == keep)
@@ -76,7 +76,7 @@ static void audit_log_close(struct writing *w, bool keep)
 
 /* ---------------------------------------------------------------- changes */
 
-static uint32_t create_key(struct writing *w, struct key_record **ret)
+static uint32_t create_key(struct transaction *w, struct key_record **ret)
 {
     struct cluster *c = w->cluster;
     struct key_record *k = c->registry.root;
@@ -89,18 +89,18 @@ static uint32_t create_key(struct writing *w, struct key_record **ret)
         k = key_find(parent, name);
         if (k != NULL)
             continue;
-        if (!registry_may_hold(c, parent, name))
+        if (!registry_allows_subkey(c, parent, name))
             return refuse_step(w, REGISTRY_NO_SUCH_OBJECT, "the cluster has no object %s\\%s",
                                parent->key.name, name);
         k = key_new(name, c->now_ms);
-        deed_do(w, (struct deed){.added = true, .in = parent, .subkey = k});
-        registry_note(c, REGISTRY_CREATE_KEY, k, NULL);
+        apply_and_journal(w, (struct journal_entry){.added = true, .in = parent, .subkey = k});
+        registry_record_change(c, REGISTRY_CREATE_KEY, k, NULL);
     }
     *ret = k;
     return 0;
 }
 
-static uint32_t delete_key(struct writing *w, struct key_record *k)
+static uint32_t delete_key(struct transaction *w, struct key_record *k)
 {
     bool only_empty = w->step.verb == REGISTRY_DELETE_EMPTY_KEY;
 
@@ -110,12 +110,12 @@ static uint32_t delete_key(struct writing *w, struct key_record *k)
         return refuse_step(w, ERROR_ACCESS_DENIED, "%s", "the root cannot be deleted");
     if (only_empty && k->key.subkey_count > 0)
         return refuse_step(w, ERROR_ACCESS_DENIED, "there are subkeys in %s", w->step.key);
-    registry_note(w->cluster, REGISTRY_DELETE_KEY, k, NULL);
-    deed_do(w, (struct deed){.in = k->parent, .subkey = k});
+    registry_record_change(w->cluster, REGISTRY_DELETE_KEY, k, NULL);
+    apply_and_journal(w, (struct journal_entry){.in = k->parent, .subkey = k});
     return 0;
 }
 
-static uint32_t set_value(struct writing *w)
+static uint32_t set_value(struct transaction *w)
 {
     const struct registry_step *s = &w->step;
     struct key_record *k = NULL;
@@ -127,20 +127,20 @@ static uint32_t set_value(struct writing *w)
     struct value_record *v = value_new(&(struct registry_value){
         old != NULL ? old->value.name : s->value, s->type, s->data, s->len});
     if (old != NULL)
-        deed_do(w, (struct deed){.in = k, .value = old});
-    deed_do(w, (struct deed){.added = true, .in = k, .value = v});
-    registry_note(w->cluster, REGISTRY_SET, k, &v->value);
+        apply_and_journal(w, (struct journal_entry){.in = k, .value = old});
+    apply_and_journal(w, (struct journal_entry){.added = true, .in = k, .value = v});
+    registry_record_change(w->cluster, REGISTRY_SET, k, &v->value);
     return 0;
 }
 
-static void delete_value(struct writing *w, struct key_record *k)
+static void delete_value(struct transaction *w, struct key_record *k)
 {
     struct value_record *v = value_find(k, w->step.value);
 
     if (v == NULL)
         return;
-    registry_note(w->cluster, REGISTRY_DELETE, k, &v->value);
-    deed_do(w, (struct deed){.in = k, .value = v});
+    registry_record_change(w->cluster, REGISTRY_DELETE, k, &v->value);
+    apply_and_journal(w, (struct journal_entry){.in = k, .value = v});
 }
 
 /* ------------------------------------------------------------- conditions */
@@ -177,7 +177,7 @@ static bool condition_holds(const struct registry_step *s, const struct key_reco
 
 /* ------------------------------------------------------------------ steps */
 
-static uint32_t step_check(struct writing *w)
+static uint32_t step_check(struct transaction *w)
 {
     const struct registry_step *s = &w->step;
     const char *fault = registry_path_fault(s->key);
@@ -198,7 +198,7 @@ static uint32_t step_check(struct writing *w)
     return 0;
 }
 
-static uint32_t step_do(struct writing *w)
+static uint32_t registry_step_execute(struct transaction *w)
 {
     struct key_record *k = registry_find(w->cluster, w->step.key);
 
@@ -222,7 +222,7 @@ static uint32_t step_do(struct writing *w)
 }
 
 /* Refuse the step that was just done if the registry or the command has become too large by it. */
-static uint32_t size_check(struct writing *w, uint64_t bytes_before)
+static uint32_t registry_limits_check(struct transaction *w, uint64_t bytes_before)
 {
     const struct registry *r = &w->cluster->registry;
 
@@ -241,7 +241,7 @@ static uint32_t size_check(struct writing *w, uint64_t bytes_before)
     return 0;
 }
 
-static uint32_t step_take(struct writing *w, const struct registry_step *step)
+static uint32_t registry_step_run(struct transaction *w, const struct registry_step *step)
 {
     uint64_t bytes_before = w->cluster->registry.root->below.bytes;
 
@@ -250,14 +250,14 @@ static uint32_t step_take(struct writing *w, const struct registry_step *step)
     w->step.value = step->value != NULL ? step->value : "";
     uint32_t code = step_check(w);
     if (code == 0)
-        code = step_do(w);
-    return code != 0 ? code : size_check(w, bytes_before);
+        code = registry_step_execute(w);
+    return code != 0 ? code : registry_limits_check(w, bytes_before);
 }
 
 uint32_t apply_registry_write(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     const struct registry_steps *steps = &cmd->registry.steps;
-    struct writing w = {.cluster = c, .reply = reply};
+    struct transaction w = {.cluster = c, .reply = reply};
     unsigned noted = c->registry.change_count;
     uint32_t code = cluster_level_check(c, cmd, reply);
 
@@ -265,9 +265,9 @@ uint32_t apply_registry_write(struct cluster *c, const struct command *cmd, stru
         code = refuse(reply, ERROR_INVALID_PARAMETER, "one call has at most %d steps",
                       REGISTRY_STEPS_MAX);
     for (; code == 0 && w.position < steps->count; w.position++)
-        code = step_take(&w, &steps->items[w.position]);
-    audit_log_close(&w, code == 0);
+        code = registry_step_run(&w, &steps->items[w.position]);
+    journal_commit_or_undo(&w, code == 0);
     if (code != 0)
-        registry_unnote(c, noted);
+        registry_discard_changes(c, noted);
     return code;
 }

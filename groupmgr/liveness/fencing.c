@@ -75,7 +75,7 @@ void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause
     INVARIANT(node_is_up(n));
     if (cause == CAUSE_NODE_STOPPED) {
         /* The node itself confirms that it runs nothing, which is as good as fencing. */
-        continuation_end_on(c, n);
+        continuation_clear_on_node(c, n);
         if (under_way)
             fencing_enter(c, n, FENCING_NONE, CAUSE_FENCING_CANCELLED, NULL);
         else if (c->level >= STOP_ENDS_FENCING_LEVEL)
@@ -93,14 +93,14 @@ void fencing_confirm(struct cluster *c, struct node_record *n, enum cause cause,
 {
     INVARIANT(!node_is_up(n) || node_is_being_fenced(n));
     fencing_enter(c, n, FENCING_CONFIRMED, cause, text);
-    endings_forget(c, n);
-    continuation_end_on(c, n);
+    budget_waits_clear(c, n);
+    continuation_clear_on_node(c, n);
     if (node_is_up(n)) {
-        node_die(c, n, cause);
+        node_declare_down(c, n, cause);
         return;
     }
     if (c->forming_until_ms == 0)
-        groups_go_on(c, n, cause);
+        groups_fail_over_from(c, n, cause);
     queue_wake(c);
 }
 
@@ -110,12 +110,12 @@ void fencing_fail(struct cluster *c, struct node_record *n, const char *text)
     fencing_enter(c, n, FENCING_FAILED, CAUSE_FENCING_FAILED, text);
     n->node.fencing.power_on = false;
     if (node_is_up(n))
-        node_hosts(c, n, CAUSE_FENCING_FAILED);
+        node_on_able_to_host(c, n, CAUSE_FENCING_FAILED);
     else if (c->forming_until_ms == 0)
         rescue_stranded(c); /* The node was declared down: place groups that need not wait. */
 }
 
-bool somebody_else_is_up(const struct cluster *c, const struct node_record *n)
+bool another_node_is_up(const struct cluster *c, const struct node_record *n)
 {
     for (unsigned i = 0; i < c->node_count; i++)
         if (c->nodes[i] != n && node_is_up(c->nodes[i]))

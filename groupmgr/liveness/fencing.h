@@ -13,7 +13,7 @@
  * of an attempt that another node has taken over is refused.
  *
  * Invariant: a node's groups get no new owner between its death and the end of its fencing:
- * placement.c excludes all nodes, group_give() asserts it.
+ * placement.c excludes all nodes, group_change_owner() asserts it.
  *
  * The cluster's maintenance does not suspend fencing, nor does Pacemaker's. A lost node may still
  * write, an operator may move its groups meanwhile, and a reboot is what brings a hung node back.
@@ -40,6 +40,6 @@ void fencing_confirm(struct cluster *c, struct node_record *n, enum cause cause,
 /* Record that no device could switch `n` off; `text` says why. */
 void fencing_fail(struct cluster *c, struct node_record *n, const char *text);
 /* Return whether a node other than `n` is up. */
-bool somebody_else_is_up(const struct cluster *c, const struct node_record *n);
+bool another_node_is_up(const struct cluster *c, const struct node_record *n);
 
 #endif

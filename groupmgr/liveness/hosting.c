@@ -26,7 +26,7 @@ void node_for_groups(struct cluster *c, struct node_record *n,
     free(groups);
 }
 
-void node_leave(struct cluster *c, struct node_record *n, enum cause cause)
+void node_mark_down(struct cluster *c, struct node_record *n, enum cause cause)
 {
     INVARIANT(node_is_up(n));
     n->node.leaving = false;
@@ -35,7 +35,7 @@ void node_leave(struct cluster *c, struct node_record *n, enum cause cause)
     if (!n->node.paused || n->node.drain != DRAIN_COMPLETED)
         drain_end(c, n);
     if (!n->node.paused)
-        drained_forget(c, n);
+        drained_groups_forget(c, n);
     node_enter(c, n, NODE_DOWN, cause);
 }
 
@@ -49,11 +49,11 @@ static void group_unpark(struct cluster *c, struct group_record *g, enum cause c
         return;
     placement_settle(c, g, cause);
     group_touch(c, g, cause);
-    if (group_is_idle(g) && group_rests(g))
+    if (group_is_idle(g) && group_is_quiescent(g))
         group_restore(c, g);
 }
 
-void node_hosts(struct cluster *c, struct node_record *n, enum cause cause)
+void node_on_able_to_host(struct cluster *c, struct node_record *n, enum cause cause)
 {
     if (!node_can_host(n))
         return;
@@ -62,25 +62,25 @@ void node_hosts(struct cluster *c, struct node_record *n, enum cause cause)
         rescue_stranded(c);
     drains_retry(c);
     queue_wake(c);
-    failures_look_elsewhere(c);
+    failed_groups_retry_failover(c);
     retries_on_host(c, n, cause);
     if (cause != CAUSE_RESUMED) /* At a resume the operator says which groups come back. */
         failback_consider(c, n);
 }
 
-void node_die(struct cluster *c, struct node_record *n, enum cause cause)
+void node_declare_down(struct cluster *c, struct node_record *n, enum cause cause)
 {
-    node_leave(c, n, cause);
-    forming_update(c, false);
+    node_mark_down(c, n, cause);
+    cold_start_update_wait(c, false);
     groups_lose_owner(c, n, cause);
     quarantine_review(c);
     queue_wake(c); /* Operations may have waited for this node, or for groups on it. */
 }
 
-void node_stops_hosting(struct cluster *c, struct node_record *n)
+void node_on_unable_to_host(struct cluster *c, struct node_record *n)
 {
     INVARIANT(!node_can_host(n));
     if (!n->node.paused)
-        drained_forget(c, n);
+        drained_groups_forget(c, n);
     quarantine_review(c);
 }

@@ -5,7 +5,7 @@
 #include "groupmgr/state/record.h"
 
 /* Mark `n`, which is up, as down and take its groups from it. */
-void node_die(struct cluster *c, struct node_record *n, enum cause cause);
+void node_declare_down(struct cluster *c, struct node_record *n, enum cause cause);
 /* Call `act` for each group that `n` owns, the highest priority first. `act` may take
  * groups away from `n`. */
 void node_for_groups(struct cluster *c, struct node_record *n,
@@ -14,11 +14,11 @@ void node_for_groups(struct cluster *c, struct node_record *n,
 /* Call this when `n`, which is up, can host no more groups for now. Groups that a drain took from
  * `n` no longer come back automatically, unless `n` is paused: then they come back when it is
  * resumed. */
-void node_stops_hosting(struct cluster *c, struct node_record *n);
+void node_on_unable_to_host(struct cluster *c, struct node_record *n);
 /* If `n` can host groups now, continue everything that was waiting for a node. `cause` says what
  * has changed about `n`. */
-void node_hosts(struct cluster *c, struct node_record *n, enum cause cause);
+void node_on_able_to_host(struct cluster *c, struct node_record *n, enum cause cause);
 /* Mark `n` as down, and end its graceful stop or drain if one was under way. */
-void node_leave(struct cluster *c, struct node_record *n, enum cause cause);
+void node_mark_down(struct cluster *c, struct node_record *n, enum cause cause);
 
 #endif

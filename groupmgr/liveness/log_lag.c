@@ -38,13 +38,13 @@ static void log_enter(struct cluster *c, struct node_record *n, enum log_state n
 static void falls_behind(struct cluster *c, struct node_record *n)
 {
     log_enter(c, n, LOG_BEHIND, CAUSE_LOG_BEHIND);
-    node_stops_hosting(c, n);
+    node_on_unable_to_host(c, n);
 }
 
 static void catches_up(struct cluster *c, struct node_record *n)
 {
     log_enter(c, n, LOG_CURRENT, CAUSE_LOG_CAUGHT_UP);
-    node_hosts(c, n, CAUSE_LOG_CAUGHT_UP);
+    node_on_able_to_host(c, n, CAUSE_LOG_CAUGHT_UP);
 }
 
 /* Note whether the node's disk has space for more log. Nothing is decided here: the leader keeps
@@ -57,7 +57,7 @@ static void note_room(struct cluster *c, struct node_record *n, bool low)
     node_note(c, n, low ? CAUSE_DISK_LOW : CAUSE_DISK_ROOM, NULL);
 }
 
-bool log_lag_note(struct cluster *c, struct node_record *n, uint32_t flags)
+bool log_lag_update(struct cluster *c, struct node_record *n, uint32_t flags)
 {
     /* A node that sends only RENEWAL_TELL does not know whether it is behind: its state stays. */
     bool behind = (flags & RENEWAL_BEHIND) != 0 ||

@@ -20,6 +20,6 @@
 
 /* Record the log state that `n` reports with a renewal request (enum renewal_flags), and act on it.
  * `n` is up. True if its lease may be renewed. */
-bool log_lag_note(struct cluster *c, struct node_record *n, uint32_t flags);
+bool log_lag_update(struct cluster *c, struct node_record *n, uint32_t flags);
 
 #endif

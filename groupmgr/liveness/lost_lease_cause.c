@@ -13,7 +13,7 @@ static void lapse_note(struct cluster *c, struct node_record *n, enum cause caus
     node_note(c, n, cause, text);
 }
 
-void lapse_begin(struct cluster *c, struct node_record *n, const struct command *cmd)
+void lease_loss_record(struct cluster *c, struct node_record *n, const struct command *cmd)
 {
     n->node.lapse = (struct lapse){.down_index = c->index,
                                    .down_ms = c->level >= LAPSE_TIME_LEVEL ? c->now_ms : 0,
@@ -22,7 +22,7 @@ void lapse_begin(struct cluster *c, struct node_record *n, const struct command 
         lapse_note(c, n, cmd->node_down.cause, cmd->node_down.silent_ms, "not heard of for ");
 }
 
-void lapse_tell(struct cluster *c, struct node_record *n, const struct command *cmd)
+void lease_loss_record_reason(struct cluster *c, struct node_record *n, const struct command *cmd)
 {
     struct lapse *l = &n->node.lapse;
 

@@ -78,12 +78,12 @@ void quarantine_review(struct cluster *c)
         if (!node_is_up(n) || n->node.quarantined_until_ms == 0)
             continue;
         quarantine_end(c, n);
-        node_hosts(c, n, CAUSE_QUARANTINE_ENDED);
+        node_on_able_to_host(c, n, CAUSE_QUARANTINE_ENDED);
     }
 }
 
 void quarantine_due(struct cluster *c, struct node_record *n)
 {
     quarantine_end(c, n);
-    node_hosts(c, n, CAUSE_QUARANTINE_ENDED);
+    node_on_able_to_host(c, n, CAUSE_QUARANTINE_ENDED);
 }

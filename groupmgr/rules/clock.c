@@ -7,15 +7,15 @@
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/session.h"
 
-enum { TURN_MS = 1000 };
+enum { SETBACK_MS_MIN = 1000 };
 
 uint64_t cluster_setback_ms(const struct cluster *c)
 {
-    return c->level >= CLOCK_BACK_LEVEL ? TURN_MS : UINT64_MAX;
+    return c->level >= CLOCK_BACK_LEVEL ? SETBACK_MS_MIN : UINT64_MAX;
 }
 
 /* Limit each of `moments` to the present time. Returns whether any of them was in the future. */
-static bool moments_cap(const struct cluster *c, uint64_t *const moments[], size_t count)
+static bool clamp_times_to_now(const struct cluster *c, uint64_t *const moments[], size_t count)
 {
     bool changed = false;
 
@@ -28,7 +28,7 @@ static bool moments_cap(const struct cluster *c, uint64_t *const moments[], size
     return changed;
 }
 
-static void node_turn(struct cluster *c, struct node_record *n)
+static void node_clamp_times(struct cluster *c, struct node_record *n)
 {
     struct node *node = &n->node;
     uint64_t *const moments[] = {&node->since_ms,
@@ -39,21 +39,21 @@ static void node_turn(struct cluster *c, struct node_record *n)
                                  &node->lapse.down_ms,
                                  &node->lapse.why.stamp_ms};
 
-    if (moments_cap(c, moments, COUNT(moments)))
+    if (clamp_times_to_now(c, moments, COUNT(moments)))
         digest_touch(c, &n->tracked);
 }
 
-static void resource_turn(struct cluster *c, struct resource_record *r)
+static void resource_clamp_times(struct cluster *c, struct resource_record *r)
 {
     struct resource *res = &r->resource;
     uint64_t *const moments[] = {&res->since_ms, &res->why.stamp_ms, &res->verdict.stamp_ms,
                                  &res->restarts_since_ms, &res->failures_since_ms};
 
-    if (moments_cap(c, moments, COUNT(moments)))
+    if (clamp_times_to_now(c, moments, COUNT(moments)))
         digest_touch(c, &r->tracked);
 }
 
-static void group_turn(struct cluster *c, struct group_record *g, uint64_t back_ms)
+static void group_clamp_times(struct cluster *c, struct group_record *g, uint64_t back_ms)
 {
     struct group *group = &g->group;
     uint64_t *const moments[] = {&group->since_ms,
@@ -67,15 +67,15 @@ static void group_turn(struct cluster *c, struct group_record *g, uint64_t back_
                                  &group->tried_ms,
                                  &group->ending_since_ms};
 
-    if (moments_cap(c, moments, COUNT(moments)))
+    if (clamp_times_to_now(c, moments, COUNT(moments)))
         digest_touch(c, &g->tracked);
     for (unsigned i = 0; i < group->resource_count; i++) {
-        resource_turn(c, resource_record(group->resources[i]));
-        locks_turn_back(c, resource_record(group->resources[i]), back_ms);
+        resource_clamp_times(c, resource_record(group->resources[i]));
+        locks_on_clock_setback(c, resource_record(group->resources[i]), back_ms);
     }
 }
 
-static void time_turn(struct cluster *c, uint64_t back_ms)
+static void set_cluster_time_back(struct cluster *c, uint64_t back_ms)
 {
     struct group_record *g;
 
@@ -87,9 +87,9 @@ static void time_turn(struct cluster *c, uint64_t back_ms)
         c->maintenance.since_ms = c->now_ms;
     timers_turn_back(c, back_ms);
     for (unsigned i = 0; i < c->node_count; i++)
-        node_turn(c, c->nodes[i]);
+        node_clamp_times(c, c->nodes[i]);
     for (g = NULL; (g = next_set_or_group(c, g)) != NULL;)
-        group_turn(c, g, back_ms);
+        group_clamp_times(c, g, back_ms);
     failbacks_replan(c);
 }
 
@@ -99,14 +99,14 @@ void cluster_pass_rest(struct cluster *c, uint64_t from_ms, uint64_t ms)
         c->now_ms += ms;
 }
 
-void time_follow(struct cluster *c, uint64_t stamp_ms)
+void time_advance_to_stamp(struct cluster *c, uint64_t stamp_ms)
 {
     if (stamp_ms > UINT64_MAX - c->turned_ms) /* Prevent an overflow by a wrong clock. */
         stamp_ms = UINT64_MAX - c->turned_ms;
     if (stamp_ms > c->now_ms) {
-        sessions_skip(c, stamp_ms - c->now_ms);
+        sessions_skip_time_jump(c, stamp_ms - c->now_ms);
         c->now_ms = stamp_ms;
     } else if (c->now_ms - stamp_ms > cluster_setback_ms(c)) {
-        time_turn(c, c->now_ms - stamp_ms);
+        set_cluster_time_back(c, c->now_ms - stamp_ms);
     }
 }

@@ -21,6 +21,6 @@
 
 /* Follow the stamp of the next command: the cluster's time goes forward, or back if the
  * stamp is far behind. */
-void time_follow(struct cluster *c, uint64_t stamp_ms);
+void time_advance_to_stamp(struct cluster *c, uint64_t stamp_ms);
 
 #endif

@@ -13,7 +13,7 @@
 
 enum { PROBES_MS_MAX = 120 * 1000 };
 
-static void note(struct cluster *c, enum cause cause, const char *text)
+static void record_maintenance_event(struct cluster *c, enum cause cause, const char *text)
 {
     struct event e = {
         .object = OBJECT_CLUSTER, .name = c->name, .cause = cause, .text = (char *)(uintptr_t)text};
@@ -21,7 +21,7 @@ static void note(struct cluster *c, enum cause cause, const char *text)
     event_record(c, &e);
 }
 
-static void for_resources(struct cluster *c, void (*act)(struct resource *))
+static void apply_to_all_resources(struct cluster *c, void (*act)(struct resource *))
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next) {
         for (unsigned i = 0; i < g->group.resource_count; i++) {
@@ -31,7 +31,7 @@ static void for_resources(struct cluster *c, void (*act)(struct resource *))
     }
 }
 
-static void cover(struct resource *r)
+static void enter_cluster_maintenance(struct resource *r)
 {
     r->owes_probe = false;
     if (r->state == RESOURCE_ONLINE && !r->maintenance)
@@ -43,8 +43,8 @@ void cluster_maintenance_begin(struct cluster *c)
     INVARIANT(c->level >= MAINTENANCE_LEVEL && !c->maintenance.on);
     timer_set(c, &c->probes, 0);
     c->maintenance = (struct maintenance){.on = true, .since_ms = c->now_ms, .by = c->by};
-    for_resources(c, cover);
-    note(c, CAUSE_MAINTENANCE_BEGUN, NULL);
+    apply_to_all_resources(c, enter_cluster_maintenance);
+    record_maintenance_event(c, CAUSE_MAINTENANCE_BEGUN, NULL);
 }
 
 static void ask_for_probe(struct resource *r)
@@ -62,8 +62,8 @@ void cluster_maintenance_probe(struct cluster *c)
     INVARIANT(c->maintenance.on && c->management == MANAGEMENT_MANAGED);
     c->maintenance.on = false;
     timer_set_in(c, &c->probes, PROBES_MS_MAX);
-    for_resources(c, ask_for_probe);
-    note(c, CAUSE_MAINTENANCE_PROBES, NULL);
+    apply_to_all_resources(c, ask_for_probe);
+    record_maintenance_event(c, CAUSE_MAINTENANCE_PROBES, NULL);
 }
 
 void cluster_maintenance_note_probe(struct cluster *c, struct resource_record *r)
@@ -86,11 +86,11 @@ void cluster_maintenance_note_primary(struct cluster *c, struct resource_record 
     role_wake(r->original);
     timer_set(c, &c->probes, 0);
     c->maintenance.on = true;
-    for_resources(c, cover);
-    note(c, CAUSE_FOUND_PROMOTED, r->name);
+    apply_to_all_resources(c, enter_cluster_maintenance);
+    record_maintenance_event(c, CAUSE_FOUND_PROMOTED, r->name);
 }
 
-static const struct resource *first_unprobed(const struct cluster *c)
+static const struct resource *first_resource_awaiting_probe(const struct cluster *c)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next)
         for (unsigned i = 0; i < g->group.resource_count; i++)
@@ -99,9 +99,9 @@ static const struct resource *first_unprobed(const struct cluster *c)
     return NULL;
 }
 
-bool cluster_maintenance_follow(struct cluster *c)
+bool cluster_maintenance_try_finish(struct cluster *c)
 {
-    if (c->maintenance.probes_until_ms == 0 || first_unprobed(c) != NULL)
+    if (c->maintenance.probes_until_ms == 0 || first_resource_awaiting_probe(c) != NULL)
         return false;
     cluster_maintenance_end(c);
     return true;
@@ -124,7 +124,7 @@ static void group_recover(struct cluster *c, struct group_record *g)
     group_touch(c, g, CAUSE_MAINTENANCE_ENDED);
 }
 
-static void recover_all(struct cluster *c)
+static void recover_all_groups(struct cluster *c)
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next)
         group_recover(c, g);
@@ -134,7 +134,7 @@ static void recover_all(struct cluster *c)
 
 void cluster_maintenance_end(struct cluster *c)
 {
-    const struct resource *late = first_unprobed(c);
+    const struct resource *late = first_resource_awaiting_probe(c);
     char text[NAME_BYTES_MAX + 64];
 
     INVARIANT(!c->maintenance.on && c->management == MANAGEMENT_MANAGED);
@@ -142,6 +142,6 @@ void cluster_maintenance_end(struct cluster *c)
         snprintf(text, sizeof text, "the check of %s has not finished in time", late->name);
     timer_set(c, &c->probes, 0);
     c->maintenance = (struct maintenance){0};
-    note(c, CAUSE_MAINTENANCE_ENDED, late != NULL ? text : NULL);
-    recover_all(c);
+    record_maintenance_event(c, CAUSE_MAINTENANCE_ENDED, late != NULL ? text : NULL);
+    recover_all_groups(c);
 }

@@ -28,7 +28,7 @@ void cluster_maintenance_note_probe(struct cluster *c, struct resource_record *r
 void cluster_maintenance_note_primary(struct cluster *c, struct resource_record *copy);
 /* End the maintenance if it has only waited for probes, and none is left. Returns whether it has
  * ended. Call it when a command has settled. */
-bool cluster_maintenance_follow(struct cluster *c);
+bool cluster_maintenance_try_finish(struct cluster *c);
 /* End the maintenance, and recover from what has happened in it. */
 void cluster_maintenance_end(struct cluster *c);
 

@@ -45,27 +45,27 @@ void plan_stop_all(struct cluster *c, struct group_record *g, enum cause cause)
     group_touch(c, g, cause);
 }
 
-void plan_start_wanted(struct cluster *c, struct group_record *g, enum cause cause)
+void plan_start_desired(struct cluster *c, struct group_record *g, enum cause cause)
 {
     INVARIANT(node_is_up(g->owner));
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
-        bool start = resource_is_wanted(r) && r->resource.state != RESOURCE_ONLINE;
+        bool start = resource_should_run(r) && r->resource.state != RESOURCE_ONLINE;
 
         timer_set(c, &r->restart, 0);
         plan_set(c, r, start ? PLAN_START : PLAN_NONE, cause);
     }
     /* The dependents of a failed resource may still run, because other groups must stop first. */
     for (unsigned i = 0; i < g->group.resource_count; i++)
-        if (!resource_supports(resource_record(g->group.resources[i])))
-            dependents_cycle(c, resource_record(g->group.resources[i]));
+        if (!resource_supports_dependents(resource_record(g->group.resources[i])))
+            dependents_plan_restart(c, resource_record(g->group.resources[i]));
     group_touch(c, g, cause);
 }
 
 /* COMPAT(level 4): the resource stays stopped. */
 void plan_await_owner(struct cluster *c, struct resource_record *r)
 {
-    if (c->level < BACKOFF_LEVEL || !resource_is_wanted(r) || resource_may_start_here(r) ||
+    if (c->level < BACKOFF_LEVEL || !resource_should_run(r) || resource_may_start_here(r) ||
         r->plan != (resource_runs(r) ? PLAN_STOP : PLAN_NONE) ||
         (r->resource.restart_at_ms | r->resource.retry_at_ms) != 0)
         return;
@@ -88,7 +88,7 @@ static bool dependents_need_it_no_more(const struct resource_record *r)
 {
     for (unsigned i = 0; i < r->dependent_count; i++)
         if (resource_runs(r->dependents[i]) &&
-            !resource_is_provided(r->dependents[i], resource_supports))
+            !resource_dependencies_hold(r->dependents[i], resource_supports_dependents))
             return false;
     return true;
 }
@@ -97,7 +97,7 @@ bool resource_may_stop(const struct resource_record *r)
 {
     return (r->plan & PLAN_STOP) != 0 &&
            (r->resource.state == RESOURCE_ONLINE || r->resource.state == RESOURCE_ONLINE_PENDING) &&
-           dependents_need_it_no_more(r) && groups_let_stop(r);
+           dependents_need_it_no_more(r) && dependencies_allow_stop(r);
 }
 
 /* A provider that failed starts again only after the dependents that need it have stopped, since
@@ -106,26 +106,27 @@ bool resource_may_stop(const struct resource_record *r)
 bool resource_may_start(const struct resource_record *r)
 {
     return r->plan == PLAN_START && !resource_runs(r) &&
-           resource_is_provided(r, resource_stays_online) &&
-           (resource_supports(r) || dependents_need_it_no_more(r)) && groups_let_start(r);
+           resource_dependencies_hold(r, resource_stays_online) &&
+           (resource_supports_dependents(r) || dependents_need_it_no_more(r)) &&
+           dependencies_allow_start(r);
 }
 
-bool start_is_vain(const struct resource_record *r)
+bool start_is_futile(const struct resource_record *r)
 {
     bool is_starting = r->resource.state == RESOURCE_ONLINE_PENDING && r->plan == PLAN_START;
 
     return (r->plan & PLAN_START) != 0 && !is_starting &&
-           (r->resource.group->spare != CAUSE_NONE || !resource_is_provided(r, is_coming));
+           (r->resource.group->spare != CAUSE_NONE || !resource_dependencies_hold(r, is_coming));
 }
 
-bool wait_is_over(const struct cluster *c, const struct resource_record *r)
+bool provider_wait_is_over(const struct cluster *c, const struct resource_record *r)
 {
     /* No resource starts on a node that is down: its groups start elsewhere, or when it is back. A
      * resource also does not start on a node that may not own it. */
     if (c->level >= ABLE_NODES_LEVEL &&
         (!node_is_up(group_record(r->resource.group)->owner) || !resource_may_start_here(r)))
         return false;
-    return r->waits && resource_is_wanted(r) && resource_is_provided(r, is_coming);
+    return r->waits && resource_should_run(r) && resource_dependencies_hold(r, is_coming);
 }
 
 bool operation_is_busy(const struct group_record *g)
@@ -159,7 +160,7 @@ static void drop_vain_starts(struct cluster *c, struct group_record *g)
         for (unsigned i = 0; i < g->group.resource_count; i++) {
             struct resource_record *r = resource_record(g->group.resources[i]);
 
-            if (!start_is_vain(r))
+            if (!start_is_futile(r))
                 continue;
             plan_set(c, r, r->plan & PLAN_STOP, r->plan_cause);
             r->waits = true;
@@ -179,7 +180,7 @@ static void end_waits(struct cluster *c, struct group_record *g)
         for (unsigned i = 0; i < g->group.resource_count; i++) {
             struct resource_record *r = resource_record(g->group.resources[i]);
 
-            if (!wait_is_over(c, r))
+            if (!provider_wait_is_over(c, r))
                 continue;
             plan_set(c, r, r->plan | PLAN_START, CAUSE_PERSISTENT_STATE);
             ended = true;
@@ -219,7 +220,7 @@ static void start(struct cluster *c, struct resource_record *r)
 static void stop(struct cluster *c, struct resource_record *r)
 {
     if (r->plan_cause == CAUSE_PROVIDER_STOPS)
-        inherited_stop_take(c, group_record(r->resource.group));
+        inherited_stop_update(c, group_record(r->resource.group));
     if (c->level >= PROVED_STOPS_LEVEL)
         r->resource.stop_call = resource_stop_instructions(&r->resource).call;
     outcomes_note_missed_stop(c, r, MISS_OTHER_STOP);
@@ -247,14 +248,14 @@ static bool owner_wait_end(struct cluster *c, struct group_record *g)
     for (unsigned i = 0; c->level >= BACKOFF_LEVEL && i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
 
-        if (!r->waits || !resource_is_wanted(r) || resource_may_start_here(r) ||
-            !node_is_up(g->owner) || !resource_is_provided(r, is_coming))
+        if (!r->waits || !resource_should_run(r) || resource_may_start_here(r) ||
+            !node_is_up(g->owner) || !resource_dependencies_hold(r, is_coming))
             continue;
         group_update_state(c, g); /* This ends the undone operation, and frees the place. */
         if (g->share.at != NULL)
             return false;
         plan_set(c, r, PLAN_NONE, CAUSE_NONE);
-        if (g->group.operation.kind == OPERATION_NONE && !group_may_run_unwatched(&g->group))
+        if (g->group.operation.kind == OPERATION_NONE && !group_may_run_unmonitored(&g->group))
             group_start(c, g, OPERATION_ONLINE, CAUSE_PERSISTENT_STATE);
         return true;
     }
@@ -266,12 +267,12 @@ static bool owner_wait_end(struct cluster *c, struct group_record *g)
 static bool follow_up(struct cluster *c, struct group_record *g)
 {
     if (!operation_runs(&g->group.operation))
-        return preempted_wait(c, g) || owner_wait_end(c, g) || queue_go_on(c, g);
+        return preempted_wait(c, g) || owner_wait_end(c, g) || queue_retry_changed_group(c, g);
     if (operation_is_busy(g))
         return false;
     if (operation_is_leaving(g))
         transfer_arrive(c, g);
-    else if (!requirements_end_stop(c, g))
+    else if (!requirements_finish_stop(c, g))
         operation_end(c, g);
     return true;
 }
@@ -284,19 +285,19 @@ void group_settle(struct cluster *c, struct group_record *g)
 
     do {
         effort_step(c, g);
-        unused_follow(c, g);
+        unused_alternatives_update(c, g);
         if (is_linked)
-            dependencies_follow(c, g);
+            dependencies_reconcile(c, g);
         walk(c, g);
-    } while ((is_linked && dependencies_follow(c, g)) || follow_up(c, g));
-    inherited_stop_settle(c, g);
-    unconfirmed_follow(c, g);
+    } while ((is_linked && dependencies_reconcile(c, g)) || follow_up(c, g));
+    inherited_stop_drop_unused(c, g);
+    unconfirmed_update_group(c, g);
     group_update_state(c, g);
     if (!was_failed)
-        failure_look_at_rest(c, g);
+        failure_recheck_new(c, g);
     if (g->group.requirements.len > 0 || g->group.unmet_at_ms != 0)
-        requirements_follow(c, g);
-    dead_port_follow(c, g);
+        requirements_update_timer(c, g);
+    dead_port_update_timer(c, g);
     rivals_wake(c, g);
     roles_wake_group(g);
     drain_progress(c, g);

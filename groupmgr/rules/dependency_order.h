@@ -15,18 +15,18 @@ void plan_set(struct cluster *c, struct resource_record *r, enum plan plan, enum
 void plan_stop_all(struct cluster *c, struct group_record *g, enum cause cause);
 /* Plan to start each resource that is wanted online but is not Online; forget every planned
  * stop. */
-void plan_start_wanted(struct cluster *c, struct group_record *g, enum cause cause);
+void plan_start_desired(struct cluster *c, struct group_record *g, enum cause cause);
 /* For the undoing of a stop: if `r` stays stopped because its owner lacks its type or may not own
  * it, let `r` wait for that as for a provider. A start would fail, and drive the group away. */
 void plan_await_owner(struct cluster *c, struct resource_record *r);
 /* True if the planned stop or start of `r` may happen now. */
 bool resource_may_stop(const struct resource_record *r);
 bool resource_may_start(const struct resource_record *r);
-/* start_is_vain(): true if `r` is planned to start although its providers will not come online.
- * wait_is_over(): true if `r` waits for providers that will come online. group_settle() leaves no
- * such resources behind. */
-bool start_is_vain(const struct resource_record *r);
-bool wait_is_over(const struct cluster *c, const struct resource_record *r);
+/* start_is_futile(): true if `r` is planned to start although its providers will not come online.
+ * provider_wait_is_over(): true if `r` waits for providers that will come online. group_settle()
+ * leaves no such resources behind. */
+bool start_is_futile(const struct resource_record *r);
+bool provider_wait_is_over(const struct cluster *c, const struct resource_record *r);
 /* True if the group's operation is not done yet. It is not done while any resource of the group is
  * pending, or while a resource that the operation applies to has a start, stop or restart
  * planned. */

@@ -34,19 +34,19 @@ static bool keeps_running(const struct resource_record *r)
     return resource_runs(r) && (r->plan & PLAN_STOP) == 0;
 }
 
-static bool must_stop(const struct group_record *g)
+static bool must_stop_for_provider(const struct group_record *g)
 {
     return group_runs(g) && (group_broken_dependency(g) != NULL || group_lacks_score(g)) &&
            (!operation_runs(&g->group.operation) || any_resource(g, keeps_running));
 }
 
 /* A running operation goes on, so the stops that it has planned keep their instructions. */
-static void stop(struct cluster *c, struct group_record *g)
+static void stop_for_provider(struct cluster *c, struct group_record *g)
 {
     const struct group_dependency *d = group_broken_dependency(g);
     enum cause cause = d != NULL ? broken_dependency_cause(g, d) : CAUSE_SCORE_LOST;
 
-    if (d == NULL && !operation_runs(&g->group.operation) && election_leave(c, g))
+    if (d == NULL && !operation_runs(&g->group.operation) && election_move_from_unscored(c, g))
         return;
     if (!operation_runs(&g->group.operation)) {
         operation_begin(c, g, OPERATION_OFFLINE, cause);
@@ -54,14 +54,14 @@ static void stop(struct cluster *c, struct group_record *g)
     }
     group_note(c, g, cause, d != NULL ? d->group->name : NULL);
     if (cause == CAUSE_PROVIDER_STOPS) {
-        inherited_stop_take(c, g);
+        inherited_stop_update(c, g);
         group_note_interruption(c, g);
     }
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
 
         if (keeps_running(r))
-            plan_set(c, r, resource_is_wanted(r) ? PLAN_CYCLE : PLAN_STOP, cause);
+            plan_set(c, r, resource_should_run(r) ? PLAN_CYCLE : PLAN_STOP, cause);
     }
 }
 
@@ -74,7 +74,7 @@ static bool has_start_planned(const struct resource_record *r)
 
 /* A service often fails before its provider's failure is noticed. It must not then wait for its
  * retry when the provider is back. */
-static bool starts_some_time(const struct resource_record *r)
+static bool has_start_or_retry_planned(const struct resource_record *r)
 {
     const struct group_record *g = group_record(r->resource.group);
     /* The retry of a spare starts nothing: it only forgets the failure. */
@@ -84,7 +84,7 @@ static bool starts_some_time(const struct resource_record *r)
            (r->resource.retry_at_ms != 0 && retry_starts);
 }
 
-static bool must_queue(const struct group_record *g)
+static bool must_queue_for_provider(const struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
 
@@ -92,7 +92,7 @@ static bool must_queue(const struct group_record *g)
         return false;
     if (group_stops_for_provider(g) || group_lacks_score(g))
         return true;
-    return any_resource(g, starts_some_time) &&
+    return any_resource(g, has_start_or_retry_planned) &&
            provider_missing_on(g, g->owner,
                                op->resource == 0 && any_resource(g, has_start_planned)) != NULL;
 }
@@ -106,12 +106,13 @@ static bool operation_can_wait(const struct group *g)
            op->code == 0 && g->next.kind == OPERATION_NONE;
 }
 
-static void starts_forget(struct cluster *c, struct group_record *g)
+static void drop_planned_starts(struct cluster *c, struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
 
-        if (r->resource.state == RESOURCE_FAILED && starts_some_time(r) && !r->resource.maintenance)
+        if (r->resource.state == RESOURCE_FAILED && has_start_or_retry_planned(r) &&
+            !r->resource.maintenance)
             resource_enter(c, r, RESOURCE_OFFLINE, CAUSE_WAITS_FOR_PROVIDER);
     }
     plan_stop_all(c, g, CAUSE_WAITS_FOR_PROVIDER);
@@ -132,13 +133,13 @@ static void operation_give_up(struct cluster *c, struct group_record *g)
         group_touch(c, g, cause);
 }
 
-static void start_queue(struct cluster *c, struct group_record *g)
+static void queue_start_for_provider(struct cluster *c, struct group_record *g)
 {
     struct operation *op = &g->group.operation;
     struct decision d;
     bool leaves = ready_copy_find(c, g, &d);
 
-    starts_forget(c, g);
+    drop_planned_starts(c, g);
     queue_wake(c); /* The providers may be on another node, or back already. */
     if (operation_can_wait(&g->group)) {
         /* The operation keeps its id, so a client waits on until the group is Online. */
@@ -155,7 +156,7 @@ static void start_queue(struct cluster *c, struct group_record *g)
     }
     if (operation_runs(op))
         operation_give_up(c, g);
-    if (op->kind == OPERATION_ONLINE || !group_is_incomplete(g))
+    if (op->kind == OPERATION_ONLINE || !group_has_resource_to_start(g))
         return;
     if (leaves) {
         transfer_begin(c, g, OPERATION_ONLINE, &d, CAUSE_COPY_READY);
@@ -173,30 +174,31 @@ bool group_returns_in_place(const struct cluster *c, const struct group_record *
 
     return g->group.operation.cause == CAUSE_PROVIDER_BACK && n->state == NODE_PAUSED &&
            !n->leaving && n->drain != DRAIN_IN_PROGRESS && !node_is_being_fenced(g->owner) &&
-           group_is_linked(g) && !group_is_parked(g) &&
+           group_has_dependency_links(g) && !group_is_parked(g) &&
            placement_exclusion(c, g, g->owner, &q) == PLACEMENT_CHOSEN;
 }
 
 /* ----------------------------------------------------------------- reviews */
 
-static bool is_announced(const struct group_record *g)
+static bool announcement_is_current(const struct group_record *g)
 {
     struct announcement now = group_announcement(g);
 
     return memcmp(&now, &g->announced, sizeof now) == 0;
 }
 
-static void touch_if_due(struct cluster *c, struct group_record *g)
+static void touch_group_with_work(struct cluster *c, struct group_record *g)
 {
-    if (!g->touched && (!is_announced(g) || must_stop(g) || must_queue(g) ||
-                        any_resource(g, resource_may_stop) || any_resource(g, resource_may_start) ||
-                        (operation_runs(&g->group.operation) && !operation_is_busy(g))))
+    if (!g->touched &&
+        (!announcement_is_current(g) || must_stop_for_provider(g) || must_queue_for_provider(g) ||
+         any_resource(g, resource_may_stop) || any_resource(g, resource_may_start) ||
+         (operation_runs(&g->group.operation) && !operation_is_busy(g))))
         group_touch(c, g, CAUSE_REPORTED);
 }
 
-static void review(struct cluster *c, struct group_record *g)
+static void recheck_linked_group(struct cluster *c, struct group_record *g)
 {
-    touch_if_due(c, g);
+    touch_group_with_work(c, g);
     if (g->group.operation.queued &&
         (!group_is_queued_for_provider(g) || group_awaited_provider(&g->group) == NULL)) {
         queue_note_group(g);
@@ -206,9 +208,9 @@ static void review(struct cluster *c, struct group_record *g)
 
 /* Only a change of a provider can give `g` a new node. A review of all groups must not wake the
  * rules that place groups: their timers would cause the next review. */
-void dependent_review(struct cluster *c, struct group_record *g)
+void dependent_recheck(struct cluster *c, struct group_record *g)
 {
-    review(c, g);
+    recheck_linked_group(c, g);
     if (g->group.provider_count == 0)
         return;
     failback_progress(c, g);
@@ -219,41 +221,42 @@ void dependent_review(struct cluster *c, struct group_record *g)
 }
 
 /* A walk finds only the members on the present owner of `g`. */
-static void review_members_left(struct cluster *c, const struct group_record *g, uint32_t node)
+static void recheck_members_on_former_owner(struct cluster *c, const struct group_record *g,
+                                            uint32_t node)
 {
     const struct group *d;
 
     for (unsigned i = 0; (d = group_dependent_at(&g->group, i)) != NULL; i++)
         if (group_is_set(d) && group_member_on(d, node) != NULL)
-            dependent_review(c, group_instance_for(d, node));
+            dependent_recheck(c, group_instance_for(d, node));
 }
 
-static void announce(struct cluster *c, struct group_record *g)
+static void announce_group_change(struct cluster *c, struct group_record *g)
 {
     struct group_walk up = {.from = &g->group}, down = up;
     uint32_t changed = g->announced.flags, owner = g->announced.owner;
     uint32_t awaited = ANNOUNCED_RUNS | (c->level >= PROVED_STOPS_LEVEL ? ANNOUNCED_STOPS : 0u);
     const struct group *other;
 
-    if (is_announced(g))
+    if (announcement_is_current(g))
         return;
     g->announced = group_announcement(g);
     changed ^= g->announced.flags;
     digest_touch(c, &g->tracked);
     while ((other = group_next_dependent(&down)) != NULL)
-        dependent_review(c, group_record(other));
+        dependent_recheck(c, group_record(other));
     if (owner != g->group.owner)
-        review_members_left(c, g, owner);
+        recheck_members_on_former_owner(c, g, owner);
     while ((changed & awaited) != 0 && (other = group_next_provider(&up)) != NULL)
-        touch_if_due(c, group_record(other));
+        touch_group_with_work(c, group_record(other));
     /* Once one member serves, the others need not wait for the dependents of the set. */
     for (unsigned i = 0;
          g->group.set != NULL && (changed & (ANNOUNCED_SERVES | ANNOUNCED_STOPS)) != 0 &&
          node_is_up(g->owner) && i < g->group.set->member_count;
          i++)
-        touch_if_due(c, group_instance(g->group.set, i));
+        touch_group_with_work(c, group_instance(g->group.set, i));
     if ((changed & ANNOUNCED_SERVES) != 0 || owner != g->group.owner)
-        unconfirmed_note_service(c);
+        unconfirmed_on_provider_change(c);
     /* The lock may have held up a move or a drain of any provider, however indirect. */
     if ((changed & (ANNOUNCED_LOCKED | ANNOUNCED_RUNS)) != 0)
         queue_wake(c);
@@ -267,36 +270,37 @@ static void wake_providers(struct cluster *c, const struct group_record *g)
     struct group_walk w = {.from = &g->group};
 
     for (const struct group *p; (p = group_next_provider(&w)) != NULL;)
-        touch_if_due(c, group_record(p));
+        touch_group_with_work(c, group_record(p));
 }
 
-bool dependencies_follow(struct cluster *c, struct group_record *g)
+bool dependencies_reconcile(struct cluster *c, struct group_record *g)
 {
-    if (!group_is_linked(g) && g->announced.owner == 0 && !group_stops_for_provider(g))
+    if (!group_has_dependency_links(g) && g->announced.owner == 0 && !group_stops_for_provider(g))
         return false;
-    announce(c, g);
+    announce_group_change(c, g);
     if (cluster_in_maintenance(c) && c->level >= PROVED_STOPS_LEVEL)
         wake_providers(c, g);
-    if (must_stop(g))
-        stop(c, g);
-    else if (must_queue(g))
-        start_queue(c, g);
+    if (must_stop_for_provider(g))
+        stop_for_provider(c, g);
+    else if (must_queue_for_provider(g))
+        queue_start_for_provider(c, g);
     else
         return false;
-    announce(c, g);
+    announce_group_change(c, g);
     return true;
 }
 
 /* Return whether `g` needs no review: it has no providers, and it serves or is an idle spare. Only
  * a change of its own resources alters that, which touches it. Most members are so, and reading all
  * their resources would take most of the time of a node's loss. */
-static bool is_steady(const struct cluster *c, const struct group_record *g)
+static bool needs_no_recheck(const struct cluster *c, const struct group_record *g)
 {
     const struct group *group = &g->group;
     uint32_t flags = g->announced.flags;
 
     if (group_definition(group)->provider_count > 0 || group->operation.kind != OPERATION_NONE ||
-        group->start_at_ms != 0 || g->announced.owner != group->owner || group_awaits_hold(c, g))
+        group->start_at_ms != 0 || g->announced.owner != group->owner ||
+        group_owner_is_presumed_down(c, g))
         return false;
     if (group->state == GROUP_ONLINE)
         return flags == (ANNOUNCED_SERVES | ANNOUNCED_HAS_SERVED | ANNOUNCED_RUNS);
@@ -304,14 +308,14 @@ static bool is_steady(const struct cluster *c, const struct group_record *g)
            (flags == 0 || flags == ANNOUNCED_HAS_SERVED);
 }
 
-void dependencies_review(struct cluster *c)
+void dependencies_recheck_all(struct cluster *c)
 {
     struct group_record *g;
 
     for (unsigned i = 0; c->review_due && i < c->linked.count; i++)
         for (unsigned k = 0; (g = group_instance(&c->linked.groups[i]->group, k)) != NULL; k++) {
-            if (!is_steady(c, g))
-                review(c, g);
+            if (!needs_no_recheck(c, g))
+                recheck_linked_group(c, g);
             if (k == 0)
                 roles_wake_group(c->linked.groups[i]);
         }
@@ -320,15 +324,15 @@ void dependencies_review(struct cluster *c)
 
 const char *dependencies_fault(const struct group_record *g)
 {
-    MUST(!must_stop(g));
+    MUST(!must_stop_for_provider(g));
     /* COMPAT(level 4): the retry of a spare counts as a start, but only the next review sees it. */
-    MUST(g->group.spare != CAUSE_NONE || !must_queue(g));
+    MUST(g->group.spare != CAUSE_NONE || !must_queue_for_provider(g));
     return NULL;
 }
 
 const char *announcements_fault(const struct cluster *c)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next)
-        MUST(is_announced(g));
+        MUST(announcement_is_current(g));
     return NULL;
 }

@@ -20,11 +20,11 @@
 #include "groupmgr/rules/providers.h"
 
 /* Apply these rules to `g`, which is being settled. Returns true if its plans have changed. */
-bool dependencies_follow(struct cluster *c, struct group_record *g);
+bool dependencies_reconcile(struct cluster *c, struct group_record *g);
 /* Wake all rules that may have found no node for `g`. */
-void dependent_review(struct cluster *c, struct group_record *g);
+void dependent_recheck(struct cluster *c, struct group_record *g);
 /* If `review_due` is set, touch the linked groups that have something to do. */
-void dependencies_review(struct cluster *c);
+void dependencies_recheck_all(struct cluster *c);
 /* Return whether the queued start of `g` may happen on its owner although that is paused. A pause
  * without a drain keeps what runs on the node, also across a restart of a provider. */
 bool group_returns_in_place(const struct cluster *c, const struct group_record *g);

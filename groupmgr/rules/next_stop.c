@@ -8,7 +8,7 @@ bool resource_stops_for_operation(const struct resource *r)
     return operation_runs(&r->group->operation) && (resource_record(r)->plan & PLAN_STOP) != 0;
 }
 
-static bool operation_instructs(const struct resource *r)
+static bool operation_instructions_apply(const struct resource *r)
 {
     const struct operation *op = &r->group->operation;
     enum cause cause = resource_record(r)->plan_cause;
@@ -22,7 +22,7 @@ static bool operation_instructs(const struct resource *r)
     return op->resource == 0 || (cause != CAUSE_PROVIDER_FAILED && cause != CAUSE_PROVIDER_ENDED);
 }
 
-static struct stop_instructions instructions_of(const struct operation *op)
+static struct stop_instructions instructions_of_operation(const struct operation *op)
 {
     if (op->instructions_len == 0)
         return (struct stop_instructions){0};
@@ -37,8 +37,8 @@ struct stop_instructions resource_stop_instructions(const struct resource *r)
     if (resource_inherits_stop(resource_record(r)) && inherited->call != 0)
         return (struct stop_instructions){inherited->call, inherited->instructions,
                                           inherited->instructions_len};
-    return operation_instructs(r) ? instructions_of(&r->group->operation)
-                                  : (struct stop_instructions){0};
+    return operation_instructions_apply(r) ? instructions_of_operation(&r->group->operation)
+                                           : (struct stop_instructions){0};
 }
 
 /* Only calls for a whole group are queued. */
@@ -52,11 +52,11 @@ struct stop_instructions resource_next_instructions(const struct resource *r)
     const struct group *g = r->group;
     struct stop_instructions planned = resource_stop_instructions(r);
 
-    if (planned.len > 0 || operation_instructs(r))
+    if (planned.len > 0 || operation_instructions_apply(r))
         return planned;
     if (is_queued_stop(&g->operation))
-        return instructions_of(&g->operation);
-    return is_queued_stop(&g->next) ? instructions_of(&g->next) : planned;
+        return instructions_of_operation(&g->operation);
+    return is_queued_stop(&g->next) ? instructions_of_operation(&g->next) : planned;
 }
 
 bool resource_stop_heeds_locks(const struct resource *r)

@@ -20,7 +20,7 @@
 
 /* Return whether an operation with this cause may fail. The list names the wishes, so that a new
  * cause is a must until somebody has thought about it. */
-static bool is_wish(enum cause cause)
+static bool cause_allows_refused_stop(enum cause cause)
 {
     return cause == CAUSE_REQUESTED_OFFLINE || cause == CAUSE_REQUESTED_MOVE ||
            cause == CAUSE_REQUESTED_ONLINE || cause == CAUSE_REQUESTED_RESTART ||
@@ -29,7 +29,7 @@ static bool is_wish(enum cause cause)
 }
 
 /* Return whether `r` is to stop for a provider, while its group runs an operation of its own. */
-static bool stops_beside_operation(const struct resource_record *r)
+static bool stops_for_provider_during_operation(const struct resource_record *r)
 {
     const struct group_record *g = group_record(r->resource.group);
 
@@ -45,17 +45,17 @@ static bool stops_for_operation(const struct resource_record *r)
 
     return (r->plan & PLAN_STOP) != 0 && !r->resource.terminate &&
            (cause == r->resource.group->operation.cause || cause == CAUSE_CANCELLED ||
-            cause == CAUSE_STAYED_ONLINE || stops_beside_operation(r));
+            cause == CAUSE_STAYED_ONLINE || stops_for_provider_during_operation(r));
 }
 
-static bool stop_is_wished(const struct resource *r)
+static bool stop_is_optional(const struct resource *r)
 {
     const struct group_record *g = group_record(r->group);
     const struct operation *op = &g->group.operation;
-    bool is_wished = (op->kind != OPERATION_FAILOVER && is_wish(op->cause)) ||
-                     stops_beside_operation(resource_record(r));
+    bool is_optional = (op->kind != OPERATION_FAILOVER && cause_allows_refused_stop(op->cause)) ||
+                       stops_for_provider_during_operation(resource_record(r));
 
-    return g->cluster->level >= OUTCOMES_LEVEL && operation_runs(op) && is_wished &&
+    return g->cluster->level >= OUTCOMES_LEVEL && operation_runs(op) && is_optional &&
            stops_for_operation(resource_record(r)) && !r->fail_requested &&
            !g->owner->node.leaving && resource_possible_on(r, g->group.owner);
 }
@@ -79,7 +79,7 @@ static bool provider_can_stay(const struct group *g)
         if (has_never_run(r))
             continue;
         if (r->state != RESOURCE_ONLINE ||
-            (resource_record(r)->plan != PLAN_NONE && !stop_is_wished(r)))
+            (resource_record(r)->plan != PLAN_NONE && !stop_is_optional(r)))
             return false;
     }
     if (g->set != NULL &&
@@ -121,7 +121,7 @@ bool resource_may_stay(const struct resource *r)
 {
     const struct group_record *g = group_record(r->group);
 
-    return stop_is_wished(r) && (group_broken_dependency(g) == NULL || providers_can_stay(g));
+    return stop_is_optional(r) && (group_broken_dependency(g) == NULL || providers_can_stay(g));
 }
 
 /* ---------------------------------------------------------------- staying */
@@ -133,16 +133,16 @@ static bool awaits_stop(const struct resource_record *r)
 }
 
 /* Return whether `r` supports its dependents once the operation is undone. Valid after
- * mark_unprovided(). */
-static bool will_support(const struct resource_record *r)
+ * mark_resources_without_providers(). */
+static bool supports_after_undo(const struct resource_record *r)
 {
-    return resource_supports(r) ||
+    return resource_supports_dependents(r) ||
            (awaits_stop(r) && r->visit != group_record(r->resource.group)->cluster->visit);
 }
 
 /* Mark the resources that must stop even if the operation is undone, since they have lost a
  * provider meanwhile. Each of them may be a provider, so repeat until no more are marked. */
-static void mark_unprovided(struct cluster *c, struct group_record *g)
+static void mark_resources_without_providers(struct cluster *c, struct group_record *g)
 {
     bool marked;
 
@@ -152,7 +152,8 @@ static void mark_unprovided(struct cluster *c, struct group_record *g)
         for (unsigned i = 0; i < g->group.resource_count; i++) {
             struct resource_record *r = resource_record(g->group.resources[i]);
 
-            if (r->visit == c->visit || !awaits_stop(r) || resource_is_provided(r, will_support))
+            if (r->visit == c->visit || !awaits_stop(r) ||
+                resource_dependencies_hold(r, supports_after_undo))
                 continue;
             r->visit = c->visit;
             marked = true;
@@ -162,7 +163,7 @@ static void mark_unprovided(struct cluster *c, struct group_record *g)
 
 /* Restore what was wanted before the operation. A resource that a client has forced offline
  * meanwhile stays unwanted: that was a call of its own. */
-static void wanted_undo(struct cluster *c, struct group_record *g)
+static void undo_desired_states(struct cluster *c, struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
 
@@ -175,15 +176,15 @@ static void wanted_undo(struct cluster *c, struct group_record *g)
         r->resource.was_persistent = 0;
         digest_touch(c, &r->tracked);
     }
-    wanted_restore(c, g, op);
+    desired_restore(c, g, op);
 }
 
 /* Plan that `r` is as it was before the operation. A stop that has begun is completed first. */
-static void plan_undo(struct cluster *c, struct resource_record *r)
+static void plan_resource_undo(struct cluster *c, struct resource_record *r)
 {
     const struct resource *res = &r->resource;
     uint64_t only = res->group->operation.resource;
-    bool back = resource_is_wanted(r) && resource_may_start_here(r);
+    bool back = resource_should_run(r) && resource_may_start_here(r);
 
     if (has_never_run(res))
         return;
@@ -212,11 +213,11 @@ static void operation_undo(struct cluster *c, struct group_record *g, uint32_t c
 
     op->stayed = true;
     op->code = code;
-    wanted_undo(c, g);
+    undo_desired_states(c, g);
     if (operation_is_leaving(g))
         operation_target(c, g, g->owner);
     for (unsigned i = 0; i < g->group.resource_count; i++)
-        plan_undo(c, resource_record(g->group.resources[i]));
+        plan_resource_undo(c, resource_record(g->group.resources[i]));
     /* A drain or failback would otherwise try again at once, and for ever. A drain that heeds locks
      * is held up by the lock itself, and may go on when that ends. */
     if (op->cause == CAUSE_DRAIN && g->owner->node.drain != DRAIN_NOT_INITIATED &&
@@ -228,13 +229,13 @@ static void operation_undo(struct cluster *c, struct group_record *g, uint32_t c
 }
 
 /* Give up the stops that were planned beside the group's own operation, which goes on. */
-static void stops_beside_undo(struct cluster *c, struct group_record *g)
+static void undo_provider_stops(struct cluster *c, struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
 
-        if (stops_beside_operation(r) && awaits_stop(r))
-            plan_undo(c, r);
+        if (stops_for_provider_during_operation(r) && awaits_stop(r))
+            plan_resource_undo(c, r);
     }
 }
 
@@ -244,20 +245,20 @@ static void set_operation_undo(struct cluster *c, struct group_record *set, uint
 
     op->stayed = true;
     op->code = code;
-    set_operation_turn_back(c, set, op);
+    set_operation_revert(c, set, op);
     for (unsigned i = 0; i < set->group.member_count; i++) {
         struct group_record *m = group_record(set->group.members[i]);
 
         if (!member_runs_part(m) || m->group.operation.code != 0 || m->group.spare != CAUSE_NONE)
             continue;
-        mark_unprovided(c, m);
+        mark_resources_without_providers(c, m);
         operation_undo(c, m, code);
         group_touch(c, m, CAUSE_STAYED_ONLINE);
     }
 }
 
 /* Undo the operation of `g`, and the call for its set if that operation is a part of one. Call
- * mark_unprovided() first. */
+ * mark_resources_without_providers() first. */
 static void call_undo(struct cluster *c, struct group_record *g, uint32_t code)
 {
     const struct group *set = g->group.set;
@@ -268,7 +269,7 @@ static void call_undo(struct cluster *c, struct group_record *g, uint32_t code)
 }
 
 /* Undo the operations of the providers that wait for `g` to stop. */
-static void providers_stay(struct cluster *c, struct group_record *g, uint32_t code)
+static void undo_provider_operations(struct cluster *c, struct group_record *g, uint32_t code)
 {
     struct group_search s = search_stopping_providers(g);
 
@@ -278,23 +279,25 @@ static void providers_stay(struct cluster *c, struct group_record *g, uint32_t c
         /* Of a set's members, some may be undone already, and some cannot stay. */
         if (p->group.set != NULL && !provider_can_stay(&p->group))
             continue;
-        mark_unprovided(c, p);
+        mark_resources_without_providers(c, p);
         call_undo(c, p, code);
         group_touch(c, p, CAUSE_STAYED_ONLINE);
     }
     group_search_release(&s);
 }
 
-void resource_stays(struct cluster *c, struct resource_record *r, uint32_t code, const char *text)
+void resource_on_stop_refused(struct cluster *c, struct resource_record *r, uint32_t code,
+                              const char *text)
 {
     struct group_record *g = group_record(r->resource.group);
-    bool is_beside = stops_beside_operation(r);
-    bool undone = !is_beside && (g->group.operation.cancelled || g->group.operation.stayed);
+    bool is_for_provider = stops_for_provider_during_operation(r);
+    bool undone = !is_for_provider && (g->group.operation.cancelled || g->group.operation.stayed);
 
     INVARIANT(c->level >= OUTCOMES_LEVEL && r->resource.state == RESOURCE_OFFLINE_PENDING);
-    mark_unprovided(c, g);
+    mark_resources_without_providers(c, g);
     if (!resource_may_stay(&r->resource) ||
-        !resource_is_provided(r, undone ? resource_supports : will_support)) {
+        !resource_dependencies_hold(r,
+                                    undone ? resource_supports_dependents : supports_after_undo)) {
         if (r->resource.terminate)
             return;
         r->resource.terminate = true;
@@ -305,33 +308,33 @@ void resource_stays(struct cluster *c, struct resource_record *r, uint32_t code,
     resource_enter_outcome(c, r, CAUSE_STAYED_ONLINE, code, text);
     plan_set(c, r, PLAN_NONE, CAUSE_NONE);
     if (is_refused_by_lock(c, code))
-        driver_lock_follow(c, r, true, text);
-    if (is_beside)
-        stops_beside_undo(c, g);
+        driver_lock_update(c, r, true, text);
+    if (is_for_provider)
+        undo_provider_stops(c, g);
     else if (!undone)
         call_undo(c, g, code);
     outcomes_note_dependent(c, r, FAULT_STAYED, code, text);
-    providers_stay(c, g, code);
+    undo_provider_operations(c, g, code);
 }
 
 /* --------------------------------------------------------------- stopping */
 
 /* Stop wanting `r` online, in a way that no cancelled operation undoes. If no other resource should
  * be online, the group's desired state becomes Offline. */
-static void unwant(struct cluster *c, struct resource_record *r)
+static void set_desired_offline(struct cluster *c, struct resource_record *r)
 {
     struct group_record *g = group_record(r->resource.group);
 
-    wanted_set(c, r, 0);
+    desired_set(c, r, 0);
     r->resource.was_persistent = 0;
     for (unsigned i = 0; i < g->group.resource_count; i++)
-        if (resource_is_wanted(resource_record(g->group.resources[i])))
+        if (resource_should_run(resource_record(g->group.resources[i])))
             return;
     g->group.persistent_online = false;
-    wanted_keep(c, g);
+    desired_exempt_from_undo(c, g);
 }
 
-void resource_ends(struct cluster *c, struct resource_record *r, const char *text)
+void resource_on_self_stop(struct cluster *c, struct resource_record *r, const char *text)
 {
     const struct group *g = r->resource.group;
 
@@ -348,13 +351,13 @@ void resource_ends(struct cluster *c, struct resource_record *r, const char *tex
     }
     resource_enter_outcome(c, r, CAUSE_ENDED_ITSELF, 0, text);
     plan_set(c, r, PLAN_NONE, CAUSE_NONE);
-    unwant(c, r);
+    set_desired_offline(c, r);
     c->visit++;
     mark_lost_dependents(c, r);
     for (unsigned i = 0; i < g->resource_count; i++) {
         struct resource_record *d = resource_record(g->resources[i]);
 
         if (d->visit == c->visit && resource_runs(d) && (d->plan & PLAN_STOP) == 0)
-            plan_set(c, d, resource_is_wanted(d) ? PLAN_CYCLE : PLAN_STOP, CAUSE_PROVIDER_ENDED);
+            plan_set(c, d, resource_should_run(d) ? PLAN_CYCLE : PLAN_STOP, CAUSE_PROVIDER_ENDED);
     }
 }

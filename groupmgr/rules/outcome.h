@@ -13,9 +13,10 @@
 /* Handle the report that `r`, which is OfflinePending, could not be stopped. If `r` may stay, it is
  * Online again, and the group's operation is undone and ends with `code`. Otherwise the owner must
  * terminate `r`. `text` is copied and may be NULL. */
-void resource_stays(struct cluster *c, struct resource_record *r, uint32_t code, const char *text);
+void resource_on_stop_refused(struct cluster *c, struct resource_record *r, uint32_t code,
+                              const char *text);
 /* Handle the report that `r`, which ran, has stopped on its own: it is Offline and no longer wanted
  * online. Dependents that need it stop, and start again when it does. */
-void resource_ends(struct cluster *c, struct resource_record *r, const char *text);
+void resource_on_self_stop(struct cluster *c, struct resource_record *r, const char *text);
 
 #endif

@@ -32,7 +32,7 @@ static const struct group_dependency *dependency_at(const struct group_record *g
 
 /* -------------------------------------------------- the state of a provider */
 
-static bool only_promotions_need(const struct group *g)
+static bool is_needed_only_by_promotions(const struct group *g)
 {
     const struct group *dependent;
 
@@ -43,7 +43,7 @@ static bool only_promotions_need(const struct group *g)
 }
 
 /* Return whether the group serves without `r`, which nothing is going to start. */
-static bool is_dispensable(const struct resource *r)
+static bool is_not_needed_to_serve(const struct resource *r)
 {
     if (r->state != RESOURCE_OFFLINE || resource_will_start(r) || resource_promotion(r) != NULL)
         return false;
@@ -51,12 +51,12 @@ static bool is_dispensable(const struct resource *r)
         (group_record(r->group)->announced.flags & ANNOUNCED_HAS_SERVED) != 0)
         return true;
     if (r->persistent == 0)
-        return only_promotions_need(r->group);
+        return is_needed_only_by_promotions(r->group);
     /* With providers, it may be the service itself, whose first start their failure prevented. */
     return r->operation == 0 && r->provider_count == 0 && r->group->persistent_online;
 }
 
-static bool serves(const struct group_record *g)
+static bool provider_serves(const struct group_record *g)
 {
     bool served = (g->announced.flags & ANNOUNCED_SERVES) != 0, any = false;
 
@@ -66,9 +66,9 @@ static bool serves(const struct group_record *g)
         bool has_just_stopped = res->state == RESOURCE_OFFLINE && res->operation != 0 &&
                                 res->why.index == g->cluster->index;
 
-        if (is_dispensable(res))
+        if (is_not_needed_to_serve(res))
             continue;
-        if (served ? resource_supports(r) : resource_stays_online(r))
+        if (served ? resource_supports_dependents(r) : resource_stays_online(r))
             any = true;
         else if (!served || (r->plan & PLAN_STOP) != 0 || res->state == RESOURCE_FAILED ||
                  has_just_stopped)
@@ -78,9 +78,9 @@ static bool serves(const struct group_record *g)
 }
 
 /* After a power cut the state still shows groups as Online on nodes that have not come back. */
-static bool is_available(const struct group_record *g)
+static bool provider_is_available(const struct group_record *g)
 {
-    return serves(g) && !group_awaits_hold(g->cluster, g);
+    return provider_serves(g) && !group_owner_is_presumed_down(g->cluster, g);
 }
 
 bool group_stops_for_provider(const struct group_record *g)
@@ -97,23 +97,24 @@ bool group_is_queued_for_provider(const struct group_record *g)
     return g->group.operation.wait == CAUSE_WAITS_FOR_PROVIDER;
 }
 
-static bool comes_with_providers(const struct group_record *g)
+static bool starts_with_its_providers(const struct group_record *g)
 {
     return group_is_queued_for_provider(g) || group_stops_for_provider(g);
 }
 
-static bool is_coming(const struct group_record *g)
+static bool provider_is_starting(const struct group_record *g)
 {
     const struct group *group = &g->group;
 
-    if (comes_with_providers(g)) /* The announcement spares a search of the whole graph. */
+    if (starts_with_its_providers(g)) /* The announcement spares a search of the whole graph. */
         return (g->announced.flags & ANNOUNCED_COMING) != 0;
     if (!node_is_up(g->owner))
         return group->set == NULL && group_is_to_start(g) &&
                (g->cluster->forming_until_ms != 0 ||
                 (group->rescue_at_ms != 0 && group->nowhere.why.index == 0) ||
                 group->ending_ms != 0 || node_is_being_fenced(g->owner));
-    if (operation_is_leaving(g) || group->start_at_ms != 0 || group_awaits_hold(g->cluster, g))
+    if (operation_is_leaving(g) || group->start_at_ms != 0 ||
+        group_owner_is_presumed_down(g->cluster, g))
         return group_is_wanted(g);
     for (unsigned i = 0; i < group->resource_count; i++)
         if (resource_will_start(group->resources[i]) || group->resources[i]->restart_at_ms != 0)
@@ -121,9 +122,9 @@ static bool is_coming(const struct group_record *g)
     return false;
 }
 
-static bool is_available_or_coming(const struct group_record *g)
+static bool provider_is_available_or_starting(const struct group_record *g)
 {
-    return is_available(g) || is_coming(g);
+    return provider_is_available(g) || provider_is_starting(g);
 }
 
 static bool stops_for_recovery(const struct resource_record *r)
@@ -144,25 +145,27 @@ static bool stops_gracefully(const struct group_record *g)
     return false;
 }
 
-static uint32_t destination(const struct group_record *g)
+static uint32_t group_destination_node(const struct group_record *g)
 {
     return operation_is_leaving(g) ? g->group.operation.target : g->group.owner;
 }
 
 struct announcement group_announcement(const struct group_record *g)
 {
-    if (!group_is_linked(g))
+    if (!group_has_dependency_links(g))
         return (struct announcement){0};
-    bool coming = comes_with_providers(g) ? group_providers_are_coming(&g->group) : is_coming(g);
-    uint32_t service = serves(g) ? ANNOUNCED_SERVES | ANNOUNCED_HAS_SERVED
-                                 : g->announced.flags & ANNOUNCED_HAS_SERVED;
+    bool coming = starts_with_its_providers(g) ? group_providers_are_coming(&g->group)
+                                               : provider_is_starting(g);
+    uint32_t service = provider_serves(g) ? ANNOUNCED_SERVES | ANNOUNCED_HAS_SERVED
+                                          : g->announced.flags & ANNOUNCED_HAS_SERVED;
 
-    return (struct announcement){.flags = service | (coming ? ANNOUNCED_COMING : 0u) |
-                                          (group_runs(g) ? ANNOUNCED_RUNS : 0u) |
-                                          (group_locked(g, false) != NULL ? ANNOUNCED_LOCKED : 0u) |
-                                          (stops_gracefully(g) ? ANNOUNCED_STOPS : 0u),
-                                 .owner = g->group.owner,
-                                 .destination = destination(g)};
+    return (struct announcement){
+        .flags = service | (coming ? ANNOUNCED_COMING : 0u) |
+                 (group_runs(g) ? ANNOUNCED_RUNS : 0u) |
+                 (group_locked_resource(g, false) != NULL ? ANNOUNCED_LOCKED : 0u) |
+                 (stops_gracefully(g) ? ANNOUNCED_STOPS : 0u),
+        .owner = g->group.owner,
+        .destination = group_destination_node(g)};
 }
 
 /* Return whether `holds` is true of a group that could fulfil `d` on `node`; 0: on any node. */
@@ -187,9 +190,9 @@ bool dependency_holds(const struct group_record *g, const struct group_dependenc
 {
     /* In maintenance a Failed provider keeps its dependents, but not when it leaves. */
     if (cluster_in_maintenance(g->cluster) && is_same_node(d) && d->group->copies == 0 &&
-        destination(group_record(d->group)) != g->group.owner)
+        group_destination_node(group_record(d->group)) != g->group.owner)
         return false;
-    if (is_start_only(d) || any_provider(d, g->group.owner, serves))
+    if (is_start_only(d) || any_provider(d, g->group.owner, provider_serves))
         return true;
     return cluster_in_maintenance(g->cluster) && !d->implied &&
            broken_dependency_cause(g, d) == CAUSE_PROVIDER_LOST;
@@ -227,21 +230,21 @@ struct group_search search_stopping_providers(const struct group_record *g)
     return s;
 }
 
-static bool lets_start(const struct group_dependency *d, uint32_t node)
+static bool dependency_allows_start(const struct group_dependency *d, uint32_t node)
 {
-    return any_provider(d, node, is_available) ||
-           (is_start_only(d) && !any_provider(d, node, is_coming));
+    return any_provider(d, node, provider_is_available) ||
+           (is_start_only(d) && !any_provider(d, node, provider_is_starting));
 }
 
 /* Get the only node on which `g` can be; 0: it is not a member. */
-static uint32_t fixed_node(const struct group *g)
+static uint32_t member_node_id(const struct group *g)
 {
     return g->set != NULL ? g->owner : 0;
 }
 
 bool group_dependency_is_met(const struct group *g, const struct group_dependency *d)
 {
-    return lets_start(d, fixed_node(g));
+    return dependency_allows_start(d, member_node_id(g));
 }
 
 const struct group *provider_missing_on(const struct group_record *g, const struct node_record *n,
@@ -250,24 +253,24 @@ const struct group *provider_missing_on(const struct group_record *g, const stru
     const struct group_dependency *d;
 
     for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
-        if ((ordered || !is_start_only(d)) && !lets_start(d, n->node.id))
+        if ((ordered || !is_start_only(d)) && !dependency_allows_start(d, n->node.id))
             return d->group;
     return NULL;
 }
 
-static bool providers_come_to(const struct group_record *g, uint32_t node)
+static bool providers_are_coming_on(const struct group_record *g, uint32_t node)
 {
     const struct group_dependency *d;
 
     for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
-        if (!is_start_only(d) && !any_provider(d, node, is_available_or_coming))
+        if (!is_start_only(d) && !any_provider(d, node, provider_is_available_or_starting))
             return false;
     return true;
 }
 
 bool group_providers_are_coming(const struct group *g)
 {
-    return providers_come_to(group_record(g), fixed_node(g));
+    return providers_are_coming_on(group_record(g), member_node_id(g));
 }
 
 const struct group *group_awaited_provider(const struct group *group)
@@ -282,30 +285,31 @@ const struct group *group_awaited_provider(const struct group *group)
         if (!group_dependency_is_met(group, d))
             return d->group;
     /* Otherwise all dependents of a set would go to the member that happens to start first. */
-    if (group_may_own(g, g->owner) && providers_come_to(g, group->owner))
+    if (group_may_own(g, g->owner) && providers_are_coming_on(g, group->owner))
         return missing;
     return group_awaited_copies(&g->group);
 }
 
-static bool allows_node(const struct group_dependency *d, uint32_t node)
+static bool dependency_allows_node(const struct group_dependency *d, uint32_t node)
 {
     if (!is_same_node(d))
         return true;
-    return d->group->copies != 0 ? any_provider(d, node, is_available)
-                                 : destination(group_record(d->group)) == node;
+    return d->group->copies != 0 ? any_provider(d, node, provider_is_available)
+                                 : group_destination_node(group_record(d->group)) == node;
 }
 
-const struct group *provider_not_on(const struct group_record *g, const struct node_record *n)
+const struct group *colocated_provider_not_on(const struct group_record *g,
+                                              const struct node_record *n)
 {
     const struct group_dependency *d;
 
     for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
-        if (!allows_node(d, n->node.id))
+        if (!dependency_allows_node(d, n->node.id))
             return d->group;
     return NULL;
 }
 
-const struct group *group_followed(const struct group_record *g)
+const struct group *group_same_node_provider(const struct group_record *g)
 {
     const struct group_dependency *d;
 
@@ -325,7 +329,7 @@ static bool is_awaited_by_provider(const struct group_record *g, const struct gr
     if (!dependency_holds(g, d))
         return true;
     if (!cluster_in_maintenance(g->cluster) || g->cluster->level < PROVED_STOPS_LEVEL ||
-        is_start_only(d) || any_provider(d, g->group.owner, serves))
+        is_start_only(d) || any_provider(d, g->group.owner, provider_serves))
         return false;
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if ((resource_record(g->group.resources[i])->plan & PLAN_STOP) != 0)
@@ -384,21 +388,21 @@ const struct group *group_awaited_dependent(const struct group *g)
     return stopping_dependent(group_record(g), !stops_gracefully(group_record(g)));
 }
 
-bool groups_let_stop(const struct resource_record *r)
+bool dependencies_allow_stop(const struct resource_record *r)
 {
     const struct group_record *g = group_record(r->resource.group);
 
-    return !group_is_linked(g) || r->resource.terminate ||
+    return !group_has_dependency_links(g) || r->resource.terminate ||
            stopping_dependent(g, stops_for_recovery(r)) == NULL;
 }
 
-bool groups_let_start(const struct resource_record *r)
+bool dependencies_allow_start(const struct resource_record *r)
 {
     const struct group_record *g = group_record(r->resource.group);
 
     if (group_stops_for_provider(g))
         return false;
-    if (!group_is_linked(g))
+    if (!group_has_dependency_links(g))
         return true;
     if (group_runs(g) ? group_broken_dependency(g) != NULL
                       : provider_missing_on(g, g->owner, g->group.operation.resource == 0) != NULL)
@@ -407,12 +411,12 @@ bool groups_let_start(const struct resource_record *r)
            (group_runs(g) || !call_awaits_dependent(g));
 }
 
-static bool serves_without(const struct group *provider, const struct group_search *s)
+static bool serves_outside_search(const struct group *provider, const struct group_search *s)
 {
     const struct group_record *p;
 
     for (unsigned i = 0; (p = group_instance(provider, i)) != NULL; i++)
-        if (serves(p) && !group_set_has(&s->by_id, p))
+        if (provider_serves(p) && !group_set_has(&s->by_id, p))
             return true;
     return false;
 }
@@ -431,19 +435,19 @@ static struct group_search search_stopped_with(const struct group_record *g)
         for (const struct group *d; (d = group_next_dependent(&w)) != NULL;)
             if (!is_start_only(w.dependency) && group_runs(group_record(d)) &&
                 (is_same_node(w.dependency) ? d->owner == w.from->owner
-                                            : !serves_without(w.dependency->group, &s)))
+                                            : !serves_outside_search(w.dependency->group, &s)))
                 group_search_add(&s, d);
     }
     return s;
 }
 
-const struct resource *dependents_locked(const struct group_record *g)
+const struct resource *dependents_locked_resource(const struct group_record *g)
 {
     struct group_search s = search_stopped_with(g);
     const struct resource *locked = NULL;
 
     for (unsigned i = 1; i < s.found.count && locked == NULL; i++)
-        locked = group_locked(s.found.groups[i], true);
+        locked = group_locked_resource(s.found.groups[i], true);
     group_search_release(&s);
     return locked;
 }
@@ -453,9 +457,9 @@ const struct resource *group_stop_locked_by(const struct group *g)
     const struct group_record *one;
 
     for (unsigned i = 0; (one = group_instance(g, i)) != NULL; i++)
-        if (group_locked(one, true) != NULL)
-            return group_locked(one, true);
-    return dependents_locked(group_record(g));
+        if (group_locked_resource(one, true) != NULL)
+            return group_locked_resource(one, true);
+    return dependents_locked_resource(group_record(g));
 }
 
 const struct group **groups_stopped_with(const struct group *g, unsigned *ret_count)
@@ -470,7 +474,7 @@ const struct group **groups_stopped_with(const struct group *g, unsigned *ret_co
     return groups;
 }
 
-struct group_search search_deprived_dependents(const struct group_record *g)
+struct group_search search_unserved_dependents(const struct group_record *g)
 {
     struct group_search s = {0};
 
@@ -482,7 +486,7 @@ struct group_search search_deprived_dependents(const struct group_record *g)
         for (const struct group *d; (d = group_next_dependent(&w)) != NULL;)
             if ((!is_same_node(w.dependency) || w.from->set == NULL || d->owner == w.from->owner) &&
                 !group_set_has(&s.by_id, group_record(d)) && !is_start_only(w.dependency) &&
-                !any_provider(w.dependency, d->owner, serves))
+                !any_provider(w.dependency, d->owner, provider_serves))
                 group_search_add(&s, d);
     }
     return s;
@@ -520,10 +524,11 @@ bool group_is_needed_elsewhere(const struct group_record *g)
     return needed;
 }
 
-bool group_is_needed_against(const struct group_record *victim, const struct group_record *g)
+bool group_is_protected_from(const struct group_record *victim, const struct group_record *g)
 {
     struct group_search s = search_stopped_with(victim);
-    bool needed = group_leads_to(group_definition(&g->group), group_definition(&victim->group));
+    bool needed =
+        group_depends_transitively(group_definition(&g->group), group_definition(&victim->group));
 
     for (unsigned i = 1; i < s.found.count; i++) {
         uint32_t priority = s.found.groups[i]->group.priority;
@@ -537,8 +542,9 @@ bool group_is_needed_against(const struct group_record *victim, const struct gro
 
 /* Count what keeps `dependent` from `n`, if all groups in `moving` went there. The reasons count
  * separately, since one that holds on every node must not hide the others. */
-static unsigned obstacles_on(const struct group *dependent, const struct node_record *n,
-                             const struct group_search *moving)
+static unsigned count_dependent_obstacles(const struct group *dependent,
+                                          const struct node_record *n,
+                                          const struct group_search *moving)
 {
     const struct group_record *g = group_instance_for(dependent, n->node.id);
     const struct question q = {.ignore_providers = true};
@@ -548,13 +554,13 @@ static unsigned obstacles_on(const struct group *dependent, const struct node_re
         return 3;
     for (unsigned i = 0; i < dependent->provider_count; i++)
         apart |= !group_set_has(&moving->by_id, group_record(dependent->providers[i].group)) &&
-                 !allows_node(&dependent->providers[i], n->node.id);
+                 !dependency_allows_node(&dependent->providers[i], n->node.id);
     bool lacks_link = g->cluster->level >= DEAD_PORT_LEVEL && group_lacks_link(&g->group, &n->node);
     return (unsigned)apart + lacks_link +
            (placement_exclusion(g->cluster, g, n, &q) != PLACEMENT_CHOSEN);
 }
 
-unsigned dependents_unable_on(const struct group_record *g, const struct node_record *n)
+unsigned dependents_obstacles_on(const struct group_record *g, const struct node_record *n)
 {
     struct group_search s = {0};
     unsigned obstacles = 0;
@@ -570,7 +576,7 @@ unsigned dependents_unable_on(const struct group_record *g, const struct node_re
                 group_search_add(&s, d);
     }
     for (unsigned i = 1; i < s.found.count; i++)
-        obstacles += obstacles_on(&s.found.groups[i]->group, n, &s);
+        obstacles += count_dependent_obstacles(&s.found.groups[i]->group, n, &s);
     group_search_release(&s);
     return obstacles;
 }
@@ -587,13 +593,13 @@ uint32_t group_depend_check(const struct cluster *c, const struct group_record *
 
     if (g == provider)
         return refuse(reply, ERROR_CIRCULAR_DEPENDENCY, "%s cannot depend on itself", name);
-    if (group_leads_to(d.group, &g->group))
+    if (group_depends_transitively(d.group, &g->group))
         return refuse(reply, ERROR_CIRCULAR_DEPENDENCY, "%s depends on %s", d.group->name, name);
     if (g->group.provider_count == PROVIDERS_MAX && group_dependency_on(&g->group, d.group) == NULL)
         return refuse(reply, ERROR_DEPENDENCY_TREE_TOO_COMPLEX, "%s has %d providers already", name,
                       PROVIDERS_MAX);
     for (unsigned i = 0; !is_start_only(&d) && (one = group_instance(&g->group, i)) != NULL; i++)
-        if (group_runs(one) && !any_provider(&d, one->group.owner, serves))
+        if (group_runs(one) && !any_provider(&d, one->group.owner, provider_serves))
             return refuse(reply, ERROR_INVALID_STATE,
                           "%s would have to stop, because %s is not Online%s%s. Bring %s online%s "
                           "first, or take %s offline",
@@ -603,7 +609,7 @@ uint32_t group_depend_check(const struct cluster *c, const struct group_record *
     return 0;
 }
 
-uint32_t group_unneeded_check(const struct group_record *g, struct reply *reply)
+uint32_t group_no_dependents_check(const struct group_record *g, struct reply *reply)
 {
     const struct group *d = group_dependent_at(&g->group, 0);
 
@@ -613,10 +619,11 @@ uint32_t group_unneeded_check(const struct group_record *g, struct reply *reply)
                   g->group.name);
 }
 
-uint32_t group_follows_check(const struct group_record *g, const struct node_record *n,
-                             struct reply *reply)
+uint32_t group_colocation_check(const struct group_record *g, const struct node_record *n,
+                                struct reply *reply)
 {
-    const struct group *p = n != NULL ? provider_not_on(g, n) : group_followed(g);
+    const struct group *p =
+        n != NULL ? colocated_provider_not_on(g, n) : group_same_node_provider(g);
 
     if (p == NULL || (n == g->owner && p->copies == 0))
         return 0;
@@ -633,8 +640,8 @@ uint32_t group_follows_check(const struct group_record *g, const struct node_rec
                                                               : "");
 }
 
-uint32_t group_provided_check(const struct group_record *g, const struct node_record *n,
-                              struct reply *reply)
+uint32_t group_providers_online_check(const struct group_record *g, const struct node_record *n,
+                                      struct reply *reply)
 {
     const struct group *p = group_runs(g) ? NULL : provider_missing_on(g, n, false);
 

@@ -44,15 +44,16 @@ const struct group *provider_missing_on(const struct group_record *g, const stru
 bool group_is_queued_for_provider(const struct group_record *g);
 /* Get the first same-node provider that excludes `n` from placement; NULL: none. A plain provider
  * allows the node that it is on or moves to, and a set the nodes on which it serves. */
-const struct group *provider_not_on(const struct group_record *g, const struct node_record *n);
+const struct group *colocated_provider_not_on(const struct group_record *g,
+                                              const struct node_record *n);
 /* Get a plain same-node provider of `g`, which decides where `g` is; NULL: none. */
-const struct group *group_followed(const struct group_record *g);
+const struct group *group_same_node_provider(const struct group_record *g);
 
 /* ----------------------------------------------------------- of a provider */
 
 /* Return whether other groups let the planned start or stop of `r` happen now. */
-bool groups_let_start(const struct resource_record *r);
-bool groups_let_stop(const struct resource_record *r);
+bool dependencies_allow_start(const struct resource_record *r);
+bool dependencies_allow_stop(const struct resource_record *r);
 /* Return whether a dependent on the owner of `g` has lost `g` and has not stopped yet. */
 bool group_awaits_local_dependent(const struct group_record *g);
 /* Return whether a client's call for `g` has to wait for the stop of a dependent. That matters if
@@ -60,10 +61,10 @@ bool group_awaits_local_dependent(const struct group_record *g);
  */
 bool call_awaits_dependent(const struct group_record *g);
 /* Get a locked resource of the groups that a stop of `g` would stop; NULL: none. */
-const struct resource *dependents_locked(const struct group_record *g);
+const struct resource *dependents_locked_resource(const struct group_record *g);
 /* Find `g` or its members, and after them the dependents that no provider serves now,
  * directly or not. */
-struct group_search search_deprived_dependents(const struct group_record *g);
+struct group_search search_unserved_dependents(const struct group_record *g);
 /* Get a running group that a stop of `g` would stop; NULL: none. */
 const struct group *group_running_dependent(const struct group_record *g);
 /* Return whether a stop of `g` would stop a plain group on the same node. */
@@ -72,9 +73,9 @@ bool group_is_needed_here(const struct group_record *g);
 bool group_is_needed_elsewhere(const struct group_record *g);
 /* Return whether `victim` must not stop in favour of `g`: `g` needs it, or a running group does
  * that `g` could not preempt. */
-bool group_is_needed_against(const struct group_record *victim, const struct group_record *g);
+bool group_is_protected_from(const struct group_record *victim, const struct group_record *g);
 /* Count the obstacles that keep direct and indirect same-node dependents of `g` from `n`. */
-unsigned dependents_unable_on(const struct group_record *g, const struct node_record *n);
+unsigned dependents_obstacles_on(const struct group_record *g, const struct node_record *n);
 
 /* ---------------------------------------------------------------- for calls
  * Each returns 0, or refuses. */
@@ -84,13 +85,13 @@ uint32_t group_depend_check(const struct cluster *c, const struct group_record *
                             const struct group_record *provider, enum group_dependency_kind kind,
                             struct reply *reply);
 /* Check that nothing depends on `g`, which is to be deleted. */
-uint32_t group_unneeded_check(const struct group_record *g, struct reply *reply);
+uint32_t group_no_dependents_check(const struct group_record *g, struct reply *reply);
 /* Check that the same-node providers of `g` let a client send it to `n`; NULL: to any other node.
  */
-uint32_t group_follows_check(const struct group_record *g, const struct node_record *n,
-                             struct reply *reply);
+uint32_t group_colocation_check(const struct group_record *g, const struct node_record *n,
+                                struct reply *reply);
 /* Check that a single resource of `g` can start on `n` now. */
-uint32_t group_provided_check(const struct group_record *g, const struct node_record *n,
-                              struct reply *reply);
+uint32_t group_providers_online_check(const struct group_record *g, const struct node_record *n,
+                                      struct reply *reply);
 
 #endif

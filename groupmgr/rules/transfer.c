@@ -54,7 +54,7 @@ void operation_drop(struct cluster *c, struct group_record *g, enum cause cause,
         outcomes_note_dropped_part(c, g, cause);
     operation_tell_end(c, g, cause, code);
     operation_clear(g);
-    wanted_settle(c, g);
+    desired_commit(c, g);
     digest_touch(c, &g->tracked);
 }
 
@@ -160,7 +160,7 @@ void operation_end(struct cluster *c, struct group_record *g)
 
     operation_clear(g);
     if (settles)
-        wanted_settle(c, g);
+        desired_commit(c, g);
     group_touch(c, g, cause);
     queue_wake(c);
     if (g->group.next.kind == OPERATION_NONE)
@@ -208,8 +208,8 @@ static void default_owner_follow(struct cluster *c, struct group_record *g, enum
         group_drained_from(c, g, 0); /* The group no longer returns to the drained node. */
 }
 
-void group_give(struct cluster *c, struct group_record *g, struct node_record *owner,
-                enum cause cause)
+void group_change_owner(struct cluster *c, struct group_record *g, struct node_record *owner,
+                        enum cause cause)
 {
     char text[NAME_BYTES_MAX + 16];
     uint32_t from = c->level >= CAUSE_NODE_LEVEL && g->owner != owner ? g->group.owner : 0;
@@ -241,7 +241,7 @@ void group_give(struct cluster *c, struct group_record *g, struct node_record *o
         }
         resource_enter(c, r, RESOURCE_OFFLINE, cause);
     }
-    unused_follow(c, g);
+    unused_alternatives_update(c, g);
     group_note_owner(c, g, cause, text);
     group_touch(c, g, cause);
 }
@@ -279,7 +279,7 @@ static bool transfer_meets_rivals(const struct cluster *c, const struct group_re
 
     return c->level >= DISPLACEMENT_LEVEL && c->settings.enforced_anti_affinity != 0 &&
            op->kind == OPERATION_FAILOVER && op->source != g->group.owner &&
-           class_list_others(&g->apart, g, g->owner) > 0;
+           class_list_count_others(&g->apart, g, g->owner) > 0;
 }
 
 /* Find the new owner: the target, or another node if the target can no longer take the group. If
@@ -327,14 +327,14 @@ void transfer_arrive(struct cluster *c, struct group_record *g)
         group_first_refusing(&g->group, host->node.id) < g->group.resource_count)
         g->group.operation.flags |= GROUP_MOVE_RETURN_TO_SOURCE_NODE_ON_ERROR;
     if (host != g->owner)
-        group_give(c, g, host, cause);
+        group_change_owner(c, g, host, cause);
     if (transfer_meets_rivals(c, g)) {
         operation_end(c, g);
         account_update(c, g);
         start_wait(c, g, cause);
         return;
     }
-    plan_start_wanted(c, g, cause);
+    plan_start_desired(c, g, cause);
 }
 
 bool transfer_return(struct cluster *c, struct group_record *g)

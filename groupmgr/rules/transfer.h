@@ -24,8 +24,8 @@ void transfer_begin(struct cluster *c, struct group_record *g, enum operation_ki
 void transfer_arrive(struct cluster *c, struct group_record *g);
 /* Make `owner` the group's owner. No resource of the group may be running. If placement_choose()
  * chose that node, call placement_plan() first. */
-void group_give(struct cluster *c, struct group_record *g, struct node_record *owner,
-                enum cause cause);
+void group_change_owner(struct cluster *c, struct group_record *g, struct node_record *owner,
+                        enum cause cause);
 /* Begin to move the group back if a resource failed on the target and the move has the flag to
  * return on error. True if the group returns now. Call it before anything else is done about a
  * failure. */

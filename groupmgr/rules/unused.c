@@ -12,7 +12,7 @@
 #include "groupmgr/state/transition.h"
 
 /* Return whether `g` runs or starts on its owner, and so has the capacity for a further start. */
-static bool stays_up(const struct group_record *g)
+static bool group_runs_or_starts(const struct group_record *g)
 {
     for (unsigned i = 0; !operation_is_leaving(g) && i < g->group.resource_count; i++) {
         const struct resource_record *r = resource_record(g->group.resources[i]);
@@ -25,13 +25,13 @@ static bool stays_up(const struct group_record *g)
 }
 
 /* Return whether `g` rests after a failure. Another alternative may be what it has lacked. */
-static bool has_failed(const struct group_record *g)
+static bool group_has_failed_on_owner(const struct group_record *g)
 {
-    return g->group.state == GROUP_FAILED && group_rests(g) && node_is_up(g->owner) &&
-           !group_is_idle(g) && !group_awaits_hold(g->cluster, g);
+    return g->group.state == GROUP_FAILED && group_is_quiescent(g) && node_is_up(g->owner) &&
+           !group_is_idle(g) && !group_owner_is_presumed_down(g->cluster, g);
 }
 
-static void set_aside(struct cluster *c, struct resource_record *r)
+static void mark_alternative_unused(struct cluster *c, struct resource_record *r)
 {
     struct group_record *g = group_record(r->resource.group);
 
@@ -47,12 +47,12 @@ static void set_aside(struct cluster *c, struct resource_record *r)
     refusal_remove(c, r, g->group.owner);
 }
 
-void unused_follow(struct cluster *c, struct group_record *g)
+void unused_alternatives_update(struct cluster *c, struct group_record *g)
 {
     const struct node *owner = &g->owner->node;
     bool may_mark = group_has_alternatives(&g->group) &&
                     group_first_without_alternative(&g->group, owner) == g->group.resource_count;
-    bool had_failed = may_mark && has_failed(g);
+    bool had_failed = may_mark && group_has_failed_on_owner(g);
 
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
@@ -62,12 +62,13 @@ void unused_follow(struct cluster *c, struct group_record *g)
         enum fit fit = resource_fit_on(&r->resource, owner);
 
         if (fit > FIT_USABLE) {
-            set_aside(c, r);
+            mark_alternative_unused(c, r);
         } else if (r->is_unused) {
             r->is_unused = false;
             digest_touch(c, &r->tracked);
-            if (fit == FIT_USABLE && resource_is_wanted(r) &&
-                (stays_up(g) || (had_failed && start_admit(c, g, CAUSE_PERSISTENT_STATE))))
+            if (fit == FIT_USABLE && resource_should_run(r) &&
+                (group_runs_or_starts(g) ||
+                 (had_failed && start_admit(c, g, CAUSE_PERSISTENT_STATE))))
                 plan_set(c, r, PLAN_START, CAUSE_PERSISTENT_STATE);
         }
     }

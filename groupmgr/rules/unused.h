@@ -14,6 +14,6 @@
 
 /* Update the marks of `g`. An alternative that has begun to fit joins a group that runs, and
  * starts one that has failed. */
-void unused_follow(struct cluster *c, struct group_record *g);
+void unused_alternatives_update(struct cluster *c, struct group_record *g);
 
 #endif

@@ -22,7 +22,7 @@ static void set_undo_follow(struct cluster *c, const struct group *g, struct tra
     digest_touch(c, object);
 }
 
-void wanted_keep(struct cluster *c, struct group_record *g)
+void desired_exempt_from_undo(struct cluster *c, struct group_record *g)
 {
     if (g->set_undo == 0)
         return;
@@ -45,7 +45,7 @@ static void member_restore(struct cluster *c, struct group_record *m, bool whole
         r->set_undo = 0;
         digest_touch(c, &r->tracked);
     }
-    changed_wanted(c, m);
+    desired_state_changed(c, m);
     room_need_less(c, m);
     group_touch(c, m, m->group.set->operation.stayed ? CAUSE_STAYED_ONLINE : CAUSE_CANCELLED);
 }
@@ -56,7 +56,7 @@ static void member_settle(struct cluster *c, struct group_record *m)
 
     /* A queued online of the whole set outlasts the calls for single resources. */
     if (set->operation.kind == OPERATION_NONE && set->next.kind == OPERATION_NONE)
-        wanted_keep(c, m);
+        desired_exempt_from_undo(c, m);
     for (unsigned i = 0; i < m->group.resource_count; i++) {
         struct resource_record *r = resource_record(m->group.resources[i]);
 
@@ -69,7 +69,7 @@ static void member_settle(struct cluster *c, struct group_record *m)
 
 /* -------------------------------------------------------------- any group */
 
-void wanted_set(struct cluster *c, struct resource_record *r, int persistent)
+void desired_set(struct cluster *c, struct resource_record *r, int persistent)
 {
     if (persistent == 1)
         group_release_hold(c, group_record(r->resource.group));
@@ -81,7 +81,7 @@ void wanted_set(struct cluster *c, struct resource_record *r, int persistent)
     if (r->resource.was_persistent == 0)
         r->resource.was_persistent = wanted_as_former(r->resource.persistent);
     r->resource.persistent = persistent;
-    changed_wanted(c, group_record(r->resource.group));
+    desired_state_changed(c, group_record(r->resource.group));
     room_need_less(c, group_record(r->resource.group));
     account_follow_wanted(group_record(r->resource.group));
     digest_touch(c, &r->tracked);
@@ -91,35 +91,35 @@ static void set_all(struct cluster *c, struct group_record *g, bool online, bool
 {
     set_undo_follow(c, &g->group, &g->tracked, &g->set_undo, g->group.persistent_online);
     if (g->group.persistent_online != online)
-        changed_wanted(c, g);
+        desired_state_changed(c, g);
     g->group.persistent_online = online;
     group_release_hold(c, g);
     room_need_less(c, g); /* Resources that are not wanted need no capacity. */
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if (!keeps_offline || !resource_is_kept_offline(g->group.resources[i]))
-            wanted_set(c, resource_record(g->group.resources[i]), -1);
+            desired_set(c, resource_record(g->group.resources[i]), -1);
     digest_touch(c, &g->tracked);
 }
 
-void wanted_set_online(struct cluster *c, struct group_record *g, const struct command *cmd)
+void desired_set_online(struct cluster *c, struct group_record *g, const struct command *cmd)
 {
     bool keeps_offline = command_follows_cluster_stop(c, cmd);
 
     for (unsigned i = 0; keeps_offline && i < g->group.resource_count; i++)
         if (resource_is_kept_offline(g->group.resources[i]))
-            wanted_set(c, resource_record(g->group.resources[i]), 0);
+            desired_set(c, resource_record(g->group.resources[i]), 0);
     set_all(c, g, true, keeps_offline);
 }
 
-void wanted_set_offline(struct cluster *c, struct group_record *g)
+void desired_set_offline(struct cluster *c, struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++)
         cluster_stop_note_offline(c, resource_record(g->group.resources[i]));
     set_all(c, g, false, false);
 }
 
-bool wanted_online_is_overruled(struct cluster *c, struct group_record *g,
-                                struct resource_record *r, const struct command *cmd)
+bool online_is_overruled_by_offline(struct cluster *c, struct group_record *g,
+                                    struct resource_record *r, const struct command *cmd)
 {
     if (!command_follows_cluster_stop(c, cmd))
         return false;
@@ -134,13 +134,13 @@ bool wanted_online_is_overruled(struct cluster *c, struct group_record *g,
     return false;
 }
 
-void wanted_restore(struct cluster *c, struct group_record *g, const struct operation *op)
+void desired_restore(struct cluster *c, struct group_record *g, const struct operation *op)
 {
     /* Only a client's online and offline calls change the desired state; the cluster's own rules
      * never do. */
     if (op->cause != CAUSE_REQUESTED_ONLINE && op->cause != CAUSE_REQUESTED_OFFLINE)
         return;
-    changed_wanted(c, g);
+    desired_state_changed(c, g);
     if (op->resource == 0)
         g->group.persistent_online = op->was_persistent_online;
     room_need_less(c, g);
@@ -158,7 +158,7 @@ void wanted_restore(struct cluster *c, struct group_record *g, const struct oper
     digest_touch(c, &g->tracked);
 }
 
-void wanted_settle(struct cluster *c, struct group_record *g)
+void desired_commit(struct cluster *c, struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);

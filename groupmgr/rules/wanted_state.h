@@ -8,20 +8,20 @@
 
 /* Set whether the administrator wants `r` online: 1 yes, 0 no, -1 follow the group's setting. The
  * former setting is kept until the call is over. */
-void wanted_set(struct cluster *c, struct resource_record *r, int persistent);
+void desired_set(struct cluster *c, struct resource_record *r, int persistent);
 /* Set that the administrator wants the group online, or offline, and drop the settings of its
  * resources. The online `cmd` of `cluster start` spares the resources that are kept offline. */
-void wanted_set_online(struct cluster *c, struct group_record *g, const struct command *cmd);
-void wanted_set_offline(struct cluster *c, struct group_record *g);
+void desired_set_online(struct cluster *c, struct group_record *g, const struct command *cmd);
+void desired_set_offline(struct cluster *c, struct group_record *g);
 /* Return whether `cmd`, an online of `g` or else of its resource `r`, belongs to `cluster start`
  * and must not happen, because it would undo a later offline (cluster_stop.h). */
-bool wanted_online_is_overruled(struct cluster *c, struct group_record *g,
-                                struct resource_record *r, const struct command *cmd);
+bool online_is_overruled_by_offline(struct cluster *c, struct group_record *g,
+                                    struct resource_record *r, const struct command *cmd);
 /* Undo the changes that the client's operation `op` made, because it is cancelled. */
-void wanted_restore(struct cluster *c, struct group_record *g, const struct operation *op);
+void desired_restore(struct cluster *c, struct group_record *g, const struct operation *op);
 /* Let the present setting of the member `g` outlast the undoing of a call for its set. */
-void wanted_keep(struct cluster *c, struct group_record *g);
+void desired_exempt_from_undo(struct cluster *c, struct group_record *g);
 /* Forget the former settings, because the call is over. */
-void wanted_settle(struct cluster *c, struct group_record *g);
+void desired_commit(struct cluster *c, struct group_record *g);
 
 #endif

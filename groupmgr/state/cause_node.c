@@ -7,13 +7,13 @@
 #include "groupmgr/state/transition.h"
 
 /* Return whether `g` has had its owner since the command `index`, or longer. */
-static bool owner_is_of(const struct group *g, uint64_t index)
+static bool has_owner_since(const struct group *g, uint64_t index)
 {
     return (g->token & ((UINT64_C(1) << TOKEN_INDEX_BITS) - 1)) <= index;
 }
 
 /* Return whether the cause holds for the present owner. */
-static bool cause_holds(const struct group *g, enum cause cause, uint64_t index)
+static bool cause_applies_to_owner(const struct group *g, enum cause cause, uint64_t index)
 {
     const struct node *owner = &group_record(g)->owner->node;
 
@@ -33,7 +33,7 @@ static bool cause_holds(const struct group *g, enum cause cause, uint64_t index)
     case CAUSE_NODE_UP: /* Otherwise the former owner came up, and could not keep the group. */
         return g->placement.why.cause != cause || owner->incarnation > g->placement.why.index;
     default:
-        return owner_is_of(g, index);
+        return has_owner_since(g, index);
     }
 }
 
@@ -51,7 +51,7 @@ uint32_t group_cause_node(const struct group *g, enum cause cause, uint64_t inde
         return op->source;
     if (led_here && p->from != 0 && p->why.index == index)
         return p->from;
-    if (cause_holds(g, cause, index))
+    if (cause_applies_to_owner(g, cause, index))
         return g->owner;
     return p->why.cause == cause && p->why.index <= index ? p->from : 0;
 }

@@ -8,7 +8,8 @@
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/members.h"
 
-static const struct registry_value *find_value(const struct group *g, const char *word, uint64_t id)
+static const struct registry_value *stop_record_value(const struct group *g, const char *word,
+                                                      uint64_t id)
 {
     const struct registry_key *key =
         cluster_registry_key(group_record(g)->cluster, CLUSTER_STOP_KEY);
@@ -34,9 +35,9 @@ static bool has_desired_resource(const struct group *g)
 }
 
 /* Return whether a desired state in `g` has changed since the stop. */
-static bool is_touched(const struct group *g)
+static bool changed_since_stop(const struct group *g)
 {
-    const struct registry_value *seen = find_value(g, "seen", g->id);
+    const struct registry_value *seen = stop_record_value(g, "seen", g->id);
     uint64_t index = 0;
 
     if (seen == NULL)
@@ -48,11 +49,11 @@ static bool is_touched(const struct group *g)
 
 bool resource_is_kept_offline(const struct resource *r)
 {
-    if (find_value(r->group, "seen", r->group->id) == NULL || resource_is_desired(r))
+    if (stop_record_value(r->group, "seen", r->group->id) == NULL || resource_is_desired(r))
         return false;
     /* COMPAT(level 4): without marks, only a change of the desired state shows an offline. */
     if (group_record(r->group)->cluster->level < KEPT_OFFLINE_LEVEL)
-        return is_touched(r->group) && !has_desired_resource(r->group);
+        return changed_since_stop(r->group) && !has_desired_resource(r->group);
     return resource_record(r)->kept_offline;
 }
 
@@ -64,10 +65,11 @@ bool group_is_kept_offline(const struct group *g)
     return g->resource_count > 0;
 }
 
-static bool has_entry(const struct resource *r)
+static bool stop_record_has_resource(const struct resource *r)
 {
-    return find_value(r->group, "resource", r->id) != NULL ||
-           (!r->group->persistent_online && find_value(r->group, "group", r->group->id) != NULL);
+    return stop_record_value(r->group, "resource", r->id) != NULL ||
+           (!r->group->persistent_online &&
+            stop_record_value(r->group, "group", r->group->id) != NULL);
 }
 
 bool resource_awaits_cluster_start(const struct resource *r)
@@ -76,7 +78,9 @@ bool resource_awaits_cluster_start(const struct resource *r)
     bool follows_set = r->original != NULL &&
                        (r->group->persistent_online || !r->original->group->persistent_online);
 
-    return !resource_is_desired(r) && (has_entry(r) || (follows_set && has_entry(r->original))) &&
+    return !resource_is_desired(r) &&
+           (stop_record_has_resource(r) ||
+            (follows_set && stop_record_has_resource(r->original))) &&
            !resource_is_kept_offline(r);
 }
 
@@ -115,7 +119,7 @@ bool cluster_stop_holds_new_members(const struct cluster *c, const struct group 
 bool cluster_is_stopped(const struct cluster *c, struct cluster_stop *ret)
 {
     const struct registry_key *key = cluster_registry_key(c, CLUSTER_STOP_KEY);
-    bool any_is_touched = false;
+    bool any_has_changed = false;
 
     if (key == NULL)
         return false;
@@ -125,15 +129,15 @@ bool cluster_is_stopped(const struct cluster *c, struct cluster_stop *ret)
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
         ret->waiting += g->set == NULL && group_awaits_cluster_start(g);
         ret->is_partial |= has_desired_root(g);
-        any_is_touched |= is_touched(g);
+        any_has_changed |= changed_since_stop(g);
     }
     /* A stop that was ended manually leaves its record, and a later offline must not revive it. */
-    return ret->waiting > 0 || (!ret->is_partial && !any_is_touched);
+    return ret->waiting > 0 || (!ret->is_partial && !any_has_changed);
 }
 
 /* ------------------------------------------------------------------ marks */
 
-static void mark(struct cluster *c, struct resource_record *r, bool kept_offline)
+static void set_kept_offline(struct cluster *c, struct resource_record *r, bool kept_offline)
 {
     if (r->kept_offline == kept_offline)
         return;
@@ -148,10 +152,10 @@ void cluster_stop_note_offline(struct cluster *c, struct resource_record *r)
     if (c->level < KEPT_OFFLINE_LEVEL)
         return;
     /* The stop's own call keeps the mark of an offline that has come just before it. */
-    if (find_value(g, "seen", g->id) != NULL)
-        mark(c, r, true);
+    if (stop_record_value(g, "seen", g->id) != NULL)
+        set_kept_offline(c, r, true);
     else if (resource_is_desired(&r->resource))
-        mark(c, r, false);
+        set_kept_offline(c, r, false);
 }
 
 void cluster_stop_note_created(struct cluster *c, struct resource_record *r)
@@ -163,15 +167,15 @@ void cluster_stop_note_created(struct cluster *c, struct resource_record *r)
     for (unsigned i = 0; i < g->resource_count; i++)
         if (g->resources[i] != &r->resource && !resource_is_kept_offline(g->resources[i]))
             return;
-    mark(c, r, true);
+    set_kept_offline(c, r, true);
 }
 
 void cluster_stop_migrate(struct cluster *c)
 {
     for (struct group_record *g = NULL; (g = next_set_or_group(c, g)) != NULL;)
         for (unsigned i = 0; i < g->group.resource_count; i++)
-            mark(c, resource_record(g->group.resources[i]),
-                 resource_is_kept_offline(g->group.resources[i]));
+            set_kept_offline(c, resource_record(g->group.resources[i]),
+                             resource_is_kept_offline(g->group.resources[i]));
 }
 
 uint32_t cluster_stop_online_flag(const struct cluster *c)
@@ -187,16 +191,16 @@ bool command_follows_cluster_stop(const struct cluster *c, const struct command 
 /* This goes by the marks alone, since the record may be deleted before an outcome is decided. */
 bool resource_is_left_offline(const struct resource *r)
 {
-    bool has_mark = false, may_start = resource_is_desired(r);
+    bool has_kept_offline = false, may_start = resource_is_desired(r);
 
     for (unsigned i = 0; i < r->provider_count; i++)
         may_start &= r->providers[i]->state == RESOURCE_ONLINE;
     if (may_start || r->state != RESOURCE_OFFLINE)
         return false;
     for (unsigned i = 0; i < r->group->resource_count; i++)
-        has_mark |= resource_record(r->group->resources[i])->kept_offline &&
-                    !resource_is_desired(r->group->resources[i]);
-    return has_mark;
+        has_kept_offline |= resource_record(r->group->resources[i])->kept_offline &&
+                            !resource_is_desired(r->group->resources[i]);
+    return has_kept_offline;
 }
 
 uint32_t refuse_kept_offline(struct reply *reply, const char *name)

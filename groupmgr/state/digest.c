@@ -90,8 +90,8 @@ static void group_note_change(struct cluster *c, struct group_record *g)
 {
     if (c->sets != NULL && group_is_set(group_definition(&g->group)))
         group_record(group_definition(&g->group))->set_woken = c->sets_woken = true;
-    agenda_note_group(c, g);
-    victim_note(c, g);
+    agenda_invalidate_group(c, g);
+    victim_invalidate(c, g);
     queue_note_group(g);
 }
 
@@ -99,7 +99,7 @@ static void group_note_change(struct cluster *c, struct group_record *g)
 static void tracked_note(struct cluster *c, struct tracked *t)
 {
     if (t->kind == TRACKED_NODE)
-        agenda_note_nodes(c);
+        agenda_invalidate_nodes(c);
     else if (t->kind == TRACKED_GROUP)
         group_note_change(c, (struct group_record *)RECORD_OF(t, group_record));
     else if (t->kind == TRACKED_RESOURCE)
@@ -211,13 +211,13 @@ static void digests_renew_some(struct cluster *c, unsigned count)
     digests_renew(c, c->dirty_count > DIRTY_MAX + most ? c->dirty_count - most : DIRTY_MAX);
 }
 
-void digests_keep_up(struct cluster *c, unsigned dirty_before)
+void digests_renew_after_command(struct cluster *c, unsigned dirty_before)
 {
     if (c->dirty_count > dirty_before)
         digests_renew_some(c, c->dirty_count - dirty_before);
 }
 
-void digests_catch_up(struct cluster *c)
+void digests_renew_backlog(struct cluster *c)
 {
     digests_renew_some(c, RENEWED_MAX);
 }
@@ -236,7 +236,7 @@ static void event_digests_renew(struct event_log *log, unsigned kept)
         struct digest_sink d;
 
         digest_sink_begin(&d);
-        event_write(event_numbered(log, log->digested), &d.sink);
+        event_write(event_by_number(log, log->digested), &d.sink);
         log->sum -= *slot;
         *slot = mix(digest_sink_end(&d) + log->digested);
         log->sum += *slot;

@@ -28,9 +28,9 @@ void digest_forget(struct cluster *c, struct tracked *t);
 void reread_forget_group(struct cluster *c, const struct group_record *g);
 /* Renew as many digests as a command has made out of date, up to a limit, so that few are left for
  * the next cluster_digest(). `dirty_before` is `dirty_count` from before the command. */
-void digests_keep_up(struct cluster *c, unsigned dirty_before);
+void digests_renew_after_command(struct cluster *c, unsigned dirty_before);
 /* Renew a portion of the digests that a very large command, such as a node's death, has left. Only
  * pulses call this: one loop iteration may apply a hundred other commands. */
-void digests_catch_up(struct cluster *c);
+void digests_renew_backlog(struct cluster *c);
 
 #endif

@@ -12,7 +12,7 @@ static uint64_t group_steps_max(const struct group_record *g)
     return STEPS_SPARE + (uint64_t)STEPS_OF_OBJECT * g->group.resource_count;
 }
 
-static uint64_t steps_max(const struct cluster *c)
+static uint64_t phase_steps_max(const struct cluster *c)
 {
     uint64_t spare = c->level < PREEMPTED_ONCE_LEVEL ? c->group_count + 1 : 4;
 
@@ -37,7 +37,7 @@ void effort_step(struct cluster *c, struct group_record *g)
         g->effort = (struct group_effort){.period = e->period};
     if (g != NULL && !e->cut_off)
         e->group = g->group.id;
-    if (++e->steps > steps_max(c) || (g != NULL && ++g->effort.steps > group_steps_max(g)))
+    if (++e->steps > phase_steps_max(c) || (g != NULL && ++g->effort.steps > group_steps_max(g)))
         cut_off(e);
 }
 
@@ -52,7 +52,7 @@ bool effort_round(struct cluster *c)
     return goes_on;
 }
 
-static void cut_record(struct cluster *c)
+static void record_cut_off_event(struct cluster *c)
 {
     static const char text[] =
         "The cluster's rules did not come to an end, and were cut off. Queued operations and "
@@ -70,6 +70,6 @@ static void cut_record(struct cluster *c)
 void effort_end_phase(struct cluster *c)
 {
     if (c->effort.cut_off)
-        cut_record(c);
+        record_cut_off_event(c);
     c->effort = (struct effort){.period = c->effort.period + 1};
 }

@@ -19,7 +19,7 @@ static struct event *latest(const struct event_log *log, unsigned n)
     return &log->latest[n / EVENTS_OF_BLOCK][n % EVENTS_OF_BLOCK];
 }
 
-void events_expect(struct event_log *log, unsigned count)
+void events_reserve(struct event_log *log, unsigned count)
 {
     const size_t block_bytes = EVENTS_OF_BLOCK * sizeof **log->latest;
 
@@ -50,7 +50,7 @@ void event_record(struct cluster *c, const struct event *e)
 
     /* A snapshot cannot be read if one of its events has no object or no name. */
     assert(e->object != 0 && e->name != NULL);
-    events_expect(log, log->latest_count + 1);
+    events_reserve(log, log->latest_count + 1);
     copy = latest(log, log->latest_count++);
     *copy = *e;
     copy->index = c->index;
@@ -77,7 +77,7 @@ static void ring_put(struct event_log *log, const struct event *e)
     kept->text = xstrdup(e->text);
 }
 
-void events_absorb(struct event_log *log)
+void events_archive_latest(struct event_log *log)
 {
     unsigned count = log->latest_count, skipped = count > EVENTS_MAX ? count - EVENTS_MAX : 0;
 
@@ -95,7 +95,7 @@ void events_absorb(struct event_log *log)
 
 void events_release(struct event_log *log)
 {
-    events_absorb(log);
+    events_archive_latest(log);
     for (unsigned i = 0; i < log->count; i++)
         event_release(&log->ring[(log->first + i) % EVENTS_MAX]);
     free(log->ring);
@@ -105,7 +105,7 @@ void events_release(struct event_log *log)
     free(log->names);
 }
 
-const struct event *event_numbered(const struct event_log *log, uint64_t n)
+const struct event *event_by_number(const struct event_log *log, uint64_t n)
 {
     uint64_t latest_from = log->total - log->latest_count;
 
@@ -130,7 +130,7 @@ uint64_t cluster_event_total(const struct cluster *c)
 const struct event *cluster_event(const struct cluster *c, unsigned position)
 {
     assert(position < cluster_event_count(c));
-    return event_numbered(&c->events, c->events.total - cluster_event_count(c) + position);
+    return event_by_number(&c->events, c->events.total - cluster_event_count(c) + position);
 }
 
 unsigned cluster_change_count(const struct cluster *c)

@@ -10,15 +10,15 @@
 void event_record(struct cluster *c, const struct event *e);
 /* Reserve memory for the events of one command, `count` at most. Call this whenever that maximum
  * grows. */
-void events_expect(struct event_log *log, unsigned count);
+void events_reserve(struct event_log *log, unsigned count);
 /* Free the name of an object that is deleted or renamed. The name is kept until no event uses
  * it. */
 void event_name_free(struct event_log *log, char *name);
 /* Make space for the next command's events. */
-void events_absorb(struct event_log *log);
+void events_archive_latest(struct event_log *log);
 void events_release(struct event_log *log);
 /* Get event number `n`, counted over all events ever recorded. The event must not have been dropped
  * yet. */
-const struct event *event_numbered(const struct event_log *log, uint64_t n);
+const struct event *event_by_number(const struct event_log *log, uint64_t n);
 
 #endif

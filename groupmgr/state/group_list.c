@@ -5,29 +5,30 @@
 
 #include "base/memory.h"
 
-enum { ROOM_MIN = 8 };
+enum { CAPACITY_MIN = 8 };
 
 /* Make space after the last group: use the free space before the first group, or allocate more. */
-static void make_room(struct group_list *list)
+static void reserve_for_append(struct group_list *list)
 {
-    size_t before = list->room != NULL ? (size_t)(list->groups - list->room) : 0;
+    size_t before = list->storage != NULL ? (size_t)(list->groups - list->storage) : 0;
 
     if (before + list->count < list->size)
         return;
     if (before > list->size / 2) {
-        memmove(list->room, list->groups, list->count * sizeof(struct group_record *));
+        memmove(list->storage, list->groups, list->count * sizeof(struct group_record *));
     } else {
-        list->size = list->size == 0 ? ROOM_MIN : 2 * list->size;
-        list->room = xrealloc(list->room, list->size * sizeof(struct group_record *));
+        list->size = list->size == 0 ? CAPACITY_MIN : 2 * list->size;
+        list->storage = xrealloc(list->storage, list->size * sizeof(struct group_record *));
         if (before > 0)
-            memmove(list->room, list->room + before, list->count * sizeof(struct group_record *));
+            memmove(list->storage, list->storage + before,
+                    list->count * sizeof(struct group_record *));
     }
-    list->groups = list->room;
+    list->groups = list->storage;
 }
 
 void group_list_insert(struct group_list *list, unsigned at, struct group_record *g)
 {
-    make_room(list);
+    reserve_for_append(list);
     memmove(&list->groups[at + 1], &list->groups[at],
             (list->count - at) * sizeof(struct group_record *));
     list->groups[at] = g;
@@ -48,6 +49,6 @@ void group_list_remove(struct group_list *list, unsigned at)
 
 void group_list_release(struct group_list *list)
 {
-    free(list->room);
+    free(list->storage);
     memset(list, 0, sizeof *list);
 }

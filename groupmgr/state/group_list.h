@@ -10,7 +10,7 @@ struct group_record;
 struct group_list {
     struct group_record **groups; /* Within `room`. */
     unsigned count;
-    struct group_record **room; /* Owned. */
+    struct group_record **storage; /* Owned. */
     unsigned size;
 };
 

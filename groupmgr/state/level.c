@@ -11,7 +11,7 @@ static const struct {
     enum object_kind object;
     const char *property;
     uint32_t since;
-} later[] = {
+} later_properties[] = {
     {OBJECT_RESOURCE, "TerminateBudget", 2},
     {OBJECT_RESOURCE, "SelfFencing", 2},
     {OBJECT_RESOURCE, "LeaseLossAction", SUSPENSION_LEVEL},
@@ -29,14 +29,14 @@ static const struct {
 
 uint32_t property_level(enum object_kind object, const char *name)
 {
-    for (size_t i = 0; i < COUNT(later); i++)
-        if (later[i].object == object && name_equal(later[i].property, name))
-            return later[i].since;
+    for (size_t i = 0; i < COUNT(later_properties); i++)
+        if (later_properties[i].object == object && name_equal(later_properties[i].property, name))
+            return later_properties[i].since;
     return LEVEL_MIN;
 }
 
 /* Get the kind of object whose properties a command sets; false if it sets none. */
-static bool properties_of(enum command_kind kind, enum object_kind *ret)
+static bool configured_object_kind(enum command_kind kind, enum object_kind *ret)
 {
     switch (kind) {
     case COMMAND_CLUSTER_SET:
@@ -59,8 +59,8 @@ static bool properties_of(enum command_kind kind, enum object_kind *ret)
 }
 
 /* Refuse unless `level` is in force. `what` ends with its verb: "the registry needs". */
-static uint32_t level_need(const struct cluster *c, uint32_t level, const char *what,
-                           struct reply *reply)
+static uint32_t require_level(const struct cluster *c, uint32_t level, const char *what,
+                              struct reply *reply)
 {
     if (c->level >= level)
         return 0;
@@ -70,7 +70,7 @@ static uint32_t level_need(const struct cluster *c, uint32_t level, const char *
                   what, level);
 }
 
-static bool is_continue(const struct property *p)
+static bool sets_lease_loss_continue(const struct property *p)
 {
     return p->name != NULL && name_equal(p->name, "LeaseLossAction") && p->type == PROPERTY_DWORD &&
            p->dword == LEASE_LOSS_CONTINUE;
@@ -83,22 +83,24 @@ uint32_t cluster_level_check(const struct cluster *c, const struct command *cmd,
     enum object_kind object;
 
     if (cmd->expect != 0 && c->level < CHANGED_LEVEL)
-        return level_need(c, CHANGED_LEVEL, "`expect` needs", reply);
+        return require_level(c, CHANGED_LEVEL, "`expect` needs", reply);
     if (c->level < info->level)
-        return level_need(c, info->level, info->needs, reply);
+        return require_level(c, info->level, info->needs, reply);
     if ((cmd->kind == COMMAND_GROUP_SET || cmd->kind == COMMAND_RESOURCE_SET) &&
         cmd->settings.persistent != PERSISTENT_KEEP && c->level < PERSISTENT_LEVEL)
-        return level_need(c, PERSISTENT_LEVEL, "PersistentState needs", reply);
+        return require_level(c, PERSISTENT_LEVEL, "PersistentState needs", reply);
     if (cmd->kind == COMMAND_NODE_PAUSE && (cmd->pause.flags & NODE_PAUSE_WAIT_FOR_LOCKS) != 0)
-        return level_need(c, LOCKS_LEVEL, "waiting for locks needs", reply);
-    if (!properties_of(cmd->kind, &object))
+        return require_level(c, LOCKS_LEVEL, "waiting for locks needs", reply);
+    if (!configured_object_kind(cmd->kind, &object))
         return 0;
     for (unsigned i = 0; i < cmd->settings.properties.count; i++) {
         const char *name = cmd->settings.properties.items[i].name;
         uint32_t since = name != NULL ? property_level(object, name) : LEVEL_MIN;
 
-        if (c->level < STATELESS_COPIES_LEVEL && is_continue(&cmd->settings.properties.items[i]))
-            return level_need(c, STATELESS_COPIES_LEVEL, "LeaseLossAction=continue needs", reply);
+        if (c->level < STATELESS_COPIES_LEVEL &&
+            sets_lease_loss_continue(&cmd->settings.properties.items[i]))
+            return require_level(c, STATELESS_COPIES_LEVEL, "LeaseLossAction=continue needs",
+                                 reply);
         if (since > c->level)
             return refuse(reply, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
                           "%s needs functional level %u: `holdfast cluster update-level` once all "
@@ -112,7 +114,7 @@ uint32_t cluster_level_check(const struct cluster *c, const struct command *cmd,
 
 /* COMPAT(level 2): a build from before functional levels existed reports no levels: it knows only
  * level 1. */
-static uint32_t said_or_first(uint32_t level)
+static uint32_t level_or_minimum(uint32_t level)
 {
     return level != 0 ? level : LEVEL_MIN;
 }
@@ -120,7 +122,7 @@ static uint32_t said_or_first(uint32_t level)
 uint32_t level_check_node(const struct cluster *c, const char *name,
                           const struct level_range *known, struct reply *reply)
 {
-    uint32_t least = said_or_first(known->min), most = said_or_first(known->max);
+    uint32_t least = level_or_minimum(known->min), most = level_or_minimum(known->max);
 
     if (least > most)
         return refuse(reply, ERROR_INVALID_PARAMETER, "functional levels %u to %u", least, most);
@@ -137,10 +139,10 @@ uint32_t level_check_node(const struct cluster *c, const char *name,
     return 0;
 }
 
-void level_note(struct node_record *n, const struct level_range *known)
+void node_store_levels(struct node_record *n, const struct level_range *known)
 {
-    n->node.level_min = said_or_first(known->min);
-    n->node.level_max = said_or_first(known->max);
+    n->node.level_min = level_or_minimum(known->min);
+    n->node.level_max = level_or_minimum(known->max);
     INVARIANT(n->node.level_min <= n->node.level_max);
 }
 
@@ -151,7 +153,7 @@ uint32_t cluster_level(const struct cluster *c)
 
 uint32_t node_level_max(const struct node_record *n)
 {
-    return said_or_first(n->node.level_max);
+    return level_or_minimum(n->node.level_max);
 }
 
 uint32_t cluster_level_possible(const struct cluster *c)

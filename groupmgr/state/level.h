@@ -177,10 +177,10 @@ enum {
 };
 
 /* For NODE_UP and NODE_JOIN: level_check_node() checks that the node `name` knows the cluster's
- * level. level_note() stores the levels that the node knows. */
+ * level. node_store_levels() stores the levels that the node knows. */
 uint32_t level_check_node(const struct cluster *c, const char *name,
                           const struct level_range *known, struct reply *reply);
-void level_note(struct node_record *n, const struct level_range *known);
+void node_store_levels(struct node_record *n, const struct level_range *known);
 /* Get the highest level that the node knows. If the node last came up with a build from before
  * functional levels existed, the result is 1. */
 uint32_t node_level_max(const struct node_record *n);

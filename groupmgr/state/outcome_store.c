@@ -166,7 +166,7 @@ bool outcomes_read(struct cluster *c, struct field_reader *r)
     for (uint32_t i = 0; i < count; i++)
         if (c->level < KEPT_OUTCOMES_LEVEL || !outcome_read(c, &items[i]))
             return false;
-    outcomes_renew_proof(c);
+    outcomes_update_proof_deadline(c);
     return true;
 }
 
@@ -175,7 +175,7 @@ uint64_t outcomes_digest(const struct cluster *c)
     return c->outcomes->sum;
 }
 
-static void digest_renew(struct cluster *c, struct outcome_record *o)
+static void outcome_update_digest(struct cluster *c, struct outcome_record *o)
 {
     struct digest_sink d;
 
@@ -233,7 +233,7 @@ struct outcome_record *outcome_insert(struct cluster *c, const struct outcome *o
     return record;
 }
 
-static void open_remove(struct outcome_store *store, struct outcome_record *o)
+static void remove_from_open_list(struct outcome_store *store, struct outcome_record *o)
 {
     struct open_calls *calls = open_calls_find(store, o->outcome.group);
 
@@ -247,17 +247,17 @@ static void open_remove(struct outcome_store *store, struct outcome_record *o)
     free(calls);
 }
 
-static void decided_append(struct outcome_store *store, struct outcome_record *o)
+static void move_to_decided_list(struct outcome_store *store, struct outcome_record *o)
 {
     struct outcome_record **list = o->local ? &store->decided_local : &store->decided;
 
-    open_remove(store, o);
+    remove_from_open_list(store, o);
     DL_APPEND(*list, o);
     store->decided_count += !o->local;
 }
 
 /* Free the first outcome of one of the two lists of decided ones. */
-static void oldest_free(struct outcome_store *store, struct outcome_record **list)
+static void free_first_decided(struct outcome_store *store, struct outcome_record **list)
 {
     struct outcome_record *o = *list;
 
@@ -273,28 +273,28 @@ static void oldest_free(struct outcome_store *store, struct outcome_record **lis
     free(o);
 }
 
-static void all_free(struct outcome_store *store, struct outcome_record **list)
+static void free_decided_list(struct outcome_store *store, struct outcome_record **list)
 {
     while (*list != NULL)
-        oldest_free(store, list);
+        free_first_decided(store, list);
 }
 
 void outcome_update(struct cluster *c, struct outcome_record *o)
 {
     struct outcome_store *store = c->outcomes;
 
-    digest_renew(c, o);
+    outcome_update_digest(c, o);
     if (o->outcome.result == OUTCOME_OPEN)
         return;
     if (store->decided_count == OUTCOMES_KEPT && !o->local) {
-        oldest_free(store, &store->decided);
-        all_free(store, &store->decided_local);
+        free_first_decided(store, &store->decided);
+        free_decided_list(store, &store->decided_local);
     }
-    decided_append(store, o);
+    move_to_decided_list(store, o);
     INVARIANT(store->decided_count <= OUTCOMES_KEPT);
 }
 
-void outcomes_renew_proof(struct cluster *c)
+void outcomes_update_proof_deadline(struct cluster *c)
 {
     struct outcome_store *store = c->outcomes;
     const struct outcome_record *o;
@@ -338,8 +338,8 @@ void outcomes_release(struct cluster *c)
     struct outcome_store *store = c->outcomes;
 
     while (store->open != NULL)
-        decided_append(store, store->open);
-    all_free(store, &store->decided);
-    all_free(store, &store->decided_local);
+        move_to_decided_list(store, store->open);
+    free_decided_list(store, &store->decided);
+    free_decided_list(store, &store->decided_local);
     free(store);
 }

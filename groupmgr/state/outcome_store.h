@@ -85,7 +85,7 @@ struct outcome_record *outcomes_of_group(const struct cluster *c, uint64_t group
  * oldest of these may be freed. */
 void outcome_update(struct cluster *c, struct outcome_record *o);
 /* Compute the store's `proof_ms` again. */
-void outcomes_renew_proof(struct cluster *c);
+void outcomes_update_proof_deadline(struct cluster *c);
 /* Get the stamp at which the first proof ends; UINT64_MAX: none is under way. */
 uint64_t outcomes_next_deadline(const struct cluster *c);
 

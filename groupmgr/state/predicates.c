@@ -24,7 +24,7 @@ bool drain_heeds_locks(const struct node *n)
             (NODE_PAUSE_REMAIN_ON_PAUSED_NODE_ON_MOVE_ERROR | NODE_PAUSE_WAIT_FOR_LOCKS)) != 0;
 }
 
-bool is_among(uint32_t node, const uint32_t *nodes, unsigned count)
+bool node_list_contains(uint32_t node, const uint32_t *nodes, unsigned count)
 {
     for (unsigned i = 0; i < count; i++)
         if (nodes[i] == node)
@@ -34,7 +34,7 @@ bool is_among(uint32_t node, const uint32_t *nodes, unsigned count)
 
 bool resource_possible_on(const struct resource *r, uint32_t node)
 {
-    return r->possible == NULL || is_among(node, r->possible, r->possible_count);
+    return r->possible == NULL || node_list_contains(node, r->possible, r->possible_count);
 }
 
 unsigned hosts_count(const struct cluster *c)
@@ -87,17 +87,17 @@ bool group_is_idle(const struct group_record *g)
     return true;
 }
 
-bool group_rests(const struct group_record *g)
+bool group_is_quiescent(const struct group_record *g)
 {
     return !operation_runs(&g->group.operation) && !group_has_pending(g);
 }
 
-bool group_is_incomplete(const struct group_record *g)
+bool group_has_resource_to_start(const struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         const struct resource_record *r = resource_record(g->group.resources[i]);
 
-        if (resource_is_wanted(r) && r->resource.state != RESOURCE_ONLINE)
+        if (resource_should_run(r) && r->resource.state != RESOURCE_ONLINE)
             return true;
     }
     return false;
@@ -130,7 +130,7 @@ bool resource_may_still_run(const struct resource *r)
     return group_awaits_fencing(&g->group) || r->budget_ms > 0;
 }
 
-bool group_has_unconfirmed(const struct group_record *g)
+bool group_has_unconfirmed_stop(const struct group_record *g)
 {
     for (unsigned i = 0; !node_is_up(g->owner) && i < g->group.resource_count; i++)
         if (resource_may_still_run(g->group.resources[i]))
@@ -143,7 +143,7 @@ bool resource_is_unconfirmed_offline(const struct resource *r)
     const struct group_record *g = group_record(r->group);
 
     return g->cluster->level >= UNCONFIRMED_LEVEL && !node_is_up(g->owner) &&
-           !resource_is_wanted(resource_record(r)) && resource_may_still_run(r);
+           !resource_should_run(resource_record(r)) && resource_may_still_run(r);
 }
 
 bool group_awaits_owner(const struct cluster *c, const struct group *g)
@@ -154,7 +154,7 @@ bool group_awaits_owner(const struct cluster *c, const struct group *g)
            (c->now_ms < g->rescue_at_ms && g->rescue_at_ms - c->now_ms > g->turn_ms);
 }
 
-unsigned group_first_impossible(const struct group_record *g, const struct node_record *n)
+unsigned group_first_not_possible_on(const struct group_record *g, const struct node_record *n)
 {
     unsigned i = 0;
 
@@ -204,7 +204,8 @@ bool group_possible_on(const struct group_record *g, const struct node_record *n
 
 bool node_meets_requirements(const struct node_record *n, const struct group_record *g)
 {
-    return g->group.requirements.len == 0 || conditions_unmet(&g->group.requirements, n) == NULL;
+    return g->group.requirements.len == 0 ||
+           first_unmet_condition(&g->group.requirements, n) == NULL;
 }
 
 bool group_may_own(const struct group_record *g, const struct node_record *n)
@@ -214,7 +215,7 @@ bool group_may_own(const struct group_record *g, const struct node_record *n)
 
 struct node_record *failback_target(const struct cluster *c, const struct group_record *g)
 {
-    if (g->group.auto_failback != 1 || (!group_runs(g) && !group_is_incomplete(g)))
+    if (g->group.auto_failback != 1 || (!group_runs(g) && !group_has_resource_to_start(g)))
         return NULL;
     for (unsigned i = 0; i < g->group.preferred_count; i++) {
         struct node_record *n = find_node(c, g->group.preferred[i]);

@@ -18,7 +18,7 @@ static inline bool resource_is_pending(const struct resource_record *r)
 
 /* True if the administrator wants the resource online, by its own setting or else the group's.
  * Nothing of a spare is wanted. */
-static inline bool resource_is_wanted_somewhere(const struct resource_record *r)
+static inline bool resource_should_run_somewhere(const struct resource_record *r)
 {
     if (r->resource.group->spare != CAUSE_NONE)
         return false;
@@ -27,9 +27,9 @@ static inline bool resource_is_wanted_somewhere(const struct resource_record *r)
 }
 
 /* True if it is wanted on the present owner: an unused alternative is not. */
-static inline bool resource_is_wanted(const struct resource_record *r)
+static inline bool resource_should_run(const struct resource_record *r)
 {
-    return !r->is_unused && resource_is_wanted_somewhere(r);
+    return !r->is_unused && resource_should_run_somewhere(r);
 }
 
 /* Get the group's state from its operation and the states of its resources. */
@@ -37,14 +37,14 @@ enum group_state group_state_of(const struct group_record *g);
 bool group_has_pending(const struct group_record *g);
 bool group_runs(const struct group_record *g);
 /* True if a resource of the group is wanted online but is not Online. */
-bool group_is_incomplete(const struct group_record *g);
+bool group_has_resource_to_start(const struct group_record *g);
 /* True if groups may be given to `n`. */
 bool node_can_host(const struct node_record *n);
 /* True if all resources of the group are Offline and none has a start planned: a move only changes
  * the owner. */
 bool group_is_idle(const struct group_record *g);
 /* True if the group has no running operation and no pending resource. */
-bool group_rests(const struct group_record *g);
+bool group_is_quiescent(const struct group_record *g);
 /* Get the node that the group should fail back to: the first preferred owner that can own the group
  * now. Only nodes that come before the present owner in the list count. NULL if there is none. */
 struct node_record *failback_target(const struct cluster *c, const struct group_record *g);
@@ -64,12 +64,12 @@ static inline bool node_is_up(const struct node_record *n)
 bool node_is_vacant(const struct cluster *c, const struct node_record *n);
 /* Count the nodes that may own groups: all but witnesses. */
 unsigned hosts_count(const struct cluster *c);
-bool is_among(uint32_t node, const uint32_t *nodes, unsigned count);
+bool node_list_contains(uint32_t node, const uint32_t *nodes, unsigned count);
 /* Count the nodes that are up and may own groups. */
 unsigned hosts_up(const struct cluster *c);
 /* Get the position of the first resource of `g` that does not have `n` among its possible owners;
  * resource_count if there is no such resource. Alternatives do not count. */
-unsigned group_first_impossible(const struct group_record *g, const struct node_record *n);
+unsigned group_first_not_possible_on(const struct group_record *g, const struct node_record *n);
 /* True if the possible owners and the alternatives of `g` allow `n`, and `n` has the types that `g`
  * uses there, whatever the state of `n`. */
 bool group_possible_on(const struct group_record *g, const struct node_record *n);
@@ -91,7 +91,7 @@ bool resource_is_retried_early(const struct resource_record *r);
  * take the group. */
 bool group_may_still_run(const struct group_record *g);
 /* Return whether resource_may_still_run() is true of a resource of `g`. */
-bool group_has_unconfirmed(const struct group_record *g);
+bool group_has_unconfirmed_stop(const struct group_record *g);
 /* Return whether `r` may still run on its lost node although its desired state is Offline. It is
  * then shown as pending: rules/calls/unconfirmed.h. */
 bool resource_is_unconfirmed_offline(const struct resource *r);

@@ -85,12 +85,12 @@ void node_rename(struct cluster *c, struct node_record *n, const char *name)
 {
     event_name_free(&c->events, n->node.name);
     n->node.name = xstrdup(name);
-    networks_follow_name(c, n);
+    networks_on_node_renamed(c, n);
     for (struct group_record *set = c->sets; set != NULL; set = set->next) {
         struct group *member = group_member_on(&set->group, n->node.id);
 
         if (member != NULL)
-            member_follow_names(c, group_record(member));
+            member_update_names(c, group_record(member));
     }
 }
 
@@ -313,7 +313,7 @@ void group_book(struct group_record *g, struct node_record *owner)
  * loss changes each resource once and each group twice. */
 static void expect_events(struct cluster *c)
 {
-    events_expect(&c->events, c->resource_count + 2 * c->group_count);
+    events_reserve(&c->events, c->resource_count + 2 * c->group_count);
 }
 
 struct group_record *group_insert(struct cluster *c, uint64_t id, const char *name,
@@ -573,12 +573,12 @@ void resource_remove(struct cluster *c, struct resource_record *r)
     timer_set(c, &r->retry, 0);
     timer_set(c, &r->unlock, 0);
     refusals_clear(c, r);
-    if (stepping_original(&r->resource) != NULL) /* Its step may have waited for `r`. */
-        role_wake(stepping_original(&r->resource));
+    if (step_original_of(&r->resource) != NULL) /* Its step may have waited for `r`. */
+        role_wake(step_original_of(&r->resource));
     registry_forget(c, OBJECT_RESOURCE, r->resource.id);
     last_run_forget(c, r);
     digest_forget(c, &r->tracked);
-    agenda_note_group(c, group_record(g));
+    agenda_invalidate_group(c, group_record(g));
     HASH_DELETE(by_id, c->resources_by_id, r);
     HASH_DELETE(by_name, c->resources_by_name, r);
     c->resource_count--;

@@ -52,7 +52,8 @@ struct node_record {
     struct group_record **groups; /* Groups that it owns, unsorted: node_groups_by_priority(). */
     unsigned group_count;
     unsigned group_size;
-    unsigned member_count, seats; /* Members of sets among them, and those that are no spares. */
+    unsigned member_count,
+        slot_holders; /* Members of sets among them, and those that are no spares. */
     /* Sets derived from the groups, by id: see group_index(). */
     struct group_list preferring; /* Groups with AutoFailbackType 1 that prefer the node. */
     struct group_list drained;    /* Groups whose `drained_from` is the node. */
@@ -327,7 +328,7 @@ struct cluster {
     struct quantity *quantities;
     struct group_record *noted_victims; /* victims.h */
     struct group_list promised;         /* Groups that have a promise: promise.h. */
-    uint64_t promising;                 /* Nodes with capacity promised since promises_end(). */
+    uint64_t promising;       /* Nodes with capacity promised since capacity_promises_clear(). */
     bool room_freed;          /* This command freed capacity. Never set between commands. */
     uint64_t placement_steps; /* Steps of all placements so far, to measure their cost. */
 

@@ -52,7 +52,7 @@ uint32_t session_check_time(const struct cluster *c, const struct command *cmd, 
     return 0;
 }
 
-void sessions_forget(struct cluster *c)
+void sessions_expire(struct cluster *c)
 {
     if (c->level < CALL_UNTIL_LEVEL)
         return;
@@ -60,7 +60,7 @@ void sessions_forget(struct cluster *c)
         session_remove(c, c->sessions);
 }
 
-void sessions_skip(struct cluster *c, uint64_t ms)
+void sessions_skip_time_jump(struct cluster *c, uint64_t ms)
 {
     struct session *s;
 

@@ -38,10 +38,10 @@ struct session *session_find(const struct cluster *c, uint64_t client);
 uint32_t session_check_time(const struct cluster *c, const struct command *cmd,
                             struct reply *reply);
 /* Forget each call whose copies have all expired. */
-void sessions_forget(struct cluster *c);
+void sessions_expire(struct cluster *c);
 /* Keep sessions from aging when the cluster's time jumps ahead by `ms`. Call this before the
  * jump. */
-void sessions_skip(struct cluster *c, uint64_t ms);
+void sessions_skip_time_jump(struct cluster *c, uint64_t ms);
 /* Count all sessions as just used. */
 void sessions_refresh(struct cluster *c);
 /* Make space for the new session of `cmd`; false if every session was in use a moment ago. */

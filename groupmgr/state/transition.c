@@ -70,7 +70,7 @@ void node_enter(struct cluster *c, struct node_record *n, enum node_state next, 
         n->node.suspicion = 0;
     }
     node_event_record(c, n, &e);
-    networks_follow_state(c, n, cause);
+    networks_on_node_state(c, n, cause);
     if (next == NODE_UP) /* An operation may wait for this node. */
         queue_wake(c);
 }
@@ -262,17 +262,17 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
     lingering_follow(c, res, cause);
     handover_follow(c, r, next);
     if (next == RESOURCE_ONLINE_PENDING)
-        role_note_return(res);
+        role_before_restart(res);
     res->state = next;
     res->why = why_now(c, cause);
     res->since_ms = c->now_ms;
-    continuation_follow(c, r, from);
+    continuation_update(c, r, from);
     if (resource_is_pending(r))
         res->operation = c->index;
     if (next == RESOURCE_ONLINE_PENDING) {
         res->budget_ms = res->terminate_budget_ms;
         res->fenced_by_self = res->self_fencing != 0;
-        disk_start(c, r);
+        disk_record_start(c, r);
     }
     /* Clear the marks that the handler or an operator has set when the resource stops or fails. */
     if (next != RESOURCE_ONLINE) {
@@ -282,7 +282,7 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
     /* On a lost node the resource may run on, with the settings that are forgotten below. */
     claim_forget(r);
     if (res->in_force_count > 0 && (cause == CAUSE_NODE_LEASE_EXPIRED || cause == CAUSE_RECOVERED))
-        claim_keep(c, r);
+        claim_preserve(c, r);
     if (!resource_runs(r)) {
         res->terminate = false;
         in_force_forget(res);
@@ -292,8 +292,8 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
         res->obstacle = res->notice = res->unsuspendable = NULL;
         res->notice_warns = false;
     }
-    state_paths_follow(c, r, from);
-    role_follow(res, from);
+    state_paths_on_state_change(c, r, from);
+    role_on_state_change(res, from);
     /* A plan is done once its state is reached. */
     if (!resource_runs(r))
         r->plan &= ~(unsigned)PLAN_STOP;
@@ -448,11 +448,11 @@ void group_note(struct cluster *c, struct group_record *g, enum cause cause, con
 /* Account for a group that was settled. A group is touched whenever what it runs, wants or is doing
  * changes. Each touched group is settled and then passed to this function. Only facts that other
  * groups need within the same command are recorded earlier: group_book() records a new owner,
- * operation_target() a target, and room_take_for_start() the capacity that is taken. */
+ * operation_target() a target, and capacity_take_for_start() the capacity that is taken. */
 static void group_account(struct cluster *c, struct group_record *g)
 {
     preempted_update(c, g);
-    refusals_follow(c, g);
+    refusals_update_expiry(c, g);
     account_update(c, g);
     if (g->group.operation.kind == OPERATION_NONE)
         placement_forget(c, g);

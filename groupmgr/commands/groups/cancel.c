@@ -48,10 +48,10 @@ static void keep_online(struct cluster *c, struct group_record *g, enum plan oth
 
             /* A resource in maintenance may be Failed while its dependents run: nothing of it is
              * left to stop. */
-            if (!resource_runs(r) || !resource_supports(r) ||
-                resource_is_provided(r, resource_supports))
+            if (!resource_runs(r) || !resource_supports_dependents(r) ||
+                resource_dependencies_hold(r, resource_supports_dependents))
                 continue;
-            plan_set(c, r, resource_is_wanted(r) ? otherwise : PLAN_STOP, CAUSE_CANCELLED);
+            plan_set(c, r, resource_should_run(r) ? otherwise : PLAN_STOP, CAUSE_CANCELLED);
             lost = true;
         }
     } while (lost);
@@ -61,7 +61,7 @@ static void keep_online(struct cluster *c, struct group_record *g, enum plan oth
  * the possible owners of `r` after `r` stopped. */
 static bool comes_back(const struct cluster *c, const struct resource_record *r)
 {
-    return resource_is_wanted(r) && (c->level < ABLE_NODES_LEVEL || resource_may_start_here(r));
+    return resource_should_run(r) && (c->level < ABLE_NODES_LEVEL || resource_may_start_here(r));
 }
 
 /* Bring the group back to what is wanted, on its present owner. */
@@ -103,7 +103,7 @@ static void drop_unwanted_starts(struct cluster *c, struct group_record *g)
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
 
-        if (resource_is_wanted(r) || r->plan_cause == CAUSE_REQUESTED_ONLINE)
+        if (resource_should_run(r) || r->plan_cause == CAUSE_REQUESTED_ONLINE)
             continue;
         timer_set(c, &r->restart, 0);
         if ((r->plan & PLAN_START) != 0)
@@ -119,7 +119,7 @@ static void cancel_running(struct cluster *c, struct group_record *g)
     struct resource_record *r = find_resource(c, op->resource);
     bool leaving = operation_is_leaving(g);
 
-    wanted_restore(c, g, op);
+    desired_restore(c, g, op);
     op->cancelled = true;
     op->code = ERROR_CANCELLED;
     if (leaving)
@@ -144,14 +144,14 @@ static bool cancel_waiting(struct cluster *c, struct group_record *g)
     struct operation *next = &g->group.next;
 
     if (next->kind != OPERATION_NONE) {
-        wanted_restore(c, g, next);
+        desired_restore(c, g, next);
         if (c->level >= UNWANTED_START_LEVEL)
             drop_unwanted_starts(c, g);
         group_note_operation(c, g, next, CAUSE_CANCELLED, ERROR_CANCELLED);
         free(next->instructions);
         memset(next, 0, sizeof *next);
     } else if (g->group.operation.queued) {
-        wanted_restore(c, g, &g->group.operation);
+        desired_restore(c, g, &g->group.operation);
         if (c->level >= PREEMPTED_TOO_LEVEL)
             g->group.preempted = false;
         operation_drop(c, g, CAUSE_CANCELLED, ERROR_CANCELLED);
@@ -217,7 +217,7 @@ static uint32_t cancel_set(struct cluster *c, struct group_record *set, struct r
 
     if (code != 0)
         return code;
-    set_operation_turn_back(c, set, op);
+    set_operation_revert(c, set, op);
     if (!cancel_waiting(c, set)) {
         op->cancelled = true;
         op->code = ERROR_CANCELLED;

@@ -163,7 +163,7 @@ static uint32_t running_check(const struct resource_record *r, const struct shap
     bool held[PROVIDERS_MAX];
 
     for (unsigned i = 0; i < e->count; i++) {
-        held[i] = resource_supports(shape->providers[i]);
+        held[i] = resource_supports_dependents(shape->providers[i]);
         if (!held[i] && missing == NULL)
             missing = &shape->providers[i]->resource;
     }
@@ -204,7 +204,7 @@ static void shape_set(struct cluster *c, struct resource_record *r, const struct
         res->expression_len = e->len;
     }
     assert(resource_expression_fault(r) == NULL);
-    changed_resource(c, r);
+    resource_settings_changed(c, r);
     resource_note(c, r, CAUSE_CONFIGURED);
     group_touch(c, group_record(res->group), CAUSE_CONFIGURED);
     alternatives_review_group(c, res->group, CAUSE_CONFIGURED);

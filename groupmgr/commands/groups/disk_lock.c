@@ -14,14 +14,14 @@
 
 static bool shares_disk(const struct resource *r, const struct resource *other)
 {
-    const struct claim own = claim_next(resource_record(r));
-    const struct claim held = claim_held(resource_record(other));
+    const struct claim own = claim_for_next_start(resource_record(r));
+    const struct claim held = claim_of_current_run(resource_record(other));
 
     return other == r || (own.len > 0 && claim_compare(&own, &held) == 0) ||
-           disk_is_named(r, other->disk.reserved);
+           disk_matches_device(r, other->disk.reserved);
 }
 
-static uint32_t user_check(const struct resource *r, struct reply *ret)
+static uint32_t disk_user_check(const struct resource *r, struct reply *ret)
 {
     const struct node *lost = resource_lost_writer(r);
 
@@ -44,11 +44,12 @@ uint32_t disk_idle_check(const struct resource *r, struct reply *ret)
     for (const struct group_record *g = c->groups; g != NULL; g = g->next)
         for (unsigned i = 0; code == 0 && i < g->group.resource_count; i++)
             if (shares_disk(r, g->group.resources[i]))
-                code = user_check(g->group.resources[i], ret);
+                code = disk_user_check(g->group.resources[i], ret);
     return code;
 }
 
-static uint32_t lock_check(const struct resource *r, const struct command *cmd, struct reply *reply)
+static uint32_t disk_lock_check(const struct resource *r, const struct command *cmd,
+                                struct reply *reply)
 {
     if ((cmd->disk_lock.flags & ~(uint32_t)DISK_LOCK_FLAGS_ALL) != 0)
         return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x", cmd->disk_lock.flags);
@@ -65,7 +66,7 @@ static uint32_t lock_check(const struct resource *r, const struct command *cmd, 
     return cmd->disk_lock.flags == DISK_LOCK_END ? 0 : disk_idle_check(r, reply);
 }
 
-static void result_store(struct cluster *c, struct resource_record *r, uint32_t flags)
+static void store_disk_lock_result(struct cluster *c, struct resource_record *r, uint32_t flags)
 {
     struct disk_state *d = &r->resource.disk;
 
@@ -94,14 +95,14 @@ uint32_t apply_disk_lock(struct cluster *c, const struct command *cmd, struct re
 
     if (r == NULL)
         return refuse(reply, ERROR_RESOURCE_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
-    uint32_t code = lock_check(&r->resource, cmd, reply);
+    uint32_t code = disk_lock_check(&r->resource, cmd, reply);
     if (code != 0)
         return code;
     r->resource.disk.tag = resource_disk_tag(&r->resource);
     r->resource.disk.lock = index_in_epoch(c->index, c->epoch);
     r->resource.disk.locked_ms = ends ? 0 : c->now_ms;
     digest_touch(c, &r->tracked);
-    result_store(c, r, cmd->disk_lock.flags);
+    store_disk_lock_result(c, r, cmd->disk_lock.flags);
     if (ends)
         retry_on_startable(c, r, group_record(r->resource.group)->owner);
     return 0;

@@ -27,73 +27,73 @@ struct inquiry {
 
 /* ---------------------------------------- commands that end or evade a wait */
 
-static bool may_run_unseen(const struct resource *r)
+static bool may_run_on_lost_node(const struct resource *r)
 {
-    return resource_may_still_run(r) || copy_continues_unseen(r);
+    return resource_may_still_run(r) || copy_continues_on_lost_node(r);
 }
 
 /* The owner of `g` is down. */
-static bool group_may_run_unseen(const struct group_record *g)
+static bool group_may_run_on_lost_node(const struct group_record *g)
 {
     return group_may_still_run(g) || (g->group.set != NULL && member_continuing(&g->group) != NULL);
 }
 
-static void blame(struct inquiry *q, const struct resource *r)
+static void record_conflict(struct inquiry *q, const struct resource *r)
 {
     q->waiting = group_record(r->group);
     q->resource = r;
 }
 
 /* Blame `r` or one of its copies, if that may still run. */
-static void ask_with_copies(struct inquiry *q, const struct resource *r)
+static void check_resource_and_copies(struct inquiry *q, const struct resource *r)
 {
     assert(r->group != NULL);
-    if (may_run_unseen(r))
-        blame(q, r);
+    if (may_run_on_lost_node(r))
+        record_conflict(q, r);
     for (unsigned i = 0; q->waiting == NULL && i < r->group->member_count; i++) {
         const struct resource *copy = resource_copy_in(r, r->group->members[i]);
 
-        if (may_run_unseen(copy))
-            blame(q, copy);
+        if (may_run_on_lost_node(copy))
+            record_conflict(q, copy);
     }
 }
 
-static void ask_resource(struct inquiry *q)
+static void check_named_resource(struct inquiry *q)
 {
     const struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
 
     if (r != NULL)
-        ask_with_copies(q, &r->resource);
+        check_resource_and_copies(q, &r->resource);
 }
 
 /* Blame `r` if only its reservation keeps a lost node from writing: see lost_disk.h. */
-static void ask_reservation(struct inquiry *q, const struct resource *r)
+static void check_lost_reservation(struct inquiry *q, const struct resource *r)
 {
     if (q->waiting != NULL || r == NULL || r->disk.lost_count == 0)
         return;
-    blame(q, r);
+    record_conflict(q, r);
     q->lost = resource_lost_writer(r);
 }
 
-static void ask_resource_delete(struct inquiry *q)
+static void check_resource_deletion(struct inquiry *q)
 {
     const struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
 
-    ask_resource(q);
+    check_named_resource(q);
     if (r != NULL)
-        ask_reservation(q, &r->resource);
+        check_lost_reservation(q, &r->resource);
 }
 
-static void ask_group(struct inquiry *q)
+static void check_group_copies(struct inquiry *q)
 {
     const struct group_record *g = find_group_by_name(q->c, q->cmd->name);
 
     for (unsigned i = 0; g != NULL && q->waiting == NULL && i < g->group.resource_count; i++)
-        ask_with_copies(q, g->group.resources[i]);
+        check_resource_and_copies(q, g->group.resources[i]);
 }
 
 /* A resource takes along all that dependencies connect it to, so its whole group counts. */
-static void ask_regroup(struct inquiry *q)
+static void check_resource_move(struct inquiry *q)
 {
     const struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
 
@@ -103,23 +103,23 @@ static void ask_regroup(struct inquiry *q)
 
 /* The order of a node's groups differs between replicas, so name the oldest. A node that is to be
  * replaced keeps its groups: vacate_check() guards that, also for a join, without an override. */
-static void ask_evict(struct inquiry *q)
+static void check_node_eviction(struct inquiry *q)
 {
     const struct node_record *n = find_node_by_name(q->c, q->cmd->name);
 
     if (n == NULL || node_is_being_fenced(n) || (q->cmd->evict.flags & NODE_EVICT_REPLACE) != 0)
         return;
     for (unsigned i = 0; !node_is_up(n) && i < n->group_count; i++)
-        if (group_may_run_unseen(n->groups[i]) &&
+        if (group_may_run_on_lost_node(n->groups[i]) &&
             (q->waiting == NULL || n->groups[i]->group.id < q->waiting->group.id))
             q->waiting = n->groups[i];
-    ask_reservation(q, disk_lost_with(q->c, n));
+    check_lost_reservation(q, disk_reserved_against(q->c, n));
     q->lost = &n->node;
 }
 
 /* Store the FencingRequired that the command sets, if it does, in `copy` of the cluster's settings
  * or of a node. */
-static void requirement_try(const struct inquiry *q, enum object_kind object, void *copy)
+static void preview_fencing_required(const struct inquiry *q, enum object_kind object, void *copy)
 {
     const struct common *common = common_find(object, "FencingRequired", q->c->level);
     const struct property_list *list = &q->cmd->settings.properties;
@@ -142,9 +142,9 @@ static bool waives_fencing(const struct inquiry *q, const struct node_record *n)
         (settings.fencing_required | node.fencing_required) == 0)
         return false;
     if (q->cmd->kind == COMMAND_CLUSTER_SET)
-        requirement_try(q, OBJECT_CLUSTER, &settings);
+        preview_fencing_required(q, OBJECT_CLUSTER, &settings);
     else if (find_node_by_name(q->c, q->cmd->name) == n)
-        requirement_try(q, OBJECT_NODE, &node);
+        preview_fencing_required(q, OBJECT_NODE, &node);
     return (settings.fencing_required | node.fencing_required) == 0;
 }
 
@@ -156,8 +156,8 @@ static bool is_same_definition(const struct group_record *g, const struct group_
 
 /* Blame the oldest resource that may still run on `n`, unless an older one is blamed already. With
  * `like`, only a resource of that type or kind of claim counts, and none of the group `own`. */
-static void ask_node(struct inquiry *q, const struct node_record *n, const char *like,
-                     const struct group_record *own)
+static void check_resources_on_node(struct inquiry *q, const struct node_record *n,
+                                    const char *like, const struct group_record *own)
 {
     for (unsigned i = 0; !node_is_up(n) && i < n->group_count; i++) {
         const struct group_record *g = n->groups[i];
@@ -168,38 +168,38 @@ static void ask_node(struct inquiry *q, const struct node_record *n, const char 
             if (!is_same_definition(g, own) && resource_may_still_run(r) &&
                 (q->resource == NULL || r->id < q->resource->id) &&
                 (like == NULL || claim_types_overlap(like, r->type)))
-                blame(q, r);
+                record_conflict(q, r);
         }
     }
 }
 
-static void ask_fencing_required(struct inquiry *q)
+static void check_fencing_waiver(struct inquiry *q)
 {
     for (unsigned i = 0; i < q->c->node_count; i++)
         if (waives_fencing(q, q->c->nodes[i]))
-            ask_node(q, q->c->nodes[i], NULL, NULL);
+            check_resources_on_node(q, q->c->nodes[i], NULL, NULL);
 }
 
 /* ------------------------------------ commands that give or start a claim */
 
-static int by_claim(const void *a, const void *b)
+static int compare_claims(const void *a, const void *b)
 {
     return claim_compare(a, b);
 }
 
 /* Blame a resource of `g` that may still hold one of the sorted `claims`, unless an older one is
  * blamed already. */
-static void ask_holders(struct inquiry *q, const struct group_record *g, const struct claim *claims,
-                        unsigned count)
+static void check_claim_holders(struct inquiry *q, const struct group_record *g,
+                                const struct claim *claims, unsigned count)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         const struct resource *r = g->group.resources[i];
 
-        if (!may_run_unseen(r) || (q->resource != NULL && q->resource->id < r->id))
+        if (!may_run_on_lost_node(r) || (q->resource != NULL && q->resource->id < r->id))
             continue;
-        const struct claim held = claim_held(resource_record(r));
-        if (held.len > 0 && bsearch(&held, claims, count, sizeof *claims, by_claim) != NULL) {
-            blame(q, r);
+        const struct claim held = claim_of_current_run(resource_record(r));
+        if (held.len > 0 && bsearch(&held, claims, count, sizeof *claims, compare_claims) != NULL) {
+            record_conflict(q, r);
             q->claim = held;
         }
     }
@@ -207,18 +207,18 @@ static void ask_holders(struct inquiry *q, const struct group_record *g, const s
 
 /* Look for one of `claims` in the groups that wait. Those of `own` do not count: all resources of a
  * group wait together. */
-static void ask_claims(struct inquiry *q, const struct group_record *own, struct claim *claims,
-                       unsigned count)
+static void check_claims_on_lost_nodes(struct inquiry *q, const struct group_record *own,
+                                       struct claim *claims, unsigned count)
 {
     if (count == 0)
         return;
-    qsort(claims, count, sizeof *claims, by_claim);
+    qsort(claims, count, sizeof *claims, compare_claims);
     for (unsigned i = 0; i < q->c->node_count; i++) {
         const struct node_record *n = q->c->nodes[i];
 
         for (unsigned k = 0; !node_is_up(n) && k < n->group_count; k++)
-            if (!is_same_definition(n->groups[k], own) && group_may_run_unseen(n->groups[k]))
-                ask_holders(q, n->groups[k], claims, count);
+            if (!is_same_definition(n->groups[k], own) && group_may_run_on_lost_node(n->groups[k]))
+                check_claim_holders(q, n->groups[k], claims, count);
     }
 }
 
@@ -226,7 +226,7 @@ typedef bool starts_fn(const struct cluster *c, const struct resource_record *r)
 
 /* Ask for the resources of `g` that the command `starts`. One that runs with its claim already
  * takes nothing that it does not have. */
-static void ask_starts(struct inquiry *q, const struct group_record *g, starts_fn *starts)
+static void check_started_claims(struct inquiry *q, const struct group_record *g, starts_fn *starts)
 {
     if (g == NULL || hosts_up(q->c) == hosts_count(q->c))
         return;
@@ -235,13 +235,13 @@ static void ask_starts(struct inquiry *q, const struct group_record *g, starts_f
 
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         const struct resource_record *r = resource_record(g->group.resources[i]);
-        const struct claim next = claim_next(r), held = claim_held(r);
+        const struct claim next = claim_for_next_start(r), held = claim_of_current_run(r);
 
         if (next.len > 0 && starts(q->c, r) &&
             (!resource_runs(r) || claim_compare(&next, &held) != 0))
             claims[count++] = next;
     }
-    ask_claims(q, g, claims, count);
+    check_claims_on_lost_nodes(q, g, claims, count);
     free(claims);
 }
 
@@ -251,10 +251,10 @@ static bool starts_all(const struct cluster *c, const struct resource_record *r)
     return true;
 }
 
-static bool starts_wanted(const struct cluster *c, const struct resource_record *r)
+static bool starts_desired(const struct cluster *c, const struct resource_record *r)
 {
     (void)c;
-    return resource_is_wanted_somewhere(r);
+    return resource_should_run_somewhere(r);
 }
 
 static bool starts_marked(const struct cluster *c, const struct resource_record *r)
@@ -262,29 +262,29 @@ static bool starts_marked(const struct cluster *c, const struct resource_record 
     return r->visit == c->visit;
 }
 
-static bool starts_marked_or_wanted(const struct cluster *c, const struct resource_record *r)
+static bool starts_marked_or_desired(const struct cluster *c, const struct resource_record *r)
 {
-    return starts_marked(c, r) || resource_is_wanted_somewhere(r);
+    return starts_marked(c, r) || resource_should_run_somewhere(r);
 }
 
-static void ask_group_online(struct inquiry *q)
+static void check_group_online_claims(struct inquiry *q)
 {
-    ask_starts(q, find_group_by_name(q->c, q->cmd->name), starts_all);
+    check_started_claims(q, find_group_by_name(q->c, q->cmd->name), starts_all);
 }
 
-static void ask_group_move(struct inquiry *q)
+static void check_group_move_claims(struct inquiry *q)
 {
-    ask_starts(q, find_group_by_name(q->c, q->cmd->name), starts_wanted);
+    check_started_claims(q, find_group_by_name(q->c, q->cmd->name), starts_desired);
 }
 
-static void ask_group_set(struct inquiry *q)
+static void check_group_set_claims(struct inquiry *q)
 {
     if (q->cmd->settings.persistent == PERSISTENT_ONLINE)
-        ask_group_online(q);
+        check_group_online_claims(q);
 }
 
 /* If the call lets placement choose the node, all that is wanted may start there, too. */
-static void ask_resource_online(struct inquiry *q)
+static void check_resource_online_claims(struct inquiry *q)
 {
     struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
     bool may_move = (q->cmd->operate.flags & RESOURCE_ONLINE_BEST_POSSIBLE_NODE) != 0;
@@ -293,11 +293,11 @@ static void ask_resource_online(struct inquiry *q)
         return;
     q->c->visit++;
     mark_needed_providers(q->c, r);
-    ask_starts(q, group_record(r->resource.group),
-               may_move ? starts_marked_or_wanted : starts_marked);
+    check_started_claims(q, group_record(r->resource.group),
+                         may_move ? starts_marked_or_desired : starts_marked);
 }
 
-static void ask_restart(struct inquiry *q)
+static void check_restart_claims(struct inquiry *q)
 {
     struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
 
@@ -305,37 +305,38 @@ static void ask_restart(struct inquiry *q)
         return;
     q->c->visit++;
     mark_lost_dependents(q->c, r);
-    ask_starts(q, group_record(r->resource.group), starts_marked);
+    check_started_claims(q, group_record(r->resource.group), starts_marked);
 }
 
-static void ask_resource_create(struct inquiry *q)
+static void check_created_claim(struct inquiry *q)
 {
     const struct command *cmd = q->cmd;
     struct claim given;
 
     if (cmd->settings.type != NULL &&
-        claim_given(cmd->settings.type, &cmd->settings.properties, &given))
-        ask_claims(q, find_group_by_name(q->c, cmd->settings.group), &given, given.len > 0);
+        claim_from_properties(cmd->settings.type, &cmd->settings.properties, &given))
+        check_claims_on_lost_nodes(q, find_group_by_name(q->c, cmd->settings.group), &given,
+                                   given.len > 0);
 }
 
-static void ask_resource_set(struct inquiry *q)
+static void check_changed_claim(struct inquiry *q)
 {
     const struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
 
     if (r == NULL)
         return;
-    const struct claim before = claim_next(r);
+    const struct claim before = claim_for_next_start(r);
     struct claim after = before;
-    claim_given(r->resource.type, &q->cmd->settings.properties, &after);
+    claim_from_properties(r->resource.type, &q->cmd->settings.properties, &after);
     bool changes = claim_compare(&before, &after) != 0;
-    bool wants = q->cmd->settings.persistent == PERSISTENT_ONLINE && !resource_is_wanted(r);
+    bool wants = q->cmd->settings.persistent == PERSISTENT_ONLINE && !resource_should_run(r);
 
     if (changes && resource_may_still_run(&r->resource))
-        blame(q, &r->resource);
+        record_conflict(q, &r->resource);
     else if (changes || wants)
-        ask_claims(q, group_record(r->resource.group), &after, after.len > 0);
+        check_claims_on_lost_nodes(q, group_record(r->resource.group), &after, after.len > 0);
     if (changes)
-        ask_reservation(q, &r->resource);
+        check_lost_reservation(q, &r->resource);
 }
 
 /* ---------------------------------------------------------------- the table */
@@ -383,7 +384,7 @@ uint32_t double_run_check(struct cluster *c, const struct command *cmd, struct r
         q.claim.len = 0;
     const char *claim = q.claim.len > 0 ? q.claim.name : "";
     /* The calls for settings lack the option: `fence confirm` does all that it would do. */
-    const char *option = rule.ask != ask_fencing_required ? "; --risk-running-twice overrides" : "";
+    const char *option = rule.ask != check_fencing_waiver ? "; --risk-running-twice overrides" : "";
     return refuse(
         ret, rule.code,
         "%.*s may still run on %.*s%s%.*s, and this could make it run twice: wait, or say "
@@ -404,11 +405,12 @@ const struct resource *double_run_suspect(const struct cluster *c, const struct 
     if (cmd->kind == COMMAND_RESOURCE_CREATE) {
         type = cmd->settings.type;
         own = find_group_by_name(c, cmd->settings.group);
-    } else if (r != NULL && claim_given(r->resource.type, &cmd->settings.properties, &given)) {
+    } else if (r != NULL &&
+               claim_from_properties(r->resource.type, &cmd->settings.properties, &given)) {
         type = r->resource.type;
         own = group_record(r->resource.group);
     }
     for (unsigned i = 0; type != NULL && i < c->node_count; i++)
-        ask_node(&q, c->nodes[i], type, own);
+        check_resources_on_node(&q, c->nodes[i], type, own);
     return q.resource;
 }

@@ -84,10 +84,10 @@ static uint32_t set_create(struct cluster *c, const struct command *cmd)
 
     preferred_set(c, &set->group, &cmd->settings.owners);
     commons_set(c, OBJECT_GROUP, &set->group, &cmd->settings.properties);
-    set_adopt(c, set);
+    group_convert_to_set(c, set);
     set->group.why = why_now(c, CAUSE_CREATED);
     set->group.since_ms = c->now_ms;
-    changed_group(c, set);
+    group_settings_changed(c, set);
     group_note(c, set, CAUSE_CREATED, NULL);
     return 0;
 }
@@ -99,12 +99,12 @@ uint32_t apply_group_create(struct cluster *c, const struct command *cmd, struct
 
     if (code != 0)
         return code;
-    if (copies_given(c, &cmd->settings.properties, 0) != 0)
+    if (copies_from_properties(c, &cmd->settings.properties, 0) != 0)
         return set_create(c, cmd);
     g = group_create(c, cmd);
     if (g == NULL)
         return refuse(reply, ERROR_HOST_NODE_NOT_AVAILABLE, "no node is up");
-    changed_group(c, g);
+    group_settings_changed(c, g);
     group_take_token(c, g);
     g->group.why = why_now(c, CAUSE_CREATED);
     g->group.since_ms = c->now_ms;
@@ -123,7 +123,7 @@ uint32_t apply_group_delete(struct cluster *c, const struct command *cmd, struct
     if (operation_runs(&g->group.operation))
         return refuse(reply, ERROR_INVALID_STATE, "%s: %s under way", g->group.name,
                       operation_kind_name(g->group.operation.kind));
-    if (group_unneeded_check(g, reply) != 0)
+    if (group_no_dependents_check(g, reply) != 0)
         return ERROR_DEPENDENT_RESOURCE_EXISTS;
     if (g->group.resource_count > 0)
         return refuse(reply, ERROR_DIR_NOT_EMPTY, "%s has %u resource%s", g->group.name,
@@ -135,7 +135,7 @@ uint32_t apply_group_delete(struct cluster *c, const struct command *cmd, struct
         member_remove(c, member);
     }
     operation_drop(c, g, CAUSE_DELETED, ERROR_OPERATION_ABORTED);
-    changed_group_names(c);
+    group_name_freed(c);
     group_note(c, g, CAUSE_DELETED, NULL);
     group_remove(c, g);
     return 0;
@@ -177,9 +177,9 @@ uint32_t apply_group_set(struct cluster *c, const struct command *cmd, struct re
     if (code != 0)
         return code;
     persistent_set_group(c, g, cmd);
-    if (!persistent_is_all(cmd))
+    if (!command_sets_only_desired_state(cmd))
         group_configure(c, g, cmd);
-    changed_group(c, g);
+    group_settings_changed(c, g);
     group_note(c, g, CAUSE_CONFIGURED, settings_text(c, cmd, &(struct phrase){0}));
     return 0;
 }

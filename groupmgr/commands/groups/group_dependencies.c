@@ -7,7 +7,8 @@
 #include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/transition.h"
 
-static uint32_t group_check(const struct group_record *g, const char *name, struct reply *reply)
+static uint32_t plain_group_or_set_check(const struct group_record *g, const char *name,
+                                         struct reply *reply)
 {
     if (g == NULL)
         return refuse(reply, ERROR_GROUP_NOT_FOUND, "%s", name != NULL ? name : "");
@@ -17,8 +18,9 @@ static uint32_t group_check(const struct group_record *g, const char *name, stru
     return 0;
 }
 
-static uint32_t change_check(const struct group_record *g, const struct group_record *provider,
-                             enum group_dependency_kind kind, struct reply *reply)
+static uint32_t dependency_change_check(const struct group_record *g,
+                                        const struct group_record *provider,
+                                        enum group_dependency_kind kind, struct reply *reply)
 {
     const struct group_dependency *d = group_dependency_on(&g->group, &provider->group);
     const char *name = g->group.name, *on = provider->group.name;
@@ -36,22 +38,22 @@ static uint32_t change_check(const struct group_record *g, const struct group_re
     return group_depend_check(g->cluster, g, provider, kind, reply);
 }
 
-static uint32_t change(struct cluster *c, const struct command *cmd,
-                       enum group_dependency_kind kind, struct reply *reply)
+static uint32_t apply_dependency_change(struct cluster *c, const struct command *cmd,
+                                        enum group_dependency_kind kind, struct reply *reply)
 {
     struct group_record *g = find_group_by_name(c, cmd->name);
     struct group_record *provider = find_group_by_name(c, cmd->depend.provider);
-    uint32_t code = group_check(g, cmd->name, reply);
+    uint32_t code = plain_group_or_set_check(g, cmd->name, reply);
     struct phrase note;
 
     if (code == 0)
-        code = group_check(provider, cmd->depend.provider, reply);
+        code = plain_group_or_set_check(provider, cmd->depend.provider, reply);
     if (code == 0)
-        code = change_check(g, provider, kind, reply);
+        code = dependency_change_check(g, provider, kind, reply);
     if (code != 0)
         return code;
     group_depend(c, g, provider, kind);
-    changed_group(c, g);
+    group_settings_changed(c, g);
     snprintf(note.text, sizeof note.text, "dependency on %s: %s", provider->group.name,
              group_dependency_kind_name(kind));
     group_note(c, g, CAUSE_CONFIGURED, note.text);
@@ -65,10 +67,10 @@ uint32_t apply_group_depend(struct cluster *c, const struct command *cmd, struct
     if (c->level < GROUP_DEPENDENCIES_LEVEL || cmd->depend.kind == GROUP_DEPENDENCY_NONE ||
         cmd->depend.kind > GROUP_DEPENDENCY_START_ONLY)
         return refuse(reply, ERROR_INVALID_PARAMETER, "kind of dependency %u", cmd->depend.kind);
-    return change(c, cmd, (enum group_dependency_kind)cmd->depend.kind, reply);
+    return apply_dependency_change(c, cmd, (enum group_dependency_kind)cmd->depend.kind, reply);
 }
 
 uint32_t apply_group_undepend(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
-    return change(c, cmd, GROUP_DEPENDENCY_NONE, reply);
+    return apply_dependency_change(c, cmd, GROUP_DEPENDENCY_NONE, reply);
 }

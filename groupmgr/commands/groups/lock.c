@@ -11,7 +11,7 @@
 #include "groupmgr/state/resources/group_graph.h"
 
 /* Get the copies of the original `r`, or else `r` itself; NULL after the last. */
-static struct resource_record *instance_at(const struct resource_record *r, unsigned i)
+static struct resource_record *resource_instance_at(const struct resource_record *r, unsigned i)
 {
     const struct group_record *g = group_instance(r->resource.group, i);
 
@@ -21,13 +21,13 @@ static struct resource_record *instance_at(const struct resource_record *r, unsi
         group_is_set(r->resource.group) ? resource_copy_in(&r->resource, &g->group) : &r->resource);
 }
 
-static enum lock_holder holder_of(const struct command *cmd)
+static enum lock_holder lock_holder_of_command(const struct command *cmd)
 {
     return cmd->lock.by_service ? LOCK_BY_SERVICE : LOCK_BY_OPERATOR;
 }
 
-static uint32_t call_check(const struct cluster *c, const struct command *cmd, struct reply *reply,
-                           struct resource_record **ret)
+static uint32_t lock_call_check(const struct cluster *c, const struct command *cmd,
+                                struct reply *reply, struct resource_record **ret)
 {
     uint32_t code = cluster_level_check(c, cmd, reply);
 
@@ -44,14 +44,14 @@ static uint32_t call_check(const struct cluster *c, const struct command *cmd, s
 }
 
 /* Return whether the call may renew or release `lock`. An operator may act on a service's lock. */
-static bool is_meant(const struct command *cmd, const struct resource_lock *lock)
+static bool command_matches_lock(const struct command *cmd, const struct resource_lock *lock)
 {
     return lock->holder != LOCK_BY_DRIVER && (cmd->lock.id == 0 || cmd->lock.id == lock->id) &&
            (!cmd->lock.by_service || lock->holder == LOCK_BY_SERVICE);
 }
 
-static uint32_t refuse_missing(const struct command *cmd, const struct resource_record *r,
-                               struct reply *reply)
+static uint32_t refuse_missing_lock(const struct command *cmd, const struct resource_record *r,
+                                    struct reply *reply)
 {
     return refuse(reply, ERROR_NOT_FOUND,
                   "%s has no lock %" PRIu64 " for this caller: it has expired, it was released, or "
@@ -61,7 +61,7 @@ static uint32_t refuse_missing(const struct command *cmd, const struct resource_
 
 /* ------------------------------------------------------------------- lock */
 
-static bool is_to_stop(const struct resource *r)
+static bool stop_is_planned(const struct resource *r)
 {
     return r != NULL && ((resource_record(r)->plan & PLAN_STOP) != 0 || r->fail_requested);
 }
@@ -76,9 +76,9 @@ static uint32_t lockable_check(const struct resource_record *r, enum lock_holder
     if (!resource_runs(r))
         return refuse(reply, ERROR_RESOURCE_NOT_ONLINE, "%s is %s", res->name,
                       resource_state_name(res->state));
-    if (is_to_stop(res))
+    if (stop_is_planned(res))
         return refuse(reply, ERROR_INVALID_STATE, "%s is being stopped", res->name);
-    if (res->original != NULL && is_to_stop(copy_promotion(res)))
+    if (res->original != NULL && stop_is_planned(copy_promotion(res)))
         return refuse(reply, ERROR_INVALID_STATE, "%s is being demoted", res->name);
     if (owner->leaving || (owner->drain == DRAIN_IN_PROGRESS && !drain_heeds_locks(owner)))
         return refuse(reply, ERROR_INVALID_STATE, "%s is about to leave %s, which %s", res->name,
@@ -90,8 +90,8 @@ static uint32_t lockable_check(const struct resource_record *r, enum lock_holder
 }
 
 /* All copies that run must be able to take the lock, so that it promises the same for each. */
-static uint32_t instances_check(const struct resource_record *r, enum lock_holder holder,
-                                struct reply *reply)
+static uint32_t instances_lockable_check(const struct resource_record *r, enum lock_holder holder,
+                                         struct reply *reply)
 {
     const struct resource_record *one;
     uint32_t code = 0;
@@ -99,7 +99,7 @@ static uint32_t instances_check(const struct resource_record *r, enum lock_holde
 
     if (!group_is_set(r->resource.group))
         return lockable_check(r, holder, reply);
-    for (unsigned i = 0; code == 0 && (one = instance_at(r, i)) != NULL; i++) {
+    for (unsigned i = 0; code == 0 && (one = resource_instance_at(r, i)) != NULL; i++) {
         any_runs |= resource_runs(one);
         code = resource_runs(one) ? lockable_check(one, holder, reply) : 0;
     }
@@ -114,22 +114,22 @@ static uint32_t lock_renew(struct cluster *c, const struct command *cmd,
     struct resource_record *one;
     bool found = false;
 
-    for (unsigned i = 0; (one = instance_at(r, i)) != NULL; i++) {
+    for (unsigned i = 0; (one = resource_instance_at(r, i)) != NULL; i++) {
         struct resource_lock *lock = lock_find(&one->resource, cmd->lock.id);
 
-        if (lock == NULL || !is_meant(cmd, lock))
+        if (lock == NULL || !command_matches_lock(cmd, lock))
             continue;
         lock_extend(c, one, lock, cmd->lock.for_ms);
         found = true;
     }
-    return found ? 0 : refuse_missing(cmd, r, reply);
+    return found ? 0 : refuse_missing_lock(cmd, r, reply);
 }
 
 uint32_t apply_resource_lock(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     const char *reason = cmd->lock.reason;
     struct resource_record *r = NULL, *one;
-    uint32_t code = call_check(c, cmd, reply, &r);
+    uint32_t code = lock_call_check(c, cmd, reply, &r);
 
     if (code != 0)
         return code;
@@ -142,10 +142,11 @@ uint32_t apply_resource_lock(struct cluster *c, const struct command *cmd, struc
         return refuse(reply, ERROR_INVALID_PARAMETER,
                       "a lock needs a reason: one line of UTF-8, of at most %d bytes",
                       LOCK_REASON_BYTES_MAX);
-    code = instances_check(r, holder_of(cmd), reply);
-    for (unsigned i = 0; code == 0 && (one = instance_at(r, i)) != NULL; i++)
+    code = instances_lockable_check(r, lock_holder_of_command(cmd), reply);
+    for (unsigned i = 0; code == 0 && (one = resource_instance_at(r, i)) != NULL; i++)
         if (resource_runs(one))
-            lock_extend(c, one, lock_take(c, one, holder_of(cmd), reason), cmd->lock.for_ms);
+            lock_extend(c, one, lock_take(c, one, lock_holder_of_command(cmd), reason),
+                        cmd->lock.for_ms);
     return code;
 }
 
@@ -154,18 +155,18 @@ uint32_t apply_resource_lock(struct cluster *c, const struct command *cmd, struc
 uint32_t apply_resource_unlock(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct resource_record *r = NULL, *one;
-    uint32_t code = call_check(c, cmd, reply, &r);
+    uint32_t code = lock_call_check(c, cmd, reply, &r);
     bool found = false;
 
     if (code != 0)
         return code;
-    for (unsigned i = 0; (one = instance_at(r, i)) != NULL; i++) {
+    for (unsigned i = 0; (one = resource_instance_at(r, i)) != NULL; i++) {
         for (unsigned k = one->resource.lock_count; k-- > 0;) {
-            if (!is_meant(cmd, &one->resource.locks[k]))
+            if (!command_matches_lock(cmd, &one->resource.locks[k]))
                 continue;
-            lock_end(c, one, &one->resource.locks[k], CAUSE_UNLOCKED);
+            lock_drop(c, one, &one->resource.locks[k], CAUSE_UNLOCKED);
             found = true;
         }
     }
-    return found || cmd->lock.id == 0 ? 0 : refuse_missing(cmd, r, reply);
+    return found || cmd->lock.id == 0 ? 0 : refuse_missing_lock(cmd, r, reply);
 }

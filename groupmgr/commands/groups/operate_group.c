@@ -66,8 +66,9 @@ static uint32_t lock_check(const struct group_record *g, const struct command *c
         "one flag");
     if ((cmd->operate.flags & GROUP_OFFLINE_IGNORE_RESOURCE_STATUS) != 0)
         return 0;
-    return refuse_if_locked(
-        stops ? group_stop_locked_by(&g->group) : call_locked(&g->group, false, false), reply);
+    return refuse_if_locked(stops ? group_stop_locked_by(&g->group)
+                                  : call_locked_resource(&g->group, false, false),
+                            reply);
 }
 
 /* Find the node that a client named. */
@@ -101,7 +102,7 @@ static void online_begin(struct cluster *c, struct group_record *g, const struct
         transfer_begin(c, g, OPERATION_ONLINE, d, CAUSE_REQUESTED_ONLINE);
     } else {
         operation_begin(c, g, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE);
-        plan_start_wanted(c, g, CAUSE_REQUESTED_ONLINE);
+        plan_start_desired(c, g, CAUSE_REQUESTED_ONLINE);
         g->group.default_owner = g->group.owner;
     }
     operation_instruct(c, g, cmd);
@@ -142,7 +143,7 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
     uint32_t code = call_check(c, cmd, ONLINE_FLAGS | cluster_stop_online_flag(c), reply, &g);
 
     assert(code != 0 || g != NULL);
-    if (code == 0 && wanted_online_is_overruled(c, g, NULL, cmd))
+    if (code == 0 && online_is_overruled_by_offline(c, g, NULL, cmd))
         code = refuse_kept_offline(reply, g->group.name);
     if (code == 0)
         code = group_operable_check(g, reply);
@@ -177,7 +178,7 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
     operation_drop(c, g, CAUSE_CANCELLED, ERROR_CANCELLED);
     timer_set(c, &g->start, 0);
     was_online = g->group.persistent_online;
-    wanted_set_online(c, g, cmd);
+    desired_set_online(c, g, cmd);
     counters_reset(c, g, true);
     for (unsigned i = 0; i < g->group.resource_count; i++)
         resource_acknowledge(c, resource_record(g->group.resources[i]));
@@ -245,7 +246,7 @@ uint32_t apply_group_offline(struct cluster *c, const struct command *cmd, struc
     operation_drop(c, g, CAUSE_CANCELLED, ERROR_CANCELLED);
     timer_set(c, &g->start, 0);
     was_online = g->group.persistent_online;
-    wanted_set_offline(c, g);
+    desired_set_offline(c, g);
     operation_begin(c, g, OPERATION_OFFLINE, CAUSE_REQUESTED_OFFLINE);
     g->group.operation.was_persistent_online = was_online;
     operation_instruct(c, g, cmd);

@@ -52,10 +52,10 @@ static uint32_t lock_check(const struct group *g, const struct command *cmd, str
     if (command_ignores_locks(group_record(g)->cluster, cmd))
         return 0;
     bool stops = cmd->kind != COMMAND_RESOURCE_ONLINE;
-    const struct resource *locked = call_locked(g, stops, true);
+    const struct resource *locked = call_locked_resource(g, stops, true);
 
-    return refuse_if_locked(locked == NULL && stops ? dependents_locked(group_record(g)) : locked,
-                            reply);
+    return refuse_if_locked(
+        locked == NULL && stops ? dependents_locked_resource(group_record(g)) : locked, reply);
 }
 
 /* ------------------------------------------------------------- operation */
@@ -77,7 +77,7 @@ static void plan_online(struct cluster *c, struct resource_record *r, bool persi
     /* Set the desired state of a provider that is started for a dependent to Online, too.
      * Otherwise the next failover would start neither. */
     if (persist)
-        wanted_set(c, r, r->resource.group->persistent_online ? -1 : 1);
+        desired_set(c, r, r->resource.group->persistent_online ? -1 : 1);
     if (r->resource.state != RESOURCE_ONLINE) {
         r->resource.restarts = 0;
         r->resource.restarts_since_ms = 0;
@@ -112,15 +112,15 @@ uint32_t apply_resource_online(struct cluster *c, const struct command *cmd, str
     if (code != 0)
         return code;
     g = group_record(r->resource.group);
-    if (wanted_online_is_overruled(c, g, r, cmd))
+    if (online_is_overruled_by_offline(c, g, r, cmd))
         return refuse_kept_offline(reply, r->resource.name);
     code = group_operable_check(g, reply);
     if (code == 0)
         code = online_host(c, g, cmd, reply, &d);
     if (code == 0)
-        code = group_provided_check(g, d.host, reply);
+        code = group_providers_online_check(g, d.host, reply);
     else if (code == ERROR_NODE_CANT_HOST_RESOURCE)
-        group_provided_check(g, g->owner, reply); /* Only for the better text. */
+        group_providers_online_check(g, g->owner, reply); /* Only for the better text. */
     if (code != 0)
         return code;
     c->visit++;
@@ -135,8 +135,8 @@ uint32_t apply_resource_online(struct cluster *c, const struct command *cmd, str
      * all wanted resources on the new owner. */
     if (d.host != g->owner) {
         placement_plan(c, g, &d);
-        group_give(c, g, d.host, CAUSE_REQUESTED_ONLINE);
-        plan_start_wanted(c, g, CAUSE_REQUESTED_ONLINE);
+        group_change_owner(c, g, d.host, CAUSE_REQUESTED_ONLINE);
+        plan_start_desired(c, g, CAUSE_REQUESTED_ONLINE);
     }
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if (resource_record(g->group.resources[i])->visit == c->visit)
@@ -196,7 +196,7 @@ uint32_t apply_resource_offline(struct cluster *c, const struct command *cmd, st
     if (!operation_runs(&g->group.operation))
         begin(c, r, OPERATION_OFFLINE, CAUSE_REQUESTED_OFFLINE, cmd);
     if ((cmd->operate.flags & RESOURCE_OFFLINE_DO_NOT_UPDATE_PERSISTENT_STATE) == 0)
-        wanted_set(c, r, 0);
+        desired_set(c, r, 0);
     take_down(c, r, terminate);
     return operation_outcome(c, g);
 }
@@ -234,7 +234,8 @@ uint32_t apply_resource_restart(struct cluster *c, const struct command *cmd, st
 
         /* Dependents come back when `r` does, if they are wanted. */
         if (d->visit == c->visit && resource_runs(d))
-            plan_set(c, d, resource_is_wanted(d) ? PLAN_CYCLE : PLAN_STOP, CAUSE_REQUESTED_RESTART);
+            plan_set(c, d, resource_should_run(d) ? PLAN_CYCLE : PLAN_STOP,
+                     CAUSE_REQUESTED_RESTART);
     }
     return operation_outcome(c, g);
 }

@@ -37,25 +37,25 @@ uint32_t persistent_check(const struct cluster *c, const struct group_record *g,
     return 0;
 }
 
-bool persistent_is_all(const struct command *cmd)
+bool command_sets_only_desired_state(const struct command *cmd)
 {
     return cmd->settings.persistent != PERSISTENT_KEEP && cmd->settings.properties.count == 0 &&
            !cmd->settings.has_owners;
 }
 
 /* Finish the change for a resource that was wanted, or not, before it. */
-static void follow(struct cluster *c, struct resource_record *r, bool was_wanted)
+static void finish_resource_change(struct cluster *c, struct resource_record *r, bool was_desired)
 {
     r->set_undo = 0;
     digest_touch(c, &r->tracked);
-    if (resource_is_wanted(r) == was_wanted)
+    if (resource_should_run(r) == was_desired)
         return;
     /* A wait for a provider, or a retry, belongs to a start by the former setting. */
     r->waits = false;
     timer_set(c, &r->retry, 0);
 }
 
-static void finish(struct cluster *c, struct group_record *g)
+static void finish_group_change(struct cluster *c, struct group_record *g)
 {
     /* A group that is neither desired online nor running needs no capacity, so a node may take it
      * now. */
@@ -76,28 +76,29 @@ void persistent_set_group(struct cluster *c, struct group_record *g, const struc
         if (cmd->settings.persistent != PERSISTENT_ONLINE)
             cluster_stop_note_offline(c, resource_record(g->group.resources[i]));
     g->group.persistent_online = cmd->settings.persistent == PERSISTENT_ONLINE;
-    wanted_keep(c, g);
-    changed_wanted(c, g); /* The resources' own `changed_index` does not reflect this. */
+    desired_exempt_from_undo(c, g);
+    desired_state_changed(c, g); /* The resources' own `changed_index` does not reflect this. */
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource *r = g->group.resources[i];
-        bool was_wanted = r->persistent < 0 ? was_online : r->persistent == 1;
+        bool was_desired = r->persistent < 0 ? was_online : r->persistent == 1;
 
         r->persistent = -1;
-        follow(c, resource_record(r), was_wanted);
+        finish_resource_change(c, resource_record(r), was_desired);
     }
-    finish(c, g);
+    finish_group_change(c, g);
 }
 
 void persistent_set_resource(struct cluster *c, struct resource_record *r,
                              const struct command *cmd)
 {
-    bool online = cmd->settings.persistent == PERSISTENT_ONLINE, was_wanted = resource_is_wanted(r);
+    bool online = cmd->settings.persistent == PERSISTENT_ONLINE,
+         was_desired = resource_should_run(r);
 
     if (cmd->settings.persistent == PERSISTENT_KEEP)
         return;
     if (!online)
         cluster_stop_note_offline(c, r);
     r->resource.persistent = online == r->resource.group->persistent_online ? -1 : online;
-    follow(c, r, was_wanted);
-    finish(c, group_record(r->resource.group));
+    finish_resource_change(c, r, was_desired);
+    finish_group_change(c, group_record(r->resource.group));
 }

@@ -32,14 +32,14 @@ static void owners_take(struct resource *r, uint32_t *ids, unsigned count)
 
 static void owners_changed(struct cluster *c, struct resource_record *r)
 {
-    changed_resource(c, r);
+    resource_settings_changed(c, r);
     resource_note(c, r, CAUSE_CONFIGURED);
     group_touch(c, group_record(r->resource.group), CAUSE_CONFIGURED);
     room_need_less(c, group_record(r->resource.group));
 }
 
-bool owners_leave_out(const struct cluster *c, const struct command *cmd,
-                      const struct node_record *n)
+bool command_removes_owner(const struct cluster *c, const struct command *cmd,
+                           const struct node_record *n)
 {
     if (cmd->kind == COMMAND_RESOURCE_REMOVE_OWNER)
         return find_node_by_name(c, cmd->possible_owner.node) == n;
@@ -61,7 +61,7 @@ uint32_t planned_start_check(const struct cluster *c, const struct command *cmd,
     if (r == NULL || r->plan != PLAN_START || resource_runs(r))
         return 0;
     const struct node_record *owner = group_record(r->resource.group)->owner;
-    if (!owners_leave_out(c, cmd, owner))
+    if (!command_removes_owner(c, cmd, owner))
         return 0;
     return refuse(reply, ERROR_INVALID_STATE, "%s is about to start on %s", r->resource.name,
                   owner->node.name);

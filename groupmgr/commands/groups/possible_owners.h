@@ -14,7 +14,7 @@ void owners_set(struct cluster *c, struct resource_record *r, const struct name_
 uint32_t planned_start_check(const struct cluster *c, const struct command *cmd,
                              struct reply *reply);
 /* Return whether a RESOURCE_SET or RESOURCE_REMOVE_OWNER takes `n` off the possible owners. */
-bool owners_leave_out(const struct cluster *c, const struct command *cmd,
-                      const struct node_record *n);
+bool command_removes_owner(const struct cluster *c, const struct command *cmd,
+                           const struct node_record *n);
 
 #endif

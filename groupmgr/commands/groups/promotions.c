@@ -12,7 +12,8 @@
 
 /* ------------------------------------------------------------------ checks */
 
-static uint32_t original_check(const struct group_record *g, const char *of, struct reply *reply)
+static uint32_t promotable_original_check(const struct group_record *g, const char *of,
+                                          struct reply *reply)
 {
     const struct resource_record *found = find_resource_by_name(g->cluster, of);
     const struct resource *copy;
@@ -47,36 +48,36 @@ static uint32_t original_check(const struct group_record *g, const char *of, str
                               GROUP_DEPENDENCY_SAME_NODE, reply);
 }
 
-static bool is_in_use(const struct resource *p)
+static bool promotion_is_in_use(const struct resource *p)
 {
     return resource_runs(resource_record(p)) || resource_will_start(p) || p->restart_at_ms != 0;
 }
 
 /* Check that no copy is promoted, or may be, for the promotion `p`. */
-static uint32_t unused_check(const struct resource *p, struct reply *reply)
+static uint32_t promotion_unused_check(const struct resource *p, struct reply *reply)
 {
     const struct resource *original = promotion_original(p), *copy;
 
     for (unsigned i = 0; original != NULL && (copy = copy_at(original, i)) != NULL; i++)
         if (role_has(copy, ROLE_PROMOTED | ROLE_MAY_STAY) ||
-            (copy_promotion(copy) != NULL && is_in_use(copy_promotion(copy))))
+            (copy_promotion(copy) != NULL && promotion_is_in_use(copy_promotion(copy))))
             return refuse(reply, ERROR_RESOURCE_ONLINE, "%s may be promoted: take %s offline first",
                           copy->name, p->name);
     return 0;
 }
 
 /* `r` is NULL for a new resource. Without `Of` it may exist: the Windows API sets that later. */
-static uint32_t of_check(const struct command *cmd, const struct group_record *g,
-                         const struct resource_record *r, struct reply *reply)
+static uint32_t of_property_check(const struct command *cmd, const struct group_record *g,
+                                  const struct resource_record *r, struct reply *reply)
 {
     uint32_t code = resource_properties_check(g->cluster, r, &cmd->settings.properties, reply);
-    const char *of = code == 0 ? promotion_of(&cmd->settings.properties) : NULL;
+    const char *of = code == 0 ? promotion_original_name(&cmd->settings.properties) : NULL;
     const struct resource *old = r != NULL ? promotion_original(&r->resource) : NULL;
 
     if (of == NULL || g->group.set != NULL)
         return code;
     if (old == NULL)
-        return of[0] != '\0' ? original_check(g, of, reply) : 0;
+        return of[0] != '\0' ? promotable_original_check(g, of, reply) : 0;
     if (find_resource_by_name(g->cluster, of) == resource_record(old))
         return 0;
     return refuse(reply, ERROR_INVALID_PARAMETER,
@@ -85,7 +86,7 @@ static uint32_t of_check(const struct command *cmd, const struct group_record *g
 }
 
 /* A start without a score would stop what already runs in the group. */
-static uint32_t start_check(const struct resource *p, struct reply *reply)
+static uint32_t promotion_start_check(const struct resource *p, struct reply *reply)
 {
     struct phrase why;
 
@@ -97,26 +98,27 @@ static uint32_t start_check(const struct resource *p, struct reply *reply)
                   placement_rule_text(promotion_exclusion(p), NULL, &why));
 }
 
-static uint32_t resource_check(const struct command *cmd, const struct resource *r,
-                               struct reply *reply)
+static uint32_t promotion_command_check(const struct command *cmd, const struct resource *r,
+                                        struct reply *reply)
 {
     if (cmd->kind == COMMAND_RESOURCE_ONLINE)
-        return start_check(r, reply);
+        return promotion_start_check(r, reply);
     if (r->original != NULL) /* Copies cannot be configured at all. */
         return 0;
     if (cmd->kind == COMMAND_RESOURCE_SET)
         return resource_is_promotion(r)
-                   ? of_check(cmd, group_record(r->group), resource_record(r), reply)
+                   ? of_property_check(cmd, group_record(r->group), resource_record(r), reply)
                    : 0;
     if (resource_promotion(r) != NULL)
         return refuse(reply, ERROR_DEPENDENT_RESOURCE_EXISTS,
                       "%s promotes %s: delete the promotion first", resource_promotion(r)->name,
                       r->name);
-    return cmd->kind == COMMAND_RESOURCE_DELETE ? unused_check(r, reply) : 0;
+    return cmd->kind == COMMAND_RESOURCE_DELETE ? promotion_unused_check(r, reply) : 0;
 }
 
 /* Seats know nothing of data: the only copy with every commit could end up as a spare. */
-static uint32_t spares_check(const struct group_record *g, uint32_t copies, struct reply *reply)
+static uint32_t postgresql_copies_check(const struct group_record *g, uint32_t copies,
+                                        struct reply *reply)
 {
     if (g == NULL || !group_is_set(&g->group) || copies == COPIES_ALL)
         return 0;
@@ -127,16 +129,17 @@ static uint32_t spares_check(const struct group_record *g, uint32_t copies, stru
         g->group.name);
 }
 
-static uint32_t creation_check(const struct cluster *c, const struct command *cmd,
-                               struct reply *reply)
+static uint32_t promotion_create_check(const struct cluster *c, const struct command *cmd,
+                                       struct reply *reply)
 {
     const struct group_record *g = find_group_by_name(c, cmd->settings.group);
 
     if (g == NULL || cmd->settings.type == NULL || find_resource_by_name(c, cmd->name) != NULL)
         return 0;
     if (c->level >= CONDITIONAL_SET_LEVEL && name_equal(cmd->settings.type, POSTGRESQL_TYPE))
-        return spares_check(g, g->group.copies, reply);
-    return name_equal(cmd->settings.type, PROMOTION_TYPE) ? of_check(cmd, g, NULL, reply) : 0;
+        return postgresql_copies_check(g, g->group.copies, reply);
+    return name_equal(cmd->settings.type, PROMOTION_TYPE) ? of_property_check(cmd, g, NULL, reply)
+                                                          : 0;
 }
 
 uint32_t promotions_check(const struct cluster *c, const struct command *cmd, struct reply *reply)
@@ -147,25 +150,26 @@ uint32_t promotions_check(const struct cluster *c, const struct command *cmd, st
 
     switch (c->level >= PROMOTION_LEVEL ? cmd->kind : COMMAND_NONE) {
     case COMMAND_RESOURCE_CREATE:
-        return creation_check(c, cmd, reply);
+        return promotion_create_check(c, cmd, reply);
     case COMMAND_GROUP_SET:
         g = find_group_by_name(c, cmd->name);
         for (unsigned i = 0; g != NULL && code == 0 && i < g->group.resource_count; i++)
             if (resource_guards_role(g->group.resources[i]))
-                code = spares_check(g, copies_given(c, &cmd->settings.properties, g->group.copies),
-                                    reply);
+                code = postgresql_copies_check(
+                    g, copies_from_properties(c, &cmd->settings.properties, g->group.copies),
+                    reply);
         return code;
     case COMMAND_GROUP_ONLINE:
         g = cmd->operate.target == NULL ? find_group_by_name(c, cmd->name) : NULL;
         for (unsigned i = 0; g != NULL && code == 0 && i < g->group.resource_count; i++)
-            code = start_check(g->group.resources[i], reply);
+            code = promotion_start_check(g->group.resources[i], reply);
         return code;
     case COMMAND_RESOURCE_ONLINE:
     case COMMAND_RESOURCE_SET:
     case COMMAND_RESOURCE_DELETE:
     case COMMAND_RESOURCE_RENAME:
         r = find_resource_by_name(c, cmd->name);
-        return r != NULL ? resource_check(cmd, &r->resource, reply) : 0;
+        return r != NULL ? promotion_command_check(cmd, &r->resource, reply) : 0;
     default:
         return 0;
     }
@@ -184,7 +188,8 @@ uint32_t promotion_move_check(const struct resource_record *r, const struct grou
 /* ----------------------------------------------------------------- changes */
 
 /* Let `g` depend on the set of `original` exactly if it promotes a resource of that set. */
-static void dependency_follow(struct cluster *c, struct group *g, const struct resource *original)
+static void update_implied_dependency(struct cluster *c, struct group *g,
+                                      const struct resource *original)
 {
     bool implied = false;
 
@@ -193,7 +198,7 @@ static void dependency_follow(struct cluster *c, struct group *g, const struct r
 
         implied |= promoted != NULL && promoted->group == original->group;
     }
-    group_imply(c, group_record(g), group_record(original->group), implied);
+    group_set_implied_dependency(c, group_record(g), group_record(original->group), implied);
 }
 
 void promotion_attach(struct cluster *c, struct resource_record *r)
@@ -204,7 +209,7 @@ void promotion_attach(struct cluster *c, struct resource_record *r)
 
     if (original == NULL)
         return;
-    dependency_follow(c, r->resource.group, original);
+    update_implied_dependency(c, r->resource.group, original);
     steps_reset(original);
 }
 
@@ -215,16 +220,17 @@ void promotion_detach(struct cluster *c, struct resource_record *r)
     if (original == NULL || r->resource.original != NULL)
         return;
     promotion_unlink(r);
-    dependency_follow(c, r->resource.group, original);
+    update_implied_dependency(c, r->resource.group, original);
     steps_reset(original);
 }
 
-void promotion_moved(struct cluster *c, const struct resource_record *r, struct group_record *from)
+void promotion_on_group_change(struct cluster *c, const struct resource_record *r,
+                               struct group_record *from)
 {
     const struct resource *original = promotion_original(&r->resource);
 
     if (original == NULL)
         return;
-    dependency_follow(c, r->resource.group, original);
-    dependency_follow(c, &from->group, original);
+    update_implied_dependency(c, r->resource.group, original);
+    update_implied_dependency(c, &from->group, original);
 }

@@ -15,6 +15,7 @@ uint32_t promotion_move_check(const struct resource_record *r, const struct grou
 void promotion_attach(struct cluster *c, struct resource_record *r);
 void promotion_detach(struct cluster *c, struct resource_record *r);
 /* Let the implied dependency follow `r`, which has left the group `from`. */
-void promotion_moved(struct cluster *c, const struct resource_record *r, struct group_record *from);
+void promotion_on_group_change(struct cluster *c, const struct resource_record *r,
+                               struct group_record *from);
 
 #endif

@@ -67,7 +67,7 @@ static struct party party_gather(struct cluster *c, struct resource_record *r)
 static uint32_t groups_check(const struct group_record *from, const struct group_record *to,
                              struct reply *reply)
 {
-    const struct resource *locked = group_locked(from, false);
+    const struct resource *locked = group_locked_resource(from, false);
     uint32_t code = group_idle_check(from, reply);
 
     if (code == 0)
@@ -79,7 +79,7 @@ static uint32_t groups_check(const struct group_record *from, const struct group
     if (code != 0)
         return code;
     if (locked == NULL)
-        locked = group_locked(to, false);
+        locked = group_locked_resource(to, false);
     return refuse_if_locked(locked, reply);
 }
 
@@ -113,7 +113,7 @@ static uint32_t dependents_check(const struct resource_record *r, const struct g
         return refuse(reply, ERROR_INVALID_STATE,
                       "%s runs and depends on %s. Remove that dependency first", dependent->name,
                       provider->group.name);
-    return resource_runs(r) ? group_provided_check(to, to->owner, reply) : 0;
+    return resource_runs(r) ? group_providers_online_check(to, to->owner, reply) : 0;
 }
 
 /* ---------------------------------------------------------------- the move */
@@ -157,14 +157,14 @@ static void member_land(struct cluster *c, struct resource_record *r)
 
 static void member_move(struct cluster *c, struct resource_record *r, struct group_record *to)
 {
-    bool wanted = resource_is_wanted_somewhere(r);
+    bool wanted = resource_should_run_somewhere(r);
     bool lands = r->resource.group->owner != to->group.owner;
 
-    changed_group(c, group_record(r->resource.group));
+    group_settings_changed(c, group_record(r->resource.group));
     list_leave(r->resource.group, &r->resource);
     r->resource.group = &to->group;
     list_enter(&to->group, &r->resource);
-    disk_join_group(c, r);
+    disk_assign_group_tag(c, r);
     /* Keep the resource wanted as before: a running one must not lose its recovery because the
      * new group was never brought online, and a stopped one must not be started because the new
      * group was brought online. */
@@ -173,7 +173,7 @@ static void member_move(struct cluster *c, struct resource_record *r, struct gro
     r->resource.was_persistent = 0;
     if (lands)
         member_land(c, r);
-    changed_resource(c, r);
+    resource_settings_changed(c, r);
     resource_note(c, r, CAUSE_CONFIGURED);
 }
 
@@ -203,7 +203,7 @@ uint32_t apply_resource_move(struct cluster *c, const struct command *cmd, struc
         code = promotion_move_check(party.members[i], to, reply);
     for (unsigned i = 0; code == 0 && i < party.count; i++) {
         member_move(c, party.members[i], to);
-        promotion_moved(c, party.members[i], from);
+        promotion_on_group_change(c, party.members[i], from);
     }
     free(party.members);
     if (code != 0)

@@ -39,8 +39,8 @@ uint32_t apply_group_rename(struct cluster *c, const struct command *cmd, struct
         return code;
     snprintf(was, sizeof was, "name was %s", g->group.name);
     group_rename(c, g, cmd->rename.new_name);
-    changed_group(c, g);
-    changed_group_names(c);
+    group_settings_changed(c, g);
+    group_name_freed(c);
     group_note(c, g, CAUSE_RENAMED, was);
     return 0;
 }
@@ -65,9 +65,9 @@ uint32_t apply_resource_rename(struct cluster *c, const struct command *cmd, str
     char was[WAS_BYTES];
     snprintf(was, sizeof was, "name was %s", r->resource.name);
     resource_rename(c, r, cmd->rename.new_name);
-    changed_resource(c, r);
+    resource_settings_changed(c, r);
     for (unsigned i = 0; i < r->dependent_count; i++)
-        changed_resource(c, r->dependents[i]); /* A dependent's expression has the name. */
+        resource_settings_changed(c, r->dependents[i]); /* A dependent's expression has the name. */
     resource_note_text(c, r, CAUSE_RENAMED, was);
     return 0;
 }

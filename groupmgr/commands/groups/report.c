@@ -70,7 +70,7 @@ static void report_lock(struct cluster *c, struct resource_record *r, const stru
     char buf[REPORT_TEXT_BYTES_MAX + 1];
 
     if (resource_runs(r))
-        driver_lock_follow(c, r, report->event == REPORT_LOCKED, report_text(report, buf));
+        driver_lock_update(c, r, report->event == REPORT_LOCKED, report_text(report, buf));
 }
 
 /* Handle a failure inside a resource that itself goes on running (of a guest, say). To recover, the
@@ -86,7 +86,7 @@ static void report_embedded_failure(struct cluster *c, struct resource_record *r
         return;
     res->embedded_failure = true;
     if (res->embedded_failure_action == RECOVER && res->restart_action != 0 && !res->maintenance &&
-        resource_is_wanted(r))
+        resource_should_run(r))
         res->fail_requested = true;
     resource_note(c, r, CAUSE_EMBEDDED_FAILURE);
 }
@@ -150,9 +150,10 @@ static void report_outcome(struct cluster *c, struct resource_record *r,
     if (report->event == REPORT_OBSTACLE)
         report_obstacle(c, r, text);
     else if (report->event == REPORT_ENDED)
-        resource_ends(c, r, text);
+        resource_on_self_stop(c, r, text);
     else if (r->resource.state == RESOURCE_OFFLINE_PENDING)
-        resource_stays(c, r, report->code != 0 ? report->code : ERROR_RESOURCE_FAILED, text);
+        resource_on_stop_refused(c, r, report->code != 0 ? report->code : ERROR_RESOURCE_FAILED,
+                                 text);
 }
 
 static void report_count(struct cluster *c, struct resource_record *r, const struct report *report)
@@ -176,7 +177,7 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
         else if (resource_runs(r)) /* The resource ended without a request. */
             report_failure(c, r, CAUSE_FAILED, report, ERROR_RESOURCE_NOT_ONLINE);
         else
-            continuation_end(c, r);
+            continuation_clear(c, r);
         break;
     case REPORT_FAILED:
     case REPORT_CANNOT_ONLINE_HERE:

@@ -55,15 +55,15 @@ uint32_t apply_resource_create(struct cluster *c, const struct command *cmd, str
     free(r->resource.type);
     r->resource.type = xstrdup(cmd->settings.type);
     description_use(c, r->resource.type);
-    description_keep(c, r->resource.type, cmd->settings.described.data,
-                     cmd->settings.described.len);
+    description_store(c, r->resource.type, cmd->settings.described.data,
+                      cmd->settings.described.len);
     r->resource.since_ms = c->now_ms;
     r->resource.why = why_now(c, CAUSE_CREATED);
     resource_properties_set(c, r, &cmd->settings.properties);
-    disk_join_group(c, r);
+    disk_assign_group_tag(c, r);
     promotion_attach(c, r);
     cluster_stop_note_created(c, r);
-    changed_resource(c, r);
+    resource_settings_changed(c, r);
     resource_note(c, r, CAUSE_CREATED);
     group_touch(c, group_record(r->resource.group), CAUSE_CREATED);
     return 0;
@@ -111,7 +111,7 @@ static void resource_delete(struct cluster *c, struct resource_record *r)
 {
     struct group_record *g = group_record(r->resource.group);
 
-    changed_group(c, g);
+    group_settings_changed(c, g);
     resource_note(c, r, CAUSE_DELETED);
     group_touch(c, g, CAUSE_DELETED);
     if (r->resource.disk.reserved != NULL) /* The release that follows must not hit a new start. */
@@ -152,11 +152,11 @@ static bool properties_change(const struct cluster *c, struct resource_record *r
 
     if (!resource_runs(r))
         return resource_properties_set(c, r, list);
-    in_force_keep(c, r, list);
+    in_force_save(c, r, list);
     state_paths_add(c, r);
     for_handler = resource_properties_set(c, r, list);
     state_paths_add(c, r);
-    in_force_settle(c, r);
+    in_force_prune(c, r);
     return for_handler;
 }
 
@@ -181,20 +181,20 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
     persistent_set_resource(c, r, cmd);
     if (cmd->settings.has_owners)
         owners_set(c, r, &cmd->settings.owners);
-    description_keep(c, r->resource.type, cmd->settings.described.data,
-                     cmd->settings.described.len);
-    if (resource_may_still_run(&r->resource) || copy_continues_unseen(&r->resource))
-        claim_keep(c, r);
-    disk_settings_follow(r, &cmd->settings.properties);
+    description_store(c, r->resource.type, cmd->settings.described.data,
+                      cmd->settings.described.len);
+    if (resource_may_still_run(&r->resource) || copy_continues_on_lost_node(&r->resource))
+        claim_preserve(c, r);
+    disk_on_settings_change(r, &cmd->settings.properties);
     const struct resource old = r->resource;
     for_handler = properties_change(c, r, &cmd->settings.properties);
     promotion_attach(c, r);
-    if (!persistent_is_all(cmd)) {
+    if (!command_sets_only_desired_state(cmd)) {
         refusals_clear(c, r); /* With new settings, the handler may accept nodes that it refused. */
         room_need_less(c, group_record(r->resource.group));
         alternatives_review_group(c, r->resource.group, CAUSE_CONFIGURED);
     }
-    changed_resource(c, r);
+    resource_settings_changed(c, r);
     resource_note_settings(c, r, settings_text(c, cmd, &(struct phrase){0}));
     recovery_replan(c, r, &old);
     /* A running handler keeps the settings that it was started with. */

@@ -28,7 +28,7 @@ struct stem {
 };
 
 /* Get the part of a valid name before its first '@'; "" if it has none. */
-static struct stem stem_of(const char *name)
+static struct stem name_before_at_sign(const char *name)
 {
     const char *at = strchr(name, '@');
     struct stem stem;
@@ -41,7 +41,7 @@ static struct stem stem_of(const char *name)
 
 static uint32_t plain_name_check(const struct set_call *call, const char *name, bool of_resource)
 {
-    struct stem stem = stem_of(name);
+    struct stem stem = name_before_at_sign(name);
     const struct resource_record *r = of_resource ? find_resource_called(call->c, stem.text) : NULL;
     const struct group_record *g = of_resource ? NULL : find_group_called(call->c, stem.text);
 
@@ -51,8 +51,8 @@ static uint32_t plain_name_check(const struct set_call *call, const char *name, 
     return 0;
 }
 
-static uint32_t name_check(const struct set_call *call, const char *name, bool of_resource,
-                           bool has_copies)
+static uint32_t copy_name_conflict_check(const struct set_call *call, const char *name,
+                                         bool of_resource, bool has_copies)
 {
     if (!name_is_valid(name)) /* The handler refuses it. */
         return 0;
@@ -66,7 +66,7 @@ static uint32_t name_check(const struct set_call *call, const char *name, bool o
         for (unsigned i = 0; i < (of_resource ? g->group.resource_count : 1); i++) {
             const char *other = of_resource ? g->group.resources[i]->name : g->group.name;
 
-            if (name_equal(stem_of(other).text, name))
+            if (name_equal(name_before_at_sign(other).text, name))
                 return refuse(call->reply, ERROR_OBJECT_ALREADY_EXISTS,
                               "%s has a name that the copies need: rename it first", other);
         }
@@ -76,14 +76,14 @@ static uint32_t name_check(const struct set_call *call, const char *name, bool o
 
 /* ------------------------------------------------------------ definitions */
 
-static uint32_t create_check(const struct set_call *call)
+static uint32_t set_create_check(const struct set_call *call)
 {
-    bool is_set = copies_given(call->c, &call->cmd->settings.properties, 0) != 0;
+    bool is_set = copies_from_properties(call->c, &call->cmd->settings.properties, 0) != 0;
 
     if (is_set && call->c->group_count + 1 + hosts_count(call->c) > GROUPS_MAX)
         return refuse(call->reply, ERROR_CLUSTER_MAXNUM_OF_RESOURCES_EXCEEDED,
                       "%u groups, and each copy counts", (unsigned)GROUPS_MAX);
-    return name_check(call, call->cmd->name, false, is_set);
+    return copy_name_conflict_check(call, call->cmd->name, false, is_set);
 }
 
 /* Each copy of a timer has a last run of its own. */
@@ -94,10 +94,10 @@ static uint32_t refuse_timer(const struct set_call *call)
                   "Copies=all, or a group without copies");
 }
 
-static uint32_t copies_check(const struct set_call *call)
+static uint32_t copies_change_check(const struct set_call *call)
 {
     const struct group *g = &call->g->group;
-    uint32_t copies = copies_given(call->c, &call->cmd->settings.properties, g->copies);
+    uint32_t copies = copies_from_properties(call->c, &call->cmd->settings.properties, g->copies);
 
     for (unsigned i = 0; group_is_set(g) && copies < g->copies && i < g->resource_count; i++)
         if (resource_is_timer(g->resources[i]))
@@ -106,7 +106,8 @@ static uint32_t copies_check(const struct set_call *call)
         uint32_t code =
             copies != g->copies ? continuation_check_set(g, "a limit of copies", call->reply) : 0;
 
-        return code != 0 ? code : refuse_if_locked(surplus_locked(call->g, copies), call->reply);
+        return code != 0 ? code
+                         : refuse_if_locked(surplus_locked_resource(call->g, copies), call->reply);
     }
     if (group_is_set(g))
         return refuse(call->reply, ERROR_INVALID_PARAMETER,
@@ -117,7 +118,7 @@ static uint32_t copies_check(const struct set_call *call)
 }
 
 /* Refuse an original that must run only once, with the properties that the command gives it. */
-static uint32_t exclusive_check(const struct set_call *call)
+static uint32_t exclusive_resource_check(const struct set_call *call)
 {
     const struct property_list *given = &call->cmd->settings.properties;
     const struct resource *r = call->r != NULL ? &call->r->resource : NULL;
@@ -129,7 +130,7 @@ static uint32_t exclusive_check(const struct set_call *call)
         return code;
     struct claim unit;
     if (call->c->level >= TIMER_UNIT_LEVEL && call->g->group.copies != COPIES_ALL &&
-        claim_given(type, given, &unit) && unit.len > 0 && unit.kind == CLAIM_UNIT &&
+        claim_from_properties(type, given, &unit) && unit.len > 0 && unit.kind == CLAIM_UNIT &&
         unit_is_timer(unit.name))
         return refuse_timer(call);
     struct property *items = xcalloc(given->count + kept + 1, sizeof *items);
@@ -147,14 +148,14 @@ static uint32_t exclusive_check(const struct set_call *call)
 }
 
 /* Refuse LeaseLossAction=continue where it is not safe: state/resources/continuation.h. */
-static uint32_t continue_check(const struct set_call *call)
+static uint32_t lease_loss_continue_check(const struct set_call *call)
 {
     const struct property_list *given = &call->cmd->settings.properties;
     struct resource trial = call->r != NULL ? call->r->resource : (struct resource){0};
     const char *type = call->r != NULL ? trial.type : call->cmd->settings.type;
 
-    number_preview(call->c, given, OBJECT_RESOURCE, "LeaseLossAction", &trial);
-    number_preview(call->c, given, OBJECT_RESOURCE, "SelfFencing", &trial);
+    property_apply_to_trial(call->c, given, OBJECT_RESOURCE, "LeaseLossAction", &trial);
+    property_apply_to_trial(call->c, given, OBJECT_RESOURCE, "SelfFencing", &trial);
     if (trial.lease_loss_action != LEASE_LOSS_CONTINUE || type == NULL)
         return 0;
     const char *obstacle = trial.self_fencing != 0
@@ -167,12 +168,12 @@ static uint32_t continue_check(const struct set_call *call)
 }
 
 /* Check a change of the definition against the state of one member. */
-static uint32_t member_check(const struct set_call *call, const struct group_record *m)
+static uint32_t member_state_check(const struct set_call *call, const struct group_record *m)
 {
     enum command_kind kind = call->cmd->kind;
 
     if ((kind == COMMAND_RESOURCE_SET || kind == COMMAND_RESOURCE_REMOVE_OWNER) && group_runs(m) &&
-        owners_leave_out(call->c, call->cmd, m->owner))
+        command_removes_owner(call->c, call->cmd, m->owner))
         return refuse(call->reply, ERROR_INVALID_STATE, "%s runs: take it offline first",
                       m->group.name);
     if (kind == COMMAND_GROUP_SET || kind == COMMAND_RESOURCE_SET)
@@ -184,7 +185,7 @@ static uint32_t member_check(const struct set_call *call, const struct group_rec
     return 0;
 }
 
-static uint32_t definition_check(const struct set_call *call)
+static uint32_t set_definition_check(const struct set_call *call)
 {
     const struct group *set = &call->g->group;
     enum command_kind kind = call->cmd->kind;
@@ -195,9 +196,9 @@ static uint32_t definition_check(const struct set_call *call)
         return refuse(call->reply, ERROR_CLUSTER_MAXNUM_OF_RESOURCES_EXCEEDED,
                       "%u resources, and each copy counts", (unsigned)RESOURCES_MAX);
     if (kind == COMMAND_RESOURCE_CREATE || kind == COMMAND_RESOURCE_SET)
-        code = exclusive_check(call);
+        code = exclusive_resource_check(call);
     for (unsigned i = 0; code == 0 && i < set->member_count; i++)
-        code = member_check(call, group_record(set->members[i]));
+        code = member_state_check(call, group_record(set->members[i]));
     return code;
 }
 
@@ -208,7 +209,7 @@ static bool has_copies(const struct group_record *g)
 
 /* ------------------------------------------------------------- operations */
 
-bool command_operates(const struct command *cmd)
+bool command_begins_operation(const struct command *cmd)
 {
     return cmd->kind == COMMAND_GROUP_ONLINE || cmd->kind == COMMAND_GROUP_OFFLINE ||
            cmd->kind == COMMAND_RESOURCE_ONLINE || cmd->kind == COMMAND_RESOURCE_OFFLINE ||
@@ -229,7 +230,7 @@ static bool command_interrupts_set(const struct command *cmd, const struct group
            (cmd->kind == COMMAND_GROUP_OFFLINE && set->operation.kind != OPERATION_OFFLINE);
 }
 
-static uint32_t operation_check(const struct set_call *call)
+static uint32_t set_operation_check(const struct set_call *call)
 {
     const struct command *cmd = call->cmd;
     const struct group *g = &call->g->group;
@@ -255,7 +256,7 @@ static uint32_t operation_check(const struct set_call *call)
                       call->r->resource.name);
     if (cmd->kind == COMMAND_DISK_LOCK)
         return refuse(call->reply, ERROR_INVALID_PARAMETER, "%s has copies, and so no disk", set);
-    if (!command_operates(cmd) || command_interrupts_set(cmd, group_definition(g)))
+    if (!command_begins_operation(cmd) || command_interrupts_set(cmd, group_definition(g)))
         return 0;
     return group_idle_check(group_record(group_definition(g)), call->reply);
 }
@@ -266,7 +267,7 @@ uint32_t set_call_check(const struct set_call *call)
     uint32_t code = 0;
 
     if (cmd->kind == COMMAND_GROUP_CREATE)
-        return create_check(call);
+        return set_create_check(call);
     if (call->g == NULL)
         return 0;
     if (cmd->kind == COMMAND_RESOURCE_MOVE &&
@@ -275,16 +276,17 @@ uint32_t set_call_check(const struct set_call *call)
                       "a resource cannot move into or out of a group with copies: delete it, and "
                       "create it again");
     if (cmd->kind == COMMAND_RESOURCE_CREATE || cmd->kind == COMMAND_RESOURCE_SET)
-        code = continue_check(call);
+        code = lease_loss_continue_check(call);
     if (code != 0)
         return code;
     if (cmd->kind == COMMAND_GROUP_SET)
-        code = copies_check(call);
+        code = copies_change_check(call);
     else if (cmd->kind == COMMAND_RESOURCE_CREATE)
-        code = name_check(call, cmd->name, true, has_copies(call->g));
+        code = copy_name_conflict_check(call, cmd->name, true, has_copies(call->g));
     else if (cmd->kind == COMMAND_GROUP_RENAME || cmd->kind == COMMAND_RESOURCE_RENAME)
-        code = name_check(call, cmd->rename.new_name, call->r != NULL, has_copies(call->g));
+        code = copy_name_conflict_check(call, cmd->rename.new_name, call->r != NULL,
+                                        has_copies(call->g));
     else if (has_copies(call->g))
-        code = operation_check(call);
-    return code == 0 && group_is_set(&call->g->group) ? definition_check(call) : code;
+        code = set_operation_check(call);
+    return code == 0 && group_is_set(&call->g->group) ? set_definition_check(call) : code;
 }

@@ -9,8 +9,8 @@
 #include "groupmgr/state/settings/common_property.h"
 #include "groupmgr/state/settings/property.h"
 
-void number_preview(const struct cluster *c, const struct property_list *list,
-                    enum object_kind object, const char *name, void *trial)
+void property_apply_to_trial(const struct cluster *c, const struct property_list *list,
+                             enum object_kind object, const char *name, void *trial)
 {
     const struct common *common = common_find(object, name, c->level);
     struct reply unread;
@@ -24,11 +24,12 @@ void number_preview(const struct cluster *c, const struct property_list *list,
     }
 }
 
-uint32_t copies_given(const struct cluster *c, const struct property_list *list, uint32_t otherwise)
+uint32_t copies_from_properties(const struct cluster *c, const struct property_list *list,
+                                uint32_t otherwise)
 {
     struct group trial = {.copies = otherwise};
 
-    number_preview(c, list, OBJECT_GROUP, "Copies", &trial);
+    property_apply_to_trial(c, list, OBJECT_GROUP, "Copies", &trial);
     return trial.copies;
 }
 
@@ -37,7 +38,8 @@ static bool command_sets_continue(const struct cluster *c, const struct command 
     struct resource trial = {0};
 
     if (cmd->kind == COMMAND_RESOURCE_CREATE || cmd->kind == COMMAND_RESOURCE_SET)
-        number_preview(c, &cmd->settings.properties, OBJECT_RESOURCE, "LeaseLossAction", &trial);
+        property_apply_to_trial(c, &cmd->settings.properties, OBJECT_RESOURCE, "LeaseLossAction",
+                                &trial);
     return trial.lease_loss_action == LEASE_LOSS_CONTINUE;
 }
 
@@ -51,7 +53,7 @@ uint32_t set_call_forward(const struct set_call *call, const struct group *membe
 }
 
 /* Set the members or copies like their definition, except for Copies and owners. */
-static uint32_t settings_forward(const struct set_call *call)
+static uint32_t forward_settings_to_members(const struct set_call *call)
 {
     const struct property_list *given = &call->cmd->settings.properties;
     struct property *items = xcalloc(given->count + 1, sizeof *items);
@@ -74,7 +76,7 @@ static uint32_t settings_forward(const struct set_call *call)
     for (unsigned i = 0; call->r != NULL && i < call->g->group.member_count; i++) {
         struct resource *copy = resource_copy_in(&call->r->resource, call->g->group.members[i]);
 
-        continuation_follow(call->c, resource_record(copy), copy->state);
+        continuation_update(call->c, resource_record(copy), copy->state);
     }
     free(items);
     return code;
@@ -89,7 +91,7 @@ static uint32_t set_configure(const struct set_call *call)
     if (code != 0 || kind == COMMAND_GROUP_DELETE)
         return code;
     if (kind == COMMAND_GROUP_SET || kind == COMMAND_RESOURCE_SET)
-        return settings_forward(call);
+        return forward_settings_to_members(call);
     const struct group *set = &call->g->group;
     for (unsigned i = 0; i < set->member_count; i++) {
         struct group_record *member = group_record(set->members[i]);
@@ -101,14 +103,14 @@ static uint32_t set_configure(const struct set_call *call)
             cluster_stop_note_created(call->c,
                                       resource_record(m->resources[m->resource_count - 1]));
         } else if (kind == COMMAND_GROUP_RENAME || kind == COMMAND_RESOURCE_RENAME) {
-            member_follow_names(call->c, member);
+            member_update_names(call->c, member);
         }
     }
     return 0;
 }
 
 /* Find the objects of the command. Returns whether it starts or stops something. */
-static bool objects_find(struct set_call *call)
+static bool find_command_objects(struct set_call *call)
 {
     const struct command *cmd = call->cmd;
     enum object_kind object = command_info(cmd->kind)->object;
@@ -147,7 +149,7 @@ static bool enables_spare(const struct set_call *call)
     const struct command *cmd = call->cmd;
 
     return (cmd->kind == COMMAND_GROUP_SET || cmd->kind == COMMAND_RESOURCE_SET) &&
-           call->g->group.spare != CAUSE_NONE && persistent_is_all(cmd) &&
+           call->g->group.spare != CAUSE_NONE && command_sets_only_desired_state(cmd) &&
            cmd->settings.persistent == PERSISTENT_ONLINE;
 }
 
@@ -159,9 +161,9 @@ uint32_t apply_with_sets(struct cluster *c, const struct command *cmd, command_h
     if (c->sets == NULL && cmd->kind != COMMAND_GROUP_CREATE && cmd->kind != COMMAND_GROUP_SET &&
         !command_sets_continue(c, cmd))
         return handler(c, cmd, reply);
-    bool operates = objects_find(&call);
+    bool operates = find_command_objects(&call);
     uint32_t code =
-        call.g != NULL && !operates && !enables_spare(&call) ? member_refuse(call.g, reply) : 0;
+        call.g != NULL && !operates && !enables_spare(&call) ? refuse_if_member(call.g, reply) : 0;
 
     if (code == 0)
         code = set_call_check(&call);

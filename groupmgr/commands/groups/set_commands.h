@@ -9,8 +9,8 @@
 uint32_t apply_with_sets(struct cluster *c, const struct command *cmd, command_handler *handler,
                          struct reply *reply);
 /* Get the Copies that `list` sets; `otherwise` if it sets none, or an invalid value. */
-uint32_t copies_given(const struct cluster *c, const struct property_list *list,
-                      uint32_t otherwise);
+uint32_t copies_from_properties(const struct cluster *c, const struct property_list *list,
+                                uint32_t otherwise);
 
 /* The rest is for the files set_*.c. */
 
@@ -25,7 +25,7 @@ struct set_call {
 };
 
 /* Return whether `cmd` is an online, offline or restart, and so begins an operation of a set. */
-bool command_operates(const struct command *cmd);
+bool command_begins_operation(const struct command *cmd);
 /* Return whether `cmd` is a forced offline, which no running operation prevents. */
 bool command_terminates(const struct command *cmd);
 /* Refuse what would break a set, or makes no sense for a set or a member. Changes nothing. */
@@ -38,7 +38,7 @@ uint32_t set_operate(const struct set_call *call);
 uint32_t spare_online(const struct set_call *call);
 /* Set the numeric common property `name` in `trial`, an object, if `list` has a valid value for it.
  */
-void number_preview(const struct cluster *c, const struct property_list *list,
-                    enum object_kind object, const char *name, void *trial);
+void property_apply_to_trial(const struct cluster *c, const struct property_list *list,
+                             enum object_kind object, const char *name, void *trial);
 
 #endif

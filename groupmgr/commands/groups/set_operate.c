@@ -22,15 +22,15 @@ static bool is_accepted(uint32_t code)
 }
 
 /* Get the call's resource in the set or in a member. */
-static struct resource_record *resource_in(const struct set_call *call,
-                                           const struct group_record *g)
+static struct resource_record *call_resource_in_group(const struct set_call *call,
+                                                      const struct group_record *g)
 {
     return g == call->g ? call->r
                         : resource_record(resource_copy_in(&call->r->resource, &g->group));
 }
 
-static void for_members(const struct set_call *call,
-                        void (*act)(const struct set_call *, struct group_record *))
+static void apply_to_members(const struct set_call *call,
+                             void (*act)(const struct set_call *, struct group_record *))
 {
     for (unsigned i = 0; i < call->g->group.member_count; i++)
         act(call, group_record(call->g->group.members[i]));
@@ -39,14 +39,14 @@ static void for_members(const struct set_call *call,
 /* ----------------------------------------------------------------- checks */
 
 /* Return whether the call, an online, must leave the set or the member `g` as it is. */
-static bool is_overruled(const struct set_call *call, struct group_record *g)
+static bool set_online_is_overruled(const struct set_call *call, struct group_record *g)
 {
-    return wanted_online_is_overruled(call->c, g, call->r != NULL ? resource_in(call, g) : NULL,
-                                      call->cmd);
+    return online_is_overruled_by_offline(
+        call->c, g, call->r != NULL ? call_resource_in_group(call, g) : NULL, call->cmd);
 }
 
 /* The handlers check flags and instructions before they look for their object. */
-static uint32_t form_check(const struct set_call *call)
+static uint32_t check_flags_and_instructions(const struct set_call *call)
 {
     struct command nameless = *call->cmd;
 
@@ -68,8 +68,8 @@ static bool tolerates_busy(const struct set_call *call, const struct group *m)
 }
 
 /* Get a locked resource that forbids the call in the member `m`; NULL: none. */
-static const struct resource *member_locked(const struct set_call *call,
-                                            const struct group_record *m)
+static const struct resource *member_locked_resource(const struct set_call *call,
+                                                     const struct group_record *m)
 {
     struct cluster *c = call->c;
     bool stops = !command_brings_online(c);
@@ -77,19 +77,19 @@ static const struct resource *member_locked(const struct set_call *call,
 
     if (marked) {
         c->visit++;
-        (stops ? mark_lost_dependents : mark_needed_providers)(c, resource_in(call, m));
+        (stops ? mark_lost_dependents : mark_needed_providers)(c, call_resource_in_group(call, m));
     }
-    const struct resource *locked = call_locked(&m->group, stops, marked);
+    const struct resource *locked = call_locked_resource(&m->group, stops, marked);
     if (locked == NULL && stops && m == group_instance(&call->g->group, 0))
-        locked = dependents_locked(call->g);
+        locked = dependents_locked_resource(call->g);
     return locked;
 }
 
-static uint32_t member_check(const struct set_call *call, const struct group_record *m)
+static uint32_t member_operable_check(const struct set_call *call, const struct group_record *m)
 {
     const struct command *cmd = call->cmd;
-    const struct resource *locked = member_locked(call, m);
-    const struct resource *r = call->r != NULL ? &resource_in(call, m)->resource : NULL;
+    const struct resource *locked = member_locked_resource(call, m);
+    const struct resource *r = call->r != NULL ? &call_resource_in_group(call, m)->resource : NULL;
     bool restarts = r != NULL && cmd->kind == COMMAND_RESOURCE_RESTART;
 
     if (r != NULL && cmd->kind == COMMAND_RESOURCE_MAINTENANCE) {
@@ -103,23 +103,24 @@ static uint32_t member_check(const struct set_call *call, const struct group_rec
     return tolerates_busy(call, &m->group) ? 0 : group_operable_check(m, call->reply);
 }
 
-static uint32_t call_check(const struct set_call *call)
+static uint32_t set_operate_check(const struct set_call *call)
 {
     const struct command *cmd = call->cmd;
     const struct group *set = &call->g->group;
     bool has_host = false, is_online = false;
-    uint32_t code = form_check(call);
+    uint32_t code = check_flags_and_instructions(call);
 
     for (unsigned i = 0; code == 0 && i < set->member_count; i++) {
         const struct group_record *m = group_record(set->members[i]);
 
-        code = member_check(call, m);
+        code = member_operable_check(call, m);
         has_host |= node_can_host(m->owner);
-        is_online |= call->r != NULL && resource_in(call, m)->resource.state == RESOURCE_ONLINE;
+        is_online |=
+            call->r != NULL && call_resource_in_group(call, m)->resource.state == RESOURCE_ONLINE;
     }
     if (code != 0)
         return code;
-    if (command_brings_online(call->c) && is_overruled(call, call->g))
+    if (command_brings_online(call->c) && set_online_is_overruled(call, call->g))
         return refuse_kept_offline(call->reply, cmd->name);
     if (command_brings_online(call->c) && !has_host)
         return refuse(call->reply, ERROR_HOST_NODE_NOT_AVAILABLE,
@@ -145,20 +146,20 @@ static void desire_online(const struct set_call *call, struct group_record *g)
     bool persists =
         (call->cmd->operate.flags & RESOURCE_ONLINE_DO_NOT_UPDATE_PERSISTENT_STATE) == 0;
 
-    if (is_overruled(call, g))
+    if (set_online_is_overruled(call, g))
         return;
     if (call->r == NULL) {
-        wanted_set_online(c, g, call->cmd);
+        desired_set_online(c, g, call->cmd);
     } else if (persists && (g->group.persistent_online || !call->g->group.persistent_online)) {
         c->visit++; /* The condition leaves out a member that a client has taken offline. */
-        mark_needed_providers(c, resource_in(call, g));
+        mark_needed_providers(c, call_resource_in_group(call, g));
         for (unsigned i = 0; i < g->group.resource_count; i++)
             if (resource_record(g->group.resources[i])->visit == c->visit)
-                wanted_set(c, resource_record(g->group.resources[i]),
-                           g->group.persistent_online ? -1 : 1);
+                desired_set(c, resource_record(g->group.resources[i]),
+                            g->group.persistent_online ? -1 : 1);
     }
     if (g != call->g)
-        wanted_settle(c, g);
+        desired_commit(c, g);
     for (unsigned i = 0; g->group.spare != CAUSE_NONE && i < g->group.resource_count; i++) {
         timer_set(c, &resource_record(g->group.resources[i])->retry, 0);
         spare_retry_due(c, resource_record(g->group.resources[i]));
@@ -170,7 +171,7 @@ static void member_start(const struct set_call *call, struct group_record *m)
 {
     if (!group_is_wanted(m) || is_accepted(set_call_forward(call, &m->group)))
         return;
-    if (node_can_host(m->owner) && group_rests(m) && !m->group.operation.queued)
+    if (node_can_host(m->owner) && group_is_quiescent(m) && !m->group.operation.queued)
         group_start(call->c, m, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE);
 }
 
@@ -183,7 +184,7 @@ static void member_stop(const struct set_call *call, struct group_record *m)
 
     operation_drop(c, m, CAUSE_CANCELLED, ERROR_CANCELLED);
     timer_set(c, &m->start, 0);
-    wanted_set_offline(c, m);
+    desired_set_offline(c, m);
     operation_begin(c, m, OPERATION_OFFLINE, CAUSE_REQUESTED_OFFLINE);
     m->group.operation.was_persistent_online = was_online;
     operation_instruct(c, m, call->cmd);
@@ -194,21 +195,21 @@ static void member_stop(const struct set_call *call, struct group_record *m)
                            CAUSE_REQUESTED_OFFLINE);
 }
 
-static void member_forward(const struct set_call *call, struct group_record *m)
+static void forward_call_to_member(const struct set_call *call, struct group_record *m)
 {
     set_call_forward(call, &m->group);
 }
 
-static void original_unwant(const struct set_call *call, bool permanently)
+static void original_set_desired_offline(const struct set_call *call, bool permanently)
 {
-    wanted_set(call->c, call->r, 0);
+    desired_set(call->c, call->r, 0);
     if (!permanently)
         return;
     call->r->resource.was_persistent = 0;
     digest_touch(call->c, &call->r->tracked);
 }
 
-static uint32_t progress_code(const struct set_call *call)
+static uint32_t settle_members_for_reply(const struct set_call *call)
 {
     uint32_t code = 0;
 
@@ -220,7 +221,7 @@ static uint32_t progress_code(const struct set_call *call)
         if (!m->touched && call->c->level >= UNCONFIRMED_LEVEL)
             group_touch(call->c, m, call->g->group.operation.cause);
         group_settle(call->c, m);
-        if (!group_rests(m) || group_has_unconfirmed(m))
+        if (!group_is_quiescent(m) || group_has_unconfirmed_stop(m))
             code = ERROR_IO_PENDING;
         else if (code == 0 && m->group.operation.queued && command_brings_online(call->c))
             code = ERROR_CLUSTER_GROUP_QUEUED;
@@ -238,7 +239,7 @@ static void set_operation_begin(const struct set_call *call)
     if (call->r == NULL)
         operation_drop(c, set, CAUSE_CANCELLED, ERROR_CANCELLED);
     else
-        wanted_settle(c, set);
+        desired_commit(c, set);
     if (command_brings_online(c))
         operation_begin(c, set, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE);
     else
@@ -251,32 +252,34 @@ static void set_operation_begin(const struct set_call *call)
 uint32_t set_operate(const struct set_call *call)
 {
     const struct command *cmd = call->cmd;
-    uint32_t code = call_check(call);
+    uint32_t code = set_operate_check(call);
 
     if (code != 0)
         return code;
     /* A termination goes on beside the running operation, and is not undone with it. */
-    bool is_beside = command_terminates(cmd) && operation_runs(&call->g->group.operation);
+    bool joins_running_operation =
+        command_terminates(cmd) && operation_runs(&call->g->group.operation);
 
-    if (call->c->level >= SET_OPERATION_LEVEL && command_operates(cmd) && !is_beside)
+    if (call->c->level >= SET_OPERATION_LEVEL && command_begins_operation(cmd) &&
+        !joins_running_operation)
         set_operation_begin(call);
     if (command_brings_online(call->c)) {
         desire_online(call, call->g);
-        for_members(call, desire_online);
-        seats_give_for_call(call->c, call->g);
-        for_members(call, member_start);
+        apply_to_members(call, desire_online);
+        set_assign_slots_for_call(call->c, call->g);
+        apply_to_members(call, member_start);
     } else if (cmd->kind == COMMAND_GROUP_OFFLINE) {
-        wanted_set_offline(call->c, call->g);
-        for_members(call, member_stop);
+        desired_set_offline(call->c, call->g);
+        apply_to_members(call, member_stop);
     } else {
         if (cmd->kind == COMMAND_RESOURCE_OFFLINE &&
             (cmd->operate.flags & RESOURCE_OFFLINE_DO_NOT_UPDATE_PERSISTENT_STATE) == 0)
-            original_unwant(call, is_beside);
-        for_members(call, member_forward);
+            original_set_desired_offline(call, joins_running_operation);
+        apply_to_members(call, forward_call_to_member);
     }
     if (call->c->level < SET_OPERATION_LEVEL)
-        wanted_settle(call->c, call->g);
-    return cmd->kind == COMMAND_RESOURCE_MAINTENANCE ? 0 : progress_code(call);
+        desired_commit(call->c, call->g);
+    return cmd->kind == COMMAND_RESOURCE_MAINTENANCE ? 0 : settle_members_for_reply(call);
 }
 
 uint32_t spare_online(const struct set_call *call)
@@ -284,16 +287,16 @@ uint32_t spare_online(const struct set_call *call)
     struct group_record *holder;
     enum cause spare = call->g->group.spare;
 
-    if (!seat_find(call->g, &holder))
+    if (!member_find_slot(call->g, &holder))
         return refuse(
             call->reply, ERROR_INVALID_PARAMETER,
             "Copies=%u is reached: take another copy of %s offline first, or raise Copies",
             call->g->group.set->copies, call->g->group.set->name);
-    spare_set(call->c, call->g, CAUSE_NONE);
+    member_set_spare(call->c, call->g, CAUSE_NONE);
     uint32_t code = call->handler(call->c, call->cmd, call->reply);
     if (!is_accepted(code))
-        spare_set(call->c, call->g, spare);
+        member_set_spare(call->c, call->g, spare);
     else if (holder != NULL)
-        seat_withdraw(call->c, holder);
+        member_withdraw_slot(call->c, holder);
     return code;
 }

@@ -57,7 +57,7 @@ static uint32_t group_check(const struct cluster *c, const struct group_record *
 {
     const struct node_record *n = g->owner;
 
-    if (node_is_up(n) && (group_runs(g) || !group_rests(g)))
+    if (node_is_up(n) && (group_runs(g) || !group_is_quiescent(g)))
         return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE, "%s runs on %s: drain it first",
                       g->group.name, n->node.name);
     if (g->group.set != NULL) /* A member is removed with its node. */
@@ -128,7 +128,7 @@ static void groups_inherit(struct cluster *c, struct node_record *n, struct node
     for (unsigned i = 0; i < count; i++) {
         struct group_record *g = groups[i];
 
-        group_lose_lives(c, g, cause);
+        group_mark_resources_lost(c, g, cause);
         if (g->group.set != NULL) {
             member_remove(c, g);
             continue;
@@ -138,7 +138,7 @@ static void groups_inherit(struct cluster *c, struct node_record *n, struct node
         /* The group needs an owner even if lack of capacity or an affinity rule keeps all nodes
          * from hosting it. */
         if (g->owner == n)
-            group_give(c, g, last != NULL ? last : heir_of(c, g, n), cause);
+            group_change_owner(c, g, last != NULL ? last : heir_of(c, g, n), cause);
     }
     free(groups);
 }
@@ -174,7 +174,7 @@ static void operation_forget(struct cluster *c, struct group_record *g, uint32_t
     for (unsigned i = 0; host == NULL && i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
 
-        if (!resource_is_wanted(r) || r->resource.state == RESOURCE_FAILED)
+        if (!resource_should_run(r) || r->resource.state == RESOURCE_FAILED)
             continue;
         plan_set(c, r, resource_runs(r) ? r->plan | PLAN_START : PLAN_START, op->cause);
     }
@@ -188,14 +188,14 @@ static void group_forget(struct cluster *c, struct group_record *g, uint32_t id)
     group_unindex(c, g);
     g->group.preferred_count = row_remove(g->group.preferred, g->group.preferred_count, id);
     if (g->group.preferred_count != preferred_before)
-        changed_group(c, g);
+        group_settings_changed(c, g);
     if (g->group.placement.from == id)
         g->group.placement.from = 0;
     if (g->group.default_owner == id)
         g->group.default_owner = UINT32_MAX;
     if (g->group.drained_from == id)
         g->group.drained_from = 0;
-    tried_remove(c, g, id);
+    tried_nodes_remove(c, g, id);
     group_index(c, g);
     failback_replan(c, g);
     operation_forget(c, g, id);
@@ -204,7 +204,7 @@ static void group_forget(struct cluster *c, struct group_record *g, uint32_t id)
         struct resource *r = g->group.resources[i];
 
         if (r->possible != NULL && resource_possible_on(r, id))
-            changed_resource(c, resource_record(r));
+            resource_settings_changed(c, resource_record(r));
         r->possible_count = row_remove(r->possible, r->possible_count, id);
         digest_touch(c, &resource_record(r)->tracked);
     }
@@ -252,12 +252,12 @@ void node_depart(struct cluster *c, struct node_record *n, struct node_record *l
     access_forget_node(c, id);
 }
 
-void members_review(struct cluster *c)
+void members_on_removal(struct cluster *c)
 {
     if (c->forming_until_ms != 0) {
-        forming_update(c, false);
+        cold_start_update_wait(c, false);
         if (c->forming_until_ms == 0)
-            forming_due(c);
+            cold_start_wait_due(c);
     }
     quarantine_review(c);
 }
@@ -292,7 +292,7 @@ uint32_t apply_node_evict(struct cluster *c, const struct command *cmd, struct r
         return code;
     if ((cmd->evict.flags & NODE_EVICT_REPLACE) != 0)
         return node_vacate(c, n, reply);
-    code = outdated_keep(c, n, reply);
+    code = outdated_save_to_cluster(c, n, reply);
     if (code != 0)
         return code;
     /* If the node is up, evict_check() has found that its groups do not run. So they need not wait
@@ -300,10 +300,10 @@ uint32_t apply_node_evict(struct cluster *c, const struct command *cmd, struct r
      * client has accepted the risk. */
     if (node_is_up(n) || c->level >= DOUBLE_RUN_LEVEL) {
         fencing_forget(n);
-        endings_forget(c, n);
+        budget_waits_clear(c, n);
     }
     node_retire(c, n, CAUSE_EVICTED);
     node_depart(c, n, NULL, CAUSE_EVICTED);
-    members_review(c);
+    members_on_removal(c);
     return 0;
 }

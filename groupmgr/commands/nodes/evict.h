@@ -14,6 +14,6 @@ void node_depart(struct cluster *c, struct node_record *n, struct node_record *l
                  enum cause cause);
 /* Call this after members were removed: it ends any quarantine or wait of a cold start that is no
  * longer needed. */
-void members_review(struct cluster *c);
+void members_on_removal(struct cluster *c);
 
 #endif

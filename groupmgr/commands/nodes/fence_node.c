@@ -13,8 +13,8 @@
 
 /* Check the leader's request to fence a node that has gone silent, or whose fencing has failed. The
  * request names one incarnation of the node. */
-static uint32_t unheard_check(const struct node_record *n, const struct command *cmd,
-                              struct reply *reply)
+static uint32_t automatic_fencing_check(const struct node_record *n, const struct command *cmd,
+                                        struct reply *reply)
 {
     if (n->node.incarnation != cmd->fence_node.incarnation)
         return refuse(reply, ERROR_INVALID_STATE, "%s is in another life", n->node.name);
@@ -42,12 +42,12 @@ uint32_t apply_fence_node(struct cluster *c, const struct command *cmd, struct r
     if (n->node.fence_levels.len == 0)
         return refuse(reply, ERROR_INVALID_STATE, "%s has no fence devices: see `fence level`",
                       n->node.name);
-    if (by_client && !somebody_else_is_up(c, n))
+    if (by_client && !another_node_is_up(c, n))
         return refuse(reply, ERROR_HOST_NODE_NOT_AVAILABLE, "no other node is up to do it");
     if (!by_client && cluster_is_released(c))
         return refuse(reply, ERROR_INVALID_STATE, "the services are released");
     if (!by_client)
-        code = unheard_check(n, cmd, reply);
+        code = automatic_fencing_check(n, cmd, reply);
     if (code != 0)
         return code;
     fencing_begin(c, n,
@@ -55,7 +55,7 @@ uint32_t apply_fence_node(struct cluster *c, const struct command *cmd, struct r
                       ? n->node.fencing_off == 0
                       : cmd->fence_node.action == FENCE_REBOOT);
     if (node_is_up(n))
-        node_stops_hosting(c, n);
+        node_on_unable_to_host(c, n);
     return 0;
 }
 
@@ -98,8 +98,8 @@ uint32_t apply_fence_attempt(struct cluster *c, const struct command *cmd, struc
 }
 
 /* Note whether the node was powered on again. No decision depends on this result. */
-static uint32_t power_result(struct cluster *c, struct node_record *n, bool is_on, const char *text,
-                             struct reply *reply)
+static uint32_t apply_power_on_result(struct cluster *c, struct node_record *n, bool is_on,
+                                      const char *text, struct reply *reply)
 {
     struct fencing *f = &n->node.fencing;
 
@@ -121,7 +121,7 @@ uint32_t apply_fence_result(struct cluster *c, const struct command *cmd, struct
     if (n->node.incarnation != cmd->fence_result.incarnation)
         return refuse(reply, ERROR_INVALID_STATE, "%s is in another life", n->node.name);
     if (result == FENCE_RESULT_ON || result == FENCE_RESULT_NOT_ON)
-        return power_result(c, n, result == FENCE_RESULT_ON, text, reply);
+        return apply_power_on_result(c, n, result == FENCE_RESULT_ON, text, reply);
     /* An `attempt` of 0 means that there was no level to try. */
     if (!node_is_being_fenced(n) || n->node.fencing.attempt != cmd->fence_result.attempt)
         return refuse(reply, ERROR_INVALID_STATE, "another attempt to fence %s has begun, or none",

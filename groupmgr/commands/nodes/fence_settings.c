@@ -11,14 +11,14 @@
 #include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/transition.h"
 
-static void config_note(struct cluster *c, const char *name)
+static void record_device_change(struct cluster *c, const char *name)
 {
     struct event e = {.object = OBJECT_CLUSTER, .name = c->name, .cause = CAUSE_CONFIGURED};
     char text[NAME_BYTES_MAX + 16];
 
     snprintf(text, sizeof text, "fence device %s", name);
     e.text = text;
-    changed_cluster(c);
+    cluster_settings_changed(c);
     fence_devices_digest(c);
     event_record(c, &e);
 }
@@ -33,8 +33,8 @@ static const char *property_as_text(const struct property *p, char number[16])
 }
 
 /* Check the parameters of a device. The refusal never contains a value, which may be a password. */
-static uint32_t values_check(const struct cluster *c, const struct fence_device *d,
-                             const struct property_list *values, struct reply *reply)
+static uint32_t device_parameters_check(const struct cluster *c, const struct fence_device *d,
+                                        const struct property_list *values, struct reply *reply)
 {
     bool has_agent = d != NULL;
     unsigned count = d != NULL ? d->value_count : 0;
@@ -78,7 +78,7 @@ uint32_t apply_fence_create(struct cluster *c, const struct command *cmd, struct
 
     if (!fence_name_is_valid(cmd->name))
         return refuse(reply, ERROR_INVALID_NAME, "name of a fence device: no blanks, : , =");
-    code = values_check(c, d, values, reply);
+    code = device_parameters_check(c, d, values, reply);
     if (code != 0)
         return code;
     if (d == NULL && c->fence_device_count == FENCE_DEVICES_MAX)
@@ -100,11 +100,11 @@ uint32_t apply_fence_create(struct cluster *c, const struct command *cmd, struct
             fence_value_add(d, p->name, value);
         }
     }
-    config_note(c, d->name);
+    record_device_change(c, d->name);
     return 0;
 }
 
-static const struct node_record *device_user(const struct cluster *c, const char *name)
+static const struct node_record *node_using_device(const struct cluster *c, const char *name)
 {
     struct fence_item items[FENCE_ITEMS_MAX];
     unsigned count;
@@ -130,7 +130,7 @@ uint32_t apply_fence_delete(struct cluster *c, const struct command *cmd, struct
     if (d == NULL)
         return refuse(reply, ERROR_NOT_FOUND, "fence device %.100s",
                       cmd->name != NULL ? cmd->name : "");
-    user = device_user(c, d->name);
+    user = node_using_device(c, d->name);
     if (user != NULL)
         return refuse(reply, ERROR_INVALID_STATE, "a fence level of %s needs it", user->node.name);
     while (c->fence_devices[at] != d)
@@ -138,7 +138,7 @@ uint32_t apply_fence_delete(struct cluster *c, const struct command *cmd, struct
     c->fence_device_count--;
     memmove(&c->fence_devices[at], &c->fence_devices[at + 1],
             (c->fence_device_count - at) * sizeof *c->fence_devices);
-    config_note(c, d->name);
+    record_device_change(c, d->name);
     fence_device_free(d);
     return 0;
 }
@@ -167,7 +167,7 @@ uint32_t apply_fence_level(struct cluster *c, const struct command *cmd, struct 
     text = fence_levels_with(&n->node, cmd->fence_level.level, devices, &len);
     fence_levels_store(&n->node.fence_levels, text, len);
     free(text);
-    changed_node(c, n);
+    node_settings_changed(c, n);
     node_note(c, n, CAUSE_CONFIGURED, NULL);
     return 0;
 }

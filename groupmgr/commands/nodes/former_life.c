@@ -17,7 +17,7 @@ uint64_t lease_patience_ms(uint32_t lease_ms)
     return ms + ms * CLOCK_DRIFT_PER_MILLE / 1000;
 }
 
-bool life_succeeds(const struct life_facts *next, const struct life_facts *former)
+bool incarnation_supersedes(const struct life_facts *next, const struct life_facts *former)
 {
     if (next->boot == 0) /* The node reports nothing: its build lacks level 3. */
         return true;
@@ -34,14 +34,14 @@ bool node_may_run_elsewhere(const struct cluster *c, const struct node *n,
 {
     const struct node_record *record = find_node(c, n->id);
 
-    if (c->level < LIFE_FACTS_LEVEL || life_succeeds(next, &n->life) ||
+    if (c->level < LIFE_FACTS_LEVEL || incarnation_supersedes(next, &n->life) ||
         (n->life.boot == 0 && !node_is_up(record))) /* The last life ended without these facts. */
         return false;
     return node_is_up(record) || node_next_ending_ms(c, n) != 0 || node_awaits_fencing(c, n);
 }
 
-uint32_t life_check_next(const struct cluster *c, const struct node_record *known,
-                         const struct command *cmd, struct reply *reply)
+uint32_t incarnation_check_successor(const struct cluster *c, const struct node_record *known,
+                                     const struct command *cmd, struct reply *reply)
 {
     if (!node_may_run_elsewhere(c, &known->node, &cmd->node_up.life))
         return 0;
@@ -55,8 +55,8 @@ uint32_t life_check_next(const struct cluster *c, const struct node_record *know
                       : "what ran there has had its TerminateBudget");
 }
 
-uint32_t life_check_patience(const struct cluster *c, const struct node_record *n,
-                             const struct command *cmd, struct reply *reply)
+uint32_t incarnation_check_lease_expired(const struct cluster *c, const struct node_record *n,
+                                         const struct command *cmd, struct reply *reply)
 {
     if (c->level < LIFE_FACTS_LEVEL || n->node.life.lease_ms == 0 ||
         cmd->node_down.silent_ms > lease_patience_ms(n->node.life.lease_ms))
@@ -65,8 +65,8 @@ uint32_t life_check_patience(const struct cluster *c, const struct node_record *
                   n->node.name, n->node.life.lease_ms, cmd->node_down.silent_ms);
 }
 
-void life_note(struct cluster *c, struct node_record *n, const struct life_facts *life,
-               const char *client_address)
+void incarnation_store_facts(struct cluster *c, struct node_record *n,
+                             const struct life_facts *life, const char *client_address)
 {
     bool kept = c->level >= LIFE_FACTS_LEVEL;
 
@@ -78,13 +78,13 @@ void life_note(struct cluster *c, struct node_record *n, const struct life_facts
     digest_touch(c, &n->tracked);
 }
 
-static bool life_is_unsaid(const struct life_facts *life)
+static bool incarnation_facts_are_empty(const struct life_facts *life)
 {
     return life->lease_ms == 0 && life->machine == 0 && life->boot == 0 && life->folder == 0;
 }
 
 /* Note that the daemon was restarted, to explain why something was slow just then. */
-static void daemon_note(struct cluster *c, struct node_record *n, uint32_t silent_ms)
+static void record_daemon_restart(struct cluster *c, struct node_record *n, uint32_t silent_ms)
 {
     char text[64];
 
@@ -95,15 +95,16 @@ static void daemon_note(struct cluster *c, struct node_record *n, uint32_t silen
 uint32_t apply_node_life(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct node_record *n = find_node(c, cmd->node_life.node);
-    uint32_t code = node_life_check(n, cmd->node_life.node, cmd->node_life.incarnation, reply);
+    uint32_t code =
+        node_incarnation_check(n, cmd->node_life.node, cmd->node_life.incarnation, reply);
 
     if (code != 0)
         return code;
     if (c->level < LIFE_FACTS_LEVEL)
         return refuse(reply, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS, "needs functional level %u",
                       (unsigned)LIFE_FACTS_LEVEL);
-    if (life_is_unsaid(&cmd->node_life.life)) {
-        daemon_note(c, n, cmd->node_life.silent_ms);
+    if (incarnation_facts_are_empty(&cmd->node_life.life)) {
+        record_daemon_restart(c, n, cmd->node_life.silent_ms);
         return 0;
     }
     if (cmd->node_life.life.lease_ms == 0)
@@ -119,6 +120,6 @@ uint32_t apply_node_life(struct cluster *c, const struct command *cmd, struct re
     }
     if (n->node.life.lease_ms != 0) /* Leases of the former length may still run. */
         return refuse(reply, ERROR_INVALID_STATE, "%s has said it", n->node.name);
-    life_note(c, n, &cmd->node_life.life, cmd->node_life.client_address);
+    incarnation_store_facts(c, n, &cmd->node_life.life, cmd->node_life.client_address);
     return 0;
 }

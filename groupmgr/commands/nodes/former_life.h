@@ -14,9 +14,9 @@
  * knows that from the locks in its data directory and from the monitor beside it. The locks and the
  * monitor cover only this machine, but the directory may have been moved here from another
  * one, or be a copy. Invariant: a new incarnation replaces the former one at once only if it is
- * certain that the former one has ended (life_succeeds()). Otherwise NODE_UP is refused until the
- * lease of the former incarnation has run out, the TerminateBudgets of its resources are over, and
- * any required fencing is confirmed.
+ * certain that the former one has ended (incarnation_supersedes()). Otherwise NODE_UP is refused
+ * until the lease of the former incarnation has run out, the TerminateBudgets of its resources are
+ * over, and any required fencing is confirmed.
  *
  * An incarnation that began below level 3 reports both facts by NODE_LIFE, once level 3 is in
  * force. If the incarnation ended earlier, it has reported nothing, and the next incarnation
@@ -29,16 +29,16 @@
 
 #include "groupmgr/state/record.h"
 
-/* life_check_next() checks a NODE_UP that follows another incarnation of `known`.
- * life_check_patience() checks a NODE_DOWN which says that the lease of `n` ran out. Each returns 0
- * or refuses. */
-uint32_t life_check_next(const struct cluster *c, const struct node_record *known,
-                         const struct command *cmd, struct reply *reply);
-uint32_t life_check_patience(const struct cluster *c, const struct node_record *n,
-                             const struct command *cmd, struct reply *reply);
+/* incarnation_check_successor() checks a NODE_UP that follows another incarnation of `known`.
+ * incarnation_check_lease_expired() checks a NODE_DOWN which says that the lease of `n` ran out.
+ * Each returns 0 or refuses. */
+uint32_t incarnation_check_successor(const struct cluster *c, const struct node_record *known,
+                                     const struct command *cmd, struct reply *reply);
+uint32_t incarnation_check_lease_expired(const struct cluster *c, const struct node_record *n,
+                                         const struct command *cmd, struct reply *reply);
 /* True if `next` can be certain that nothing of the incarnation `former` runs any more. */
-bool life_succeeds(const struct life_facts *next, const struct life_facts *former);
-void life_note(struct cluster *c, struct node_record *n, const struct life_facts *life,
-               const char *client_address);
+bool incarnation_supersedes(const struct life_facts *next, const struct life_facts *former);
+void incarnation_store_facts(struct cluster *c, struct node_record *n,
+                             const struct life_facts *life, const char *client_address);
 
 #endif

@@ -92,8 +92,8 @@ static struct node_record *member_new(struct cluster *c, uint32_t id, const char
 {
     node_id_note(c, id);
     struct node_record *n = node_insert(c, id, name);
-    outdated_inherit(c, n);
-    changed_node(c, n);
+    outdated_copy_to_new_node(c, n);
+    node_settings_changed(c, n);
     return n;
 }
 
@@ -108,12 +108,12 @@ uint32_t apply_node_join(struct cluster *c, const struct command *cmd, struct re
     if (code != 0)
         return code;
     if (n != NULL && strcmp(n->node.disk, cmd->join.disk) == 0) {
-        admission_enter(c, cmd, n->node.id);
+        admission_register_key(c, cmd, n->node.id);
         return 0;
     }
     id = (cmd->join.highest_id > c->node_id_max ? cmd->join.highest_id : c->node_id_max) + 1;
     if (n != NULL) {
-        node_empty(c, n, "its data is lost: it comes back empty");
+        node_make_vacant(c, n, "its data is lost: it comes back empty");
         node_replace(c, n, id);
     } else {
         n = member_new(c, id, cmd->name);
@@ -124,11 +124,11 @@ uint32_t apply_node_join(struct cluster *c, const struct command *cmd, struct re
     n->node.disk = xstrdup(cmd->join.disk);
     n->node.witness = (cmd->join.flags & NODE_UP_WITNESS) != 0;
     n->node.incarnation = c->index;
-    level_note(n, &cmd->join.levels);
+    node_store_levels(n, &cmd->join.levels);
     n->node.since_ms = c->now_ms;
     node_enter(c, n, NODE_DOWN, CAUSE_JOINED);
-    disks_meet_node(c, &n->node);
-    admission_enter(c, cmd, id);
+    disks_reset_tests_for_node(c, &n->node);
+    admission_register_key(c, cmd, id);
     return 0;
 }
 

@@ -53,7 +53,7 @@ uint32_t apply_network_set(struct cluster *c, const struct command *cmd, struct 
     if (code != 0)
         return code;
     commons_set(c, OBJECT_NETWORK, n, &cmd->settings.properties);
-    changed_cluster(c);
+    cluster_settings_changed(c);
     network_note(c, n, CAUSE_CONFIGURED, settings_text(c, cmd, &(struct phrase){0}));
     return 0;
 }
@@ -70,7 +70,7 @@ uint32_t apply_network_rename(struct cluster *c, const struct command *cmd, stru
         return code;
     if (namesake != NULL && namesake != n)
         return refuse(reply, ERROR_OBJECT_ALREADY_EXISTS, "%s", name);
-    if (!network_may_be_called(n, name))
+    if (!network_name_is_allowed(n, name))
         return refuse(reply, ERROR_INVALID_NAME,
                       "the new name of %.100s must be a name, not a GUID or another subnet",
                       n->name);
@@ -79,7 +79,7 @@ uint32_t apply_network_rename(struct cluster *c, const struct command *cmd, stru
     snprintf(was, sizeof was, "name was %s", n->name);
     event_name_free(&c->events, n->name);
     n->name = xstrdup(name);
-    changed_cluster(c);
+    cluster_settings_changed(c);
     network_note(c, n, CAUSE_RENAMED, was);
     return 0;
 }

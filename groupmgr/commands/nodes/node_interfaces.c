@@ -14,8 +14,8 @@
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/refuse.h"
 
-static uint32_t list_check(const struct cluster *c, const struct interface_list *list,
-                           struct reply *reply)
+static uint32_t interface_list_check(const struct cluster *c, const struct interface_list *list,
+                                     struct reply *reply)
 {
     if (list->count > NODE_INTERFACES_MAX)
         return refuse(reply, ERROR_INVALID_PARAMETER, "more than %d interfaces",
@@ -30,7 +30,7 @@ static uint32_t list_check(const struct cluster *c, const struct interface_list 
 }
 
 /* Get the position of the interface that `f` describes; interface_count if `n` has none such. */
-static unsigned position_of(const struct node *n, const struct interface_facts *f)
+static unsigned interface_position(const struct node *n, const struct interface_facts *f)
 {
     unsigned k = 0;
 
@@ -86,10 +86,10 @@ static void interface_update(struct cluster *c, struct net_interface *i,
     if (reach_changed) /* That may change no state, and then has no event. */
         network_record(i->network)->digested = false;
     if (reach_changed && was.has_link == f->has_link) {
-        interface_settle(c, i, CAUSE_REACH_CHANGED);
-        network_settle(c, i->network, CAUSE_REACH_CHANGED);
+        interface_update_state(c, i, CAUSE_REACH_CHANGED);
+        network_update_state(c, i->network, CAUSE_REACH_CHANGED);
     } else {
-        interface_settle(c, i, CAUSE_LINK_CHANGED);
+        interface_update_state(c, i, CAUSE_LINK_CHANGED);
     }
 }
 
@@ -103,14 +103,14 @@ static bool any_is_isolated(const struct cluster *c)
 
 /* Let the rules look again after a report of `n`. It also decides whether the isolated interfaces
  * of other nodes are dead ports. */
-static void placements_review(struct cluster *c, struct node_record *n, bool any_was_isolated)
+static void recheck_placements(struct cluster *c, struct node_record *n, bool any_was_isolated)
 {
     if (c->level < DEAD_PORT_LEVEL)
         return;
     drain_wake(n);
     if (!any_was_isolated && !any_is_isolated(c))
         return;
-    dead_ports_follow_node(c, n);
+    dead_ports_update_node(c, n);
     for (unsigned i = 0; i < c->node_count; i++)
         drain_wake(c->nodes[i]);
     digest_touch(c, &n->tracked); /* Drains and failbacks cache what nodes can take. */
@@ -128,10 +128,10 @@ uint32_t apply_node_interfaces(struct cluster *c, const struct command *cmd, str
     uint32_t code = cluster_level_check(c, cmd, reply);
 
     if (code == 0)
-        code =
-            node_life_check(n, cmd->node_interfaces.node, cmd->node_interfaces.incarnation, reply);
+        code = node_incarnation_check(n, cmd->node_interfaces.node,
+                                      cmd->node_interfaces.incarnation, reply);
     if (code == 0)
-        code = list_check(c, list, reply);
+        code = interface_list_check(c, list, reply);
     if (code != 0)
         return code;
     for (unsigned k = n->node.interface_count; k-- > 0;) {
@@ -141,7 +141,7 @@ uint32_t apply_node_interfaces(struct cluster *c, const struct command *cmd, str
         interface_remove(c, n->node.interfaces[k]);
     }
     for (unsigned k = 0; k < list->count; k++) {
-        unsigned at = position_of(&n->node, &list->items[k]);
+        unsigned at = interface_position(&n->node, &list->items[k]);
         bool was_up = at < n->node.interface_count && n->node.interfaces[at]->state == INTERFACE_UP;
 
         if (at < n->node.interface_count)
@@ -153,12 +153,12 @@ uint32_t apply_node_interfaces(struct cluster *c, const struct command *cmd, str
     }
     /* Settle the networks last: one whose address has only gone to another adapter stays. */
     for (unsigned k = 0; k < n->node.interface_count; k++)
-        network_settle(c, n->node.interfaces[k]->network, CAUSE_LINK_CHANGED);
+        network_update_state(c, n->node.interfaces[k]->network, CAUSE_LINK_CHANGED);
     for (unsigned k = 0; k < left_count; k++)
         if (find_network(c, left[k]) != NULL)
-            network_settle(c, find_network(c, left[k]), CAUSE_LINK_CHANGED);
+            network_update_state(c, find_network(c, left[k]), CAUSE_LINK_CHANGED);
     if (left_count > 0 || c->networks.id_max != id_max)
         alternatives_review(c, CAUSE_LINK_CHANGED);
-    placements_review(c, n, any_was_isolated);
+    recheck_placements(c, n, any_was_isolated);
     return 0;
 }

@@ -77,14 +77,14 @@ static uint32_t node_up_check(const struct cluster *c, const struct command *cmd
         return refuse(reply, ERROR_INVALID_STATE, "%s cannot be a witness: it owns %u group%s",
                       known->node.name, known->group_count,
                       refusal_plural_s(c, known->group_count));
-    return life_check_next(c, known, cmd, reply);
+    return incarnation_check_successor(c, known, cmd, reply);
 }
 
 static void node_begin(struct cluster *c, struct node_record *n, const struct command *cmd)
 {
     INVARIANT(!node_is_up(n));
     if (n->node.changed_index == 0 || strcmp(n->node.name, cmd->name) != 0)
-        changed_node(c, n);
+        node_settings_changed(c, n);
     node_rename(c, n, cmd->name);
     free(n->node.address);
     n->node.address = xstrdup(text_or_empty(cmd->node_up.address));
@@ -98,11 +98,11 @@ static void node_begin(struct cluster *c, struct node_record *n, const struct co
     n->node.leaving = false;
     n->node.witness = (cmd->node_up.flags & NODE_UP_WITNESS) != 0;
     fencing_forget(n);
-    endings_forget(c, n);  /* The former incarnation runs nothing any more: see former_life.h. */
+    budget_waits_clear(c, n); /* The former incarnation runs nothing any more: see former_life.h. */
     refusals_forget(c, n); /* The reason why a resource could not come online may be gone. */
     quarantine_consider(c, n);
     node_enter(c, n, n->node.paused ? NODE_PAUSED : NODE_UP, CAUSE_NODE_UP);
-    invitations_review(c); /* See access_needs_gone_nodes(). */
+    invitations_revoke_unauthorized(c); /* See access_allows_evicted_nodes(). */
 }
 
 uint32_t apply_node_up(struct cluster *c, const struct command *cmd, struct reply *reply)
@@ -117,18 +117,18 @@ uint32_t apply_node_up(struct cluster *c, const struct command *cmd, struct repl
     n = find_node(c, cmd->node_up.node);
     if (n == NULL) {
         n = node_insert(c, cmd->node_up.node, cmd->name);
-        outdated_inherit(c, n);
+        outdated_copy_to_new_node(c, n);
     }
     node_id_note(c, cmd->node_up.node);
     if (node_is_up(n)) {
-        node_leave(c, n, CAUSE_NODE_RESTARTED);
-        node_for_groups(c, n, group_outlive_owner, CAUSE_NODE_RESTARTED);
+        node_mark_down(c, n, CAUSE_NODE_RESTARTED);
+        node_for_groups(c, n, group_on_owner_gone, CAUSE_NODE_RESTARTED);
     }
     node_begin(c, n, cmd);
-    level_note(n, &cmd->node_up.levels);
+    node_store_levels(n, &cmd->node_up.levels);
     INVARIANT(n->node.level_min <= c->level && c->level <= n->node.level_max);
-    life_note(c, n, &cmd->node_up.life, cmd->node_up.client_address);
-    lapse_tell(c, n, cmd);
+    incarnation_store_facts(c, n, &cmd->node_up.life, cmd->node_up.client_address);
+    lease_loss_record_reason(c, n, cmd);
 
     if (cold_start)
         cold_start_begin(c);
@@ -137,8 +137,8 @@ uint32_t apply_node_up(struct cluster *c, const struct command *cmd, struct repl
         groups_restore(c, n);
     else
         node_for_groups(c, n, group_rescue, CAUSE_NODE_UP);
-    forming_update(c, cold_start);
-    node_hosts(c, n, CAUSE_NODE_UP);
+    cold_start_update_wait(c, cold_start);
+    node_on_able_to_host(c, n, CAUSE_NODE_UP);
     /* Do this even if the node cannot host groups: the wait for other owners may be over. */
     if (c->forming_until_ms == 0)
         rescue_stranded(c);
@@ -148,8 +148,8 @@ uint32_t apply_node_up(struct cluster *c, const struct command *cmd, struct repl
 
 /* ------------------------------------------------------------------- down */
 
-uint32_t node_life_check(const struct node_record *n, uint32_t id, uint64_t incarnation,
-                         struct reply *reply)
+uint32_t node_incarnation_check(const struct node_record *n, uint32_t id, uint64_t incarnation,
+                                struct reply *reply)
 {
     if (n == NULL)
         return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "node %u", id);
@@ -166,7 +166,7 @@ uint32_t apply_node_leaving(struct cluster *c, const struct command *cmd, struct
 {
     struct node_record *n = find_node(c, cmd->node_leaving.node);
     uint32_t code =
-        node_life_check(n, cmd->node_leaving.node, cmd->node_leaving.incarnation, reply);
+        node_incarnation_check(n, cmd->node_leaving.node, cmd->node_leaving.incarnation, reply);
 
     if (code != 0)
         return code;
@@ -174,7 +174,7 @@ uint32_t apply_node_leaving(struct cluster *c, const struct command *cmd, struct
         return 0;
     n->node.leaving = true;
     node_enter(c, n, n->node.state, CAUSE_NODE_LEAVING);
-    node_stops_hosting(c, n);
+    node_on_unable_to_host(c, n);
     if (n->node.drain == DRAIN_IN_PROGRESS && c->level >= LOCKS_LEVEL)
         drain_wake(n); /* The drain may be waiting for a lock. */
     n->node.drain_flags &= ~(uint32_t)NODE_PAUSE_WAIT_FOR_LOCKS; /* No lock delays a shutdown. */
@@ -189,9 +189,9 @@ uint32_t apply_node_down(struct cluster *c, const struct command *cmd, struct re
     enum cause cause = cmd->node_down.cause;
     uint32_t code;
 
-    if (ending_confirm(c, n, cmd))
+    if (budget_waits_confirm_stop(c, n, cmd))
         return 0;
-    code = node_life_check(n, cmd->node_down.node, cmd->node_down.incarnation, reply);
+    code = node_incarnation_check(n, cmd->node_down.node, cmd->node_down.incarnation, reply);
     if (code != 0)
         return code;
     if (cause != CAUSE_NODE_LEASE_EXPIRED && cause != CAUSE_NODE_STOPPED)
@@ -201,7 +201,7 @@ uint32_t apply_node_down(struct cluster *c, const struct command *cmd, struct re
     if (cause == CAUSE_NODE_LEASE_EXPIRED && n->node.renewed_seq > cmd->node_down.renewed_seq)
         return refuse(reply, ERROR_INVALID_STATE, "%s has renewed its lease", n->node.name);
     if (cause == CAUSE_NODE_LEASE_EXPIRED)
-        code = life_check_patience(c, n, cmd, reply);
+        code = incarnation_check_lease_expired(c, n, cmd, reply);
     if (code == 0 && cause == CAUSE_NODE_LEASE_EXPIRED)
         code = suspicion_check(n, cmd->node_down.suspicion, reply);
     if (code != 0)
@@ -210,9 +210,9 @@ uint32_t apply_node_down(struct cluster *c, const struct command *cmd, struct re
     fencing_on_death(c, n, cause);
     if (cause == CAUSE_NODE_LEASE_EXPIRED && !cluster_in_maintenance(c))
         quarantine_count(c, n);
-    node_die(c, n, cause);
+    node_declare_down(c, n, cause);
     if (cause == CAUSE_NODE_LEASE_EXPIRED)
-        lapse_begin(c, n, cmd);
+        lease_loss_record(c, n, cmd);
     return 0;
 }
 
@@ -227,7 +227,7 @@ static void note_heard(struct cluster *c, const struct renewal *heard)
         heard->seq <= n->node.heard_seq || node_is_being_fenced(n))
         return;
     if ((heard->flags & RENEWAL_OLD) == 0) {
-        if (!log_lag_note(c, n, heard->flags))
+        if (!log_lag_update(c, n, heard->flags))
             return;
         cold_start_note_lease(c, n);
     }
@@ -254,7 +254,7 @@ uint32_t apply_pulse(struct cluster *c, const struct command *cmd, struct reply 
         /* Do not renew the lease of a node that is being fenced: see fencing.h. */
         if (node_is_being_fenced(n))
             continue;
-        if (!log_lag_note(c, n, cluster_level(c) >= RENEWAL_FLAGS_LEVEL ? renewal->flags : 0))
+        if (!log_lag_update(c, n, cluster_level(c) >= RENEWAL_FLAGS_LEVEL ? renewal->flags : 0))
             continue;
         n->node.renewed_seq = renewal->seq;
         suspicion_clear(c, n);
@@ -271,7 +271,7 @@ uint32_t apply_node_ended(struct cluster *c, const struct command *cmd, struct r
         return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "node %u", cmd->node_ended.node);
     if (node_is_up(n) || n->node.incarnation != cmd->node_ended.incarnation)
         return refuse(reply, ERROR_INVALID_STATE, "%s is in another life", n->node.name);
-    if (!endings_end(c, n, cmd->node_ended.passed_ms))
+    if (!budget_waits_expire(c, n, cmd->node_ended.passed_ms))
         return refuse(reply, ERROR_INVALID_STATE, "nothing waits for %u ms of %s",
                       cmd->node_ended.passed_ms, n->node.name);
     if (c->forming_until_ms == 0)

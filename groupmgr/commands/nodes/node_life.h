@@ -6,8 +6,8 @@
 
 /* Check that `n`, the node `id`, is up and in the incarnation `incarnation`: returns 0, or refuses.
  * `n` is NULL if there is no such node. */
-uint32_t node_life_check(const struct node_record *n, uint32_t id, uint64_t incarnation,
-                         struct reply *reply);
+uint32_t node_incarnation_check(const struct node_record *n, uint32_t id, uint64_t incarnation,
+                                struct reply *reply);
 
 /* Refuse a command about the silence of `n` if `n` renews directly, unless `named` is the suspicion
  * in force. */

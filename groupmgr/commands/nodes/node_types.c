@@ -13,8 +13,8 @@
 #include "groupmgr/state/transition.h"
 
 /* Append to `text` what `one` has and `other` lacks: "gained a and 2 more". */
-static void tell_difference(char *text, size_t size, const char *verb, const struct type_set *one,
-                            const struct type_set *other)
+static void describe_type_difference(char *text, size_t size, const char *verb,
+                                     const struct type_set *one, const struct type_set *other)
 {
     const char *first = NULL;
     unsigned count = 0;
@@ -30,27 +30,27 @@ static void tell_difference(char *text, size_t size, const char *verb, const str
         snprintf(text + len, size - len, " and %u more", count - 1);
 }
 
-static bool is_gained(const struct node_record *n, const struct type_set *before,
-                      const struct resource *r)
+static bool node_has_gained_type(const struct node_record *n, const struct type_set *before,
+                                 const struct resource *r)
 {
     return !type_set_has(before, r->type) && node_has_type_of(&n->node, r);
 }
 
 /* Go on with the resources whose type `n` has now, and lacked in `before`. */
-static void resources_look_again(struct cluster *c, struct node_record *n,
-                                 const struct type_set *before)
+static void retry_with_gained_types(struct cluster *c, struct node_record *n,
+                                    const struct type_set *before)
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next) {
         for (unsigned i = 0; i < g->group.resource_count; i++) {
             struct resource_record *r = resource_record(g->group.resources[i]);
 
-            if (!is_gained(n, before, &r->resource))
+            if (!node_has_gained_type(n, before, &r->resource))
                 continue;
             refusal_remove(c, r, n->node.id);
             if (g->owner != n)
                 continue;
             group_touch(c, g, CAUSE_TYPES_CHANGED);
-            failure_look_here(c, r);
+            failure_retry_on_owner(c, r);
         }
     }
 }
@@ -61,14 +61,15 @@ uint32_t apply_node_types(struct cluster *c, const struct command *cmd, struct r
     const struct name_list *names = &cmd->node_types.names;
     const struct type_set *set, *before;
     char text[2 * NAME_BYTES_MAX + 64] = "";
-    uint32_t code = node_life_check(n, cmd->node_types.node, cmd->node_types.incarnation, reply);
+    uint32_t code =
+        node_incarnation_check(n, cmd->node_types.node, cmd->node_types.incarnation, reply);
 
     if (code != 0)
         return code;
     if (c->level < TYPES_LEVEL)
         return refuse(reply, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS, "types need functional level %u",
                       (unsigned)TYPES_LEVEL);
-    if (names->count > 0 && !type_set_is_sound(names))
+    if (names->count > 0 && !type_set_is_valid(names))
         return refuse(reply, ERROR_INVALID_PARAMETER, "names of types");
     set = type_set_find(c, names->count > 0 ? type_names_digest(names) : cmd->node_types.same_as);
     if (set == NULL && names->count == 0)
@@ -80,10 +81,10 @@ uint32_t apply_node_types(struct cluster *c, const struct command *cmd, struct r
     node_types_set(c, n, set != NULL ? set : type_set_new(names));
     if (before == NULL) /* Each node of a new cluster gets here: that is not worth an event. */
         return 0;
-    tell_difference(text, sizeof text, "gained", n->node.types, before);
-    tell_difference(text, sizeof text, "lost", before, n->node.types);
+    describe_type_difference(text, sizeof text, "gained", n->node.types, before);
+    describe_type_difference(text, sizeof text, "lost", before, n->node.types);
     node_note(c, n, CAUSE_TYPES_CHANGED, text);
-    resources_look_again(c, n, before);
+    retry_with_gained_types(c, n, before);
     type_set_drop(before);
     room_freed(c); /* Groups that wait for a node are retried. */
     return 0;

@@ -6,7 +6,7 @@
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/settings/attribute_store.h"
 
-static bool says_outdated(const struct attribute *a)
+static bool is_outdated_attribute(const struct attribute *a)
 {
     return a->lifetime == ATTRIBUTE_FOREVER &&
            strncmp(a->name, OUTDATED_PREFIX, strlen(OUTDATED_PREFIX)) == 0;
@@ -16,18 +16,18 @@ static void outdated_copy(struct cluster *c, const struct attribute_store *from,
                           struct node_record *to)
 {
     for (unsigned i = 0; i < from->count; i++)
-        if (says_outdated(&from->items[i]))
+        if (is_outdated_attribute(&from->items[i]))
             attribute_put(c, to, &from->items[i]);
 }
 
-uint32_t outdated_keep(struct cluster *c, struct node_record *n, struct reply *reply)
+uint32_t outdated_save_to_cluster(struct cluster *c, struct node_record *n, struct reply *reply)
 {
     unsigned count = c->attributes.count;
 
     for (unsigned i = 0; i < n->attributes.count; i++) {
         const struct attribute *a = &n->attributes.items[i];
 
-        count += says_outdated(a) && attribute_find(c, NULL, a->name, a->lifetime) == NULL;
+        count += is_outdated_attribute(a) && attribute_find(c, NULL, a->name, a->lifetime) == NULL;
     }
     if (count > ATTRIBUTES_MAX)
         return refuse(reply, ERROR_NOT_ENOUGH_QUOTA,
@@ -38,7 +38,7 @@ uint32_t outdated_keep(struct cluster *c, struct node_record *n, struct reply *r
     return 0;
 }
 
-void outdated_inherit(struct cluster *c, struct node_record *n)
+void outdated_copy_to_new_node(struct cluster *c, struct node_record *n)
 {
     outdated_copy(c, &c->attributes, n);
 }

@@ -10,8 +10,8 @@
 
 /* Copy the attributes of `n`, which is about to be evicted, to the cluster. Returns 0, or refuses
  * without a change if they do not fit. */
-uint32_t outdated_keep(struct cluster *c, struct node_record *n, struct reply *reply);
+uint32_t outdated_save_to_cluster(struct cluster *c, struct node_record *n, struct reply *reply);
 /* Copy the cluster's attributes to `n`, which is new. */
-void outdated_inherit(struct cluster *c, struct node_record *n);
+void outdated_copy_to_new_node(struct cluster *c, struct node_record *n);
 
 #endif

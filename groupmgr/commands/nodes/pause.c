@@ -23,8 +23,8 @@ static uint32_t avoid_placement(struct cluster *c, struct node_record *n)
 }
 
 /* Find the node that a client names; it must be up. */
-static uint32_t node_check(const struct cluster *c, const struct command *cmd, struct reply *reply,
-                           struct node_record **ret)
+static uint32_t find_up_node(const struct cluster *c, const struct command *cmd,
+                             struct reply *reply, struct node_record **ret)
 {
     struct node_record *n = find_node_by_name(c, cmd->name);
 
@@ -53,8 +53,8 @@ static uint32_t drain_target_check(const struct cluster *c, const struct node_re
     return 0;
 }
 
-static uint32_t pause_form_check(const struct cluster *c, const struct command *cmd,
-                                 struct reply *reply)
+static uint32_t pause_flags_check(const struct cluster *c, const struct command *cmd,
+                                  struct reply *reply)
 {
     uint32_t known = PAUSE_FLAGS | (c->level >= LOCKS_LEVEL ? NODE_PAUSE_WAIT_FOR_LOCKS : 0U);
     uint32_t unknown = cmd->pause.flags & ~known;
@@ -82,10 +82,10 @@ static uint32_t drain_check(const struct cluster *c, const struct node_record *n
 uint32_t apply_node_pause(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct node_record *n = NULL, *target = NULL;
-    uint32_t code = pause_form_check(c, cmd, reply);
+    uint32_t code = pause_flags_check(c, cmd, reply);
 
     if (code == 0)
-        code = node_check(c, cmd, reply, &n);
+        code = find_up_node(c, cmd, reply, &n);
     if (code == 0 && cmd->pause.target != NULL)
         code = drain_target_check(c, n, cmd->pause.target, reply, &target);
     if (code == 0 && cmd->pause.drain)
@@ -115,7 +115,7 @@ uint32_t apply_node_resume(struct cluster *c, const struct command *cmd, struct 
 
     if (cmd->resume.failback > NODE_RESUME_FAILBACK_PER_POLICY)
         return refuse(reply, ERROR_INVALID_PARAMETER, "failback type %u", cmd->resume.failback);
-    code = node_check(c, cmd, reply, &n);
+    code = find_up_node(c, cmd, reply, &n);
     if (code != 0)
         return code;
     if (!n->node.paused && n->node.avoid_placement == 0 && n->node.quarantined_until_ms == 0)
@@ -130,6 +130,6 @@ uint32_t apply_node_resume(struct cluster *c, const struct command *cmd, struct 
         drain_end(c, n);
     node_enter(c, n, NODE_UP, CAUSE_RESUMED);
     failback_resume(c, n, (enum node_resume_type)cmd->resume.failback);
-    node_hosts(c, n, CAUSE_RESUMED);
+    node_on_able_to_host(c, n, CAUSE_RESUMED);
     return 0;
 }

@@ -89,23 +89,24 @@ static void life_end(struct cluster *c, struct node_record *n, bool is_off)
 
     n->node.fencing = (struct fencing){0};
     if (is_off)
-        endings_forget(c, n);
+        budget_waits_clear(c, n);
     else
         disks_forget_node(c, n); /* The node applies this command, so it is not paused. */
     node_retire(c, n, CAUSE_RECOVERED);
     n->node.paused = paused; /* An operator has paused the node: that stays while it is down. */
     if (!paused)
-        drained_forget(c, n);
+        drained_groups_forget(c, n);
     digest_touch(c, &n->tracked);
 }
 
 /* Stop the running resources of a group on the remaining node, since its incarnation is over. */
 static void group_end(struct cluster *c, struct group_record *g, enum cause cause)
 {
-    /* Do this first: after group_lose_lives(), no resource of the group looks as if it runs. */
+    /* Do this first: after group_mark_resources_lost(), no resource of the group looks as if it
+     * runs. */
     if (c->level >= REPLACE_LEVEL && g->group.ending_ms == 0)
-        ending_begin(c, g);
-    group_lose_lives(c, g, cause);
+        budget_wait_begin(c, g);
+    group_mark_resources_lost(c, g, cause);
 }
 
 /* Give the groups of `n` to `self`, except those that `self` may not own. */
@@ -116,9 +117,9 @@ static void groups_take_over(struct cluster *c, const struct node_record *n,
     struct group_record **groups = node_groups_by_priority(n, &count);
 
     for (unsigned i = 0; i < count; i++) {
-        group_lose_lives(c, groups[i], CAUSE_RECOVERED);
+        group_mark_resources_lost(c, groups[i], CAUSE_RECOVERED);
         if (group_possible_on(groups[i], self))
-            group_give(c, groups[i], self, CAUSE_RECOVERED);
+            group_change_owner(c, groups[i], self, CAUSE_RECOVERED);
     }
     free(groups);
 }
@@ -131,7 +132,7 @@ static void others_leave(struct cluster *c, struct node_record *self)
         if (n == self)
             continue;
         groups_take_over(c, n, self);
-        node_empty(c, n, "it was left behind: it is to come back empty");
+        node_make_vacant(c, n, "it was left behind: it is to come back empty");
     }
 }
 
@@ -155,7 +156,7 @@ uint32_t apply_cluster_recover(struct cluster *c, const struct command *cmd, str
     if (cmd->recover.highest_id > c->node_id_max)
         c->node_id_max = cmd->recover.highest_id;
     recover_tell(c, self);
-    access_keep_only(c, self->node.id);
+    access_keep_only_node(c, self->node.id);
     self->node.witness = false; /* The remaining node must be able to own groups. */
     take_back(c, self, cmd->recover.disk);
     for (unsigned i = 0; i < c->node_count; i++)
@@ -169,8 +170,8 @@ uint32_t apply_cluster_recover(struct cluster *c, const struct command *cmd, str
         c->departed[i].removed = true; /* The raft configuration has no other node. */
     for (unsigned i = 0; c->level >= EPOCH_TOKENS_LEVEL && i < self->group_count; i++)
         group_take_token(c, self->groups[i]); /* The lost nodes may have used later tokens. */
-    changed_all(c);
-    members_review(c);
+    all_settings_changed(c);
+    members_on_removal(c);
     queue_wake(c);
     return 0;
 }

@@ -51,7 +51,7 @@ uint32_t vacate_check(const struct cluster *c, const struct node_record *n, stru
                           "%s may still run copies with LeaseLossAction=continue: power it off, "
                           "and run `holdfast fence confirm`",
                           n->node.name);
-    if (disk_lost_with(c, n) != NULL)
+    if (disk_reserved_against(c, n) != NULL)
         return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE,
                       "%s may still have a shared disk in use: switch it off, and say so with "
                       "`fence confirm`",
@@ -59,7 +59,7 @@ uint32_t vacate_check(const struct cluster *c, const struct node_record *n, stru
     return 0;
 }
 
-void node_empty(struct cluster *c, struct node_record *n, const char *text)
+void node_make_vacant(struct cluster *c, struct node_record *n, const char *text)
 {
     INVARIANT(!node_is_up(n) && c->level >= REPLACE_LEVEL);
     if (node_is_vacant(c, n))
@@ -82,7 +82,7 @@ uint32_t node_vacate(struct cluster *c, struct node_record *n, struct reply *rep
     uint32_t code = vacate_check(c, n, reply);
 
     if (code == 0)
-        node_empty(c, n, "its data is lost: it is to come back empty");
+        node_make_vacant(c, n, "its data is lost: it is to come back empty");
     return code;
 }
 
@@ -94,7 +94,7 @@ static void id_replace(uint32_t *id, uint32_t old, uint32_t next)
         *id = next;
 }
 
-static void placement_replace(struct placement *p, uint32_t old, uint32_t next)
+static void placement_replace_node_id(struct placement *p, uint32_t old, uint32_t next)
 {
     struct candidate moved = {0};
     unsigned kept = 0;
@@ -113,7 +113,7 @@ static void placement_replace(struct placement *p, uint32_t old, uint32_t next)
 }
 
 /* Replace `old` in the ascending row `ids`. `next` is higher than all of them, so it goes last. */
-static void row_replace(uint32_t *ids, unsigned count, uint32_t old, uint32_t next)
+static void sorted_ids_replace(uint32_t *ids, unsigned count, uint32_t old, uint32_t next)
 {
     for (unsigned i = 0; i < count; i++) {
         if (ids[i] != old)
@@ -124,7 +124,8 @@ static void row_replace(uint32_t *ids, unsigned count, uint32_t old, uint32_t ne
     }
 }
 
-static void group_replace(struct cluster *c, struct group_record *g, uint32_t old, uint32_t next)
+static void group_replace_node_id(struct cluster *c, struct group_record *g, uint32_t old,
+                                  uint32_t next)
 {
     struct group *group = &g->group;
 
@@ -137,15 +138,15 @@ static void group_replace(struct cluster *c, struct group_record *g, uint32_t ol
     id_replace(&group->operation.target, old, next);
     id_replace(&group->next.source, old, next);
     id_replace(&group->next.target, old, next);
-    placement_replace(&group->placement, old, next);
-    placement_replace(&group->nowhere, old, next);
-    placement_replace(&g->planned, old, next);
-    tried_remove(c, g, old); /* The group may be tried on the empty node again. */
+    placement_replace_node_id(&group->placement, old, next);
+    placement_replace_node_id(&group->nowhere, old, next);
+    placement_replace_node_id(&g->planned, old, next);
+    tried_nodes_remove(c, g, old); /* The group may be tried on the empty node again. */
     digest_touch(c, &g->tracked);
     for (unsigned i = 0; i < group->resource_count; i++) {
         struct resource *r = group->resources[i];
 
-        row_replace(r->possible, r->possible_count, old, next);
+        sorted_ids_replace(r->possible, r->possible_count, old, next);
         digest_touch(c, &resource_record(r)->tracked);
     }
 }
@@ -170,14 +171,14 @@ void node_replace(struct cluster *c, struct node_record *n, uint32_t next)
     memmove(&c->nodes[at], &c->nodes[at + 1], (c->node_count - at - 1) * sizeof c->nodes[0]);
     c->nodes[c->node_count - 1] = n;
     n->node.id = next;
-    networks_follow_id(n);
+    networks_on_node_renumbered(n);
     timer_init(&n->quarantine, TIMER_QUARANTINE, next, n, &n->node.quarantined_until_ms);
     for (unsigned i = 0; i < c->node_count; i++) {
         id_replace(&c->nodes[i]->node.drain_target, old, next);
         digest_touch(c, &c->nodes[i]->tracked);
     }
     for (g = NULL; (g = next_set_or_group(c, g)) != NULL;) {
-        group_replace(c, g, old, next);
+        group_replace_node_id(c, g, old, next);
         group_index(c, g);
     }
     departed_add(c, old, false);

@@ -23,7 +23,7 @@
 #include "groupmgr/state/record.h"
 
 /* Make `n`, which is down, a vacant node; an event says `text`. */
-void node_empty(struct cluster *c, struct node_record *n, const char *text);
+void node_make_vacant(struct cluster *c, struct node_record *n, const char *text);
 /* Refuse while `n` is up, is being fenced or may still run services, as for an eviction. */
 uint32_t vacate_check(const struct cluster *c, const struct node_record *n, struct reply *reply);
 /* Make `n` a vacant node if nothing prevents that. Returns 0, or refuses. */

@@ -9,7 +9,7 @@
 
 /* A fencing that is given up before its first attempt has not touched the node, and must not cost
  * the node its lease. */
-static bool is_under_attempt(const struct node_record *n)
+static bool fencing_attempt_has_begun(const struct node_record *n)
 {
     return node_is_being_fenced(n) && n->node.fencing.level != 0;
 }
@@ -19,7 +19,7 @@ bool node_may_renew_directly(const struct cluster *c, uint32_t id, uint64_t inca
     const struct node_record *n = find_node(c, id);
 
     return n != NULL && node_is_up(n) && n->node.incarnation == incarnation &&
-           n->node.life.direct && n->node.suspicion == 0 && !is_under_attempt(n) &&
+           n->node.life.direct && n->node.suspicion == 0 && !fencing_attempt_has_begun(n) &&
            n->node.log != LOG_REFUSED;
 }
 
@@ -27,7 +27,7 @@ uint32_t apply_node_suspect(struct cluster *c, const struct command *cmd, struct
 {
     struct node_record *n = find_node(c, cmd->node_suspect.node);
     uint32_t code =
-        node_life_check(n, cmd->node_suspect.node, cmd->node_suspect.incarnation, reply);
+        node_incarnation_check(n, cmd->node_suspect.node, cmd->node_suspect.incarnation, reply);
 
     if (code != 0)
         return code;

@@ -1,28 +1,28 @@
 /* Records what the events of a command mean for the open outcomes of calls. */
 #include "groupmgr/rules/calls/call_watch.h"
 
-static void follow_resource(struct outcome_record *o, const struct resource *r,
-                            const struct event *e)
+static void apply_resource_event(struct outcome_record *o, const struct resource *r,
+                                 const struct event *e)
 {
     if (o->phase == CALL_WAITS)
         return;
     if (e->cause == CAUSE_WAS_STOPPING && resource_stops_for_call(o, r, e->node))
-        outcome_keep_fault(o, FAULT_STOP, r, e->node, e->code, e->text);
+        outcome_record_fault(o, FAULT_STOP, r, e->node, e->code, e->text);
     if (e->from == e->to || is_drain(&o->outcome))
         return;
     /* Only below KEPT_INSTRUCTIONS_LEVEL does the call's stop get the cause of a failover. */
     if (o->instructed && o->stopping && r->id == o->outcome.resource &&
         e->to == RESOURCE_OFFLINE_PENDING && e->cause == CAUSE_FAILOVER)
-        outcome_keep_fault(o, FAULT_STOP, r, e->node, ERROR_OPERATION_ABORTED,
-                           "a failover of its group stopped it without the instruction");
+        outcome_record_fault(o, FAULT_STOP, r, e->node, ERROR_OPERATION_ABORTED,
+                             "a failover of its group stopped it without the instruction");
     if (o->forced && r->id == o->outcome.resource && e->cause == CAUSE_REPORTED)
         o->terminated |= e->to == RESOURCE_OFFLINE;
     else if (e->to == RESOURCE_FAILED)
-        outcome_keep_fault(o, FAULT_FAILED, r, e->node, e->code, e->text);
+        outcome_record_fault(o, FAULT_FAILED, r, e->node, e->code, e->text);
     else if (e->cause == CAUSE_STAYED_ONLINE && e->to == RESOURCE_ONLINE && e->code != 0)
-        outcome_keep_fault(o, FAULT_STAYED, r, e->node, e->code, e->text);
-    else if (e->cause == CAUSE_ENDED_ITSELF && !asks_offline(&o->outcome))
-        outcome_keep_fault(o, FAULT_ENDED, r, e->node, 0, e->text);
+        outcome_record_fault(o, FAULT_STAYED, r, e->node, e->code, e->text);
+    else if (e->cause == CAUSE_ENDED_ITSELF && !call_is_offline(&o->outcome))
+        outcome_record_fault(o, FAULT_ENDED, r, e->node, 0, e->text);
     else if (cause_ends_lives(e->cause) && !o->lost && !o->lost_part) {
         o->lost = true;
         o->lost_part = o->phase == CALL_RUNS && o->outcome.group != r->group->id;
@@ -34,14 +34,16 @@ static void follow_resource(struct outcome_record *o, const struct resource *r,
 /* An operation's id is the index of its command. So an operation that a timer begins just before a
  * call has the call's id, too. Return whether `e` says that the call has replaced such a one.
  * COMPAT(level 4): the call is taken for cancelled. */
-static bool ends_namesake(const struct cluster *c, const struct event *e)
+static bool replaces_operation_with_same_id(const struct cluster *c, const struct event *e)
 {
     return c->level >= PROVED_STOPS_LEVEL && e->index == e->operation && e->code == ERROR_CANCELLED;
 }
 
-static void follow_group(const struct cluster *c, struct outcome_record *o, const struct event *e)
+static void apply_group_event(const struct cluster *c, struct outcome_record *o,
+                              const struct event *e)
 {
-    if (e->operation != o->outcome.id || is_drain(&o->outcome) || ends_namesake(c, e))
+    if (e->operation != o->outcome.id || is_drain(&o->outcome) ||
+        replaces_operation_with_same_id(c, e))
         return;
     o->last.code = e->code;
     o->last.node = e->node;
@@ -52,7 +54,8 @@ static void follow_group(const struct cluster *c, struct outcome_record *o, cons
 
 /* Note where the call's operation, or a recovery after it, has finished. A drain or a queued move
  * may begin to stop the group within the same command. */
-static void follow_rest(struct outcome_record *o, const struct event *e, unsigned position)
+static void record_end_of_pending(struct outcome_record *o, const struct event *e,
+                                  unsigned position)
 {
     if (e->from == GROUP_PENDING && e->to != GROUP_PENDING &&
         (e->operation == o->outcome.id || (o->phase == CALL_SETTLES && o->rest.owner == 0)))
@@ -60,7 +63,7 @@ static void follow_rest(struct outcome_record *o, const struct event *e, unsigne
 }
 
 /* A drain is aborted if its node is lost while it still has groups. */
-static void follow_drained_node(struct outcome_record *o, const struct event *e)
+static void apply_drained_node_event(struct outcome_record *o, const struct event *e)
 {
     if (e->id != o->outcome.source || o->phase != CALL_RUNS)
         return;
@@ -73,7 +76,7 @@ static void follow_drained_node(struct outcome_record *o, const struct event *e)
     }
 }
 
-void outcomes_follow_event(struct cluster *c, unsigned position)
+void outcomes_apply_event(struct cluster *c, unsigned position)
 {
     const struct event *e = cluster_change(c, position);
     const struct resource *r = e->object == OBJECT_RESOURCE ? cluster_resource(c, e->id) : NULL;
@@ -86,25 +89,25 @@ void outcomes_follow_event(struct cluster *c, unsigned position)
         /* The group was deleted, or the event is one of a node. */
         for (o = outcomes_of_group(c, e->object == OBJECT_GROUP ? e->id : 0); o != NULL;
              o = o->next_of_group) {
-            outcome_note(c, o);
+            outcome_schedule_check(c, o);
             if (is_drain(&o->outcome))
-                follow_drained_node(o, e);
+                apply_drained_node_event(o, e);
             else
-                follow_group(c, o, e);
+                apply_group_event(c, o, e);
         }
     }
     /* A drain may have waited for this group until it was deleted or moved on. */
     if (e->object == OBJECT_GROUP)
         for (o = outcomes_of_group(c, 0); o != NULL; o = o->next_of_group)
-            outcome_note(c, o);
-    for (o = g != NULL ? outcome_next_watching(c, g, NULL) : NULL; o != NULL;
-         o = outcome_next_watching(c, g, o)) {
-        outcome_note(c, o);
+            outcome_schedule_check(c, o);
+    for (o = g != NULL ? outcome_next_for_group(c, g, NULL) : NULL; o != NULL;
+         o = outcome_next_for_group(c, g, o)) {
+        outcome_schedule_check(c, o);
         if (r != NULL) {
-            follow_resource(o, r, e);
+            apply_resource_event(o, r, e);
         } else if (g->id == o->outcome.group) {
-            follow_group(c, o, e);
-            follow_rest(o, e, position);
+            apply_group_event(c, o, e);
+            record_end_of_pending(o, e, position);
         }
     }
 }

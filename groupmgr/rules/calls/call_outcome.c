@@ -58,7 +58,7 @@ static void decide_early(struct cluster *c, struct outcome_record *o)
 }
 
 /* The call's operation has ended in this command. */
-static void follow_end(struct cluster *c, struct outcome_record *o)
+static void on_call_operation_finished(struct cluster *c, struct outcome_record *o)
 {
     uint32_t code = o->last.code;
 
@@ -99,8 +99,8 @@ static bool is_terminating(const struct resource *r)
 
 /* Note whether `g` is as `o` has asked. Once it was, only a fault changes that: a resource that is
  * moved into the group does not. */
-static void compare(struct outcome_record *o, const struct group_record *g,
-                    const struct group_moment *at)
+static void compare_with_request(struct outcome_record *o, const struct group_record *g,
+                                 const struct group_moment *at)
 {
     o->outcome.owner = at->owner;
     o->outcome.state = at->state;
@@ -109,7 +109,8 @@ static void compare(struct outcome_record *o, const struct group_record *g,
 }
 
 /* Check a call whose operation has finished. */
-static void look_settling(struct cluster *c, struct outcome_record *o, const struct group_record *g)
+static void check_finished_call(struct cluster *c, struct outcome_record *o,
+                                const struct group_record *g)
 {
     const struct operation *other = &g->group.operation;
     const struct resource *r = cluster_resource(c, o->outcome.resource);
@@ -125,7 +126,7 @@ static void look_settling(struct cluster *c, struct outcome_record *o, const str
             return;
     } else if (operation_runs(other) && !recovers) {
         if (o->rest.owner != 0)
-            compare(o, g, &o->rest);
+            compare_with_request(o, g, &o->rest);
         decide_early(c, o);
         return;
     } else if (outcome_awaits_group_or_set(&o->outcome, g)) {
@@ -133,11 +134,12 @@ static void look_settling(struct cluster *c, struct outcome_record *o, const str
         return;
     }
     o->outcome.owner = g->group.owner;
-    if (asks_offline(&o->outcome) && call_unconfirmed(c, &o->outcome) != NULL) {
+    if (call_is_offline(&o->outcome) && call_unconfirmed_resource(c, &o->outcome) != NULL) {
         o->in_doubt |= c->level >= PROVED_STOPS_LEVEL; /* A following call must not make it done. */
         return;
     }
-    compare(o, g, &(struct group_moment){cluster_change_count(c), g->group.state, g->group.owner});
+    compare_with_request(
+        o, g, &(struct group_moment){cluster_change_count(c), g->group.state, g->group.owner});
     if (o->outcome.ended_ms == 0)
         o->outcome.ended_ms = c->now_ms;
     /* A service on the wrong node is proved, too: the failure will say that it runs there. */
@@ -166,7 +168,8 @@ void outcome_decide_for_set(struct cluster *c, struct outcome_record *o)
 }
 
 /* COMPAT(level 4): see outcome_decide_for_set(). */
-static void look_at_set(struct cluster *c, struct outcome_record *o, const struct group *set)
+static void check_legacy_set_call(struct cluster *c, struct outcome_record *o,
+                                  const struct group *set)
 {
     o->outcome.state = set->state;
     if (!o->lost && outcome_awaits_group_or_set(&o->outcome, group_record(set))) {
@@ -183,8 +186,8 @@ static void look_at_set(struct cluster *c, struct outcome_record *o, const struc
 
 /* Return whether `op` is the operation of the call `o`. A start that the cluster has queued on its
  * own may have the same id. COMPAT(level 4): the call waits for that start. */
-static bool is_own(const struct cluster *c, const struct outcome_record *o,
-                   const struct operation *op)
+static bool is_operation_of_call(const struct cluster *c, const struct outcome_record *o,
+                                 const struct operation *op)
 {
     bool is_automatic = op->queued && op->kind == OPERATION_ONLINE &&
                         op->cause != CAUSE_REQUESTED_ONLINE && op->cause != CAUSE_REQUESTED_MOVE;
@@ -202,7 +205,7 @@ static void note_continuing_copy(struct outcome_record *o, const struct group_re
             const struct resource *r = one->group.resources[k];
 
             if (!r->continues || !cause_ends_lives(r->why.cause) ||
-                !outcome_is_about(&o->outcome, r))
+                !outcome_depends_on(&o->outcome, r))
                 continue;
             o->lost = true;
             o->outcome.cause = r->why.cause;
@@ -210,66 +213,67 @@ static void note_continuing_copy(struct outcome_record *o, const struct group_re
         }
 }
 
-static void look_at_call(struct cluster *c, struct outcome_record *o)
+static void check_group_call(struct cluster *c, struct outcome_record *o)
 {
     const struct group_record *g = find_group(c, o->outcome.group);
     const struct resource_record *r = find_resource(c, o->outcome.resource);
     const struct operation *op = NULL;
 
     if (g != NULL && group_is_set(&g->group) && c->level < SET_OPERATION_LEVEL) {
-        look_at_set(c, o, &g->group);
+        check_legacy_set_call(c, o, &g->group);
         return;
     }
     if (r != NULL && (r->plan & PLAN_STOP) == 0 && !group_is_set(r->resource.group))
         o->stopping = false;
     if (g != NULL) {
         o->outcome.state = g->group.state;
-        op = is_own(c, o, &g->group.next) ? &g->group.next : &g->group.operation;
+        op = is_operation_of_call(c, o, &g->group.next) ? &g->group.next : &g->group.operation;
     }
-    if (o->phase != CALL_SETTLES && op != NULL && is_own(c, o, op)) {
+    if (o->phase != CALL_SETTLES && op != NULL && is_operation_of_call(c, o, op)) {
         if (!op->queued && (o->phase == CALL_WAITS || op->id == c->index))
             outcome_check_begun_stops(c, o);
         o->phase = op->queued ? CALL_WAITS : CALL_RUNS;
         return;
     }
     if (o->phase != CALL_SETTLES)
-        follow_end(c, o);
+        on_call_operation_finished(c, o);
     if (o->outcome.result != OUTCOME_OPEN)
         return;
-    if (g != NULL && !o->lost && asks_offline(&o->outcome))
+    if (g != NULL && !o->lost && call_is_offline(&o->outcome))
         note_continuing_copy(o, g);
     if (o->lost)
         outcome_decide(c, o, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
     else if (g == NULL)
         decide_early(c, o);
     else
-        look_settling(c, o, g);
+        check_finished_call(c, o, g);
 }
 
 /* Find a resource of `g`, which is at rest, that should run and does not. */
-static const struct resource *find_missing(const struct group *g)
+static const struct resource *find_resource_not_running(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
         const struct resource *r = g->resources[i];
 
         if ((r->state == RESOURCE_FAILED || g->state == GROUP_OFFLINE) && !r->maintenance &&
-            resource_is_wanted(resource_record(r)))
+            resource_should_run(resource_record(r)))
             return r;
     }
     return NULL;
 }
 
 /* Fail the drain `o` if `g` is down. Returns whether it has done so. */
-static bool fail_if_down(struct cluster *c, struct outcome_record *o, const struct group *g)
+static bool fail_drain_if_group_down(struct cluster *c, struct outcome_record *o,
+                                     const struct group *g)
 {
-    const struct resource *r = find_missing(g);
+    const struct resource *r = find_resource_not_running(g);
 
     if (r == NULL)
         return false;
-    outcome_keep_fault(o, FAULT_FAILED, r, g->owner, r->status_code,
-                       r->state == RESOURCE_FAILED ? r->status_text
-                       : g->preempted              ? "its group was preempted"
-                                                   : "it was not started");
+    outcome_record_fault(o, FAULT_FAILED, r, g->owner, r->status_code,
+                         r->state == RESOURCE_FAILED ? r->status_text
+                         : g->preempted              ? "its group was preempted"
+                                                     : "it was not started");
     outcome_decide(c, o, OUTCOME_FAILED, o->outcome.fault.code);
     return true;
 }
@@ -283,21 +287,21 @@ static bool was_interrupted(const struct outcome *o, const struct group_record *
 
 /* Fail the drain `o` if a group that ran on `n`, or was interrupted, is down now. Returns whether
  * it has done so. */
-static bool fail_for_outage(struct cluster *c, struct outcome_record *o,
-                            const struct node_record *n)
+static bool fail_drain_on_outage(struct cluster *c, struct outcome_record *o,
+                                 const struct node_record *n)
 {
     for (unsigned i = 0; i < n->drained.count; i++)
         if (n->drained.groups[i]->drained_online &&
-            fail_if_down(c, o, &n->drained.groups[i]->group))
+            fail_drain_if_group_down(c, o, &n->drained.groups[i]->group))
             return true;
     for (const struct group_record *g = c->groups; g != NULL; g = g->next)
-        if (was_interrupted(&o->outcome, g) && fail_if_down(c, o, &g->group))
+        if (was_interrupted(&o->outcome, g) && fail_drain_if_group_down(c, o, &g->group))
             return true;
     return false;
 }
 
 /* A drain is done when its node is empty, and the groups that it has stopped run again. */
-static void look_at_drain(struct cluster *c, struct outcome_record *o)
+static void check_drain_call(struct cluster *c, struct outcome_record *o)
 {
     const struct node_record *n = find_node(c, o->outcome.source);
 
@@ -328,7 +332,7 @@ static void look_at_drain(struct cluster *c, struct outcome_record *o)
             return;
         }
     }
-    if (n != NULL && fail_for_outage(c, o, n))
+    if (n != NULL && fail_drain_on_outage(c, o, n))
         return;
     if (o->outcome.ended_ms == 0)
         o->outcome.ended_ms = c->now_ms;
@@ -338,7 +342,7 @@ static void look_at_drain(struct cluster *c, struct outcome_record *o)
 
 /* Note the outcomes that may be decided without an event of their own group: those whose proof has
  * finished, and with `all`, every one whose operation has finished. */
-static void note_settling(struct cluster *c, bool all)
+static void schedule_finished_calls(struct cluster *c, bool all)
 {
     uint64_t now_ms = cluster_call_ms(c);
     struct outcome_record *o;
@@ -350,21 +354,21 @@ static void note_settling(struct cluster *c, bool all)
         if (proved)
             o->proof_ms = 0;
         if (proved || (all && o->phase == CALL_SETTLES))
-            outcome_note(c, o);
+            outcome_schedule_check(c, o);
     }
 }
 
 /* A call for a set also waits for the delayed starts of members. Such a delay ends without an event
  * if nothing is left to start. */
-static void note_sets(struct cluster *c)
+static void schedule_set_calls(struct cluster *c)
 {
     for (const struct group_record *set = c->sets; set != NULL; set = set->next)
         for (struct outcome_record *o = outcomes_of_group(c, set->group.id); o != NULL;
              o = o->next_of_group)
-            outcome_note(c, o);
+            outcome_schedule_check(c, o);
 }
 
-void outcomes_follow(struct cluster *c, unsigned first)
+void outcomes_decide_due(struct cluster *c, unsigned first)
 {
     struct outcome_store *store = c->outcomes;
     bool all = false, proofs = store->proof_ms != 0 && store->proof_ms <= cluster_call_ms(c);
@@ -373,7 +377,7 @@ void outcomes_follow(struct cluster *c, unsigned first)
     for (unsigned i = first; store->open != NULL && i < cluster_change_count(c); i++) {
         const struct event *e = cluster_change(c, i);
 
-        outcomes_follow_event(c, i);
+        outcomes_apply_event(c, i);
         all |= e->object == OBJECT_NODE || e->object == OBJECT_CLUSTER ||
                e->command == COMMAND_RESOURCE_DELETE || e->command == COMMAND_RESOURCE_MOVE;
         /* An offline may wait for a lost dependent. */
@@ -381,21 +385,21 @@ void outcomes_follow(struct cluster *c, unsigned first)
                (e->cause == CAUSE_ENDED || e->command == COMMAND_GROUP_UNDEPEND);
     }
     if (all || proofs)
-        note_settling(c, all);
+        schedule_finished_calls(c, all);
     if (store->open != NULL && c->command == COMMAND_PULSE)
-        note_sets(c);
+        schedule_set_calls(c);
     while (store->noted != NULL) {
         struct outcome_record *o = store->noted;
 
         store->noted = o->next_noted;
         proofs |= o->proof_ms != 0 || store->proof_ms != 0;
         if (o->outcome.result == OUTCOME_OPEN)
-            (is_drain(&o->outcome) ? look_at_drain : look_at_call)(c, o);
+            (is_drain(&o->outcome) ? check_drain_call : check_group_call)(c, o);
         o->noted = o->lost = o->terminated = false;
         memset(&o->last, 0, sizeof o->last);
         memset(&o->rest, 0, sizeof o->rest);
         outcome_update(c, o);
     }
     if (proofs)
-        outcomes_renew_proof(c);
+        outcomes_update_proof_deadline(c);
 }

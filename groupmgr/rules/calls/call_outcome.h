@@ -18,9 +18,9 @@
 
 /* Follow the events of the present command from position `first` on, and decide what can be
  * decided. Call this after all groups are settled. */
-void outcomes_follow(struct cluster *c, unsigned first);
+void outcomes_decide_due(struct cluster *c, unsigned first);
 /* Open the outcome of `cmd`, which was just applied and answered with `code`, if it is a call that
- * has one. Call this before outcomes_follow() for its events. */
+ * has one. Call this before outcomes_decide_due() for its events. */
 void outcome_open(struct cluster *c, const struct command *cmd, uint32_t code);
 
 #endif

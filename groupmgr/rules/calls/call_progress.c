@@ -14,7 +14,7 @@ bool outcome_has_right_owner(const struct outcome *o)
 
 bool outcome_awaits_group(const struct outcome *o, const struct group_record *g)
 {
-    if (!group_rests(g))
+    if (!group_is_quiescent(g))
         return true;
     if (is_drain(o) && group_is_queued_for_provider(g))
         return group_providers_are_coming(&g->group);
@@ -22,7 +22,7 @@ bool outcome_awaits_group(const struct outcome *o, const struct group_record *g)
         const struct resource *r = g->group.resources[i];
 
         if ((r->restart_at_ms != 0 || (resource_record(r)->plan & PLAN_START) != 0) &&
-            outcome_is_about(o, r))
+            outcome_depends_on(o, r))
             return true;
     }
     return false;
@@ -33,8 +33,8 @@ static bool member_is_awaited(const struct outcome *o, const struct group_record
 {
     if (outcome_awaits_group(o, m))
         return true;
-    if (!asks_online(o))
-        return asks_offline(o) && group_has_unconfirmed(m);
+    if (!call_is_online(o))
+        return call_is_offline(o) && group_has_unconfirmed_stop(m);
     if (!m->group.operation.queued || !group_possible_on(m, m->owner))
         return m->group.start_at_ms != 0;
     return member_start_is_awaited(m);
@@ -49,39 +49,40 @@ bool outcome_awaits_group_or_set(const struct outcome *o, const struct group_rec
 }
 
 /* Return whether `o` is an online that has rightly not started `r`: cluster_stop.h, unused.h. */
-static bool is_left_out(const struct outcome *o, const struct resource *r)
+static bool online_skips_resource(const struct outcome *o, const struct resource *r)
 {
     if (resource_is_unused(r))
         return true;
-    return asks_online(o) && (o->resource == 0 || !resource_is_desired(r)) &&
+    return call_is_online(o) && (o->resource == 0 || !resource_is_desired(r)) &&
            resource_is_left_offline(r);
 }
 
 bool outcome_set_is_as_requested(const struct outcome *o, const struct group *set)
 {
-    enum resource_state asked = asks_offline(o) ? RESOURCE_OFFLINE : RESOURCE_ONLINE;
+    enum resource_state asked = call_is_offline(o) ? RESOURCE_OFFLINE : RESOURCE_ONLINE;
     unsigned reached = 0, restarted = 0;
 
     for (unsigned i = 0; i < set->member_count; i++) {
         const struct group *m = set->members[i];
-        bool all = asks_offline(o) || m->state != GROUP_OFFLINE, touched = false;
+        bool all = call_is_offline(o) || m->state != GROUP_OFFLINE, touched = false;
 
         for (unsigned k = 0; k < m->resource_count; k++) {
             const struct resource *r = m->resources[k];
 
-            all &= r->original->id > o->id || !outcome_is_about(o, r) || r->state == asked ||
-                   is_left_out(o, r);
+            all &= r->original->id > o->id || !outcome_depends_on(o, r) || r->state == asked ||
+                   online_skips_resource(o, r);
             touched |= r->operation >= o->id && m->spare == CAUSE_NONE;
         }
         reached += all;
         restarted += touched;
     }
-    if (asks_offline(o))
+    if (call_is_offline(o))
         return reached == set->member_count;
-    return reached > 0 && reached >= (asks_online(o) ? set_census(set).expected : restarted);
+    return reached > 0 && reached >= (call_is_online(o) ? set_census(set).expected : restarted);
 }
 
-static enum resource_state state_at(const struct resource *r, const struct group_moment *at)
+static enum resource_state resource_state_at_moment(const struct resource *r,
+                                                    const struct group_moment *at)
 {
     const struct cluster *c = group_record(r->group)->cluster;
 
@@ -97,29 +98,30 @@ static enum resource_state state_at(const struct resource *r, const struct group
 bool outcome_group_is_as_requested(const struct outcome *o, const struct group_record *g,
                                    const struct group_moment *at)
 {
-    enum resource_state asked = asks_offline(o) ? RESOURCE_OFFLINE : RESOURCE_ONLINE;
+    enum resource_state asked = call_is_offline(o) ? RESOURCE_OFFLINE : RESOURCE_ONLINE;
 
     if (group_is_set(&g->group))
         return outcome_set_is_as_requested(o, &g->group);
     if (!outcome_has_right_owner(o))
         return false;
-    if (at->state == (asks_offline(o) ? GROUP_OFFLINE : GROUP_ONLINE))
+    if (at->state == (call_is_offline(o) ? GROUP_OFFLINE : GROUP_ONLINE))
         return true;
     if (o->call == COMMAND_GROUP_MOVE) {
         const struct resource *faulty = cluster_resource_by_name(g->cluster, o->fault.resource);
 
-        return at->state != GROUP_FAILED && (faulty == NULL || state_at(faulty, at) == asked);
+        return at->state != GROUP_FAILED &&
+               (faulty == NULL || resource_state_at_moment(faulty, at) == asked);
     }
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         const struct resource *r = g->group.resources[i];
 
         /* A resource that was created after the call is not started by it. */
-        if (resource_definition(r)->id < o->id && outcome_is_about(o, r) &&
-            state_at(r, at) != asked && !is_left_out(o, r))
+        if (resource_definition(r)->id < o->id && outcome_depends_on(o, r) &&
+            resource_state_at_moment(r, at) != asked && !online_skips_resource(o, r))
             return false;
     }
     const struct resource *named = cluster_resource(g->cluster, o->resource);
 
-    return asks_offline(o) || at->state != GROUP_OFFLINE ||
+    return call_is_offline(o) || at->state != GROUP_OFFLINE ||
            (named != NULL && resource_is_unused(named));
 }

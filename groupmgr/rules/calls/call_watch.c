@@ -18,7 +18,7 @@ static bool is_or_depends_on(struct cluster *c, const struct resource *r, uint64
     return false;
 }
 
-bool outcome_takes_along(const struct outcome *o, const struct resource *r)
+bool outcome_affects_resource(const struct outcome *o, const struct resource *r)
 {
     struct cluster *c = group_record(r->group)->cluster;
 
@@ -26,15 +26,15 @@ bool outcome_takes_along(const struct outcome *o, const struct resource *r)
     return o->resource == 0 || is_or_depends_on(c, r, o->resource);
 }
 
-bool outcome_is_about(const struct outcome *o, const struct resource *r)
+bool outcome_depends_on(const struct outcome *o, const struct resource *r)
 {
     if (o->resource == 0 || o->resource == r->id || o->resource == resource_definition(r)->id)
         return true;
     return o->call == COMMAND_RESOURCE_RESTART && r->operation >= o->id &&
-           resource_is_wanted(resource_record(r)) && outcome_takes_along(o, r);
+           resource_should_run(resource_record(r)) && outcome_affects_resource(o, r);
 }
 
-void outcome_note(struct cluster *c, struct outcome_record *o)
+void outcome_schedule_check(struct cluster *c, struct outcome_record *o)
 {
     struct outcome_store *store = c->outcomes;
 
@@ -51,8 +51,8 @@ void outcome_note(struct cluster *c, struct outcome_record *o)
 
 /* ----------------------------------------------------------------- faults */
 
-void outcome_keep_fault(struct outcome_record *o, enum fault_kind kind, const struct resource *r,
-                        uint32_t node, uint32_t code, const char *text)
+void outcome_record_fault(struct outcome_record *o, enum fault_kind kind, const struct resource *r,
+                          uint32_t node, uint32_t code, const char *text)
 {
     struct outcome_fault *f = &o->outcome.fault;
 
@@ -78,14 +78,14 @@ bool resource_stops_for_call(const struct outcome_record *o, const struct resour
 {
     if (is_drain(&o->outcome))
         return node == o->outcome.source;
-    if (asks_online(&o->outcome))
+    if (call_is_online(&o->outcome))
         return o->phase == CALL_RUNS && o->stopping && node == o->outcome.owner;
     return (o->phase == CALL_RUNS || o->stopping) && !o->forced &&
-           outcome_takes_along(&o->outcome, r);
+           outcome_affects_resource(&o->outcome, r);
 }
 
-struct outcome_record *outcome_next_watching(const struct cluster *c, const struct group *g,
-                                             const struct outcome_record *after)
+struct outcome_record *outcome_next_for_group(const struct cluster *c, const struct group *g,
+                                              const struct outcome_record *after)
 {
     bool drains = after != NULL && is_drain(&after->outcome);
     struct outcome_record *o = after != NULL ? after->next_of_group : outcomes_of_group(c, g->id);
@@ -101,7 +101,7 @@ struct outcome_record *outcome_next_watching(const struct cluster *c, const stru
     return o;
 }
 
-static void proof_begin(struct cluster *c, struct outcome_record *o)
+static void begin_proof_period(struct cluster *c, struct outcome_record *o)
 {
     bool moves = outcome_operation_kind(&o->outcome) == OPERATION_MOVE;
     uint64_t ms = moves ? OUTCOME_MOVE_PROOF_MS : OUTCOME_START_PROOF_MS;
@@ -115,8 +115,8 @@ static void proof_begin(struct cluster *c, struct outcome_record *o)
  * change. */
 static bool is_unproved_on_old_node(const struct resource *r)
 {
-    static const char *const signs[] = {"ReadyCommand", "ReadyTcp", "ReadyHttp",
-                                        "ReadyNotify",  "OneShot",  "WaitUntilHealthy"};
+    static const char *const readiness_properties[] = {
+        "ReadyCommand", "ReadyTcp", "ReadyHttp", "ReadyNotify", "OneShot", "WaitUntilHealthy"};
 
     if (node_level_max(group_record(r->group)->owner) >= KEPT_OUTCOMES_LEVEL)
         return false;
@@ -124,22 +124,23 @@ static bool is_unproved_on_old_node(const struct resource *r)
         const struct property *p = &r->properties[i];
         bool is_on = p->type == PROPERTY_DWORD ? p->dword != 0 : strcmp(p->text, "0") != 0;
 
-        for (size_t k = 0; is_on && k < sizeof signs / sizeof signs[0]; k++)
-            if (name_equal(p->name, signs[k]))
+        for (size_t k = 0;
+             is_on && k < sizeof readiness_properties / sizeof readiness_properties[0]; k++)
+            if (name_equal(p->name, readiness_properties[k]))
                 return false;
     }
     return name_equal(r->type, "Generic Application") || name_equal(r->type, "Docker Container") ||
            name_equal(r->type, "Podman Container");
 }
 
-static void note_start(struct cluster *c, struct outcome_record *o, const struct resource *r,
-                       uint32_t code, const char *text)
+static void record_start_report(struct cluster *c, struct outcome_record *o,
+                                const struct resource *r, uint32_t code, const char *text)
 {
     if (code == REPORT_CODE_UNPROVED || (code == 0 && is_unproved_on_old_node(r))) {
-        if (!asks_offline(&o->outcome) && outcome_is_about(&o->outcome, r))
-            proof_begin(c, o);
+        if (!call_is_offline(&o->outcome) && outcome_depends_on(&o->outcome, r))
+            begin_proof_period(c, o);
     } else if (code != 0) {
-        outcome_keep_fault(o, FAULT_STATE_LOST, r, r->group->owner, code, text);
+        outcome_record_fault(o, FAULT_STATE_LOST, r, r->group->owner, code, text);
     }
 }
 
@@ -152,12 +153,12 @@ void outcomes_note_dependent(struct cluster *c, const struct resource_record *r,
     for (unsigned i = 1; i < s.found.count; i++) {
         const struct group *p = &s.found.groups[i]->group;
 
-        for (struct outcome_record *o = outcome_next_watching(c, p, NULL); o != NULL;
-             o = outcome_next_watching(c, p, o)) {
+        for (struct outcome_record *o = outcome_next_for_group(c, p, NULL); o != NULL;
+             o = outcome_next_for_group(c, p, o)) {
             if (o->phase != CALL_RUNS)
                 continue;
-            outcome_note(c, o);
-            outcome_keep_fault(o, kind, &r->resource, g->owner, code, text);
+            outcome_schedule_check(c, o);
+            outcome_record_fault(o, kind, &r->resource, g->owner, code, text);
         }
     }
     group_search_release(&s);
@@ -171,18 +172,18 @@ void outcomes_note_report(struct cluster *c, const struct resource_record *r,
     if (report->event != REPORT_ONLINE && (report->code != 0 || res->terminate))
         outcomes_note_dependent(c, r, FAULT_STOP, report->code,
                                 report->code != 0 ? text : "it was terminated");
-    for (struct outcome_record *o = outcome_next_watching(c, res->group, NULL); o != NULL;
-         o = outcome_next_watching(c, res->group, o)) {
+    for (struct outcome_record *o = outcome_next_for_group(c, res->group, NULL); o != NULL;
+         o = outcome_next_for_group(c, res->group, o)) {
         /* The cluster may start a group automatically while the call for that waits. */
-        if (o->phase == CALL_WAITS && !asks_online(&o->outcome))
+        if (o->phase == CALL_WAITS && !call_is_online(&o->outcome))
             continue;
-        outcome_note(c, o);
+        outcome_schedule_check(c, o);
         if (report->event == REPORT_ONLINE)
-            note_start(c, o, res, report->code, text);
+            record_start_report(c, o, res, report->code, text);
         else if ((report->code != 0 || res->terminate) &&
                  resource_stops_for_call(o, res, res->group->owner))
-            outcome_keep_fault(o, FAULT_STOP, res, res->group->owner, report->code,
-                               report->code != 0 ? text : "it was terminated");
+            outcome_record_fault(o, FAULT_STOP, res, res->group->owner, report->code,
+                                 report->code != 0 ? text : "it was terminated");
     }
 }
 
@@ -193,7 +194,7 @@ void outcomes_note_dropped_part(struct cluster *c, const struct group_record *me
          o = o->next_of_group) {
         if (o->outcome.id != member->group.operation.id || o->lost_part)
             continue;
-        outcome_note(c, o);
+        outcome_schedule_check(c, o);
         o->lost_part = true;
         o->outcome.cause = cause;
         o->outcome.owner = member->group.owner;

@@ -19,12 +19,12 @@ void outcomes_note_dropped_part(struct cluster *c, const struct group_record *me
 
 /* ------------------------------------------- for call_*.c and stop_proof.c */
 
-static inline bool asks_offline(const struct outcome *o)
+static inline bool call_is_offline(const struct outcome *o)
 {
     return outcome_operation_kind(o) == OPERATION_OFFLINE;
 }
 
-static inline bool asks_online(const struct outcome *o)
+static inline bool call_is_online(const struct outcome *o)
 {
     return outcome_operation_kind(o) == OPERATION_ONLINE;
 }
@@ -36,28 +36,28 @@ static inline bool is_drain(const struct outcome *o)
 
 /* Return whether `o` is a call for the whole group, for `r`, or for something that `r` depends on.
  */
-bool outcome_takes_along(const struct outcome *o, const struct resource *r);
+bool outcome_affects_resource(const struct outcome *o, const struct resource *r);
 /* Return whether the result of `o` depends on the state of `r`. */
-bool outcome_is_about(const struct outcome *o, const struct resource *r);
+bool outcome_depends_on(const struct outcome *o, const struct resource *r);
 /* Have `o` checked before the command ends. */
-void outcome_note(struct cluster *c, struct outcome_record *o);
+void outcome_schedule_check(struct cluster *c, struct outcome_record *o);
 /* Keep a fault of `r` if it is graver than the one that `o` has. */
-void outcome_keep_fault(struct outcome_record *o, enum fault_kind kind, const struct resource *r,
-                        uint32_t node, uint32_t code, const char *text);
+void outcome_record_fault(struct outcome_record *o, enum fault_kind kind, const struct resource *r,
+                          uint32_t node, uint32_t code, const char *text);
 /* Return whether `r` stops on `node` because the call wants it to. Its group may have another owner
  * by now, and a failover may have replaced the call's operation. */
 bool resource_stops_for_call(const struct outcome_record *o, const struct resource *r,
                              uint32_t node);
 /* Walk the open outcomes to which a change of `g` matters: those of `g` and of its set, then the
  * drain that has moved or stopped it. Start with NULL; NULL is the end. */
-struct outcome_record *outcome_next_watching(const struct cluster *c, const struct group *g,
-                                             const struct outcome_record *after);
+struct outcome_record *outcome_next_for_group(const struct cluster *c, const struct group *g,
+                                              const struct outcome_record *after);
 /* Return whether `o` is a drain of the node that `g` is or was drained from. An earlier call may
  * have begun that move. */
 bool drain_has_moved(const struct outcome *o, const struct group *g);
 
 /* Apply the event at `position` of the present command to the open outcomes that it concerns. */
-void outcomes_follow_event(struct cluster *c, unsigned position);
+void outcomes_apply_event(struct cluster *c, unsigned position);
 
 /* Give `o` its result. A fault that nothing fixes comes before any other result, except that of a
  * lost owner. */

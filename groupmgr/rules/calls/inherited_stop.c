@@ -35,10 +35,10 @@ static bool call_heeds_locks(const struct resource_record *r)
 bool stop_heeds_locks(const struct resource_record *r)
 {
     return call_heeds_locks(r) ||
-           (r->plan_cause != CAUSE_REQUESTED_OFFLINE && drain_spares_job(&r->resource));
+           (r->plan_cause != CAUSE_REQUESTED_OFFLINE && drain_lets_job_finish(&r->resource));
 }
 
-static bool is_in_use(const struct group_record *g)
+static bool inherited_stop_is_in_use(const struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if (resource_inherits_stop(resource_record(g->group.resources[i])))
@@ -46,9 +46,9 @@ static bool is_in_use(const struct group_record *g)
     return false;
 }
 
-void inherited_stop_settle(struct cluster *c, struct group_record *g)
+void inherited_stop_drop_unused(struct cluster *c, struct group_record *g)
 {
-    if ((g->inherited.call == 0 && !g->inherited.heeds_locks) || is_in_use(g))
+    if ((g->inherited.call == 0 && !g->inherited.heeds_locks) || inherited_stop_is_in_use(g))
         return;
     free(g->inherited.instructions);
     g->inherited = (struct inherited_stop){0};
@@ -56,13 +56,14 @@ void inherited_stop_settle(struct cluster *c, struct group_record *g)
 }
 
 /* The terms on which the providers of a group are to stop. */
-struct terms {
+struct stop_terms {
     bool any, heed_locks;
     bool has_kept_call; /* The call from which the group has its instructions is among them. */
     struct stop_instructions first;
 };
 
-static void terms_add(struct terms *t, const struct group *provider, uint64_t kept_call)
+static void stop_terms_add_provider(struct stop_terms *t, const struct group *provider,
+                                    uint64_t kept_call)
 {
     for (unsigned i = 0; i < provider->resource_count; i++) {
         const struct resource *r = provider->resources[i];
@@ -79,21 +80,21 @@ static void terms_add(struct terms *t, const struct group *provider, uint64_t ke
     }
 }
 
-void inherited_stop_take(struct cluster *c, struct group_record *g)
+void inherited_stop_update(struct cluster *c, struct group_record *g)
 {
     struct inherited_stop *heir = &g->inherited;
-    struct terms own = {0}, passed_on = {0};
+    struct stop_terms own = {0}, passed_on = {0};
 
     if (c->level < PROVED_STOPS_LEVEL)
         return;
-    inherited_stop_settle(c, g);
+    inherited_stop_drop_unused(c, g);
     struct group_search s = search_stopping_providers(g);
     for (unsigned i = 1; i < s.found.count; i++)
-        terms_add(group_stops_for_provider(s.found.groups[i]) ? &passed_on : &own,
-                  &s.found.groups[i]->group, heir->call);
+        stop_terms_add_provider(group_stops_for_provider(s.found.groups[i]) ? &passed_on : &own,
+                                &s.found.groups[i]->group, heir->call);
     group_search_release(&s);
     /* What a provider in between has inherited may be left from a call that was cancelled. */
-    const struct terms *t = own.any ? &own : &passed_on;
+    const struct stop_terms *t = own.any ? &own : &passed_on;
 
     if (t->any)
         heir->heeds_locks = t->heed_locks;

@@ -10,9 +10,9 @@
 /* Let `g` inherit from the providers that wait for its stop. Call this before planning that stop,
  * and again before each resource begins it. Instructions that are in use are replaced only if their
  * call is over and another has given some. */
-void inherited_stop_take(struct cluster *c, struct group_record *g);
+void inherited_stop_update(struct cluster *c, struct group_record *g);
 /* Forget the inheritance of `g` if no stop uses it any more. */
-void inherited_stop_settle(struct cluster *c, struct group_record *g);
+void inherited_stop_drop_unused(struct cluster *c, struct group_record *g);
 /* Return whether the planned or pending stop of `r` uses the inheritance of its group. */
 bool resource_inherits_stop(const struct resource_record *r);
 /* Return whether a lock would have prevented the planned stop of `r`. */

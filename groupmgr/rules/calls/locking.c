@@ -8,8 +8,8 @@
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/transition.h"
 
-static void lock_note(struct cluster *c, struct resource_record *r, enum cause cause,
-                      const char *reason)
+static void record_lock_change(struct cluster *c, struct resource_record *r, enum cause cause,
+                               const char *reason)
 {
     resource_note_text(c, r, cause, reason);
     /* Operations may wait for the lock to change: settle the group again. */
@@ -23,18 +23,18 @@ struct resource_lock *lock_take(struct cluster *c, struct resource_record *r,
 {
     struct resource_lock *lock = lock_insert(c, r, holder, reason);
 
-    lock_note(c, r, CAUSE_LOCKED, lock->reason);
+    record_lock_change(c, r, CAUSE_LOCKED, lock->reason);
     return lock;
 }
 
-void lock_end(struct cluster *c, struct resource_record *r, struct resource_lock *lock,
-              enum cause cause)
+void lock_drop(struct cluster *c, struct resource_record *r, struct resource_lock *lock,
+               enum cause cause)
 {
-    lock_note(c, r, cause, lock->reason);
+    record_lock_change(c, r, cause, lock->reason);
     lock_remove(c, r, lock);
 }
 
-void driver_lock_follow(struct cluster *c, struct resource_record *r, bool locked,
+void driver_lock_update(struct cluster *c, struct resource_record *r, bool locked,
                         const char *reason)
 {
     struct resource_lock *lock = lock_find(&r->resource, 0);
@@ -42,7 +42,7 @@ void driver_lock_follow(struct cluster *c, struct resource_record *r, bool locke
     if (lock == NULL && locked) {
         lock_take(c, r, LOCK_BY_DRIVER, reason);
     } else if (lock != NULL && !locked) {
-        lock_end(c, r, lock, CAUSE_UNLOCKED);
+        lock_drop(c, r, lock, CAUSE_UNLOCKED);
     } else if (lock != NULL && c->level >= LOCKS_LEVEL) {
         free(lock->reason);
         lock->reason = xstrdup(reason);
@@ -56,13 +56,13 @@ void locks_expire(struct cluster *c, struct resource_record *r)
         struct resource_lock *lock = &r->resource.locks[i];
 
         if (lock->until_ms != 0 && lock->until_ms <= c->now_ms)
-            lock_end(c, r, lock, CAUSE_LOCK_EXPIRED);
+            lock_drop(c, r, lock, CAUSE_LOCK_EXPIRED);
     }
 }
 
 /* ------------------------------------------------------------ which count */
 
-static const struct resource *resource_locked(const struct resource *r, bool stops)
+static const struct resource *locked_resource_or_copy(const struct resource *r, bool stops)
 {
     if (resource_is_locked(r))
         return r;
@@ -74,16 +74,16 @@ static const struct resource *resource_locked(const struct resource *r, bool sto
     return copy != NULL && resource_is_locked(copy) ? copy : NULL;
 }
 
-const struct resource *group_locked(const struct group_record *g, bool stops)
+const struct resource *group_locked_resource(const struct group_record *g, bool stops)
 {
     const struct resource *locked = NULL;
 
     for (unsigned i = 0; locked == NULL && i < g->group.resource_count; i++)
-        locked = resource_locked(g->group.resources[i], stops);
+        locked = locked_resource_or_copy(g->group.resources[i], stops);
     return locked;
 }
 
-const struct resource *call_locked(const struct group *g, bool stops, bool marked)
+const struct resource *call_locked_resource(const struct group *g, bool stops, bool marked)
 {
     const struct cluster *c = group_record(g)->cluster;
     const struct resource *locked = NULL;
@@ -95,7 +95,7 @@ const struct resource *call_locked(const struct group *g, bool stops, bool marke
         if (marked && resource_record(r)->visit != c->visit)
             continue;
         has_work |= r->state != RESOURCE_ONLINE;
-        locked = locked != NULL ? locked : resource_locked(r, stops);
+        locked = locked != NULL ? locked : locked_resource_or_copy(r, stops);
     }
     return has_work ? locked : NULL;
 }

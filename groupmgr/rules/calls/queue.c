@@ -93,7 +93,7 @@ static bool queue_begin(struct cluster *c, struct group_record *g, const struct 
         transfer_begin(c, g, waited.kind, d, cause);
     } else {
         operation_begin(c, g, waited.kind, cause);
-        plan_start_wanted(c, g, cause);
+        plan_start_desired(c, g, cause);
     }
     /* The operation keeps the id by which the client knows it. */
     op->id = g->shown_operation = waited.id;
@@ -133,7 +133,7 @@ static bool maintenance_holds(const struct cluster *c, const struct group_record
 
     if (!cluster_in_maintenance(c) || op->kind != OPERATION_ONLINE ||
         op->cause == CAUSE_REQUESTED_ONLINE || op->cause == CAUSE_REQUESTED_MOVE ||
-        group_followed(g) != NULL || group_runs(g))
+        group_same_node_provider(g) != NULL || group_runs(g))
         return false;
     const struct question q = {.target = g->owner, .back = true, .ignore_refusals = true};
     enum placement_rule rule = placement_exclusion(c, g, g->owner, &q);
@@ -182,7 +182,8 @@ static void queue_keep(struct cluster *c, struct group_record *g, enum cause wai
     if (op->wait != wait) {
         op->wait = wait;
         group_note_operation(c, g, op, wait, 0);
-        if (group_is_linked(g)) /* Its dependents must learn whether it is still coming. */
+        if (group_has_dependency_links(
+                g)) /* Its dependents must learn whether it is still coming. */
             group_touch(c, g, wait);
     }
 }
@@ -194,7 +195,8 @@ static bool is_held_by_lock(const struct group_record *g, const struct node_reco
     /* A start that no client has asked for is a recovery, which no lock may delay. */
     if (op->kind != OPERATION_MOVE && op->cause != CAUSE_REQUESTED_MOVE && !start_heeds_locks(g))
         return false;
-    return (host != g->owner ? group_stop_locked_by(&g->group) : group_locked(g, false)) != NULL;
+    return (host != g->owner ? group_stop_locked_by(&g->group) : group_locked_resource(g, false)) !=
+           NULL;
 }
 
 /* Get what the queued operation has to wait for. If that is nothing, it is to be dropped with
@@ -237,7 +239,7 @@ bool queue_try(struct cluster *c, struct group_record *g)
     uint32_t code = 0;
     enum cause wait;
 
-    if (!g->group.operation.queued || c->effort.cut_off || displacement_holds(c, g))
+    if (!g->group.operation.queued || c->effort.cut_off || displacement_delays_start(c, g))
         return false;
     wait = queue_judge(c, g, &d, &code);
     if (wait == CAUSE_NONE)
@@ -253,7 +255,7 @@ bool queue_try(struct cluster *c, struct group_record *g)
 /* Go on with a queued operation of `g`, unless it waits for capacity. Capacity is given out only in
  * the order of the queue: otherwise a preempted group would take its capacity back before the group
  * that preempted it could start. */
-bool queue_go_on(struct cluster *c, struct group_record *g)
+bool queue_retry_changed_group(struct cluster *c, struct group_record *g)
 {
     if (group_is_queued_for_provider(g)) { /* Dependents start in the order of the queue, too. */
         queue_wake(c);
@@ -295,7 +297,7 @@ static struct turn *awake_sorted(struct cluster *c, unsigned *ret_count)
 /* A group that begins may take capacity that the next one waits for, so settle it at once. */
 static void turn_take(struct cluster *c, struct group_record *g)
 {
-    if (!group_awaits_hold(c, g) && queue_try(c, g))
+    if (!group_owner_is_presumed_down(c, g) && queue_try(c, g))
         group_settle(c, g);
 }
 

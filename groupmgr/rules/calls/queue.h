@@ -14,7 +14,7 @@ void queue_put(struct cluster *c, struct group_record *g, enum cause wait);
 void queue_run(struct cluster *c);
 /* Try to begin the queued operation of `g`, because `g` itself has changed. An operation that waits
  * for capacity is left alone. True if the operation has begun or was dropped. */
-bool queue_go_on(struct cluster *c, struct group_record *g);
+bool queue_retry_changed_group(struct cluster *c, struct group_record *g);
 bool queue_try(struct cluster *c, struct group_record *g);
 /* Get what the queued operation of `g` has to wait for now; CAUSE_NONE if a try would begin or drop
  * it. Changes nothing. */

@@ -18,23 +18,23 @@
 /* ---------------------------------------------------------------- premises */
 
 /* Store the present premises of a node in `p`. Returns whether they differ from the former ones. */
-static bool node_premises_renew(const struct cluster *c, const struct node_record *n,
-                                struct node_premises *p)
+static bool node_inputs_refresh(const struct cluster *c, const struct node_record *n,
+                                struct node_inputs *p)
 {
-    struct node_premises was = *p;
+    struct node_inputs was = *p;
 
-    *p = (struct node_premises){.types = n->node.types != NULL ? n->node.types->digest : 0,
-                                .id = n->node.id,
-                                .slot = n->slot,
-                                .host_code = node_host_code(n),
-                                .awaits_fencing = all_groups_await_fencing(c, &n->node),
-                                .holds_groups = node_is_up(n) && host_is_presumed_down(c, n)};
+    *p = (struct node_inputs){.types = n->node.types != NULL ? n->node.types->digest : 0,
+                              .id = n->node.id,
+                              .slot = n->slot,
+                              .host_code = node_host_code(n),
+                              .awaits_fencing = all_groups_await_fencing(c, &n->node),
+                              .holds_groups = node_is_up(n) && host_is_presumed_down(c, n)};
     return p->types != was.types || p->id != was.id || p->slot != was.slot ||
            p->host_code != was.host_code || p->awaits_fencing != was.awaits_fencing ||
            p->holds_groups != was.holds_groups;
 }
 
-static bool premises_renew(const struct cluster *c, struct queue_premises *p)
+static bool queue_inputs_refresh(const struct cluster *c, struct queue_inputs *p)
 {
     const struct settings *s = &c->settings;
     bool differ = p->level != c->level || p->node_count != c->node_count ||
@@ -48,17 +48,17 @@ static bool premises_renew(const struct cluster *c, struct queue_premises *p)
     p->never_preempt_priority = s->never_preempt_priority;
     p->preemptor_priority = s->preemptor_priority;
     for (unsigned i = 0; i < c->node_count; i++)
-        differ |= node_premises_renew(c, c->nodes[i], &p->nodes[i]);
+        differ |= node_inputs_refresh(c, c->nodes[i], &p->nodes[i]);
     return differ;
 }
 
 /* ------------------------------------------------------------- one sleeper */
 
-enum { ROOMS = 4 };
+enum { CACHED_QUANTITIES = 4 };
 
 /* The cluster and its changes, as the checks of many sleepers need them. Valid until something
  * changes. */
-struct survey {
+struct capacity_scan {
     const struct cluster *c;
     const struct node_record *by_slot[NODES_MAX];
     uint64_t giving_way;    /* Nodes on which groups are being preempted. */
@@ -67,12 +67,12 @@ struct survey {
     /* For each bit of class_bits(), the nodes on which such a class has changed. */
     uint64_t changed_by_class[64];
     /* The most capacity on any changed node, for the first few quantities that were asked for. */
-    struct need rooms[ROOMS];
+    struct need max_free[CACHED_QUANTITIES];
 };
 
-static void survey_take(const struct cluster *c, struct survey *ret)
+static void scan_begin(const struct cluster *c, struct capacity_scan *ret)
 {
-    *ret = (struct survey){.c = c, .lowest_victim = victims_lowest_priority(c)};
+    *ret = (struct capacity_scan){.c = c, .lowest_victim = victims_lowest_priority(c)};
     for (unsigned i = 0; i < c->node_count; i++) {
         const struct node_record *n = c->nodes[i];
 
@@ -81,7 +81,7 @@ static void survey_take(const struct cluster *c, struct survey *ret)
     }
 }
 
-static void survey_add(struct survey *v, const struct room_changes *changes)
+static void scan_add_changes(struct capacity_scan *v, const struct capacity_changes *changes)
 {
     for (unsigned i = 0; i < v->c->node_count; i++) {
         const struct node_record *n = v->c->nodes[i];
@@ -92,7 +92,7 @@ static void survey_add(struct survey *v, const struct room_changes *changes)
     }
 }
 
-static void survey_add_all(struct survey *v)
+static void scan_add_all_nodes(struct capacity_scan *v)
 {
     for (unsigned i = 0; i < v->c->node_count; i++)
         v->changed |= node_bit(v->c->nodes[i]);
@@ -100,7 +100,7 @@ static void survey_add_all(struct survey *v)
 }
 
 /* Get the node of the lowest bit. `nodes &= nodes - 1` then takes it out of the set. */
-static const struct node_record *first_of(const struct survey *v, uint64_t nodes)
+static const struct node_record *first_node_in_mask(const struct capacity_scan *v, uint64_t nodes)
 {
     return v->by_slot[__builtin_ctzll(nodes)];
 }
@@ -115,11 +115,11 @@ static bool sleeper_meets_rival(const struct sleeper *s, const struct node_recor
 {
     if (s->class != NULL)
         return s->class->counts[n->slot] > 0;
-    return class_list_others(&s->group->apart, s->group, n) > 0;
+    return class_list_count_others(&s->group->apart, s->group, n) > 0;
 }
 
 /* Return whether `g` has a rival on `n` that is not being preempted already. */
-static bool rival_stays(const struct group_record *g, const struct node_record *n)
+static bool has_unpreempted_rival(const struct group_record *g, const struct node_record *n)
 {
     for (unsigned i = 0; i < n->group_count; i++) {
         const struct group_record *other = n->groups[i];
@@ -132,62 +132,64 @@ static bool rival_stays(const struct group_record *g, const struct node_record *
 
 static bool sleeper_outranks_rivals(const struct sleeper *s, const struct node_record *n)
 {
-    if (s->class != NULL && s->class->tops[n->slot] > s->displaces_below)
+    if (s->class != NULL && s->class->tops[n->slot] > s->displacement_priority_limit)
         return false;
-    return s->displaces_below > 0 && class_list_top(&s->group->apart, n) < s->displaces_below &&
-           rival_stays(s->group, n);
+    return s->displacement_priority_limit > 0 &&
+           class_list_top_priority(&s->group->apart, n) < s->displacement_priority_limit &&
+           has_unpreempted_rival(s->group, n);
 }
 
 /* Get an amount of `quantity` that no changed node has more capacity for. */
-static uint64_t survey_room(struct survey *v, struct quantity *quantity)
+static uint64_t scan_max_free_capacity(struct capacity_scan *v, struct quantity *quantity)
 {
-    for (struct need *room = v->rooms; room < v->rooms + ROOMS; room++) {
-        if (room->quantity == NULL) {
-            room->quantity = quantity;
+    for (struct need *cached = v->max_free; cached < v->max_free + CACHED_QUANTITIES; cached++) {
+        if (cached->quantity == NULL) {
+            cached->quantity = quantity;
             for (uint64_t nodes = v->changed; nodes != 0; nodes &= nodes - 1) {
-                uint64_t amount = room_for(quantity, first_of(v, nodes));
+                uint64_t amount = free_capacity_on(quantity, first_node_in_mask(v, nodes));
 
-                room->amount = amount > room->amount ? amount : room->amount;
+                cached->amount = amount > cached->amount ? amount : cached->amount;
             }
         }
-        if (room->quantity == quantity)
-            return room->amount;
+        if (cached->quantity == quantity)
+            return cached->amount;
     }
     return UINT64_MAX;
 }
 
 /* Get those of the changed `nodes` on which the sleeper's needs fit. */
-static uint64_t nodes_with_room(struct survey *v, const struct sleeper *s, uint64_t nodes)
+static uint64_t nodes_with_capacity(struct capacity_scan *v, const struct sleeper *s,
+                                    uint64_t nodes)
 {
     const struct need *needs = sleeper_needs(s);
     uint64_t fit = 0;
 
     for (unsigned i = 0; i < s->need_count; i++)
-        if (needs[i].amount > survey_room(v, needs[i].quantity))
+        if (needs[i].amount > scan_max_free_capacity(v, needs[i].quantity))
             return 0;
     for (; nodes != 0; nodes &= nodes - 1)
-        if (needs_fit(needs, s->need_count, first_of(v, nodes)))
-            fit |= node_bit(first_of(v, nodes));
+        if (needs_fit(needs, s->need_count, first_node_in_mask(v, nodes)))
+            fit |= node_bit(first_node_in_mask(v, nodes));
     return fit;
 }
 
 /* Find out again which of the changed nodes have no capacity for the group, or keep it away. */
-static void sleeper_update(struct survey *v, struct sleeper *s)
+static void sleeper_update(struct capacity_scan *v, struct sleeper *s)
 {
     uint64_t changed = s->able & v->changed, recount = 0;
 
-    s->full = (s->full | changed) & ~nodes_with_room(v, s, changed);
+    s->full = (s->full | changed) & ~nodes_with_capacity(v, s, changed);
     s->unchecked |= changed;
     for (uint64_t bits = s->classes; bits != 0; bits &= bits - 1)
         recount |= v->changed_by_class[__builtin_ctzll(bits)] & changed;
     s->apart &= ~recount;
     for (; recount != 0; recount &= recount - 1)
-        if (sleeper_meets_rival(s, first_of(v, recount)))
-            s->apart |= node_bit(first_of(v, recount));
+        if (sleeper_meets_rival(s, first_node_in_mask(v, recount)))
+            s->apart |= node_bit(first_node_in_mask(v, recount));
 }
 
 /* All that the accounts decide about a try, apart from preemption. */
-enum prospect { PROSPECT_NO_NODE, PROSPECT_NO_ROOM, PROSPECT_ROOM };
+enum prospect { PROSPECT_NO_NODE, PROSPECT_NO_CAPACITY, PROSPECT_FITS };
 
 static enum prospect sleeper_prospect(const struct sleeper *s)
 {
@@ -195,33 +197,34 @@ static enum prospect sleeper_prospect(const struct sleeper *s)
 
     if (allowed == 0)
         return PROSPECT_NO_NODE;
-    return (allowed & ~s->full) != 0 ? PROSPECT_ROOM : PROSPECT_NO_ROOM;
+    return (allowed & ~s->full) != 0 ? PROSPECT_FITS : PROSPECT_NO_CAPACITY;
 }
 
 /* Return whether one of `nodes` would have capacity if the possible victims below `priority`
  * went. */
-static bool room_comes(const struct survey *v, const struct sleeper *s, uint64_t nodes,
-                       uint32_t priority)
+static bool preemption_frees_enough(const struct capacity_scan *v, const struct sleeper *s,
+                                    uint64_t nodes, uint32_t priority)
 {
     for (; nodes != 0; nodes &= nodes - 1)
-        if (preemption_suffices(sleeper_needs(s), s->need_count, first_of(v, nodes), priority))
+        if (preemption_suffices(sleeper_needs(s), s->need_count, first_node_in_mask(v, nodes),
+                                priority))
             return true;
     return false;
 }
 
 /* Return whether preempt_for_queued() may do something for the sleeper. */
-static bool sleeper_may_preempt(const struct survey *v, struct sleeper *s)
+static bool sleeper_may_preempt(const struct capacity_scan *v, struct sleeper *s)
 {
     uint64_t nodes = s->preempts_on & ~s->apart, emptying = nodes & v->giving_way;
 
     if (s->preempts_below > v->lowest_victim) {
         if (v->c->promised.count >= QUEUED_PROMISES_MAX)
             return false;
-        if (room_comes(v, s, emptying & v->c->promising, 0))
+        if (preemption_frees_enough(v, s, emptying & v->c->promising, 0))
             return true; /* The group may be promised that capacity. */
-        if (room_comes(v, s, emptying & ~v->c->promising, 0))
+        if (preemption_frees_enough(v, s, emptying & ~v->c->promising, 0))
             return false; /* The group waits for that capacity. */
-        if (room_comes(v, s, nodes & s->unchecked, s->preempts_below))
+        if (preemption_frees_enough(v, s, nodes & s->unchecked, s->preempts_below))
             return true;
     }
     s->unchecked = 0;
@@ -229,9 +232,9 @@ static bool sleeper_may_preempt(const struct survey *v, struct sleeper *s)
 }
 
 /* Return whether a try may preempt or displace groups. This follows displacement_is_deferred(). */
-static bool sleeper_may_stop_others(const struct survey *v, struct sleeper *s)
+static bool sleeper_may_stop_others(const struct capacity_scan *v, struct sleeper *s)
 {
-    uint64_t rivals = s->displaces_below > 0 ? s->apart & s->unchecked : 0;
+    uint64_t rivals = s->displacement_priority_limit > 0 ? s->apart & s->unchecked : 0;
 
     if (sleeper_may_preempt(v, s))
         return true;
@@ -239,18 +242,18 @@ static bool sleeper_may_stop_others(const struct survey *v, struct sleeper *s)
         return false;
     if (s->preempts_below > 0 &&
         (v->c->promised.count >= QUEUED_PROMISES_MAX ||
-         room_comes(v, s, s->preempts_on & ~s->apart & v->giving_way, 0))) {
+         preemption_frees_enough(v, s, s->preempts_on & ~s->apart & v->giving_way, 0))) {
         s->unchecked |= rivals;
         return false;
     }
     for (; rivals != 0; rivals &= rivals - 1)
-        if (sleeper_outranks_rivals(s, first_of(v, rivals)))
+        if (sleeper_outranks_rivals(s, first_node_in_mask(v, rivals)))
             return true;
     return false;
 }
 
 /* Get the nodes that only the accounts can keep from taking the queued operation of `g`. */
-static uint64_t nodes_able(const struct cluster *c, const struct group_record *g)
+static uint64_t eligible_nodes_for_queued(const struct cluster *c, const struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
     struct question q = {.ignore_refusals = true};
@@ -264,21 +267,21 @@ static uint64_t nodes_able(const struct cluster *c, const struct group_record *g
 }
 
 /* Describe `g` as a sleeper. Returns false if it must stay awake. */
-static bool sleeper_make(struct cluster *c, struct survey *v, struct group_record *g,
-                         struct sleeper *s)
+static bool sleeper_from_group(struct cluster *c, struct capacity_scan *v, struct group_record *g,
+                               struct sleeper *s)
 {
     const struct operation *op = &g->group.operation;
 
     *s = (struct sleeper){.group = g, .rank = queue_rank_of(g)};
-    if (group_awaits_hold(c, g))
+    if (group_owner_is_presumed_down(c, g))
         return true;
     if (g->promised_on != NULL || group_has_promotion(g) || queue_obstacle(c, g) != op->wait)
         return false;
     if (op->wait == CAUSE_WAITS_FOR_PENDING || op->wait == CAUSE_WAITS_FOR_PROVIDER)
         return true;
-    if (group_is_linked(g)) /* Its placement depends on other groups. */
+    if (group_has_dependency_links(g)) /* Its placement depends on other groups. */
         return false;
-    s->able = nodes_able(c, g);
+    s->able = eligible_nodes_for_queued(c, g);
     if (s->able == 0)
         return true;
     /* These cases are rare and brief, and a sleeper cannot describe them. Whether a group that is
@@ -298,7 +301,8 @@ static bool sleeper_make(struct cluster *c, struct survey *v, struct group_recor
         s->preempts_below = preempts_below(c, g);
         s->preempts_on = placement_able_nodes(c, g, &(struct question){0});
     }
-    s->displaces_below = queued_start_displaces(c, g) ? displaces_below(c, g) : 0;
+    s->displacement_priority_limit =
+        queued_start_displaces(c, g) ? displacement_priority_limit(c, g) : 0;
     sleeper_update(v, s);
     return !sleeper_may_stop_others(v, s);
 }
@@ -311,15 +315,15 @@ struct sleeper_walk sleepers_walk(struct cluster *c)
     struct sleeper_walk w = {0};
 
     victims_renew(c);
-    if (premises_renew(c, &q->premises)) {
+    if (queue_inputs_refresh(c, &q->inputs)) {
         for (unsigned i = 0; i < q->sleeper_count; i++)
             if (q->sleepers[i].group != NULL)
                 queue_note_group(q->sleepers[i].group);
     }
     w.changes = q->changes;
     if (w.changes.nodes != 0)
-        w.seen_at = q->partly_seen ? sleepers_place(q, &q->seen_from) : q->sleeper_count;
-    q->changes = (struct room_changes){0};
+        w.seen_at = q->partly_seen ? sleepers_position(q, &q->seen_from) : q->sleeper_count;
+    q->changes = (struct capacity_changes){0};
     return w;
 }
 
@@ -327,11 +331,11 @@ struct sleeper_walk sleepers_walk(struct cluster *c)
 static struct group_record *sleepers_check(struct cluster *c, struct sleeper_walk *w, unsigned end)
 {
     struct queue *q = &c->queue;
-    struct survey v;
+    struct capacity_scan v;
 
-    survey_take(c, &v);
-    survey_add(&v, &w->changes);
-    survey_add(&v, &q->changes);
+    scan_begin(c, &v);
+    scan_add_changes(&v, &w->changes);
+    scan_add_changes(&v, &q->changes);
     while (w->at < end) {
         struct sleeper *s = &q->sleepers[w->at++];
 
@@ -350,7 +354,7 @@ struct group_record *sleepers_next(struct cluster *c, struct sleeper_walk *w,
                                    const struct queue_rank *until)
 {
     struct queue *q = &c->queue;
-    unsigned end = until != NULL ? sleepers_place(q, until) : q->sleeper_count, unseen_end = end;
+    unsigned end = until != NULL ? sleepers_position(q, until) : q->sleeper_count, unseen_end = end;
     struct group_record *g = NULL;
 
     victims_renew(c);
@@ -376,20 +380,20 @@ void queue_sleep(struct cluster *c)
     struct queue *q = &c->queue;
     struct group_record *g, *next;
     struct sleeper *fresh;
-    struct survey v;
+    struct capacity_scan v;
     unsigned count = 0;
 
     if (q->changed == NULL)
         return;
     victims_renew(c);
-    survey_take(c, &v);
-    survey_add_all(&v);
+    scan_begin(c, &v);
+    scan_add_all_nodes(&v);
     DL_COUNT2(q->changed, g, count, waiter.next);
     fresh = xcalloc(count, sizeof *fresh);
     count = 0;
     DL_FOREACH_SAFE2(q->changed, g, next, waiter.next)
     {
-        if (sleeper_make(c, &v, g, &fresh[count]))
+        if (sleeper_from_group(c, &v, g, &fresh[count]))
             count++;
         else
             waiter_stay_awake(c, g);
@@ -398,7 +402,7 @@ void queue_sleep(struct cluster *c)
     free(fresh);
 }
 
-void queue_keep_up(struct cluster *c)
+void queue_update_sleepers(struct cluster *c)
 {
     struct sleeper_walk w;
 
@@ -421,13 +425,13 @@ const char *queue_sleep_fault(const struct cluster *c)
     for (unsigned i = 0; i < c->queue.sleeper_count; i++) {
         struct group_record *g = c->queue.sleepers[i].group;
 
-        if (g == NULL || group_awaits_hold(c, g))
+        if (g == NULL || group_owner_is_presumed_down(c, g))
             continue;
         const struct operation *op = &g->group.operation;
         MUST(queue_obstacle(asked, g) == op->wait);
         const struct node_record *n =
             queued_start_displaces(c, g) ? displacement_node(c, g, &(struct question){0}) : NULL;
-        MUST(n == NULL || !rival_stays(g, n) || displacement_is_deferred(c, g));
+        MUST(n == NULL || !has_unpreempted_rival(g, n) || displacement_is_deferred(c, g));
         MUST(op->wait != CAUSE_WAITS_FOR_CAPACITY || op->kind == OPERATION_MOVE ||
              !preemption_is_due(c, g));
     }

@@ -19,7 +19,7 @@
 /* One pass over the sleepers, in the order of the queue. */
 struct sleeper_walk {
     unsigned at;
-    struct room_changes changes; /* From before the walk. */
+    struct capacity_changes changes; /* From before the walk. */
     unsigned seen_at;            /* The sleepers from here on have seen `changes` already. */
 };
 
@@ -33,7 +33,7 @@ struct group_record *sleepers_next(struct cluster *c, struct sleeper_walk *w,
 void queue_sleep(struct cluster *c);
 /* At the end of each command: check the sleepers against its changes, and call queue_sleep().
  * Otherwise the next command that runs the queue would pay for these changes. */
-void queue_keep_up(struct cluster *c);
+void queue_update_sleepers(struct cluster *c);
 
 /* Between commands: returns what is wrong with a sleeper, NULL if nothing is. */
 const char *queue_sleep_fault(const struct cluster *c);

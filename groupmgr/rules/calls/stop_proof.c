@@ -11,7 +11,7 @@
 
 /* Return whether `given` may hold an instruction for `r`. An instruction has the name of a type or
  * its alias. The state does not know aliases, so every name that is no type's counts. */
-static bool is_meant_for(const struct instructions *given, const struct resource *r)
+static bool instructions_may_apply_to(const struct instructions *given, const struct resource *r)
 {
     const struct node *owner = &group_record(r->group)->owner->node;
     struct proplist_property one;
@@ -27,7 +27,7 @@ static bool is_meant_for(const struct instructions *given, const struct resource
 }
 
 /* Get the instructions of `o`; none once its operation has finished. */
-static struct instructions instructions_of(const struct cluster *c, const struct outcome *o)
+static struct instructions instructions_of_call(const struct cluster *c, const struct outcome *o)
 {
     const struct group_record *g = find_group(c, o->group);
     const struct operation *op = g != NULL ? &g->group.operation : NULL;
@@ -37,7 +37,8 @@ static struct instructions instructions_of(const struct cluster *c, const struct
     return (struct instructions){op->instructions, op->instructions_len};
 }
 
-static void miss_keep(struct outcome_record *o, const struct resource *r, enum miss miss)
+static void record_missed_instructions(struct outcome_record *o, const struct resource *r,
+                                       enum miss miss)
 {
     static const struct {
         uint32_t code;
@@ -50,11 +51,11 @@ static void miss_keep(struct outcome_record *o, const struct resource *r, enum m
                             "its node was lost, so the instruction could not reach it"},
     };
 
-    outcome_keep_fault(o, FAULT_STOP, r, r->group->owner, faults[miss].code, faults[miss].text);
+    outcome_record_fault(o, FAULT_STOP, r, r->group->owner, faults[miss].code, faults[miss].text);
 }
 
 /* Return whether `r` belongs to the group or set that the call names, and not to a dependent. */
-static bool is_own(const struct outcome *o, const struct resource *r)
+static bool resource_is_in_called_group(const struct outcome *o, const struct resource *r)
 {
     return r->group->id == o->group || group_definition(r->group)->id == o->group;
 }
@@ -64,26 +65,26 @@ static bool expects_instructions(const struct cluster *c, const struct outcome_r
                                  const struct resource *r)
 {
     const struct outcome *call = &o->outcome;
-    struct instructions given = instructions_of(c, call);
+    struct instructions given = instructions_of_call(c, call);
     const struct group_record *g = find_group(c, call->group);
 
-    if (given.len == 0 || o->forced || (asks_online(call) && !operation_is_leaving(g)))
+    if (given.len == 0 || o->forced || (call_is_online(call) && !operation_is_leaving(g)))
         return false;
     /* A run that the call has started itself may stop again, because of a failure. */
-    if (is_own(call, r) &&
-        (!outcome_takes_along(call, r) ||
-         (r->operation > call->id && !asks_offline(call) && !operation_is_leaving(g))))
+    if (resource_is_in_called_group(call, r) &&
+        (!outcome_affects_resource(call, r) ||
+         (r->operation > call->id && !call_is_offline(call) && !operation_is_leaving(g))))
         return false;
-    return is_meant_for(&given, r);
+    return instructions_may_apply_to(&given, r);
 }
 
 /* ------------------------------------------------------------------ stops */
 
-static void note_miss_for(struct cluster *c, const struct group *g, const struct resource *r,
-                          enum miss miss)
+static void fail_calls_on_missed_stop(struct cluster *c, const struct group *g,
+                                      const struct resource *r, enum miss miss)
 {
-    for (struct outcome_record *o = outcome_next_watching(c, g, NULL); o != NULL;
-         o = outcome_next_watching(c, g, o)) {
+    for (struct outcome_record *o = outcome_next_for_group(c, g, NULL); o != NULL;
+         o = outcome_next_for_group(c, g, o)) {
         bool has_begun = miss == MISS_OTHER_STOP || r->state == RESOURCE_OFFLINE_PENDING;
 
         /* The loss of its own node aborts a call. */
@@ -91,8 +92,8 @@ static void note_miss_for(struct cluster *c, const struct group *g, const struct
             continue;
         if (!expects_instructions(c, o, r))
             continue;
-        outcome_note(c, o);
-        miss_keep(o, r, miss);
+        outcome_schedule_check(c, o);
+        record_missed_instructions(o, r, miss);
     }
 }
 
@@ -103,7 +104,7 @@ void outcomes_note_missed_stop(struct cluster *c, const struct resource_record *
     struct group_search s = search_stopping_providers(group_record(r->resource.group));
 
     for (unsigned i = 0; i < s.found.count; i++)
-        note_miss_for(c, &s.found.groups[i]->group, &r->resource, miss);
+        fail_calls_on_missed_stop(c, &s.found.groups[i]->group, &r->resource, miss);
     group_search_release(&s);
 }
 
@@ -111,7 +112,7 @@ void outcome_check_begun_stops(struct cluster *c, struct outcome_record *o)
 {
     if (c->level < PROVED_STOPS_LEVEL || !o->instructed)
         return;
-    struct group_search s = search_deprived_dependents(find_group(c, o->outcome.group));
+    struct group_search s = search_unserved_dependents(find_group(c, o->outcome.group));
 
     for (unsigned i = 0; i < s.found.count; i++) {
         const struct group *g = &s.found.groups[i]->group;
@@ -121,7 +122,7 @@ void outcome_check_begun_stops(struct cluster *c, struct outcome_record *o)
 
             if (r->state == RESOURCE_OFFLINE_PENDING && r->stop_call != o->outcome.id &&
                 expects_instructions(c, o, r))
-                miss_keep(o, r, MISS_OTHER_STOP);
+                record_missed_instructions(o, r, MISS_OTHER_STOP);
         }
     }
     group_search_release(&s);
@@ -132,13 +133,15 @@ void outcome_check_begun_stops(struct cluster *c, struct outcome_record *o)
 /* Find a resource of `g` that is shown as Offline only because its node was lost, and that may
  * still run there. Of a dependent, only those count that `given` is meant for, unless it is NULL.
  */
-static const struct resource *unconfirmed_in(const struct outcome *o, const struct group_record *g,
-                                             const struct instructions *given)
+static const struct resource *find_unconfirmed_in_group(const struct outcome *o,
+                                                        const struct group_record *g,
+                                                        const struct instructions *given)
 {
     for (unsigned i = 0; i < g->group.resource_count && group_may_still_run(g); i++) {
         const struct resource *r = g->group.resources[i];
-        bool counts =
-            is_own(o, r) ? outcome_is_about(o, r) : given == NULL || is_meant_for(given, r);
+        bool counts = resource_is_in_called_group(o, r)
+                          ? outcome_depends_on(o, r)
+                          : given == NULL || instructions_may_apply_to(given, r);
         /* COMPAT(level 4): a resource counts although it was lost with an earlier incarnation. */
         bool was_lost =
             g->cluster->level < UNCONFIRMED_LEVEL && r->why.cause == CAUSE_NODE_LEASE_EXPIRED;
@@ -149,32 +152,34 @@ static const struct resource *unconfirmed_in(const struct outcome *o, const stru
     return NULL;
 }
 
-static const struct resource *find_unconfirmed(const struct cluster *c, const struct outcome *o,
-                                               const struct instructions *given)
+static const struct resource *find_unconfirmed_for_call(const struct cluster *c,
+                                                        const struct outcome *o,
+                                                        const struct instructions *given)
 {
     const struct group_record *g = find_group(c, o->group);
 
-    if (c->level < PROVED_STOPS_LEVEL || (!group_is_set(&g->group) && !group_is_linked(g)))
-        return unconfirmed_in(o, g, given);
-    struct group_search s = search_deprived_dependents(g);
+    if (c->level < PROVED_STOPS_LEVEL ||
+        (!group_is_set(&g->group) && !group_has_dependency_links(g)))
+        return find_unconfirmed_in_group(o, g, given);
+    struct group_search s = search_unserved_dependents(g);
     const struct resource *found = NULL;
 
     for (unsigned i = 0; found == NULL && i < s.found.count; i++)
-        found = unconfirmed_in(o, s.found.groups[i], given);
+        found = find_unconfirmed_in_group(o, s.found.groups[i], given);
     group_search_release(&s);
     return found;
 }
 
-const struct resource *call_unconfirmed(const struct cluster *c, const struct outcome *o)
+const struct resource *call_unconfirmed_resource(const struct cluster *c, const struct outcome *o)
 {
-    return find_unconfirmed(c, o, NULL);
+    return find_unconfirmed_for_call(c, o, NULL);
 }
 
 void outcome_check_lost_resources(struct cluster *c, struct outcome_record *o,
                                   const struct instructions *given)
 {
-    const struct resource *r = find_unconfirmed(c, &o->outcome, given);
+    const struct resource *r = find_unconfirmed_for_call(c, &o->outcome, given);
 
     if (r != NULL)
-        miss_keep(o, r, MISS_NODE_LOST);
+        record_missed_instructions(o, r, MISS_NODE_LOST);
 }

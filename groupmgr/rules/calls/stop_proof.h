@@ -27,6 +27,6 @@ void outcome_check_lost_resources(struct cluster *c, struct outcome_record *o,
                                   const struct instructions *given);
 /* Find a resource that the offline `o` has to stop, and that may still run on a lost node. It may
  * belong to a dependent group. NULL: there is none. */
-const struct resource *call_unconfirmed(const struct cluster *c, const struct outcome *o);
+const struct resource *call_unconfirmed_resource(const struct cluster *c, const struct outcome *o);
 
 #endif

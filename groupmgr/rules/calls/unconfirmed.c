@@ -19,24 +19,24 @@ static const struct group *lost_dependent(const struct cluster *c, const struct 
     if (c->level < UNCONFIRMED_LEVEL || group_dependent_at(&g->group, 0) == NULL ||
         !has_desired_offline(&g->group) || hosts_up(c) == hosts_count(c))
         return NULL;
-    struct group_search s = search_deprived_dependents(g);
+    struct group_search s = search_unserved_dependents(g);
     const struct group *found = NULL;
 
     for (unsigned i = 1; found == NULL && i < s.found.count; i++)
-        if (group_has_unconfirmed(s.found.groups[i]))
+        if (group_has_unconfirmed_stop(s.found.groups[i]))
             found = &s.found.groups[i]->group;
     group_search_release(&s);
     return found;
 }
 
-static bool is_outdated(const struct cluster *c, const struct group_record *g)
+static bool lost_dependent_flag_is_stale(const struct cluster *c, const struct group_record *g)
 {
     return (lost_dependent(c, g) != NULL) != g->awaits_lost_dependent;
 }
 
-void unconfirmed_follow(struct cluster *c, struct group_record *g)
+void unconfirmed_update_group(struct cluster *c, struct group_record *g)
 {
-    if (!is_outdated(c, g))
+    if (!lost_dependent_flag_is_stale(c, g))
         return;
     g->awaits_lost_dependent = !g->awaits_lost_dependent;
     digest_touch(c, &g->tracked);
@@ -44,7 +44,7 @@ void unconfirmed_follow(struct cluster *c, struct group_record *g)
         group_note(c, g, CAUSE_DEPENDENT_UNCONFIRMED, lost_dependent(c, g)->name);
 }
 
-static void node_review(struct cluster *c, const struct node_record *n)
+static void recheck_groups_of_lost_node(struct cluster *c, const struct node_record *n)
 {
     struct group_list due = {0};
 
@@ -62,23 +62,23 @@ static void node_review(struct cluster *c, const struct node_record *n)
     group_list_release(&due);
 }
 
-void unconfirmed_review(struct cluster *c)
+void unconfirmed_recheck_lost_nodes(struct cluster *c)
 {
     if (!c->review_due || c->level < UNCONFIRMED_LEVEL)
         return;
     for (unsigned i = 0; i < c->node_count; i++)
         if (!node_is_up(c->nodes[i]))
-            node_review(c, c->nodes[i]);
+            recheck_groups_of_lost_node(c, c->nodes[i]);
     c->unconfirmed_due = true;
 }
 
-void unconfirmed_note_service(struct cluster *c)
+void unconfirmed_on_provider_change(struct cluster *c)
 {
     /* A node that comes up or is evicted causes a review in any case. */
     c->unconfirmed_due |= c->level >= UNCONFIRMED_LEVEL && hosts_up(c) < hosts_count(c);
 }
 
-bool unconfirmed_run(struct cluster *c)
+bool unconfirmed_recheck_providers(struct cluster *c)
 {
     struct group_record *g;
 
@@ -87,7 +87,7 @@ bool unconfirmed_run(struct cluster *c)
     c->unconfirmed_due = false;
     for (unsigned i = 0; i < c->linked.count; i++)
         for (unsigned k = 0; (g = group_instance(&c->linked.groups[i]->group, k)) != NULL; k++)
-            if (!g->touched && is_outdated(c, g))
+            if (!g->touched && lost_dependent_flag_is_stale(c, g))
                 group_touch(c, g,
                             g->awaits_lost_dependent ? CAUSE_OPERATION_ENDED
                                                      : CAUSE_DEPENDENT_UNCONFIRMED);
@@ -97,6 +97,6 @@ bool unconfirmed_run(struct cluster *c)
 const char *unconfirmed_fault(const struct cluster *c)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next)
-        MUST(!is_outdated(c, g));
+        MUST(!lost_dependent_flag_is_stale(c, g));
     return NULL;
 }

@@ -32,7 +32,7 @@ static uint32_t link_timeout_ms(const struct resource *r)
 
 /* Get the address behind a dead port that has the shortest LinkTimeout, of those whose failure
  * would move the group; NULL: there is none. */
-static const struct resource *stranded_address(const struct group_record *g)
+static const struct resource *address_behind_dead_port(const struct group_record *g)
 {
     const struct resource *found = NULL;
 
@@ -48,14 +48,14 @@ static const struct resource *stranded_address(const struct group_record *g)
 }
 
 /* Get the address for which `g` is to leave, and where it would go; NULL: it stays. */
-static const struct resource *reason_to_leave(struct cluster *c, const struct group_record *g,
-                                              struct decision *ret)
+static const struct resource *
+find_dead_port_failover(struct cluster *c, const struct group_record *g, struct decision *ret)
 {
     if (c->level < DEAD_PORT_LEVEL || g->owner == NULL || !node_is_isolated(&g->owner->node) ||
         g->group.failover_threshold == 0 || operation_is_leaving(g) || cluster_in_maintenance(c) ||
-        group_may_run_unwatched(&g->group))
+        group_may_run_unmonitored(&g->group))
         return NULL;
-    const struct resource *address = stranded_address(g);
+    const struct resource *address = address_behind_dead_port(g);
     const struct question q = {.not_this = g->owner, .next = true};
 
     if (address == NULL || placement_choose(c, g, &q, ret) == NULL)
@@ -63,10 +63,10 @@ static const struct resource *reason_to_leave(struct cluster *c, const struct gr
     return group_lacks_link(&g->group, &ret->host->node) ? NULL : address;
 }
 
-void dead_port_follow(struct cluster *c, struct group_record *g)
+void dead_port_update_timer(struct cluster *c, struct group_record *g)
 {
     struct decision d;
-    const struct resource *address = reason_to_leave(c, g, &d);
+    const struct resource *address = find_dead_port_failover(c, g, &d);
 
     if (address == NULL) {
         timer_set(c, &g->dead_port, 0);
@@ -79,26 +79,26 @@ void dead_port_follow(struct cluster *c, struct group_record *g)
     }
 }
 
-void dead_ports_follow_node(struct cluster *c, const struct node_record *n)
+void dead_ports_update_node(struct cluster *c, const struct node_record *n)
 {
     for (unsigned i = 0; i < n->group_count; i++)
-        dead_port_follow(c, n->groups[i]);
+        dead_port_update_timer(c, n->groups[i]);
 }
 
-void dead_ports_review(struct cluster *c)
+void dead_ports_update_all(struct cluster *c)
 {
     for (unsigned i = 0; i < c->node_count; i++)
         if (node_is_isolated(&c->nodes[i]->node))
-            dead_ports_follow_node(c, c->nodes[i]);
+            dead_ports_update_node(c, c->nodes[i]);
 }
 
 void dead_port_due(struct cluster *c, struct group_record *g)
 {
     struct decision d;
 
-    if (reason_to_leave(c, g, &d) == NULL)
+    if (find_dead_port_failover(c, g, &d) == NULL)
         return;
-    if (group_may_be_disturbed(c, g, false))
+    if (group_may_be_stopped_by_rule(c, g, false))
         transfer_begin(c, g, OPERATION_FAILOVER, &d, CAUSE_DEAD_PORT);
     else
         timer_set_in(c, &g->dead_port, BUSY_RETRY_MS);

@@ -10,11 +10,11 @@
 #include "groupmgr/state/record.h"
 
 /* Plan the failover of `g`, or drop the plan. Call this after each change of the group. */
-void dead_port_follow(struct cluster *c, struct group_record *g);
+void dead_port_update_timer(struct cluster *c, struct group_record *g);
 /* Do that for the groups of `n`, after a change of its interfaces. */
-void dead_ports_follow_node(struct cluster *c, const struct node_record *n);
+void dead_ports_update_node(struct cluster *c, const struct node_record *n);
 /* Do that for all nodes with an isolated interface, after a change of the cluster. */
-void dead_ports_review(struct cluster *c);
+void dead_ports_update_all(struct cluster *c);
 void dead_port_due(struct cluster *c, struct group_record *g);
 
 #endif

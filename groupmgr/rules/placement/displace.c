@@ -13,40 +13,42 @@
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/predicates.h"
 
-bool group_may_be_disturbed(const struct cluster *c, const struct group_record *g, bool heed_locks)
+bool group_may_be_stopped_by_rule(const struct cluster *c, const struct group_record *g,
+                                  bool heed_locks)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if (g->group.resources[i]->maintenance)
             return false;
-    return group_rests(g) && !c->effort.cut_off && !cluster_in_maintenance(c) &&
-           !group_awaits_hold(c, g) && (!heed_locks || group_stop_locked_by(&g->group) == NULL);
+    return group_is_quiescent(g) && !c->effort.cut_off && !cluster_in_maintenance(c) &&
+           !group_owner_is_presumed_down(c, g) &&
+           (!heed_locks || group_stop_locked_by(&g->group) == NULL);
 }
 
-static bool must_keep_apart(const struct cluster *c, const struct group_record *g)
+static bool anti_affinity_is_enforced(const struct cluster *c, const struct group_record *g)
 {
     return c->settings.enforced_anti_affinity != 0 && c->level >= DISPLACEMENT_LEVEL &&
            g->apart.count > 0;
 }
 
-uint32_t displaces_below(const struct cluster *c, const struct group_record *g)
+uint32_t displacement_priority_limit(const struct cluster *c, const struct group_record *g)
 {
-    return must_keep_apart(c, g) ? preempts_below(c, g) : 0;
+    return anti_affinity_is_enforced(c, g) ? preempts_below(c, g) : 0;
 }
 
 static bool outranks_rivals(const struct cluster *c, const struct group_record *g,
                             const struct node_record *n)
 {
-    return must_keep_apart(c, g) && class_list_others(&g->apart, g, n) > 0 &&
-           class_list_top(&g->apart, n) < displaces_below(c, g);
+    return anti_affinity_is_enforced(c, g) && class_list_count_others(&g->apart, g, n) > 0 &&
+           class_list_top_priority(&g->apart, n) < displacement_priority_limit(c, g);
 }
 
-static bool is_to_displace(const struct group_record *other, const struct group_record *g)
+static bool is_rival_to_displace(const struct group_record *other, const struct group_record *g)
 {
     return other->share.at != NULL && !other->share.gives_way && groups_are_rivals(g, other);
 }
 
-static bool fits_after(const struct group_record *g, const struct node_record *n,
-                       const uint64_t freed[])
+static bool fits_after_displacement(const struct group_record *g, const struct node_record *n,
+                                    const uint64_t freed[])
 {
     for (unsigned i = 0; i < g->need_count; i++) {
         const struct offer *offer = offer_find(n, g->needs[i].quantity);
@@ -62,8 +64,8 @@ static bool fits_after(const struct group_record *g, const struct node_record *n
 
 /* Rate a displacement on `n`: by the number of locked victims, of all victims, and their
  * priorities. */
-static uint64_t cost_on(const struct cluster *c, const struct group_record *g,
-                        const struct node_record *n, const struct question *q)
+static uint64_t displacement_cost_on(const struct cluster *c, const struct group_record *g,
+                                     const struct node_record *n, const struct question *q)
 {
     uint64_t cost = 0, freed[QUANTITIES_MAX] = {0};
 
@@ -76,17 +78,18 @@ static uint64_t cost_on(const struct cluster *c, const struct group_record *g,
     for (unsigned i = 0; i < n->group_count; i++) {
         const struct group_record *v = n->groups[i];
 
-        if (!is_to_displace(v, g))
+        if (!is_rival_to_displace(v, g))
             continue;
         if (v->group.operation.kind != OPERATION_NONE ||
-            !group_may_be_disturbed(c, v, start_heeds_locks(g)) || group_is_needed_against(v, g))
+            !group_may_be_stopped_by_rule(c, v, start_heeds_locks(g)) ||
+            group_is_protected_from(v, g))
             return IMPOSSIBLE;
         cost += group_stop_locked_by(&v->group) != NULL ? UINT64_C(1) << 48 : 0;
         cost += (UINT64_C(1) << 32) + v->group.priority;
         for (unsigned k = 0; k < g->need_count; k++)
             freed[k] += need_of(v, g->needs[k].quantity);
     }
-    return fits_after(g, n, freed) ? cost : IMPOSSIBLE;
+    return fits_after_displacement(g, n, freed) ? cost : IMPOSSIBLE;
 }
 
 struct node_record *displacement_node(const struct cluster *c, const struct group_record *g,
@@ -95,8 +98,8 @@ struct node_record *displacement_node(const struct cluster *c, const struct grou
     struct node_record *best = NULL;
     uint64_t least = IMPOSSIBLE;
 
-    for (unsigned i = 0; must_keep_apart(c, g) && i < c->node_count; i++) {
-        uint64_t cost = cost_on(c, g, c->nodes[i], q);
+    for (unsigned i = 0; anti_affinity_is_enforced(c, g) && i < c->node_count; i++) {
+        uint64_t cost = displacement_cost_on(c, g, c->nodes[i], q);
 
         if (cost < least) {
             least = cost;
@@ -116,7 +119,7 @@ struct node_record *displace_for(struct cluster *c, const struct group_record *g
         return NULL;
     struct group_record **groups = node_groups_by_priority(n, &count);
     for (unsigned i = 0; i < count; i++)
-        if (is_to_displace(groups[i], g))
+        if (is_rival_to_displace(groups[i], g))
             preempt_victim(c, groups[i]);
     free(groups);
     return n;
@@ -126,9 +129,9 @@ bool queued_start_displaces(const struct cluster *c, const struct group_record *
 {
     const struct operation *op = &g->group.operation;
 
-    return must_keep_apart(c, g) && op->kind == OPERATION_ONLINE && op->target == 0 &&
+    return anti_affinity_is_enforced(c, g) && op->kind == OPERATION_ONLINE && op->target == 0 &&
            (op->wait == CAUSE_WAITS_FOR_NODE || op->wait == CAUSE_WAITS_FOR_CAPACITY) &&
-           !group_runs(g) && group_is_incomplete(g);
+           !group_runs(g) && group_has_resource_to_start(g);
 }
 
 bool displacement_is_deferred(const struct cluster *c, const struct group_record *g)
@@ -147,9 +150,9 @@ bool displacement_is_deferred(const struct cluster *c, const struct group_record
     return c->promised.count >= QUEUED_PROMISES_MAX;
 }
 
-bool displacement_holds(const struct cluster *c, const struct group_record *g)
+bool displacement_delays_start(const struct cluster *c, const struct group_record *g)
 {
-    return must_keep_apart(c, g) && g->owner->giving_way > 0 &&
+    return anti_affinity_is_enforced(c, g) && g->owner->giving_way > 0 &&
            (g->group.preempted || outranks_rivals(c, g, g->owner));
 }
 
@@ -157,18 +160,19 @@ static bool is_outranked_by_any(const struct cluster *c, const struct group_reco
                                 struct group_record *const *others, unsigned count)
 {
     for (unsigned i = 0; i < count; i++)
-        if (displaces_below(c, others[i]) > g->group.priority && groups_are_rivals(g, others[i]))
+        if (displacement_priority_limit(c, others[i]) > g->group.priority &&
+            groups_are_rivals(g, others[i]))
             return true;
     return false;
 }
 
 void rivals_wake(struct cluster *c, const struct group_record *g)
 {
-    if (g->apart.count == 0 || (c->yielding.count == 0 && !must_keep_apart(c, g)) ||
-        g->share.at == NULL || !group_rests(g))
+    if (g->apart.count == 0 || (c->yielding.count == 0 && !anti_affinity_is_enforced(c, g)) ||
+        g->share.at == NULL || !group_is_quiescent(g))
         return;
     queue_wake(c);
-    if (!must_keep_apart(c, g) || c->room_freed)
+    if (!anti_affinity_is_enforced(c, g) || c->room_freed)
         return;
     /* Failed and stranded groups are not in the queue. */
     bool awaited = is_outranked_by_any(c, g, c->failed.groups, c->failed.count);

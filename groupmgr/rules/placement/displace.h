@@ -10,7 +10,7 @@
 #include "groupmgr/state/placement/decision.h"
 
 /* Get the priority that all displaced rivals of `g` must be below; 0: it displaces none. */
-uint32_t displaces_below(const struct cluster *c, const struct group_record *g);
+uint32_t displacement_priority_limit(const struct cluster *c, const struct group_record *g);
 /* Get the node that displace_for() would choose. Changes nothing. */
 struct node_record *displacement_node(const struct cluster *c, const struct group_record *g,
                                       const struct question *q);
@@ -25,11 +25,12 @@ bool queued_start_displaces(const struct cluster *c, const struct group_record *
 bool displacement_is_deferred(const struct cluster *c, const struct group_record *g);
 /* Return whether the queued operation of `g` must wait until all displaced groups on its owner have
  * stopped. Otherwise the first of them would start again, or their successor would leave. */
-bool displacement_holds(const struct cluster *c, const struct group_record *g);
+bool displacement_delays_start(const struct cluster *c, const struct group_record *g);
 /* Call this when `g` has been settled: rivals may wait for it to come to rest. */
 void rivals_wake(struct cluster *c, const struct group_record *g);
 
 /* Return whether a rule may stop `g` now, although it has not failed. */
-bool group_may_be_disturbed(const struct cluster *c, const struct group_record *g, bool heed_locks);
+bool group_may_be_stopped_by_rule(const struct cluster *c, const struct group_record *g,
+                                  bool heed_locks);
 
 #endif

@@ -48,13 +48,13 @@ bool group_relocate(struct cluster *c, struct group_record *g, const struct deci
 {
     bool parked = group_is_parked(g);
 
-    INVARIANT(d->host != g->owner && group_rests(g));
+    INVARIANT(d->host != g->owner && group_is_quiescent(g));
     if (!parked && !group_is_idle(g)) {
         transfer_begin(c, g, OPERATION_MOVE, d, cause);
         return true;
     }
     placement_plan(c, g, d);
-    group_give(c, g, d->host, cause);
+    group_change_owner(c, g, d->host, cause);
     /* Start a parked group, which has only waited for a node. Any other idle group may be Offline
      * for a different reason, so it only changes its owner. */
     if (parked)
@@ -62,7 +62,7 @@ bool group_relocate(struct cluster *c, struct group_record *g, const struct deci
     return parked;
 }
 
-void drained_forget(struct cluster *c, struct node_record *n)
+void drained_groups_forget(struct cluster *c, struct node_record *n)
 {
     for (unsigned i = n->drained.count; i > 0; i--)
         group_drained_from(c, n->drained.groups[i - 1], 0);
@@ -107,7 +107,7 @@ void drains_retry(struct cluster *c)
     }
 }
 
-void drains_review(struct cluster *c)
+void drains_recheck_locks(struct cluster *c)
 {
     for (unsigned i = 0; c->review_due && i < c->node_count; i++)
         if (drain_waits_for_locks(&c->nodes[i]->node))
@@ -206,7 +206,7 @@ static bool drain_may_get_back(const struct cluster *c, const struct node_record
 bool drain_is_moving(const struct cluster *c, const struct node_record *n)
 {
     for (unsigned i = 0; i < n->group_count; i++)
-        if (!group_rests(n->groups[i]) || drain_awaited_job(&n->groups[i]->group) != NULL ||
+        if (!group_is_quiescent(n->groups[i]) || drain_awaited_job(&n->groups[i]->group) != NULL ||
             (drain_waits_for_locks(&n->node) && group_is_locked(n->groups[i])))
             return true;
     return (n->group_count > 0 || drain_may_get_back(c, n)) && drain_moves(n) > 0;
@@ -249,13 +249,13 @@ static bool drain_move_group(struct cluster *c, struct node_record *n, struct gr
     struct decision d;
 
     INVARIANT(g->owner == n && g->group.set == NULL);
-    if (!group_rests(g) || (!n->node.leaving && group_running_job(&g->group) != NULL))
+    if (!group_is_quiescent(g) || (!n->node.leaving && group_running_job(&g->group) != NULL))
         return true; /* Moving already, or still pending. */
     if (g->group.drain_failed)
         return false;
     if (drain_heeds_locks(&n->node) && group_is_locked(g))
         return drain_waits_for_locks(&n->node);
-    if (group_followed(g) != NULL && group_followed(g)->owner == n->node.id)
+    if (group_same_node_provider(g) != NULL && group_same_node_provider(g)->owner == n->node.id)
         return false; /* The provider goes first. */
     if (!group_is_idle(g) && *moves >= moves_max)
         return true;
@@ -333,9 +333,9 @@ static bool drain_members(struct cluster *c, struct node_record *n)
             else if (drain_heeds_locks(&n->node) && group_is_locked(m))
                 waits |= drain_waits_for_locks(&n->node);
             else
-                seat_withdraw(c, m);
+                member_withdraw_slot(c, m);
         }
-        waits |= !group_rests(m);
+        waits |= !group_is_quiescent(m);
     }
     return waits;
 }
@@ -351,8 +351,8 @@ static void drain_conclude(struct cluster *c, struct node_record *n, unsigned mo
         return;
     /* If groups return to `n` after a failed move, a group counts as gone only when it has arrived
      * at its target. */
-    bool is_empty = movable + n->seats == 0 && (moves == 0 || !drain_may_get_back(c, n));
-    bool is_over = moves == 0 && stuck + n->seats > 0 && stuck == movable;
+    bool is_empty = movable + n->slot_holders == 0 && (moves == 0 || !drain_may_get_back(c, n));
+    bool is_over = moves == 0 && stuck + n->slot_holders > 0 && stuck == movable;
 
     if (is_empty)
         drain_enter(c, n, DRAIN_COMPLETED, CAUSE_DRAIN_COMPLETED);
@@ -360,13 +360,13 @@ static void drain_conclude(struct cluster *c, struct node_record *n, unsigned mo
         drain_fail(c, n);
 }
 
-static struct drain_premises drain_premises(const struct cluster *c, const struct node_record *n)
+static struct drain_inputs drain_inputs(const struct cluster *c, const struct node_record *n)
 {
-    return (struct drain_premises){.nodes = c->node_changes,
-                                   .room = c->queue.room_notes,
-                                   .groups = n->agenda.group_notes,
-                                   .group_count = n->group_count,
-                                   .enforced_anti_affinity = c->settings.enforced_anti_affinity};
+    return (struct drain_inputs){.nodes = c->node_changes,
+                                 .room = c->queue.capacity_notes,
+                                 .groups = n->agenda.group_notes,
+                                 .group_count = n->group_count,
+                                 .enforced_anti_affinity = c->settings.enforced_anti_affinity};
 }
 
 /* A failed drain is woken whenever any group comes to rest. Return whether it would only fail
@@ -374,7 +374,7 @@ static struct drain_premises drain_premises(const struct cluster *c, const struc
  * nothing about other commands. The premises do not cover dependencies between groups. */
 static bool drain_retry_is_vain(const struct cluster *c, const struct node_record *n)
 {
-    struct drain_premises now = drain_premises(c, n);
+    struct drain_inputs now = drain_inputs(c, n);
 
     return n->node.drain == DRAIN_FAILED && c->linked.count == 0 &&
            memcmp(&now, &n->agenda.failed_under, sizeof now) == 0 &&
@@ -409,7 +409,7 @@ void drain_run(struct cluster *c, struct node_record *n)
         return;
     }
     if (n->node.drain == DRAIN_FAILED && stuck > 0) {
-        n->agenda.failed_under = drain_premises(c, n);
+        n->agenda.failed_under = drain_inputs(c, n);
         n->agenda.failed_for_online = command_brings_online(c);
     }
     drain_conclude(c, n, moves, stuck);
@@ -422,8 +422,8 @@ void drain_run(struct cluster *c, struct node_record *n)
 static bool is_return_over(const struct group_record *g, const struct node_record *from)
 {
     if (g->owner == from)
-        return group_rests(g) || node_can_host(from);
-    return group_rests(g) && !from->node.paused && !node_can_host(from);
+        return group_is_quiescent(g) || node_can_host(from);
+    return group_is_quiescent(g) && !from->node.paused && !node_can_host(from);
 }
 
 /* If the group's move has finished, wake the drain of the node that the group was taken from. If
@@ -445,7 +445,7 @@ void drain_progress(struct cluster *c, struct group_record *g)
 {
     wake_drained_node(c, g);
     failback_progress(c, g);
-    if (!group_rests(g))
+    if (!group_is_quiescent(g))
         return;
     if (g->owner->node.drain == DRAIN_IN_PROGRESS)
         drain_wake(g->owner);

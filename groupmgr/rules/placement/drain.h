@@ -26,7 +26,7 @@ void drain_wake(struct node_record *n);
 void drains_retry(struct cluster *c);
 /* If `review_due` is set, wake the drains that wait for locks: the lock of a dependent stops
  * counting with any change of its dependencies. */
-void drains_review(struct cluster *c);
+void drains_recheck_locks(struct cluster *c);
 /* Handle the nodes that drain_wake() marked; true if there were any. */
 bool drains_run(struct cluster *c);
 /* True if the drain of `n`, which is in progress, has something to wait for. */
@@ -42,7 +42,7 @@ void group_drained_from(struct cluster *c, struct group_record *g, uint32_t n);
 /* Note that `g` stops for another group. A drain under way is not done unless `g` comes back. */
 void group_note_interruption(struct cluster *c, struct group_record *g);
 /* Forget which groups should return to `n`. */
-void drained_forget(struct cluster *c, struct node_record *n);
+void drained_groups_forget(struct cluster *c, struct node_record *n);
 /* Move away as many groups of `n` as may move at once. */
 void drain_run(struct cluster *c, struct node_record *n);
 

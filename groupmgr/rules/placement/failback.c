@@ -86,14 +86,14 @@ void failback_progress(struct cluster *c, struct group_record *g)
 {
     struct node_record *target;
 
-    if (group_rests(g) && c->wishes.count > 0)
+    if (group_is_quiescent(g) && c->wishes.count > 0)
         drain_wake(g->owner); /* After a failback has finished, the next may begin. */
     if (g->group.failback_at_ms == 0)
         return;
     target = failback_target(c, g);
     if (target == NULL)
         failback_set(c, g, 0);
-    else if (group_rests(g))
+    else if (group_is_quiescent(g))
         drain_wake(target);
 }
 
@@ -146,7 +146,7 @@ void failback_drop_primaries(struct cluster *c, struct node_record *n)
     for (unsigned i = n->drained.count; i > 0; i--) {
         struct group_record *g = n->drained.groups[i - 1];
 
-        if (is_returning_primary(g, n) && group_rests(g))
+        if (is_returning_primary(g, n) && group_is_quiescent(g))
             primary_return_drop(c, g, "the node was paused again");
     }
 }
@@ -175,7 +175,7 @@ static bool failback_group(struct cluster *c, struct node_record *n, struct grou
     INVARIANT(node_can_host(n) && !c->effort.cut_off);
     if (g->group.drained_from == n->node.id)
         q.why = &n->node.why; /* The node was resumed. */
-    if (!group_rests(g) || group_is_locked(g) || !placement_exists(c, g, &q))
+    if (!group_is_quiescent(g) || group_is_locked(g) || !placement_exists(c, g, &q))
         return false;
     if (c->level >= DEAD_PORT_LEVEL && group_lacks_link(&g->group, &n->node))
         return false;
@@ -227,11 +227,11 @@ void failback_resume(struct cluster *c, struct node_record *n, enum node_resume_
     bool per_policy = type == NODE_RESUME_FAILBACK_PER_POLICY && node_can_host(n);
 
     if (type != NODE_RESUME_FAILBACK_NOW || !node_can_host(n))
-        drained_forget(c, n);
+        drained_groups_forget(c, n);
     for (unsigned i = 0; per_policy && i < n->preferring.count; i++) {
         struct group_record *g = n->preferring.groups[i];
 
-        if (is_preferred_to_owner(g, n) && (group_runs(g) || group_is_incomplete(g)))
+        if (is_preferred_to_owner(g, n) && (group_runs(g) || group_has_resource_to_start(g)))
             group_drained_from(c, g, n->node.id);
     }
     drain_wake(n);

@@ -13,14 +13,14 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/settings/attribute_store.h"
 
-static unsigned rivals_on(const struct group_record *g, const struct node_record *n)
+static unsigned count_rivals_on(const struct group_record *g, const struct node_record *n)
 {
-    return class_list_others(&g->apart, g, n);
+    return class_list_count_others(&g->apart, g, n);
 }
 
 bool would_give_way_on(const struct group_record *g, const struct node_record *n)
 {
-    return g->group.gives_way != 0 && rivals_on(g, n) > rivals_on(g, g->owner);
+    return g->group.gives_way != 0 && count_rivals_on(g, n) > count_rivals_on(g, g->owner);
 }
 
 /* A rival that is still starting may need `g`: a lock server reads its table from its replica. */
@@ -33,7 +33,8 @@ static bool rivals_are_ready(const struct group_record *g)
 
         if (other->share.at == NULL || !groups_are_rivals(g, other))
             continue;
-        if (!group_rests(other) || group_leads_to(group_definition(&other->group), &g->group))
+        if (!group_is_quiescent(other) ||
+            group_depends_transitively(group_definition(&other->group), &g->group))
             return false;
         any |= other->group.state == GROUP_ONLINE;
     }
@@ -41,39 +42,40 @@ static bool rivals_are_ready(const struct group_record *g)
 }
 
 /* A healthy group is not stopped for a node on which it is likely to fare worse. */
-static bool is_better(const struct cluster *c, const struct group_record *g,
-                      const struct node_record *n)
+static bool is_better_node_to_give_way(const struct cluster *c, const struct group_record *g,
+                                       const struct node_record *n)
 {
     const struct group *group = &g->group;
 
-    return node_can_host(n) && rivals_on(g, n) < rivals_on(g, g->owner) &&
-           !host_is_presumed_down(c, n) && tried_rank(c, group, n->node.id) == 0 &&
+    return node_can_host(n) && count_rivals_on(g, n) < count_rivals_on(g, g->owner) &&
+           !host_is_presumed_down(c, n) && tried_nodes_rank(c, group, n->node.id) == 0 &&
            group_first_refusing(group, n->node.id) == group->resource_count &&
            !group_lacks_link(group, &n->node) &&
-           dependents_unable_on(g, n) <= dependents_unable_on(g, g->owner) &&
-           (conditions_unmet(&group->preferences, n) == NULL ||
-            conditions_unmet(&group->preferences, g->owner) != NULL);
+           dependents_obstacles_on(g, n) <= dependents_obstacles_on(g, g->owner) &&
+           (first_unmet_condition(&group->preferences, n) == NULL ||
+            first_unmet_condition(&group->preferences, g->owner) != NULL);
 }
 
 static bool has_better_node(const struct cluster *c, const struct group_record *g)
 {
     for (unsigned i = 0; i < c->node_count; i++)
-        if (is_better(c, g, c->nodes[i]))
+        if (is_better_node_to_give_way(c, g, c->nodes[i]))
             return true;
     return false;
 }
 
-static bool give_way(struct cluster *c, struct group_record *g)
+static bool try_to_give_way(struct cluster *c, struct group_record *g)
 {
     const struct group *group = &g->group;
     struct decision d;
 
-    if (rivals_on(g, g->owner) == 0 || group->operation.kind != OPERATION_NONE || !group_runs(g) ||
-        group_is_incomplete(g) || group->why.cause == CAUSE_STAYED_ONLINE ||
-        !group_may_be_disturbed(c, g, true) || !has_better_node(c, g) || !rivals_are_ready(g))
+    if (count_rivals_on(g, g->owner) == 0 || group->operation.kind != OPERATION_NONE ||
+        !group_runs(g) || group_has_resource_to_start(g) ||
+        group->why.cause == CAUSE_STAYED_ONLINE || !group_may_be_stopped_by_rule(c, g, true) ||
+        !has_better_node(c, g) || !rivals_are_ready(g))
         return false;
     if (placement_choose(c, g, &(struct question){.not_this = g->owner}, &d) == NULL ||
-        !is_better(c, g, d.host))
+        !is_better_node_to_give_way(c, g, d.host))
         return false;
     transfer_begin(c, g, OPERATION_MOVE, &d, CAUSE_GIVES_WAY);
     g->group.operation.flags |= GROUP_MOVE_RETURN_TO_SOURCE_NODE_ON_ERROR;
@@ -90,5 +92,5 @@ void give_way_run(struct cluster *c)
         moves += operation_runs(op) && op->cause == CAUSE_GIVES_WAY;
     }
     for (unsigned i = 0; i < c->yielding.count && moves < c->settings.parallel_moves; i++)
-        moves += give_way(c, c->yielding.groups[i]);
+        moves += try_to_give_way(c, c->yielding.groups[i]);
 }

@@ -61,7 +61,7 @@ static bool refusal_excludes(const struct judging *j, const struct node_record *
 {
     return !j->q->ignore_refusals &&
            (j->c->level < EARLY_RETRY_LEVEL ||
-            (j->q->next && tried_is_known_to_fail(j->c, &j->g->group, n->node.id)));
+            (j->q->next && group_is_known_to_fail_on(j->c, &j->g->group, n->node.id)));
 }
 
 /* No start fails behind a dead port, so nothing would send the group back from there. A node that
@@ -77,7 +77,7 @@ static bool would_lose_clients(const struct group_record *g, const struct node_r
 static void judge_burden(struct judging *j, struct judged *one)
 {
     const struct group_record *g = j->g;
-    unsigned lacking = need_lacking(g, one->n);
+    unsigned lacking = first_unmet_need(g, one->n);
 
     if (j->c->settings.enforced_anti_affinity != 0 && !j->q->ignore_affinity &&
         one->points[PLACEMENT_ANTI_AFFINITY] > 0) {
@@ -103,14 +103,14 @@ static void judge_exclusion(struct judging *j, struct judged *one)
     if (one->rule == PLACEMENT_PAUSED && j->q->back && one->n == j->q->target)
         one->rule = PLACEMENT_CHOSEN;
     /* While the owner may still run the group, no node may take it, or the group would run twice.
-     * Only this place checks that; group_give() asserts it. */
+     * Only this place checks that; group_change_owner() asserts it. */
     if (one->rule == PLACEMENT_CHOSEN && j->g->owner != NULL && group_awaits_fencing(g))
         one->rule = PLACEMENT_OWNER_NOT_FENCED;
     else if (one->rule == PLACEMENT_CHOSEN && g->ending_ms != 0)
         one->rule = PLACEMENT_OWNER_ENDING;
     if (one->rule != PLACEMENT_CHOSEN)
         return;
-    one->value = group_first_impossible(j->g, one->n);
+    one->value = group_first_not_possible_on(j->g, one->n);
     if (one->value < g->resource_count) {
         one->rule = PLACEMENT_NOT_POSSIBLE_OWNER;
         return;
@@ -137,7 +137,8 @@ static void judge_exclusion(struct judging *j, struct judged *one)
              (j->will_run || group_is_wanted(j->g) || group_runs(j->g)))
         one->rule = PLACEMENT_REQUIRES;
     else if (j->will_run && j->c->linked.count > 0 && !j->q->ignore_providers &&
-             (provider_not_on(j->g, one->n) != NULL || (j->q->unready & node_bit(one->n)) != 0))
+             (colocated_provider_not_on(j->g, one->n) != NULL ||
+              (j->q->unready & node_bit(one->n)) != 0))
         one->rule = PLACEMENT_PROVIDER_NOT_THERE;
     else if (j->will_run && would_lose_clients(j->g, one->n))
         one->rule = PLACEMENT_DEAD_PORT;
@@ -182,9 +183,9 @@ static void judge_points(struct judging *j, struct judged *one)
 
     points[PLACEMENT_NOT_TARGET] = j->q->target != NULL && j->q->target != n;
     points[PLACEMENT_LOWER_SCORE] = j->electorate.votes ? group_score(j->g, n) : 0;
-    points[PLACEMENT_FAILED_THERE] = tried_rank(j->c, g, n->node.id);
-    points[PLACEMENT_DEPENDENTS] = j->c->linked.count > 0 ? dependents_unable_on(j->g, n) : 0;
-    points[PLACEMENT_PREFERS] = g->preferences.len > 0 && conditions_unmet(&g->preferences, n);
+    points[PLACEMENT_FAILED_THERE] = tried_nodes_rank(j->c, g, n->node.id);
+    points[PLACEMENT_DEPENDENTS] = j->c->linked.count > 0 ? dependents_obstacles_on(j->g, n) : 0;
+    points[PLACEMENT_PREFERS] = g->preferences.len > 0 && first_unmet_condition(&g->preferences, n);
     points[PLACEMENT_AVOIDED] = n->node.avoid_placement;
     points[PLACEMENT_LESS_PREFERRED] = preferred_rank(j, n);
     if (g->preferred_count == 0 && g->default_owner != UINT32_MAX)
@@ -192,7 +193,7 @@ static void judge_points(struct judging *j, struct judged *one)
     points[PLACEMENT_SITE] = site_rank(j, n);
     points[PLACEMENT_ANTI_AFFINITY_RACK] = j->in_rack[n->rack_slot];
     points[PLACEMENT_ANTI_AFFINITY_SITE] = j->in_site[n->site_slot];
-    points[PLACEMENT_AFFINITY] = class_list_others(&j->g->together, j->g, n);
+    points[PLACEMENT_AFFINITY] = class_list_count_others(&j->g->together, j->g, n);
     points[PLACEMENT_MORE_LOADED] = n->group_count - n->member_count + n->arriving;
     /* An offline group adds to no node's active groups. If those decided its place, all new groups
      * would go to one node, and start there later. */
@@ -250,10 +251,10 @@ void judge_begin(struct judging *j, const struct cluster *c, const struct group_
     j->g = g;
     j->q = q;
     j->will_run = group_will_run(c, g);
-    j->electorate = electorate_of(g, q);
+    j->electorate = electorate_gather(g, q);
     for (unsigned i = 0; i < c->node_count; i++) {
         struct judged *one = &j->nodes[i];
-        unsigned others = class_list_others(&g->apart, g, c->nodes[i]);
+        unsigned others = class_list_count_others(&g->apart, g, c->nodes[i]);
 
         one->n = c->nodes[i];
         one->points[PLACEMENT_ANTI_AFFINITY] = others;
@@ -346,9 +347,9 @@ static enum placement_rule judge_alone(const struct cluster *c, const struct gro
     j.g = g;
     j.q = q;
     j.will_run = will_run;
-    j.electorate = electorate_of(g, q);
+    j.electorate = electorate_gather(g, q);
     one.n = node_record(&n->node);
-    one.points[PLACEMENT_ANTI_AFFINITY] = will_run ? class_list_others(&g->apart, g, n) : 0;
+    one.points[PLACEMENT_ANTI_AFFINITY] = will_run ? class_list_count_others(&g->apart, g, n) : 0;
     judge_exclusion(&j, &one);
     return one.rule;
 }
@@ -403,11 +404,11 @@ struct group_record *placement_choose_member(struct group_record *const members[
 
         j.g = members[i];
         one->n = members[i]->owner;
-        one->points[PLACEMENT_ANTI_AFFINITY] = class_list_others(&j.g->apart, j.g, one->n);
+        one->points[PLACEMENT_ANTI_AFFINITY] = class_list_count_others(&j.g->apart, j.g, one->n);
         judge_points(&j, one);
         one->points[PLACEMENT_NOT_DEFAULT_OWNER] = 0;
         /* Copies are no load for other groups, but sets must not all choose the same nodes. */
-        one->points[PLACEMENT_MORE_ACTIVE] += one->n->seats;
+        one->points[PLACEMENT_MORE_ACTIVE] += one->n->slot_holders;
         if (i == 0)
             continue;
         enum placement_rule point = first_difference(one, &j.nodes[chosen]);

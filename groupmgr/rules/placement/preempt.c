@@ -52,7 +52,8 @@ bool preemption_suffices(const struct need *needs, unsigned count, const struct 
         if (offer == NULL || needs[i].amount == 0)
             continue;
         uint64_t lacking = offer_lacks(offer, needs[i].amount);
-        if (lacking > 0 && (priority == 0 || lacking > victims_use_below(offer, priority)))
+        if (lacking > 0 &&
+            (priority == 0 || lacking > victims_usage_below_priority(offer, priority)))
             return false;
     }
     return true;
@@ -72,7 +73,7 @@ static bool sacrifice_begin(struct sacrifice *s, const struct group_record *g,
         if (offer == NULL || g->needs[i].amount == 0)
             continue;
         s->lacking[i] = offer_lacks(offer, counts ? 0 : g->needs[i].amount);
-        if (s->lacking[i] > victims_use_below(offer, priority))
+        if (s->lacking[i] > victims_usage_below_priority(offer, priority))
             return false;
     }
     return true;
@@ -119,7 +120,7 @@ static bool sacrifice_find(struct sacrifice *s, const struct group_record *g)
     for (unsigned i = 0; lacks_any(s, g, freed); i++) {
         if (i == able->count || able->groups[i]->group.priority >= preempts_below(g->cluster, g))
             return false;
-        if (!helps(s, g, freed, able->groups[i]) || group_is_needed_against(able->groups[i], g))
+        if (!helps(s, g, freed, able->groups[i]) || group_is_protected_from(able->groups[i], g))
             continue;
         if (s->spares_locked && group_stop_locked_by(&able->groups[i]->group) != NULL) {
             s->has_spared = true;
@@ -160,7 +161,7 @@ static bool lacks_only_room(const struct cluster *c, const struct group_record *
     enum placement_rule rule = placement_exclusion(c, g, n, &(struct question){0});
 
     return (rule == PLACEMENT_CAPACITY || rule == PLACEMENT_CHOSEN) &&
-           (c->settings.enforced_anti_affinity == 0 || !promised_to_rival(c, g, n));
+           (c->settings.enforced_anti_affinity == 0 || !capacity_is_promised_to_rival(c, g, n));
 }
 
 /* Find the cheapest victims of all nodes. `best->n` is NULL if no victims would free enough
@@ -226,7 +227,7 @@ static bool preempt(struct cluster *c, struct group_record *g, unsigned promises
     if (c->effort.cut_off || preempts_below(c, g) <= victims_lowest_priority(c) ||
         (g->promised_on == NULL && c->promised.count >= promises_max))
         return false;
-    promise_end(c, g);
+    capacity_promise_remove(c, g);
     sacrifice_choose(c, g, &best);
     if (best.n == NULL)
         return false;
@@ -238,7 +239,7 @@ static bool preempt(struct cluster *c, struct group_record *g, unsigned promises
     group_list_release(&best.victims);
     INVARIANT(c->promised.count < PROMISES_MAX);
     if (promises)
-        promise_make(c, g, best.n);
+        capacity_promise_add(c, g, best.n);
     return true;
 }
 

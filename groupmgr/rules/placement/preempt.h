@@ -2,8 +2,8 @@
  * there is capacity.
  *
  * Victims, the groups that are taken offline, stop by an ordinary operation. Until all victims on a
- * node are offline, the node takes no other group that needs capacity (need_lacking()), so that the
- * freed capacity adds up. Then the queue is served, the highest priority first. Nothing else is
+ * node are offline, the node takes no other group that needs capacity (first_unmet_need()), so that
+ * the freed capacity adds up. Then the queue is served, the highest priority first. Nothing else is
  * remembered: if another group of higher priority takes the capacity first, preemption begins
  * again.
  *

@@ -16,7 +16,7 @@
 enum { PROOF_MS = 3000 }; /* A copy that has failed lately must have run this long again. */
 
 /* Return whether a move of `g` is forbidden, or costs more than the restart of a copy. */
-static bool is_rooted(const struct group_record *g)
+static bool must_stay_on_owner(const struct group_record *g)
 {
     uint64_t until_ms;
 
@@ -25,22 +25,22 @@ static bool is_rooted(const struct group_record *g)
             type_is_guest(g->group.resources[i]->type))
             return true;
     return g->group.failover_threshold == 0 || group_has_promotion(g) ||
-           group_locked(g, true) != NULL || group_may_run_unwatched(&g->group) ||
+           group_locked_resource(g, true) != NULL || group_may_run_unmonitored(&g->group) ||
            group_failovers_used_up(g->cluster, &g->group, &until_ms);
 }
 
 /* Return whether `g` would fail on `n`, or have another address, which clients learn only late. */
-static bool is_poor_host(const struct cluster *c, const struct group *g, const struct node *n)
+static bool is_unsuitable_node(const struct cluster *c, const struct group *g, const struct node *n)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (resource_is_unused_on(g->resources[i], n) != resource_is_unused(g->resources[i]))
             return true;
     return group_first_refusing(g, n->id) < g->resource_count ||
-           tried_is_known_to_fail(c, g, n->id) || group_lacks_link(g, n);
+           group_is_known_to_fail_on(c, g, n->id) || group_lacks_link(g, n);
 }
 
 /* Get the nodes (node_bit()) that `g` may go to. The groups that follow it would move with it. */
-static uint64_t open_nodes(const struct group_record *g)
+static uint64_t allowed_target_nodes(const struct group_record *g)
 {
     const struct cluster *c = g->cluster;
     struct group_search s = {0};
@@ -52,9 +52,9 @@ static uint64_t open_nodes(const struct group_record *g)
     for (unsigned i = 0; open != 0 && i < s.found.count; i++) {
         struct group_walk w = {.from = &s.found.groups[i]->group};
 
-        open = is_rooted(s.found.groups[i]) ? 0 : open;
+        open = must_stay_on_owner(s.found.groups[i]) ? 0 : open;
         for (unsigned k = 0; k < c->node_count; k++)
-            if (is_poor_host(c, w.from, &c->nodes[k]->node))
+            if (is_unsuitable_node(c, w.from, &c->nodes[k]->node))
                 open &= ~node_bit(c->nodes[k]);
         for (const struct group *d; (d = group_next_dependent(&w)) != NULL;)
             if (group_dependency_kind(w.dependency) == GROUP_DEPENDENCY_SAME_NODE)
@@ -65,8 +65,9 @@ static uint64_t open_nodes(const struct group_record *g)
 }
 
 /* Return whether `holds` is true of a copy on `node` that `g` needs beside it. */
-static bool any_copy(const struct group_record *g, uint32_t node,
-                     bool (*holds)(const struct resource *copy, const struct group_record *g))
+static bool any_needed_copy(const struct group_record *g, uint32_t node,
+                            bool (*holds)(const struct resource *copy,
+                                          const struct group_record *g))
 {
     for (unsigned i = 0; i < g->group.provider_count; i++) {
         const struct group_dependency *d = &g->group.providers[i];
@@ -81,20 +82,20 @@ static bool any_copy(const struct group_record *g, uint32_t node,
     return false;
 }
 
-static bool is_down(const struct resource *copy, const struct group_record *g)
+static bool copy_is_not_serving(const struct resource *copy, const struct group_record *g)
 {
     (void)g;
     return !resource_stays_online(resource_record(copy));
 }
 
 /* Without quorum all copies have stopped, and the reports of the others may still be under way. */
-static bool has_lost_lease(const struct resource *copy, const struct group_record *g)
+static bool copy_has_lost_lease(const struct resource *copy, const struct group_record *g)
 {
     (void)g;
     return copy->state == RESOURCE_FAILED && copy->status_code == ERROR_CLUSTER_NODE_DOWN;
 }
 
-static bool is_unproved(const struct resource *copy, const struct group_record *g)
+static bool copy_is_not_yet_stable(const struct resource *copy, const struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
 
@@ -105,7 +106,7 @@ static bool is_unproved(const struct resource *copy, const struct group_record *
 
 void ready_copy_note_stop(struct group_record *g)
 {
-    if (any_copy(g, g->group.owner, is_down) && open_nodes(g) != 0)
+    if (any_needed_copy(g, g->group.owner, copy_is_not_serving) && allowed_target_nodes(g) != 0)
         g->group.operation.flags |= GROUP_ONLINE_BEST_POSSIBLE_NODE;
 }
 
@@ -118,15 +119,15 @@ bool ready_copy_find(struct cluster *c, const struct group_record *g, struct dec
                    (group_stops_for_provider(g) && g->group.next.kind == OPERATION_NONE &&
                     (op->flags & GROUP_ONLINE_BEST_POSSIBLE_NODE) != 0);
 
-    if (!is_free || !any_copy(g, g->group.owner, is_down) ||
-        any_copy(g, g->group.owner, has_lost_lease) || c->effort.cut_off)
+    if (!is_free || !any_needed_copy(g, g->group.owner, copy_is_not_serving) ||
+        any_needed_copy(g, g->group.owner, copy_has_lost_lease) || c->effort.cut_off)
         return false;
-    q.unready = ~open_nodes(g);
+    q.unready = ~allowed_target_nodes(g);
     if (q.unready == UINT64_MAX)
         return false;
     for (unsigned i = 0; i < c->node_count; i++)
-        if (any_copy(g, c->nodes[i]->node.id, is_unproved))
+        if (any_needed_copy(g, c->nodes[i]->node.id, copy_is_not_yet_stable))
             q.unready |= node_bit(c->nodes[i]);
-    return placement_choose(c, g, &q, ret) != NULL && dependents_unable_on(g, ret->host) == 0 &&
+    return placement_choose(c, g, &q, ret) != NULL && dependents_obstacles_on(g, ret->host) == 0 &&
            provider_missing_on(g, ret->host, true) == NULL;
 }

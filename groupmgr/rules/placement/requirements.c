@@ -40,7 +40,7 @@ bool requirements_exclude_a_node(const struct cluster *c, const struct group_rec
 
 /* ------------------------------------------------- changes of attributes */
 
-bool *requirements_survey(const struct cluster *c, const struct node_record *n)
+bool *requirements_capture(const struct cluster *c, const struct node_record *n)
 {
     bool *met = xcalloc(c->requiring.count + 1, sizeof *met);
 
@@ -49,7 +49,7 @@ bool *requirements_survey(const struct cluster *c, const struct node_record *n)
     return met;
 }
 
-void requirements_compare(struct cluster *c, struct node_record *n, bool *was_met)
+void requirements_apply_changes(struct cluster *c, struct node_record *n, bool *was_met)
 {
     for (unsigned i = 0; i < c->requiring.count; i++) {
         struct group_record *g = c->requiring.groups[i];
@@ -76,7 +76,7 @@ void requirements_compare(struct cluster *c, struct node_record *n, bool *was_me
 
 /* ---------------------------------------------------------------- leaving */
 
-static bool must_leave(const struct cluster *c, const struct group_record *g)
+static bool must_leave_for_requires(const struct cluster *c, const struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
 
@@ -85,11 +85,11 @@ static bool must_leave(const struct cluster *c, const struct group_record *g)
            (op->kind != OPERATION_OFFLINE || op->resource != 0);
 }
 
-void requirements_follow(struct cluster *c, struct group_record *g)
+void requirements_update_timer(struct cluster *c, struct group_record *g)
 {
     bool is_counting = g->group.unmet_at_ms != 0;
 
-    if (must_leave(c, g) == is_counting)
+    if (must_leave_for_requires(c, g) == is_counting)
         return;
     const char *unmet = group_unmet_requirement(&g->group, &g->owner->node);
     if (is_counting)
@@ -99,7 +99,7 @@ void requirements_follow(struct cluster *c, struct group_record *g)
                      g->group.condition_delay_ms > 0 ? g->group.condition_delay_ms : 1);
     if (!is_counting)
         group_note(c, g, CAUSE_CONDITION_UNMET, unmet);
-    else if (unmet == NULL && group_rests(g))
+    else if (unmet == NULL && group_is_quiescent(g))
         group_note(c, g, CAUSE_CONDITION_MET, NULL);
 }
 
@@ -107,10 +107,10 @@ void requirements_due(struct cluster *c, struct group_record *g)
 {
     struct decision d;
 
-    if (!must_leave(c, g))
+    if (!must_leave_for_requires(c, g))
         return;
     /* The owner may have lost its network, so this is a failover, which no lock may delay. */
-    if (!group_may_be_disturbed(c, g, c->level < LOCKS_LEVEL)) {
+    if (!group_may_be_stopped_by_rule(c, g, c->level < LOCKS_LEVEL)) {
         timer_set_in(c, &g->unmet, BUSY_RETRY_MS);
     } else if (placement_choose(c, g, &(struct question){0}, &d) != NULL) {
         transfer_begin(c, g, OPERATION_MOVE, &d, CAUSE_CONDITION_UNMET);
@@ -120,7 +120,7 @@ void requirements_due(struct cluster *c, struct group_record *g)
     }
 }
 
-bool requirements_end_stop(struct cluster *c, struct group_record *g)
+bool requirements_finish_stop(struct cluster *c, struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
 
@@ -138,7 +138,7 @@ const char *requirements_fault(const struct cluster *c)
     for (const struct group_record *g = c->groups; g != NULL; g = g->next) {
         MUST(group_set_has(&c->requiring, g) == (g->group.requirements.len > 0));
         MUST(group_set_has(&c->yielding, g) == (g->group.gives_way != 0));
-        MUST(!must_leave(c, g) || g->group.unmet_at_ms != 0);
+        MUST(!must_leave_for_requires(c, g) || g->group.unmet_at_ms != 0);
     }
     return NULL;
 }

@@ -4,8 +4,8 @@
  * a common fault at different times. Then it moves, or else stops and waits in the queue.
  *
  * Invariant: a group that has a place on such a node is leaving, or its timer `unmet` is set, or
- * the cluster is in maintenance. Each change of a group ends in requirements_follow(), and a change
- * of attributes touches the groups for which it changes the answer. */
+ * the cluster is in maintenance. Each change of a group ends in requirements_update_timer(), and a
+ * change of attributes touches the groups for which it changes the answer. */
 #ifndef HOLDFAST_GROUPMGR_RULES_REQUIREMENTS_H
 #define HOLDFAST_GROUPMGR_RULES_REQUIREMENTS_H
 
@@ -13,15 +13,15 @@
 
 /* Call the first function before attributes of `n` change. Afterwards pass its result to the
  * second, which frees it. */
-bool *requirements_survey(const struct cluster *c, const struct node_record *n);
-void requirements_compare(struct cluster *c, struct node_record *n, bool *was_met);
+bool *requirements_capture(const struct cluster *c, const struct node_record *n);
+void requirements_apply_changes(struct cluster *c, struct node_record *n, bool *was_met);
 
 /* Set or clear the timer of a group that has been settled. */
-void requirements_follow(struct cluster *c, struct group_record *g);
+void requirements_update_timer(struct cluster *c, struct group_record *g);
 void requirements_due(struct cluster *c, struct group_record *g);
 /* If the finished operation of `g` has stopped it for Requires, end that operation, queue a start
  * and return true. */
-bool requirements_end_stop(struct cluster *c, struct group_record *g);
+bool requirements_finish_stop(struct cluster *c, struct group_record *g);
 /* If the owner has only just come up and may still get its attributes, delay the start of `g` and
  * return true. Otherwise all groups would go to the node that reports first after a cold start. */
 bool requirements_await_owner(struct cluster *c, struct group_record *g);

@@ -16,7 +16,7 @@ bool resource_is_timer(const struct resource *r)
            unit_is_timer(resource_private_text(resource_definition(r), "ServiceName"));
 }
 
-bool drain_spares_job(const struct resource *r)
+bool drain_lets_job_finish(const struct resource *r)
 {
     if (!resource_is_timer(r))
         return false;
@@ -30,7 +30,7 @@ bool drain_spares_job(const struct resource *r)
     return spares;
 }
 
-static const struct resource *own_job(const struct group *g)
+static const struct resource *running_job_in_group(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (resource_driver_lock(g->resources[i]) != NULL && resource_is_timer(g->resources[i]))
@@ -40,14 +40,14 @@ static const struct resource *own_job(const struct group *g)
 
 const struct resource *group_running_job(const struct group *g)
 {
-    const struct resource *job = own_job(g);
+    const struct resource *job = running_job_in_group(g);
     unsigned count = 0;
 
     if (job != NULL || group_dependent_at(g, 0) == NULL)
         return job;
     const struct group **dependents = groups_stopped_with(g, &count);
     for (unsigned i = 0; job == NULL && i < count; i++)
-        job = own_job(dependents[i]);
+        job = running_job_in_group(dependents[i]);
     free(dependents);
     return job;
 }
@@ -61,8 +61,8 @@ const struct resource *drain_awaited_job(const struct group *g)
 }
 
 /* Get a timer that would stop with `g`, as `r` would, and whose run began after `since_ms`. */
-static const struct resource *later_job(const struct group *g, const struct resource *r,
-                                        uint64_t since_ms)
+static const struct resource *job_started_after(const struct group *g, const struct resource *r,
+                                                uint64_t since_ms)
 {
     unsigned count;
     const struct group **groups = groups_stopped_with(g, &count);
@@ -93,8 +93,8 @@ const struct resource *timer_waits_for(const struct resource *r)
 
     for (; g != NULL && job == NULL; g = g->next)
         if (drain_awaited_job(&g->group) != NULL)
-            job = later_job(&g->group, r, g->owner->node.drain_why.stamp_ms);
+            job = job_started_after(&g->group, r, g->owner->node.drain_why.stamp_ms);
         else if (g->group.operation.queued && g->group.operation.wait == CAUSE_WAITS_FOR_LOCK)
-            job = later_job(&g->group, r, g->group.operation.since_ms);
+            job = job_started_after(&g->group, r, g->group.operation.since_ms);
     return job;
 }

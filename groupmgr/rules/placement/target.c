@@ -70,7 +70,7 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
     if (code != 0)
         return refuse(reply, code, "%s%s%s", n->node.name, node_host_remark(c, n),
                       log_remark(c, n));
-    if (group_first_impossible(g, n) < g->group.resource_count)
+    if (group_first_not_possible_on(g, n) < g->group.resource_count)
         return refuse(reply, ERROR_HOST_NODE_NOT_RESOURCE_OWNER, "%s", n->node.name);
     code = alternatives_check(&g->group, &n->node, "", reply);
     if (code != 0)
@@ -80,7 +80,7 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
     /* If the group stays on its owner, check for capacity only if the group has to start. */
     if (n == g->owner && (kind == OPERATION_MOVE || group_runs(g)))
         return 0;
-    code = group_follows_check(g, n, reply);
+    code = group_colocation_check(g, n, reply);
     if (code != 0)
         return code;
     code = placement_target_code(c, g, n, &q);
@@ -121,7 +121,7 @@ uint32_t target_elsewhere(struct cluster *c, struct group_record *g, bool ignore
                           struct reply *reply, struct decision *ret)
 {
     struct question q = {.not_this = g->owner, .ignore_affinity = ignore_affinity};
-    uint32_t code = group_follows_check(g, NULL, reply);
+    uint32_t code = group_colocation_check(g, NULL, reply);
 
     if (code != 0)
         return code;
@@ -134,7 +134,7 @@ uint32_t target_elsewhere(struct cluster *c, struct group_record *g, bool ignore
 static bool has_common_owner(const struct cluster *c, const struct group_record *g)
 {
     for (unsigned i = 0; i < c->node_count; i++)
-        if (group_first_impossible(g, c->nodes[i]) == g->group.resource_count)
+        if (group_first_not_possible_on(g, c->nodes[i]) == g->group.resource_count)
             return true;
     return false;
 }
@@ -150,7 +150,7 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
     if (c->management == MANAGEMENT_ADOPTING && !choose)
         return owner_code;
     /* Make way for dependents, unless a client has chosen the owner. */
-    choose |= g->group.default_owner != g->group.owner && dependents_unable_on(g, g->owner) > 0;
+    choose |= g->group.default_owner != g->group.owner && dependents_obstacles_on(g, g->owner) > 0;
     choose |= election_prefers_another(c, g);
     /* Even with `choose`, a group with a running resource stays on its owner if the owner can host
      * it. */
@@ -164,7 +164,7 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
         group_runs(g)
             ? owner_code
             : nobody_code(c, g, &q, owner_code != 0 ? owner_code : ERROR_HOST_NODE_NOT_AVAILABLE);
-    const struct group *provider = provider_not_on(g, g->owner);
+    const struct group *provider = colocated_provider_not_on(g, g->owner);
     if (provider != NULL)
         return refuse(reply, code, "no node that runs %s can take %s", provider->name,
                       g->group.name);

@@ -20,7 +20,7 @@ enum { BUSY_RETRY_MS = 1000 };
 void start_wait(struct cluster *c, struct group_record *g, enum cause cause)
 {
     const struct operation *op = &g->group.operation;
-    bool lacks = need_lacking(g, g->owner) < g->need_count;
+    bool lacks = first_unmet_need(g, g->owner) < g->need_count;
 
     INVARIANT(!operation_runs(op));
     if (op->queued && op->kind == OPERATION_ONLINE)
@@ -33,7 +33,7 @@ void start_wait(struct cluster *c, struct group_record *g, enum cause cause)
 
 bool start_admit(struct cluster *c, struct group_record *g, enum cause cause)
 {
-    if (g->share.at == g->owner || room_take_for_start(c, g))
+    if (g->share.at == g->owner || capacity_take_for_start(c, g))
         return true;
     start_wait(c, g, cause);
     return false;
@@ -77,7 +77,7 @@ static void start_now(struct cluster *c, struct group_record *g, enum operation_
     operation_begin(c, g, kind, cause);
     if (kind == OPERATION_FAILOVER)
         operation_target(c, g, g->owner);
-    plan_start_wanted(c, g, cause);
+    plan_start_desired(c, g, cause);
 }
 
 /* Get the reason why the cluster must not start the group, or CAUSE_NONE if it may start it. */
@@ -90,7 +90,7 @@ static enum cause start_refusal(const struct group *g)
 
 bool group_is_to_start(const struct group_record *g)
 {
-    return start_refusal(&g->group) == CAUSE_NONE && group_is_incomplete(g);
+    return start_refusal(&g->group) == CAUSE_NONE && group_has_resource_to_start(g);
 }
 
 void group_start(struct cluster *c, struct group_record *g, enum operation_kind kind,
@@ -100,7 +100,7 @@ void group_start(struct cluster *c, struct group_record *g, enum operation_kind 
 
     INVARIANT(node_is_up(g->owner));
     group_touch(c, g, cause);
-    if (!group_is_incomplete(g))
+    if (!group_has_resource_to_start(g))
         return;
     if (refusal != CAUSE_NONE) {
         group_note(c, g, refusal, NULL);
@@ -122,11 +122,11 @@ void start_due(struct cluster *c, struct group_record *g)
     enum cause cause = was_delayed ? CAUSE_START_DELAY : CAUSE_PERSISTENT_STATE;
 
     INVARIANT(node_is_up(g->owner));
-    if (!group_rests(g)) {
+    if (!group_is_quiescent(g)) {
         timer_set_in(c, &g->start, BUSY_RETRY_MS);
         return;
     }
-    if (!group_is_incomplete(g))
+    if (!group_has_resource_to_start(g))
         return;
     /* If the owner was paused meanwhile or is leaving, another node takes the group, and its start
      * delay begins again there. */
@@ -143,20 +143,21 @@ static bool is_kept_away(const struct cluster *c, const struct group_record *g)
 {
     if (!node_meets_requirements(g->owner, g))
         return true;
-    return c->settings.enforced_anti_affinity != 0 && class_list_others(&g->apart, g, g->owner) > 0;
+    return c->settings.enforced_anti_affinity != 0 &&
+           class_list_count_others(&g->apart, g, g->owner) > 0;
 }
 
-bool start_has_room(const struct cluster *c, const struct group_record *g)
+bool start_has_capacity(const struct cluster *c, const struct group_record *g)
 {
     return g->share.at == g->owner ||
-           (need_lacking(g, g->owner) == g->need_count && !is_kept_away(c, g));
+           (first_unmet_need(g, g->owner) == g->need_count && !is_kept_away(c, g));
 }
 
-bool room_take_for_start(struct cluster *c, struct group_record *g)
+bool capacity_take_for_start(struct cluster *c, struct group_record *g)
 {
     struct question anywhere = {0};
 
-    if (need_lacking(g, g->owner) == g->need_count && !is_kept_away(c, g)) {
+    if (first_unmet_need(g, g->owner) == g->need_count && !is_kept_away(c, g)) {
         account_claim(c, g);
         /* If nothing starts after all, settling the group takes the capacity back. */
         group_touch(c, g, CAUSE_PERSISTENT_STATE);

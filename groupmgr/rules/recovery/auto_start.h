@@ -24,8 +24,8 @@ void start_due(struct cluster *c, struct group_record *g);
  * this returns true, the caller starts `g` in this command. If false, the caller queues the start
  * (queue_put()), and groups of lower priority free capacity if that helps. When the start's turn
  * comes, target_for_online() chooses the node; if it finds none, `g` keeps waiting. */
-bool room_take_for_start(struct cluster *c, struct group_record *g);
+bool capacity_take_for_start(struct cluster *c, struct group_record *g);
 /* Return whether start_admit() would succeed. */
-bool start_has_room(const struct cluster *c, const struct group_record *g);
+bool start_has_capacity(const struct cluster *c, const struct group_record *g);
 
 #endif

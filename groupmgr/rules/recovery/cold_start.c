@@ -32,7 +32,8 @@ bool cold_start_is_due(const struct cluster *c, uint32_t id)
 void cold_start_hold(struct cluster *c, struct group_record *g)
 {
     enum cause held = CAUSE_NONE;
-    bool would_start = g->group.spare != CAUSE_NONE ? group_is_desired(g) : group_is_incomplete(g);
+    bool would_start =
+        g->group.spare != CAUSE_NONE ? group_is_desired(g) : group_has_resource_to_start(g);
 
     INVARIANT(!group_runs(g));
     if (would_start && c->settings.ignore_persistent_state == 1)
@@ -53,7 +54,7 @@ void cold_start_begin(struct cluster *c)
     c->cold_start_index = hosts_up(c) > 1 ? c->index : 0;
     DL_FOREACH(c->groups, g)
     {
-        if (!group_awaits_hold(c, g) || group_is_parked(g))
+        if (!group_owner_is_presumed_down(c, g) || group_is_parked(g))
             cold_start_hold(c, g);
     }
 }
@@ -63,7 +64,7 @@ bool host_is_presumed_down(const struct cluster *c, const struct node_record *n)
     return !n->node.witness && n->node.incarnation < c->cold_start_index;
 }
 
-bool group_awaits_hold(const struct cluster *c, const struct group_record *g)
+bool group_owner_is_presumed_down(const struct cluster *c, const struct group_record *g)
 {
     return node_is_up(g->owner) && host_is_presumed_down(c, g->owner);
 }
@@ -80,9 +81,9 @@ void cold_start_note_lease(struct cluster *c, const struct node_record *n)
     c->cold_start_index = 0;
     c->review_due = true;
     timer_set(c, &c->forming, 0);
-    forming_due(c);
+    cold_start_wait_due(c);
     queue_wake(c);
-    failures_look_elsewhere(c);
+    failed_groups_retry_failover(c);
 }
 
 /* ------------------------------------------------------ the wait for owners */
@@ -107,7 +108,7 @@ static unsigned hosts_awaited(const struct cluster *c)
 
 /* After a stop of all nodes the first one back must not take all groups: the other nodes are
  * likely to come up soon, each with its own groups. */
-void forming_update(struct cluster *c, bool cold_start)
+void cold_start_update_wait(struct cluster *c, bool cold_start)
 {
     uint64_t wait_ms = (uint64_t)c->settings.group_wait_delay_s * 1000;
 
@@ -122,7 +123,7 @@ uint64_t cluster_forming_until_ms(const struct cluster *c)
     return c->forming_until_ms;
 }
 
-void forming_due(struct cluster *c)
+void cold_start_wait_due(struct cluster *c)
 {
     rescue_stranded(c);
 }

@@ -25,14 +25,14 @@ void cold_start_note_lease(struct cluster *c, const struct node_record *n);
 bool host_is_presumed_down(const struct cluster *c, const struct node_record *n);
 /* Return whether the owner of `g` is presumed down and still Up in the state. Such a group must not
  * leave its owner automatically: whether it is held back is decided when that incarnation ends. */
-bool group_awaits_hold(const struct cluster *c, const struct group_record *g);
+bool group_owner_is_presumed_down(const struct cluster *c, const struct group_record *g);
 /* Decide whether `g`, which does not run, must stay offline until a client starts it. */
 void cold_start_hold(struct cluster *c, struct group_record *g);
 
 /* Begin the wait for owners, or end it if no other node is awaited. Call this when a node has come
  * up, gone down or been evicted. */
-void forming_update(struct cluster *c, bool cold_start);
+void cold_start_update_wait(struct cluster *c, bool cold_start);
 /* End the wait for owners: place the groups that have no live owner. */
-void forming_due(struct cluster *c);
+void cold_start_wait_due(struct cluster *c);
 
 #endif

@@ -80,7 +80,7 @@ static bool failure_moves(const struct group *g)
     for (unsigned i = 0; i < g->resource_count; i++) {
         const struct resource_record *r = resource_record(g->resources[i]);
 
-        if (r->resource.restart_action == 2 && !r->resource.maintenance && resource_is_wanted(r) &&
+        if (r->resource.restart_action == 2 && !r->resource.maintenance && resource_should_run(r) &&
             (g->failover_threshold != UINT32_MAX || !retry_backs_off(r)))
             return true;
     }
@@ -103,7 +103,7 @@ void counters_reset(struct cluster *c, struct group_record *g, bool by_client)
     g->retry_moves = 0;
     g->group.failovers = 0;
     g->group.failovers_since_ms = 0;
-    tried_clear(c, g);
+    tried_nodes_clear(c, g);
     digest_touch(c, &g->tracked);
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
@@ -119,19 +119,19 @@ void counters_reset(struct cluster *c, struct group_record *g, bool by_client)
 
 /* --------------------------------------------------------------- recovery */
 
-void dependents_cycle(struct cluster *c, struct resource_record *r)
+void dependents_plan_restart(struct cluster *c, struct resource_record *r)
 {
-    INVARIANT(!resource_supports(r));
+    INVARIANT(!resource_supports_dependents(r));
     for (unsigned i = 0; i < r->dependent_count; i++) {
         struct resource_record *d = r->dependents[i];
 
         /* If a stop is already planned for a dependent (with or without a start after it), that
          * dependent and its own dependents have been handled before. */
         if (!resource_runs(d) || (d->plan & PLAN_STOP) != 0 ||
-            resource_is_provided(d, resource_supports))
+            resource_dependencies_hold(d, resource_supports_dependents))
             continue;
         plan_set(c, d, PLAN_CYCLE, CAUSE_PROVIDER_FAILED);
-        dependents_cycle(c, d);
+        dependents_plan_restart(c, d);
     }
 }
 
@@ -213,7 +213,7 @@ static enum cause fail_over(struct cluster *c, struct group_record *g, bool is_c
     return CAUSE_FAILOVER;
 }
 
-bool group_may_run_unwatched(const struct group *g)
+bool group_may_run_unmonitored(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
         const struct resource *r = g->resources[i];
@@ -234,7 +234,7 @@ static bool failover_would_revive(const struct group *g)
         const struct resource *res = g->resources[i];
         const struct resource_record *r = resource_record(res);
 
-        if (!resource_is_wanted(r) || r->plan != PLAN_NONE || r->waits)
+        if (!resource_should_run(r) || r->plan != PLAN_NONE || r->waits)
             continue;
         if ((res->state == RESOURCE_OFFLINE && res->why.cause == CAUSE_REPORTED) ||
             (res->state == RESOURCE_FAILED && res->restart_action == 0 && !r->start_failed))
@@ -246,7 +246,7 @@ static bool failover_would_revive(const struct group *g)
 /* Return whether `g` may take only the failovers that FailoverThreshold counts. */
 static bool move_is_harmful(const struct group *g)
 {
-    return group_may_run_unwatched(g) || failover_would_revive(g);
+    return group_may_run_unmonitored(g) || failover_would_revive(g);
 }
 
 /* Let an early retry, which cannot start a resource on the owner, go on to another node. The
@@ -254,7 +254,7 @@ static bool move_is_harmful(const struct group *g)
 static enum cause retry_elsewhere(struct cluster *c, struct resource_record *r)
 {
     struct group_record *g = group_record(r->resource.group);
-    bool spares_running = group_runs(g) && !retry_goes_round(r);
+    bool spares_running = group_runs(g) && !retry_continues_round(r);
     struct question q = {.not_this = g->owner, .next = true, .ignore_refusals = true};
     bool is_counted = g->group.failover_threshold != UINT32_MAX;
     enum cause otherwise =
@@ -264,7 +264,7 @@ static enum cause retry_elsewhere(struct cluster *c, struct resource_record *r)
     if (move_is_harmful(&g->group) || placement_choose(c, g, &q, &d) == NULL ||
         group_lacks_link(&g->group, &d.host->node))
         return otherwise;
-    if (spares_running && tried_is_known_to_fail(c, &g->group, d.host->node.id))
+    if (spares_running && group_is_known_to_fail_on(c, &g->group, d.host->node.id))
         return otherwise;
     if (is_counted && !failover_take(c, &g->group))
         return otherwise;
@@ -324,7 +324,7 @@ static bool owner_is_unfit(const struct cluster *c, const struct resource_record
     if (resource_interface(res, &g->owner->node) != NULL &&
         group_lacks_link(res->group, &g->owner->node))
         return true;
-    return failure_follows_hang(r) && res->restart_threshold <= 1 && retry_backs_off(r) &&
+    return failed_after_hung_start(r) && res->restart_threshold <= 1 && retry_backs_off(r) &&
            !group_still_serves(g);
 }
 
@@ -333,7 +333,7 @@ static bool owner_is_unfit(const struct cluster *c, const struct resource_record
 static bool restart_is_vain(const struct resource_record *r)
 {
     return retry_backs_off(r) && r->retry_waited_ms > 0 && r->resource.restart_threshold <= 1 &&
-           !failure_follows_run(r);
+           !failed_after_running(r);
 }
 
 /* Recover `r` without counting anything, since its suspended predecessor may be the cause. So may
@@ -344,7 +344,7 @@ static enum cause predecessor_outwait(struct cluster *c, struct resource_record 
     const struct resource *res = &r->resource;
     struct group_record *g = group_record(res->group);
 
-    if (failure_follows_run(r))
+    if (failed_after_running(r))
         return restart_plan(c, r, 0);
     if (res->restart_action == 2 && res->restart_threshold <= 1 && !move_is_harmful(&g->group) &&
         g->group.placement.why.cause != CAUSE_FAILOVER && failover_is_left(c, &g->group) &&
@@ -371,7 +371,7 @@ static enum cause leave_after_failure(struct cluster *c, struct resource_record 
         return retry_elsewhere(c, r);
     enum cause verdict = fail_over(c, g, is_counted);
 
-    return verdict != CAUSE_FAILOVER && retry_goes_round(r) ? retry_elsewhere(c, r) : verdict;
+    return verdict != CAUSE_FAILOVER && retry_continues_round(r) ? retry_elsewhere(c, r) : verdict;
 }
 
 /* Choose the next step of recovery: restart, failover, nothing. Returns the step that was taken, or
@@ -384,7 +384,7 @@ static enum cause recovery_choose(struct cluster *c, struct resource_record *r, 
     /* A failed promote is not repeated in place. */
     bool may_restart = cause != CAUSE_CANNOT_ONLINE_HERE && !early && !owner_is_unfit(c, r) &&
                        !(r->start_failed && promotion_original(res) != NULL);
-    bool is_excused = may_restart && failure_meets_predecessor(c, r);
+    bool is_excused = may_restart && failure_may_be_from_suspended_run(c, r);
 
     if (res->restart_action == 0 && !lapsed)
         return CAUSE_RESTART_ACTION_NONE;
@@ -405,8 +405,8 @@ static enum cause recovery_choose(struct cluster *c, struct resource_record *r, 
     /* The failover of a resource that has run may use any node, even if the group as a whole has
      * not run since it failed there. */
     if (!r->start_failed && res->restart_action == 2 && failover_is_left(c, res->group))
-        tried_outdate_all(c, group_record(res->group));
-    tried_add(c, group_record(res->group));
+        tried_nodes_outdate_all(c, group_record(res->group));
+    tried_nodes_add(c, group_record(res->group));
     if (res->restart_action == 1)
         return cause == CAUSE_CANNOT_ONLINE_HERE ? cause : CAUSE_RESTARTS_USED_UP;
     return leave_after_failure(c, r, early);
@@ -416,12 +416,12 @@ static void recover(struct cluster *c, struct resource_record *r, bool early)
 {
     enum cause verdict;
 
-    if (!resource_is_wanted(r)) {
+    if (!resource_should_run(r)) {
         verdict_record(c, r, CAUSE_NOT_WANTED);
         return;
     }
     if (transfer_return(c, group_record(r->resource.group))) {
-        tried_add(c, group_record(r->resource.group));
+        tried_nodes_add(c, group_record(r->resource.group));
         verdict_record(c, r, CAUSE_RETURNED);
         return;
     }
@@ -429,7 +429,7 @@ static void recover(struct cluster *c, struct resource_record *r, bool early)
         verdict_record(c, r, CAUSE_IN_MAINTENANCE);
         return;
     }
-    if (r->start_failed && election_follow_agent(c, r)) {
+    if (r->start_failed && election_move_to_higher_score(c, r)) {
         verdict_record(c, r, CAUSE_ELECTION);
         return;
     }
@@ -467,8 +467,8 @@ void resource_fails(struct cluster *c, struct resource_record *r, enum cause cau
         return;
     }
     if (!r->resource.maintenance)
-        dependents_cycle(c, r);
-    unused_follow(c, group_record(r->resource.group));
+        dependents_plan_restart(c, r);
+    unused_alternatives_update(c, group_record(r->resource.group));
     if (!r->is_unused)
         recover(c, r, early);
 }
@@ -479,7 +479,7 @@ void resource_recover(struct cluster *c, struct resource_record *r)
 
     if (r->resource.state != RESOURCE_FAILED)
         return;
-    dependents_cycle(c, r);
+    dependents_plan_restart(c, r);
     group_touch(c, g, r->resource.why.cause);
     /* If the group is leaving for another node, its wanted resources start on that node. */
     if (r->plan != PLAN_NONE || r->resource.restart_at_ms != 0 || operation_is_leaving(g))
@@ -495,8 +495,9 @@ static bool retry_was_off(const struct cluster *c, const struct resource_record 
     const struct group_record *g = group_record(r->resource.group);
 
     return old->retry_period_ms == PERIOD_ENDLESS && r->resource.restart_action != 0 &&
-           r->plan == PLAN_NONE && !r->waits && !r->resource.maintenance && resource_is_wanted(r) &&
-           node_is_up(g->owner) && group_rests(g) && !group_awaits_hold(c, g);
+           r->plan == PLAN_NONE && !r->waits && !r->resource.maintenance &&
+           resource_should_run(r) && node_is_up(g->owner) && group_is_quiescent(g) &&
+           !group_owner_is_presumed_down(c, g);
 }
 
 void recovery_replan(struct cluster *c, struct resource_record *r, const struct resource *old)
@@ -536,7 +537,7 @@ bool resource_waits_for_another_node(const struct resource_record *r)
                  (res->retry_period_ms == PERIOD_ENDLESS && res->restart_at_ms == 0);
 
     return res->state == RESOURCE_FAILED && res->verdict.cause == CAUSE_NO_OTHER_NODE && rests &&
-           r->plan == PLAN_NONE && !res->maintenance && resource_is_wanted(r);
+           r->plan == PLAN_NONE && !res->maintenance && resource_should_run(r);
 }
 
 /* Try a failover again for a group that found no other node. It counts like any other failover, so
@@ -558,7 +559,7 @@ static void group_look_elsewhere(struct cluster *c, struct group_record *g)
     }
 }
 
-void failures_look_elsewhere(struct cluster *c)
+void failed_groups_retry_failover(struct cluster *c)
 {
     unsigned count = c->failed.count;
     struct group_record **groups;
@@ -569,14 +570,14 @@ void failures_look_elsewhere(struct cluster *c)
     groups = xcalloc(count, sizeof(struct group_record *));
     memcpy(groups, c->failed.groups, count * sizeof(struct group_record *));
     for (unsigned i = 0; i < count && !c->effort.cut_off; i++)
-        if (node_is_up(groups[i]->owner) && group_rests(groups[i]) &&
-            !group_awaits_hold(c, groups[i]))
+        if (node_is_up(groups[i]->owner) && group_is_quiescent(groups[i]) &&
+            !group_owner_is_presumed_down(c, groups[i]))
             group_look_elsewhere(c, groups[i]);
     free(groups);
 }
 
 /* COMPAT(level 4): the group waits for its retry, or for the next review. */
-void failure_look_at_rest(struct cluster *c, const struct group_record *g)
+void failure_recheck_new(struct cluster *c, const struct group_record *g)
 {
     if (c->level < BACKOFF_LEVEL || g->group.state != GROUP_FAILED)
         return;
@@ -626,7 +627,7 @@ static void retry(struct cluster *c, struct resource_record *r)
 
     g->group.failovers = 0;
     g->group.failovers_since_ms = 0;
-    tried_clear(c, g);
+    tried_nodes_clear(c, g);
     r->resource.restarts = 0;
     r->resource.restarts_since_ms = 0;
     refusals_clear(c, r);
@@ -650,7 +651,7 @@ static void retry_early(struct cluster *c, struct resource_record *r)
     retry_begin_round(c, r);
     if (resource_is_excluded_here(r))
         start_elsewhere(c, r);
-    else if (start_has_room(c, g) && start_admit(c, g, CAUSE_EARLY_RETRY))
+    else if (start_has_capacity(c, g) && start_admit(c, g, CAUSE_EARLY_RETRY))
         plan_set(c, r, PLAN_START, CAUSE_EARLY_RETRY);
     else if (r->resource.restart_action == 2 && retry_elsewhere(c, r) == CAUSE_FAILOVER)
         verdict_record(c, r, CAUSE_FAILOVER);
@@ -664,8 +665,8 @@ void retry_due(struct cluster *c, struct resource_record *r)
 {
     if (r->resource.group->spare != CAUSE_NONE)
         spare_retry_due(c, r);
-    if (r->resource.state != RESOURCE_FAILED || !resource_is_wanted(r) || r->resource.maintenance ||
-        r->resource.retry_period_ms == PERIOD_ENDLESS)
+    if (r->resource.state != RESOURCE_FAILED || !resource_should_run(r) ||
+        r->resource.maintenance || r->resource.retry_period_ms == PERIOD_ENDLESS)
         return;
     if (cluster_in_maintenance(c))
         verdict_record(c, r, CAUSE_IN_MAINTENANCE);
@@ -675,13 +676,13 @@ void retry_due(struct cluster *c, struct resource_record *r)
         retry(c, r);
 }
 
-void failure_look_here(struct cluster *c, struct resource_record *r)
+void failure_retry_on_owner(struct cluster *c, struct resource_record *r)
 {
     struct group_record *g = group_record(r->resource.group);
 
     if (!resource_waits_for_another_node(r) || !node_can_host(g->owner) ||
-        resource_is_excluded_here(r) || !group_rests(g) || group_awaits_hold(c, g) ||
-        cluster_in_maintenance(c))
+        resource_is_excluded_here(r) || !group_is_quiescent(g) ||
+        group_owner_is_presumed_down(c, g) || cluster_in_maintenance(c))
         return;
     timer_set(c, &r->retry, 0);
     retry(c, r);

@@ -16,13 +16,13 @@ void resource_recover(struct cluster *c, struct resource_record *r);
 /* Stop and start again the dependents of `r` that have no other provider, and then their
  * dependents. If a dependent still has another provider, it is checked again when that provider
  * stops. */
-void dependents_cycle(struct cluster *c, struct resource_record *r);
+void dependents_plan_restart(struct cluster *c, struct resource_record *r);
 /* Move groups that stayed Failed because no other node could take them. Call this when one more
  * node can host groups, or a node has more capacity. */
-void failures_look_elsewhere(struct cluster *c);
+void failed_groups_retry_failover(struct cluster *c);
 /* Try the failover of `g` again if it has just become Failed. A node may have come up while the
  * group was still Pending. */
-void failure_look_at_rest(struct cluster *c, const struct group_record *g);
+void failure_recheck_new(struct cluster *c, const struct group_record *g);
 /* Adapt the planned restart or retry of `r` to its new properties. `old` is a shallow copy from
  * before they were set. Does nothing below EARLY_RETRY_LEVEL. */
 void recovery_replan(struct cluster *c, struct resource_record *r, const struct resource *old);
@@ -33,11 +33,11 @@ void retry_due(struct cluster *c, struct resource_record *r);
 void counters_reset(struct cluster *c, struct group_record *g, bool by_client);
 /* Retry `r` now if it is Failed and found no other node. Call it when its own node has gained its
  * type. */
-void failure_look_here(struct cluster *c, struct resource_record *r);
+void failure_retry_on_owner(struct cluster *c, struct resource_record *r);
 
 /* Return whether something of `g` is in maintenance, or may run although the cluster shows it as
  * Failed. That still holds while it is being retried. */
-bool group_may_run_unwatched(const struct group *g);
+bool group_may_run_unmonitored(const struct group *g);
 /* Return whether a client's offline or restart has planned to stop `r`. */
 bool resource_stops_on_request(const struct resource_record *r);
 /* Return whether `r` stays Failed only because no other node could take its group. */

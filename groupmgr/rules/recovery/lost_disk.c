@@ -9,12 +9,12 @@
 bool disks_need_fencing(const struct node_record *n)
 {
     for (unsigned i = 0; i < n->group_count; i++)
-        if (group_would_wait_for(&n->groups[i]->group) != NULL)
+        if (group_disk_needing_fencing(&n->groups[i]->group) != NULL)
             return true;
     return false;
 }
 
-static void lost_add(struct cluster *c, struct resource_record *r, uint32_t node)
+static void lost_writer_add(struct cluster *c, struct resource_record *r, uint32_t node)
 {
     struct disk_state *d = &r->resource.disk;
 
@@ -24,7 +24,7 @@ static void lost_add(struct cluster *c, struct resource_record *r, uint32_t node
     digest_touch(c, &r->tracked);
 }
 
-void disks_lose_tester(struct cluster *c, const struct node_record *n)
+void disks_on_tester_lost(struct cluster *c, const struct node_record *n)
 {
     /* Members come last, and their disks cannot be tested. */
     for (struct group_record *g = c->groups; g != NULL && g->group.set == NULL; g = g->next) {
@@ -33,16 +33,16 @@ void disks_lose_tester(struct cluster *c, const struct node_record *n)
 
             if (r->disk.reserved != NULL && resource_disk_is_locked(r) && !resource_uses_disk(r) &&
                 !n->node.witness && resource_possible_on(r, n->node.id))
-                lost_add(c, resource_record(r), n->node.id);
+                lost_writer_add(c, resource_record(r), n->node.id);
         }
     }
 }
 
-void disks_lose_owner(struct cluster *c, struct group_record *g)
+void disks_on_owner_lost(struct cluster *c, struct group_record *g)
 {
     if (g->group.disk_tag == 0)
         return;
-    const struct resource *unguarded = group_would_wait_for(&g->group);
+    const struct resource *unguarded = group_disk_needing_fencing(&g->group);
 
     g->group.fencing_resource = unguarded != NULL ? unguarded->id : 0;
     digest_touch(c, &g->tracked);
@@ -52,11 +52,11 @@ void disks_lose_owner(struct cluster *c, struct group_record *g)
         if (resource_guard(&r->resource) != DISK_GUARD_RESERVATION)
             continue;
         disk_set_reserved(c, r); /* The node may have been lost within the first start. */
-        lost_add(c, r, g->group.owner);
+        lost_writer_add(c, r, g->group.owner);
     }
 }
 
-static bool lost_remove(struct cluster *c, struct resource_record *r, uint32_t node)
+static bool lost_writer_remove(struct cluster *c, struct resource_record *r, uint32_t node)
 {
     struct disk_state *d = &r->resource.disk;
     unsigned kept = 0;
@@ -79,7 +79,7 @@ bool disks_forget_node(struct cluster *c, const struct node_record *n)
         bool was_lost = false;
 
         for (unsigned i = 0; g->group.disk_tag != 0 && i < g->group.resource_count; i++)
-            was_lost |= lost_remove(c, resource_record(g->group.resources[i]), n->node.id);
+            was_lost |= lost_writer_remove(c, resource_record(g->group.resources[i]), n->node.id);
         any |= was_lost;
         /* The node may come back as another machine. Two machines must never have one key. */
         if (g->owner == n && was_lost)
@@ -93,13 +93,13 @@ bool disks_forget_node(struct cluster *c, const struct node_record *n)
     return any;
 }
 
-const struct resource *disk_lost_with(const struct cluster *c, const struct node_record *n)
+const struct resource *disk_reserved_against(const struct cluster *c, const struct node_record *n)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next) {
         for (unsigned i = 0; g->group.disk_tag != 0 && i < g->group.resource_count; i++) {
             const struct resource *r = g->group.resources[i];
 
-            if (is_among(n->node.id, r->disk.lost, r->disk.lost_count))
+            if (node_list_contains(n->node.id, r->disk.lost, r->disk.lost_count))
                 return r;
         }
     }

@@ -18,7 +18,7 @@
 #include "groupmgr/state/resources/role.h"
 #include "groupmgr/state/transition.h"
 
-void group_lose_lives(struct cluster *c, struct group_record *g, enum cause cause)
+void group_mark_resources_lost(struct cluster *c, struct group_record *g, enum cause cause)
 {
     INVARIANT(!node_is_up(g->owner) && (cause_ends_lives(cause) || cause == CAUSE_EVICTED));
     operation_drop(c, g, cause, ERROR_OPERATION_ABORTED);
@@ -47,9 +47,9 @@ void group_lose_lives(struct cluster *c, struct group_record *g, enum cause caus
     INVARIANT(!group_runs(g));
 }
 
-void group_outlive_owner(struct cluster *c, struct group_record *g, enum cause cause)
+void group_on_owner_gone(struct cluster *c, struct group_record *g, enum cause cause)
 {
-    group_lose_lives(c, g, cause);
+    group_mark_resources_lost(c, g, cause);
     if (host_is_presumed_down(c, g->owner))
         cold_start_hold(c, g);
 }
@@ -80,10 +80,10 @@ static void group_lose_owner(struct cluster *c, struct group_record *g, enum cau
     uint64_t wait_ms = g->group.spare == CAUSE_NONE ? resiliency_ms(c, &g->group) : 0;
 
     if (cause == CAUSE_NODE_LEASE_EXPIRED) {
-        ending_begin(c, g); /* Do this before the group's resources are marked as Offline. */
-        disks_lose_owner(c, g);
+        budget_wait_begin(c, g); /* Do this before the group's resources are marked as Offline. */
+        disks_on_owner_lost(c, g);
     }
-    group_outlive_owner(c, g, cause);
+    group_on_owner_gone(c, g, cause);
     /* Wait for the owner only if it went silent: then it may be back in a moment. */
     if (cause == CAUSE_NODE_LEASE_EXPIRED && wait_ms > 0) {
         group_wait(c, g, wait_ms, turn_ms);
@@ -141,7 +141,7 @@ void groups_lose_owner(struct cluster *c, struct node_record *n, enum cause caus
 
     INVARIANT(!node_is_up(n));
     if (cause == CAUSE_NODE_LEASE_EXPIRED)
-        disks_lose_tester(c, n);
+        disks_on_tester_lost(c, n);
     for (unsigned i = 0; i < count; i++) {
         if (i + 2 < count)
             group_prefetch(groups[i + 1], groups[i + 2]);
@@ -154,7 +154,7 @@ void groups_lose_owner(struct cluster *c, struct node_record *n, enum cause caus
     free(groups);
 }
 
-void groups_go_on(struct cluster *c, struct node_record *n, enum cause cause)
+void groups_fail_over_from(struct cluster *c, struct node_record *n, enum cause cause)
 {
     unsigned count;
     struct group_record **groups = node_groups_by_priority(n, &count);
@@ -207,7 +207,7 @@ void rescue_due(struct cluster *c, struct group_record *g)
 bool group_is_parked(const struct group_record *g)
 {
     return g->group.placement.why.cause == CAUSE_WAITS_FOR_NODE && node_is_up(g->owner) &&
-           !node_can_host(g->owner) && group_is_idle(g) && group_rests(g);
+           !node_can_host(g->owner) && group_is_idle(g) && group_is_quiescent(g);
 }
 
 static bool node_can_keep(const struct node_record *n, const struct group_record *g)
@@ -248,7 +248,7 @@ static void group_park(struct cluster *c, struct group_record *g)
     if (place == g->owner && !group_is_idle(g) && c->level >= FAILED_WAITS_LEVEL)
         return;
     if (place != g->owner) {
-        group_give(c, g, place, CAUSE_WAITS_FOR_NODE);
+        group_change_owner(c, g, place, CAUSE_WAITS_FOR_NODE);
         return;
     }
     placement_settle(c, g, CAUSE_WAITS_FOR_NODE);
@@ -276,7 +276,7 @@ void group_rescue(struct cluster *c, struct group_record *g, enum cause cause)
     timer_set(c, &g->rescue, 0);
     if (g->group.set != NULL) { /* A member stays, and starts when it gets a seat again. */
         if (node_is_up(g->owner))
-            seat_withdraw(c, g);
+            member_withdraw_slot(c, g);
         return;
     }
     if (cluster_in_maintenance(c) && cause != CAUSE_EVICTED) {
@@ -300,7 +300,7 @@ void group_rescue(struct cluster *c, struct group_record *g, enum cause cause)
         return;
     }
     placement_plan(c, g, &d);
-    group_give(c, g, d.host, cause);
+    group_change_owner(c, g, d.host, cause);
     group_start(c, g, OPERATION_FAILOVER, cause);
 }
 

@@ -6,15 +6,15 @@
 
 /* Mark the group's running resources as Offline and drop its operation, because the owner's
  * incarnation is over. */
-void group_lose_lives(struct cluster *c, struct group_record *g, enum cause cause);
-/* Call group_lose_lives() for a group whose owner's incarnation ends with this command. If the
- * owner was presumed down (cold_start.h), the cold start may hold the group back. */
-void group_outlive_owner(struct cluster *c, struct group_record *g, enum cause cause);
+void group_mark_resources_lost(struct cluster *c, struct group_record *g, enum cause cause);
+/* Call group_mark_resources_lost() for a group whose owner's incarnation ends with this command. If
+ * the owner was presumed down (cold_start.h), the cold start may hold the group back. */
+void group_on_owner_gone(struct cluster *c, struct group_record *g, enum cause cause);
 /* Let other nodes take the groups of `n`, which is lost: at once, or after
  * their ResiliencyPeriod. */
 void groups_lose_owner(struct cluster *c, struct node_record *n, enum cause cause);
 /* Place the groups of `n`, which is down: `n` is known to run nothing any more. */
-void groups_go_on(struct cluster *c, struct node_record *n, enum cause cause);
+void groups_fail_over_from(struct cluster *c, struct node_record *n, enum cause cause);
 /* Place `g`, which does not run, on a node that can host it, and start it there: its owner cannot
  * host groups. If no node can take `g`, it waits, on a paused node if there is one. */
 void group_rescue(struct cluster *c, struct group_record *g, enum cause cause);

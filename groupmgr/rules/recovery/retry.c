@@ -25,12 +25,12 @@ enum {
     AT_ONCE_MS = 1000,
 };
 
-static uint64_t shorter(uint64_t a_ms, uint64_t b_ms)
+static uint64_t min_duration_ms(uint64_t a_ms, uint64_t b_ms)
 {
     return a_ms < b_ms ? a_ms : b_ms;
 }
 
-static uint64_t longer(uint64_t a_ms, uint64_t b_ms)
+static uint64_t max_duration_ms(uint64_t a_ms, uint64_t b_ms)
 {
     return a_ms > b_ms ? a_ms : b_ms;
 }
@@ -43,13 +43,13 @@ bool retry_backs_off(const struct resource_record *r)
 
 /* ------------------------------------------------------- kinds of failure */
 
-bool failure_follows_run(const struct resource_record *r)
+bool failed_after_running(const struct resource_record *r)
 {
     return !r->start_failed && r->resource.why.cause == CAUSE_FAILED &&
            r->last_try_ms >= RUN_MS_MIN;
 }
 
-bool failure_follows_hang(const struct resource_record *r)
+bool failed_after_hung_start(const struct resource_record *r)
 {
     return r->start_failed && r->last_try_ms >= STABLE_RUN_MS;
 }
@@ -66,17 +66,17 @@ static bool some_node_was_away(const struct cluster *c, uint64_t at_ms)
     return false;
 }
 
-bool failure_meets_predecessor(const struct cluster *c, const struct resource_record *r)
+bool failure_may_be_from_suspended_run(const struct cluster *c, const struct resource_record *r)
 {
     const struct resource *res = &r->resource, *copy;
-    uint64_t began_ms = res->since_ms - shorter(r->last_try_ms, res->since_ms);
+    uint64_t began_ms = res->since_ms - min_duration_ms(r->last_try_ms, res->since_ms);
     uint64_t until_ms = res->lingers_ms;
 
     if (c->level < BACKOFF_LEVEL || res->why.cause != CAUSE_FAILED ||
         r->last_try_ms >= STABLE_RUN_MS)
         return false;
     for (unsigned i = 0; res->original != NULL && (copy = copy_at(res->original, i)) != NULL; i++)
-        until_ms = longer(until_ms, copy->lingers_ms);
+        until_ms = max_duration_ms(until_ms, copy->lingers_ms);
     /* A later end than SuspendTimeout allows is from before the clock was set back. */
     return began_ms < until_ms && until_ms - began_ms <= res->suspend_timeout_ms &&
            some_node_was_away(c, began_ms);
@@ -97,12 +97,12 @@ static bool runs_a_server(const struct resource *r)
 
 /* A database has clients of its own, although a broken exporter depends on it. An agent that is a
  * provider may as well be a mount or an address. */
-static bool is_service(const struct resource_record *r)
+static bool serves_clients_itself(const struct resource_record *r)
 {
     if (runs_a_server(&r->resource) || resource_is_locked(&r->resource))
         return true;
     for (unsigned i = 0; i < r->dependent_count; i++)
-        if (resource_is_wanted(r->dependents[i]))
+        if (resource_should_run(r->dependents[i]))
             return false;
     return strcmp(r->resource.type, ADDRESS_TYPE) != 0 && !resource_has_disk(&r->resource);
 }
@@ -112,7 +112,7 @@ bool group_still_serves(const struct group_record *g)
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         const struct resource_record *r = resource_record(g->group.resources[i]);
 
-        if (resource_runs(r) && (r->plan & PLAN_STOP) == 0 && is_service(r))
+        if (resource_runs(r) && (r->plan & PLAN_STOP) == 0 && serves_clients_itself(r))
             return true;
     }
     return false;
@@ -130,7 +130,7 @@ void retry_begin_round(struct cluster *c, struct resource_record *r)
     digest_touch(c, &g->tracked);
 }
 
-bool retry_goes_round(const struct resource_record *r)
+bool retry_continues_round(const struct resource_record *r)
 {
     const struct group_record *g = group_record(r->resource.group);
 
@@ -139,9 +139,9 @@ bool retry_goes_round(const struct resource_record *r)
 
 /* ---------------------------------------------------------------- by time */
 
-static void waited_add(struct cluster *c, struct resource_record *r, uint64_t ms)
+static void add_retry_wait_time(struct cluster *c, struct resource_record *r, uint64_t ms)
 {
-    r->retry_waited_ms += shorter(ms, UINT64_MAX - r->retry_waited_ms);
+    r->retry_waited_ms += min_duration_ms(ms, UINT64_MAX - r->retry_waited_ms);
     digest_touch(c, &r->tracked);
 }
 
@@ -153,52 +153,57 @@ void retry_note_failure(struct cluster *c, struct resource_record *r, enum cause
         r->resource.state == RESOURCE_ONLINE_PENDING && cause != CAUSE_CANNOT_ONLINE_ANYWHERE;
     if (c->level >= BACKOFF_LEVEL)
         r->last_try_ms =
-            resource_runs(r) ? (uint32_t)shorter(c->now_ms - r->resource.since_ms, UINT32_MAX) : 0;
+            resource_runs(r)
+                ? (uint32_t)min_duration_ms(c->now_ms - r->resource.since_ms, UINT32_MAX)
+                : 0;
     /* A start that hangs for minutes must not be repeated within seconds, again and again. */
     if (resource_is_retried_early(r))
-        waited_add(c, r, shorter(c->now_ms - r->resource.since_ms, r->resource.pending_timeout_ms));
+        add_retry_wait_time(
+            c, r,
+            min_duration_ms(c->now_ms - r->resource.since_ms, r->resource.pending_timeout_ms));
 }
 
 /* The last try of a round may be the one that finds the fault repaired. If it has run and is then
  * killed, it must not pay for the tries before it. Only every second retry is spared the backoff,
  * so the delay also grows for a service that always crashes after some seconds. */
-static uint64_t early_delay_take(struct resource_record *r)
+static uint64_t next_early_retry_delay_ms(struct resource_record *r)
 {
     const struct resource *res = &r->resource;
     uint64_t limit_ms = retry_backs_off(r) ? RETRY_PERIOD_MS_DEFAULT : res->retry_period_ms;
-    uint64_t backoff_ms = longer(shorter(r->retry_waited_ms, limit_ms), EARLY_RETRY_MS_MIN);
+    uint64_t backoff_ms =
+        max_duration_ms(min_duration_ms(r->retry_waited_ms, limit_ms), EARLY_RETRY_MS_MIN);
 
     r->retried_at_once =
-        !r->retried_at_once && failure_follows_run(r) && res->group->spare == CAUSE_NONE;
-    return longer(r->retried_at_once ? AT_ONCE_MS : backoff_ms, res->restart_delay_ms);
+        !r->retried_at_once && failed_after_running(r) && res->group->spare == CAUSE_NONE;
+    return max_duration_ms(r->retried_at_once ? AT_ONCE_MS : backoff_ms, res->restart_delay_ms);
 }
 
 void retry_plan(struct cluster *c, struct resource_record *r)
 {
     struct resource *res = &r->resource;
     bool backs_off = retry_backs_off(r);
-    uint64_t delay_ms =
-        longer(backs_off ? RETRY_PERIOD_MS_FORMER : res->retry_period_ms, res->restart_period_ms);
+    uint64_t delay_ms = max_duration_ms(backs_off ? RETRY_PERIOD_MS_FORMER : res->retry_period_ms,
+                                        res->restart_period_ms);
 
     INVARIANT(res->state == RESOURCE_FAILED && r->plan == PLAN_NONE && res->restart_at_ms == 0);
     if (res->retry_period_ms == PERIOD_ENDLESS)
         return;
     res->retry_early = false;
     if (resource_is_excluded_here(r) && !backs_off) {
-        delay_ms = longer(delay_ms, EXCLUDED_RETRY_MS_MIN);
+        delay_ms = max_duration_ms(delay_ms, EXCLUDED_RETRY_MS_MIN);
     } else if (backs_off || (r->start_failed && delay_ms > 0)) {
         uint64_t until_full_ms = delay_ms - r->retry_waited_ms % delay_ms;
-        uint64_t early_ms = early_delay_take(r);
+        uint64_t early_ms = next_early_retry_delay_ms(r);
 
         res->retry_early = early_ms < until_full_ms;
-        delay_ms = shorter(early_ms, until_full_ms);
-        waited_add(c, r, delay_ms);
+        delay_ms = min_duration_ms(early_ms, until_full_ms);
+        add_retry_wait_time(c, r, delay_ms);
     } else if (res->since_ms < res->lingers_ms &&
                c->now_ms < res->lingers_ms + EARLY_RETRY_MS_MIN) {
-        uint64_t early_ms = longer(EARLY_RETRY_MS_MIN, res->restart_delay_ms);
+        uint64_t early_ms = max_duration_ms(EARLY_RETRY_MS_MIN, res->restart_delay_ms);
 
         res->retry_early = early_ms < delay_ms;
-        delay_ms = shorter(early_ms, delay_ms);
+        delay_ms = min_duration_ms(early_ms, delay_ms);
     }
     timer_set_in(c, &r->retry, delay_ms);
 }
@@ -208,7 +213,7 @@ bool retry_is_imminent(const struct cluster *c, const struct resource_record *r)
     const struct resource *res = &r->resource;
 
     return res->retry_at_ms != 0 && res->retry_early &&
-           res->retry_at_ms - shorter(res->retry_at_ms, c->now_ms) <= OWNER_GRACE_MS;
+           res->retry_at_ms - min_duration_ms(res->retry_at_ms, c->now_ms) <= OWNER_GRACE_MS;
 }
 
 /* -------------------------------------------------------------- by events */
@@ -219,7 +224,8 @@ static bool has_timed_retries(const struct resource_record *r)
 }
 
 /* Bring the planned retry of `r` forward, if there is one and a change on `n` can help. */
-static void retry_hasten(struct cluster *c, struct resource_record *r, const struct node_record *n)
+static void retry_bring_forward(struct cluster *c, struct resource_record *r,
+                                const struct node_record *n)
 {
     struct resource *res = &r->resource;
     const struct group_record *g = group_record(res->group);
@@ -228,13 +234,13 @@ static void retry_hasten(struct cluster *c, struct resource_record *r, const str
         (n != g->owner && (res->restart_action != 2 || !group_may_own(g, n))))
         return;
     uint64_t planned_ms = res->retry_at_ms - c->now_ms;
-    uint64_t rested_ms = shorter(c->now_ms - res->since_ms, res->restart_delay_ms);
+    uint64_t rested_ms = min_duration_ms(c->now_ms - res->since_ms, res->restart_delay_ms);
     uint64_t delay_ms =
-        longer(res->restart_delay_ms - rested_ms, n == g->owner ? 1 : OWNER_GRACE_MS);
+        max_duration_ms(res->restart_delay_ms - rested_ms, n == g->owner ? 1 : OWNER_GRACE_MS);
 
     if (delay_ms >= planned_ms)
         return;
-    r->retry_waited_ms -= shorter(planned_ms - delay_ms, r->retry_waited_ms);
+    r->retry_waited_ms -= min_duration_ms(planned_ms - delay_ms, r->retry_waited_ms);
     res->retry_early = true;
     timer_set_in(c, &r->retry, delay_ms);
 }
@@ -248,8 +254,8 @@ void retry_on_startable(struct cluster *c, struct resource_record *r, const stru
     refusal_lift(c, r, n->node.id);
     if (r->resource.state != RESOURCE_FAILED && r->resource.state != RESOURCE_ONLINE_PENDING)
         return;
-    tried_outdate(c, g, n->node.id);
-    retry_hasten(c, r, n);
+    tried_nodes_outdate(c, g, n->node.id);
+    retry_bring_forward(c, r, n);
     /* The next start may still come too soon, as when a switch has links but does not forward. */
     r->retry_waited_ms = 0;
     digest_touch(c, &r->tracked);
@@ -266,7 +272,7 @@ void retries_on_link(struct cluster *c, const struct node_record *n, const struc
             if (resource_interface(&r->resource, &n->node) == i)
                 retry_on_startable(c, r, n);
             else if (has_timed_retries(r)) /* Any start may need a network, as for NFS or iSCSI. */
-                retry_hasten(c, r, n);
+                retry_bring_forward(c, r, n);
         }
     }
 }
@@ -282,8 +288,8 @@ void retries_on_host(struct cluster *c, const struct node_record *n, enum cause 
             if (!has_timed_retries(r) || r->resource.retry_at_ms == 0)
                 continue;
             if (cause == CAUSE_NODE_UP)
-                tried_outdate(c, g, n->node.id);
-            retry_hasten(c, r, n);
+                tried_nodes_outdate(c, g, n->node.id);
+            retry_bring_forward(c, r, n);
         }
     }
 }
@@ -292,7 +298,7 @@ void retries_on_host(struct cluster *c, const struct node_record *n, enum cause 
 void retries_migrate(struct cluster *c)
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next) {
-        tried_outdate_all(c, g);
+        tried_nodes_outdate_all(c, g);
         for (unsigned k = 0; k < g->group.resource_count; k++) {
             struct resource_record *r = resource_record(g->group.resources[k]);
 
@@ -301,13 +307,13 @@ void retries_migrate(struct cluster *c)
                 continue;
             r->start_failed = true;
             digest_touch(c, &r->tracked);
-            retry_hasten(c, r, g->owner);
+            retry_bring_forward(c, r, g->owner);
         }
     }
 }
 
 /* Lower levels have not stored whether the hour was set or was the default. */
-void retries_take_default(struct cluster *c)
+void retries_migrate_default(struct cluster *c)
 {
     for (struct group_record *g = NULL; (g = next_set_or_group(c, g)) != NULL;) {
         for (unsigned i = 0; i < g->group.resource_count; i++) {

@@ -28,17 +28,17 @@ bool retry_backs_off(const struct resource_record *r);
 /* Begin the round of the early retry of `r` that is due. */
 void retry_begin_round(struct cluster *c, struct resource_record *r);
 /* Return whether a failure of `r` takes its group on to the next node of a round. */
-bool retry_goes_round(const struct resource_record *r);
+bool retry_continues_round(const struct resource_record *r);
 /* Return whether a service of `g` runs that a move would interrupt. Addresses and disks are of no
  * use alone. Nor is the provider of another resource, unless it runs a server or is locked. */
 bool group_still_serves(const struct group_record *g);
 
 /* These three judge the last failure of `r`, from BACKOFF_LEVEL on. It has run for some seconds. */
-bool failure_follows_run(const struct resource_record *r);
+bool failed_after_running(const struct resource_record *r);
 /* The failed start of `r` has taken a minute or more. */
-bool failure_follows_hang(const struct resource_record *r);
+bool failed_after_hung_start(const struct resource_record *r);
 /* A lost node may have kept its predecessor suspended, with locks that it needs. */
-bool failure_meets_predecessor(const struct cluster *c, const struct resource_record *r);
+bool failure_may_be_from_suspended_run(const struct cluster *c, const struct resource_record *r);
 
 /* Note whether the failure of `r` is one of its start. Call it before `r` becomes Failed. */
 void retry_note_failure(struct cluster *c, struct resource_record *r, enum cause cause);
@@ -56,6 +56,6 @@ void retries_on_host(struct cluster *c, const struct node_record *n, enum cause 
 /* Convert what lower levels have stored, when EARLY_RETRY_LEVEL has come into force. */
 void retries_migrate(struct cluster *c);
 /* Replace the former default of RetryPeriodOnFailure, when BACKOFF_LEVEL has come into force. */
-void retries_take_default(struct cluster *c);
+void retries_migrate_default(struct cluster *c);
 
 #endif

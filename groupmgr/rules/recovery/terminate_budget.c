@@ -50,7 +50,7 @@ bool node_has_budgets(const struct cluster *c, const struct node *n)
     return false;
 }
 
-void ending_begin(struct cluster *c, struct group_record *g)
+void budget_wait_begin(struct cluster *c, struct group_record *g)
 {
     const struct resource *longest = longest_budget(g);
     char text[NAME_BYTES_MAX + 32];
@@ -76,7 +76,7 @@ static void ending_end(struct cluster *c, struct group_record *g)
         group_touch(c, g, CAUSE_ENDED);
 }
 
-bool endings_end(struct cluster *c, struct node_record *n, uint32_t ms)
+bool budget_waits_expire(struct cluster *c, struct node_record *n, uint32_t ms)
 {
     struct group_record **groups;
     unsigned count;
@@ -95,20 +95,20 @@ bool endings_end(struct cluster *c, struct node_record *n, uint32_t ms)
     return any;
 }
 
-void endings_forget(struct cluster *c, struct node_record *n)
+void budget_waits_clear(struct cluster *c, struct node_record *n)
 {
     disks_forget_node(c, n);
-    endings_end(c, n, UINT32_MAX);
+    budget_waits_expire(c, n, UINT32_MAX);
     INVARIANT(node_next_ending_ms(c, &n->node) == 0);
 }
 
-bool ending_confirm(struct cluster *c, struct node_record *n, const struct command *cmd)
+bool budget_waits_confirm_stop(struct cluster *c, struct node_record *n, const struct command *cmd)
 {
     if (n == NULL || node_is_up(n) || cmd->node_down.cause != CAUSE_NODE_STOPPED ||
         cmd->node_down.incarnation != n->node.incarnation)
         return false;
     bool had_disks = disks_forget_node(c, n);
-    if (!endings_end(c, n, UINT32_MAX) && !had_disks)
+    if (!budget_waits_expire(c, n, UINT32_MAX) && !had_disks)
         return false;
     if (c->forming_until_ms == 0)
         rescue_stranded(c);

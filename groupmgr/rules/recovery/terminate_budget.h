@@ -17,22 +17,22 @@
  * (node/lease/pulse.h), so by then the budget has expired there, too.
  *
  * Invariant: while `ending_ms` is set, placement.c excludes all nodes for the group
- * (group_give() asserts it), and no resource of the group goes to another group. */
+ * (group_change_owner() asserts it), and no resource of the group goes to another group. */
 #ifndef HOLDFAST_GROUPMGR_RULES_TERMINATE_BUDGET_H
 #define HOLDFAST_GROUPMGR_RULES_TERMINATE_BUDGET_H
 
 #include "groupmgr/state/record.h"
 
 /* Make `g` wait if its owner may need longer than the lease to stop the group's resources. Call
- * this after the owner was declared down, and before group_lose_lives(). */
-void ending_begin(struct cluster *c, struct group_record *g);
+ * this after the owner was declared down, and before group_mark_resources_lost(). */
+void budget_wait_begin(struct cluster *c, struct group_record *g);
 /* End the waits of all groups of `n`, because nothing of its former incarnation runs any more. */
-void endings_forget(struct cluster *c, struct node_record *n);
+void budget_waits_clear(struct cluster *c, struct node_record *n);
 /* Handle a NODE_DOWN from a node `n` that is already down: `n` confirms that it runs nothing any
  * more. True if groups were waiting for this confirmation. */
-bool ending_confirm(struct cluster *c, struct node_record *n, const struct command *cmd);
+bool budget_waits_confirm_stop(struct cluster *c, struct node_record *n, const struct command *cmd);
 /* End the wait of those groups of `n` whose budget is at most `ms`; false if there are none.
  * Handles the groups in order of priority, so that the events have the same order on all nodes. */
-bool endings_end(struct cluster *c, struct node_record *n, uint32_t ms);
+bool budget_waits_expire(struct cluster *c, struct node_record *n, uint32_t ms);
 
 #endif

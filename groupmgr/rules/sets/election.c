@@ -15,7 +15,7 @@
 #include "groupmgr/state/transition.h"
 
 /* Get the promotion `definition` itself, or its copies if it is in a set; NULL after the last. */
-static const struct resource *instance_at(const struct resource *definition, unsigned i)
+static const struct resource *promotion_instance_at(const struct resource *definition, unsigned i)
 {
     if (definition != NULL && group_is_set(definition->group))
         return copy_at(definition, i);
@@ -34,7 +34,8 @@ void elections_note_attribute(struct cluster *c, const char *name)
     const struct resource_record *original = find_resource_called(c, name + prefix);
     if (original == NULL)
         return;
-    for (unsigned i = 0; (p = instance_at(resource_promotion(&original->resource), i)) != NULL; i++)
+    for (unsigned i = 0;
+         (p = promotion_instance_at(resource_promotion(&original->resource), i)) != NULL; i++)
         if (p->state == RESOURCE_ONLINE_PENDING)
             role_change(p, 0, ROLE_RESCORED);
 }
@@ -49,7 +50,7 @@ bool election_finds_better(struct cluster *c, const struct group_record *g,
 }
 
 /* Return whether the cluster has chosen the target of the running move, and not a client. */
-static bool move_may_choose(const struct cluster *c, const struct operation *op)
+static bool move_target_is_automatic(const struct cluster *c, const struct operation *op)
 {
     const struct node_record *source = find_node(c, op->source);
     const struct outcome *call = cluster_outcome(c, op->id);
@@ -65,7 +66,7 @@ bool election_redirects_move(struct cluster *c, struct group_record *g, struct d
 {
     const struct operation *op = &g->group.operation;
 
-    if (!group_has_promotion(g) || !move_may_choose(c, op))
+    if (!group_has_promotion(g) || !move_target_is_automatic(c, op))
         return false;
     const struct node_record *target = find_node(c, op->target);
     const struct question q = {.not_this = find_node(c, op->source),
@@ -81,7 +82,7 @@ bool election_redirects_move(struct cluster *c, struct group_record *g, struct d
 }
 
 /* Send a move on that has arrived, but whose promote `p` has not begun. It keeps its id. */
-static void move_follow_agent(struct cluster *c, struct resource_record *p)
+static void redirect_move_to_higher_score(struct cluster *c, struct resource_record *p)
 {
     struct group_record *g = group_record(p->resource.group);
     struct decision d;
@@ -103,7 +104,7 @@ bool election_prefers_another(struct cluster *c, const struct group_record *g)
            election_finds_better(c, g, g->owner, &d);
 }
 
-bool election_follow_agent(struct cluster *c, struct resource_record *p)
+bool election_move_to_higher_score(struct cluster *c, struct resource_record *p)
 {
     struct group_record *g = group_record(p->resource.group);
     struct decision d;
@@ -117,7 +118,7 @@ bool election_follow_agent(struct cluster *c, struct resource_record *p)
     return true;
 }
 
-bool election_leave(struct cluster *c, struct group_record *g)
+bool election_move_from_unscored(struct cluster *c, struct group_record *g)
 {
     struct decision d;
 
@@ -141,17 +142,17 @@ bool scores_exclude_a_node(const struct cluster *c, const struct group_record *g
 /* ------------------------------------------------------------------ copies */
 
 /* Stop and start a copy and its dependents, without counting a failure. */
-static void copy_cycle(struct cluster *c, struct resource_record *copy, enum cause cause)
+static void plan_copy_restart(struct cluster *c, struct resource_record *copy, enum cause cause)
 {
     unsigned plan = (resource_runs(copy) ? PLAN_STOP : PLAN_NONE) |
-                    (resource_is_wanted(copy) ? PLAN_START : PLAN_NONE);
+                    (resource_should_run(copy) ? PLAN_START : PLAN_NONE);
 
     plan_set(c, copy, (enum plan)plan, cause);
-    dependents_cycle(c, copy);
+    dependents_plan_restart(c, copy);
     group_touch(c, group_record(copy->resource.group), cause);
 }
 
-static void copy_stopped(struct cluster *c, struct resource_record *copy)
+static void on_copy_stopped_by_demote(struct cluster *c, struct resource_record *copy)
 {
     bool was_to_stop = (copy->plan & PLAN_STOP) != 0;
 
@@ -163,7 +164,7 @@ static void copy_stopped(struct cluster *c, struct resource_record *copy)
     }
     resource_enter(c, copy, RESOURCE_OFFLINE, CAUSE_STOPPED_BY_DEMOTE);
     if (!was_to_stop)
-        copy_cycle(c, copy, CAUSE_STOPPED_BY_DEMOTE);
+        plan_copy_restart(c, copy, CAUSE_STOPPED_BY_DEMOTE);
 }
 
 void election_report(struct cluster *c, struct resource_record *copy, enum report_event event)
@@ -173,7 +174,7 @@ void election_report(struct cluster *c, struct resource_record *copy, enum repor
     if (r->original == NULL || !resource_runs(copy))
         return;
     if (event == REPORT_STOPPED_BY_DEMOTE) {
-        copy_stopped(c, copy);
+        on_copy_stopped_by_demote(c, copy);
     } else if (copy_may_stay_promoted(r) && !role_has(r, ROLE_FOUND)) {
         role_change(r, 0, ROLE_FOUND | ROLE_PROMOTED | ROLE_UNSCORED);
         resource_note(c, copy, CAUSE_FOUND_PROMOTED);
@@ -181,7 +182,7 @@ void election_report(struct cluster *c, struct resource_record *copy, enum repor
     }
 }
 
-static bool is_being_taken_over(const struct resource *copy)
+static bool promotion_is_adopting_copy(const struct resource *copy)
 {
     const struct resource *p = copy_promotion(copy);
 
@@ -192,7 +193,7 @@ static bool is_being_taken_over(const struct resource *copy)
 }
 
 /* Demote the copies that were left promoted for a promotion which does not come after all. */
-static void found_copies_review(struct cluster *c, const struct resource *original)
+static void demote_unadopted_copies(struct cluster *c, const struct resource *original)
 {
     const struct resource *copy;
     int64_t score;
@@ -201,37 +202,38 @@ static void found_copies_review(struct cluster *c, const struct resource *origin
         if (role_has(copy, ROLE_UNSCORED) && promotion_score(original, copy->group->owner, &score))
             role_change(copy, ROLE_UNSCORED, 0);
         if (role_has(copy, ROLE_FOUND) && copy->state == RESOURCE_ONLINE &&
-            resource_record(copy)->plan == PLAN_NONE && !is_being_taken_over(copy))
-            copy_cycle(c, resource_record(copy), CAUSE_FOUND_PROMOTED);
+            resource_record(copy)->plan == PLAN_NONE && !promotion_is_adopting_copy(copy))
+            plan_copy_restart(c, resource_record(copy), CAUSE_FOUND_PROMOTED);
     }
 }
 
 /* ----------------------------------------------------------------- reviews */
 
-static void promotions_review(struct cluster *c, const struct resource *original)
+static void reconcile_promotions(struct cluster *c, const struct resource *original)
 {
     const struct resource *p;
 
-    last_primary_review(original);
-    for (unsigned i = 0; (p = instance_at(resource_promotion(original), i)) != NULL; i++) {
+    last_primary_update(original);
+    for (unsigned i = 0; (p = promotion_instance_at(resource_promotion(original), i)) != NULL;
+         i++) {
         struct group_record *g = group_record(p->group);
 
         /* Agents revise their scores when they hear that the primary is gone. */
         if (role_has(p, ROLE_HELD) && resource_record(p)->plan == PLAN_START &&
             !c->effort.cut_off) {
             if (g->group.operation.kind == OPERATION_FAILOVER)
-                election_follow_agent(c, resource_record(p));
+                election_move_to_higher_score(c, resource_record(p));
             else if (operation_runs(&g->group.operation))
-                move_follow_agent(c, resource_record(p));
+                redirect_move_to_higher_score(c, resource_record(p));
         }
-        dependent_review(c, g);
+        dependent_recheck(c, g);
     }
 }
 
-static void copies_review(struct cluster *c, const struct resource *original)
+static void reconcile_copies(struct cluster *c, const struct resource *original)
 {
     if (resource_promotion(original) != NULL)
-        found_copies_review(c, original);
+        demote_unadopted_copies(c, original);
     steps_advance(original);
 }
 
@@ -239,8 +241,8 @@ bool elections_run(struct cluster *c)
 {
     if (c->roles == NULL)
         return false;
-    if (!roles_work(c, ROLE_WORK_ELECTION, promotions_review) &&
-        !roles_work(c, ROLE_WORK_STEPS, copies_review))
+    if (!roles_run_woken(c, ROLE_WORK_ELECTION, reconcile_promotions) &&
+        !roles_run_woken(c, ROLE_WORK_STEPS, reconcile_copies))
         return false;
     effort_step(c, NULL); /* Even after a cut, no step may be left half done. */
     return true;

@@ -18,9 +18,9 @@ bool elections_run(struct cluster *c);
 void elections_note_attribute(struct cluster *c, const char *name);
 /* Move the group of `p`, whose promote has failed or not begun, if the agent has meanwhile given
  * another node a higher score. That is not counted as a failover. Returns whether it moves. */
-bool election_follow_agent(struct cluster *c, struct resource_record *p);
+bool election_move_to_higher_score(struct cluster *c, struct resource_record *p);
 /* Move `g`, which lacks its score, to a node that has one. Returns false if there is none. */
-bool election_leave(struct cluster *c, struct group_record *g);
+bool election_move_from_unscored(struct cluster *c, struct group_record *g);
 /* Return whether a start of `g`, which does not run, should go to a node with a higher score. */
 bool election_prefers_another(struct cluster *c, const struct group_record *g);
 /* Return whether a node other than the owner could take `g` with a higher score than `n` has. `ret`

@@ -14,7 +14,8 @@
 static bool is_primary_now(const struct resource *copy)
 {
     return copy_is_promoted(copy) &&
-           !group_awaits_hold(group_record(copy->group)->cluster, group_record(copy->group));
+           !group_owner_is_presumed_down(group_record(copy->group)->cluster,
+                                         group_record(copy->group));
 }
 
 /* Make `copy`, which an operator has promoted, the last primary, unless that is promoted, too. */
@@ -32,7 +33,7 @@ static void note_manual_primary(const struct resource *copy)
     role_wake(copy->original);
 }
 
-void last_primary_review(const struct resource *original)
+void last_primary_update(const struct resource *original)
 {
     const struct cluster *c = group_record(original->group)->cluster;
     const struct resource *copy, *last = last_primary(original);
@@ -56,21 +57,22 @@ void last_primary_review(const struct resource *original)
 
 /* Agents write a score only if it differs, so an old one has to go before it can be renewed. One
  * that an operator has set stays: no agent may ever replace it. */
-static void score_forget(const struct resource *copy)
+static void delete_agent_score(const struct resource *copy)
 {
     struct cluster *c = group_record(copy->group)->cluster;
     struct node_record *n = group_record(copy->group)->owner;
     char name[sizeof SCORE_PREFIX + NAME_BYTES_MAX];
-    bool *was_met = requirements_survey(c, n);
+    bool *was_met = requirements_capture(c, n);
 
     snprintf(name, sizeof name, SCORE_PREFIX "%s", copy->original->name);
-    for (enum attribute_lifetime life = ATTRIBUTE_FOREVER; life <= ATTRIBUTE_REBOOT; life++) {
-        const struct attribute *a = attribute_find(c, n, name, life);
+    for (enum attribute_lifetime lifetime = ATTRIBUTE_FOREVER; lifetime <= ATTRIBUTE_REBOOT;
+         lifetime++) {
+        const struct attribute *a = attribute_find(c, n, name, lifetime);
 
         if (a != NULL && a->writer != 0)
-            attribute_remove(c, n, name, life);
+            attribute_remove(c, n, name, lifetime);
     }
-    requirements_compare(c, n, was_met);
+    requirements_apply_changes(c, n, was_met);
 }
 
 void last_primary_note_start(const struct resource *copy)
@@ -83,7 +85,7 @@ void last_primary_note_start(const struct resource *copy)
     if (role_has(copy, ROLE_NEWEST) && !promotion_is_outdated(copy->original, copy->group->owner))
         role_change(copy, 0, ROLE_RECOVERS);
     if (had_primary && !role_has(copy, ROLE_LAST | ROLE_CURRENT))
-        score_forget(copy);
+        delete_agent_score(copy);
 }
 
 void last_primary_note_attribute(const struct cluster *c, const struct node_record *n,
@@ -107,7 +109,7 @@ void last_primary_note_attribute(const struct cluster *c, const struct node_reco
 }
 
 /* Return whether an agent or an operator has turned the last primary down. */
-static bool is_unfit(const struct resource *last)
+static bool last_primary_is_unfit(const struct resource *last)
 {
     int64_t score;
 
@@ -126,5 +128,5 @@ bool copy_yields_to_last_primary(const struct resource *copy)
         return false;
     const struct resource *last = last_primary(copy->original);
 
-    return last != NULL && !is_unfit(last);
+    return last != NULL && !last_primary_is_unfit(last);
 }

@@ -21,7 +21,7 @@
 
 /* Bring the flags up to date with the copies of `original`. This also derives them when the
  * functional level has been raised. */
-void last_primary_review(const struct resource *original);
+void last_primary_update(const struct resource *original);
 /* Note that the start of `copy` is released now. */
 void last_primary_note_start(const struct resource *copy);
 /* Note that the attribute `name` of `n` is set by the agent on the node `writer`; 0: by an

@@ -31,24 +31,25 @@ bool group_has_promotion(const struct group_record *g)
 
 /* ------------------------------------------------ copies found promoted */
 
-static bool may_run(const struct resource *r)
+static bool resource_may_be_running(const struct resource *r)
 {
     return r != NULL && (resource_runs(resource_record(r)) || resource_may_still_run(r));
 }
 
 /* Get the nodes whose copies have one of `flags`, or a promotion that may run. */
-static uint64_t claiming_nodes(const struct resource *original, uint32_t flags)
+static uint64_t nodes_with_possible_primary(const struct resource *original, uint32_t flags)
 {
     const struct resource *copy;
     uint64_t nodes = 0;
 
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++)
-        if ((role_has(copy, flags) && may_run(copy)) || may_run(copy_promotion(copy)))
+        if ((role_has(copy, flags) && resource_may_be_running(copy)) ||
+            resource_may_be_running(copy_promotion(copy)))
             nodes |= node_bit(group_record(copy->group)->owner);
     return nodes;
 }
 
-static bool is_full(const struct resource *original, uint64_t nodes)
+static bool promotion_limit_reached(const struct resource *original, uint64_t nodes)
 {
     const struct group *g = resource_promotion(original)->group;
 
@@ -62,18 +63,18 @@ static uint64_t barred_nodes(const struct resource *original)
     uint64_t found = 0, barred = 0;
 
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++)
-        if (role_has(copy, ROLE_FOUND | ROLE_MANUAL) && may_run(copy))
+        if (role_has(copy, ROLE_FOUND | ROLE_MANUAL) && resource_may_be_running(copy))
             found |= node_bit(group_record(copy->group)->owner);
     if (found == 0)
         return 0;
-    uint64_t claiming = claiming_nodes(original, ROLE_FOUND | ROLE_MANUAL);
+    uint64_t claiming = nodes_with_possible_primary(original, ROLE_FOUND | ROLE_MANUAL);
     for (uint64_t bit = 1; bit != 0; bit <<= 1)
-        if (is_full(original, claiming & ~bit))
+        if (promotion_limit_reached(original, claiming & ~bit))
             barred |= bit;
     return barred & ~found;
 }
 
-bool group_takes_over(const struct group_record *g)
+bool group_adopts_promoted_copy(const struct group_record *g)
 {
     const struct resource *p;
 
@@ -93,7 +94,9 @@ bool copy_could_be_taken_over(const struct resource *copy)
 
     return !operation_is_leaving(g) && p->state != RESOURCE_FAILED && g->group.held == CAUSE_NONE &&
            group_may_own(g, g->owner) && !promotion_is_outdated(copy->original, g->group.owner) &&
-           !is_full(copy->original, claiming_nodes(copy->original, ROLE_FOUND | ROLE_MAY_STAY));
+           !promotion_limit_reached(
+               copy->original,
+               nodes_with_possible_primary(copy->original, ROLE_FOUND | ROLE_MAY_STAY));
 }
 
 /* ------------------------------------------------- copies that are starting */
@@ -106,14 +109,14 @@ bool copy_repeats_start(const struct resource *copy)
                                r->plan_cause == CAUSE_RETRY || r->plan_cause == CAUSE_EARLY_RETRY);
 }
 
-static bool is_awaited(const struct resource *copy)
+static bool election_awaits_copy(const struct resource *copy)
 {
     const struct group_record *m = group_record(copy->group);
 
-    if (!node_is_up(m->owner) || group_awaits_hold(m->cluster, m))
+    if (!node_is_up(m->owner) || group_owner_is_presumed_down(m->cluster, m))
         return m->cluster->forming_until_ms != 0 && m->group.persistent_online;
     if (copy->state == RESOURCE_ONLINE)
-        return role_has(copy, ROLE_UNTOLD(STEP_START));
+        return role_has(copy, ROLE_POST_DUE(STEP_START));
     if (copy_repeats_start(copy))
         return false;
     return resource_will_start(copy) || m->group.start_at_ms != 0 ||
@@ -130,7 +133,7 @@ static bool scores_are_incomplete(const struct resource *original)
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
         if (copy_is_promoted(copy))
             return false;
-        any = any || is_awaited(copy);
+        any = any || election_awaits_copy(copy);
     }
     return any;
 }
@@ -163,7 +166,7 @@ static enum placement_rule attribute_exclusion(const struct resource *original, 
     return PLACEMENT_CHOSEN;
 }
 
-struct electorate electorate_of(const struct group_record *g, const struct question *q)
+struct electorate electorate_gather(const struct group_record *g, const struct question *q)
 {
     struct electorate e = {0};
     const struct resource *p;
@@ -215,8 +218,8 @@ uint32_t group_score(const struct group_record *g, const struct node_record *n)
 }
 
 /* Get the running copy with the highest score, if all running ones may lack writes; else NULL. */
-static const struct resource *best_doubtful_copy(const struct group_record *g,
-                                                 const struct resource *original)
+static const struct resource *best_possibly_stale_copy(const struct group_record *g,
+                                                       const struct resource *original)
 {
     const struct resource *copy, *best = NULL;
 
@@ -243,7 +246,7 @@ const struct resource *group_awaited_primary(const struct group *group,
 
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL && !group_runs(g);)
         if ((last = last_primary(promotion_original(p))) != NULL &&
-            (*ret_best = best_doubtful_copy(g, promotion_original(p))) != NULL)
+            (*ret_best = best_possibly_stale_copy(g, promotion_original(p))) != NULL)
             return last;
     return NULL;
 }

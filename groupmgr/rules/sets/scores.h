@@ -2,8 +2,8 @@
  * and dependents.h act on the answers. For any other group they exclude nothing.
  *
  * Invariant: a promotion starts only on a node that has a score, and stays held only while it has
- * one. Placement excludes other nodes, and groups_let_start() checks again at the start itself. The
- * exception is a copy that was found promoted: taking it over promotes nothing. */
+ * one. Placement excludes other nodes, and dependencies_allow_start() checks again at the start
+ * itself. The exception is a copy that was found promoted: taking it over promotes nothing. */
 #ifndef HOLDFAST_GROUPMGR_RULES_SCORES_H
 #define HOLDFAST_GROUPMGR_RULES_SCORES_H
 
@@ -13,7 +13,7 @@
 bool group_has_promotion(const struct group_record *g);
 
 /* Get what placement needs to know of all copies, once for all nodes. */
-struct electorate electorate_of(const struct group_record *g, const struct question *q);
+struct electorate electorate_gather(const struct group_record *g, const struct question *q);
 /* Get the rule by which the promotions of `g` exclude `n`; PLACEMENT_CHOSEN: they do not. */
 enum placement_rule score_exclusion(const struct group_record *g, const struct node_record *n,
                                     const struct electorate *e);
@@ -30,7 +30,7 @@ enum placement_rule promotion_exclusion(const struct resource *p);
 /* Return whether `copy` starts again only because its last start has failed. */
 bool copy_repeats_start(const struct resource *copy);
 /* Return whether a copy on the owner of `g` was found promoted, or may yet be. */
-bool group_takes_over(const struct group_record *g);
+bool group_adopts_promoted_copy(const struct group_record *g);
 /* Return whether the promotion would take `copy` over if that were found promoted now. */
 bool copy_could_be_taken_over(const struct resource *copy);
 

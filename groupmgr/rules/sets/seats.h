@@ -6,7 +6,7 @@
  * and a spare can. Otherwise one that runs stays.
  *
  * Invariant: a copy starts only while at most Copies members may be running. This holds because
- * - nothing of a spare starts (start_is_vain());
+ * - nothing of a spare starts (start_is_futile());
  * - a seat is given only while fewer than Copies members have one or may still run;
  * - a member on a lost node counts until a group could have failed over from there: its
  *   TerminateBudget is over, and the node is fenced if that is required.
@@ -23,16 +23,16 @@ bool sets_run(struct cluster *c);
  * which wrote it although a run would change them. */
 void sets_restored(struct cluster *c);
 /* Give out the free seats of a set for a client's call, which starts the members itself. */
-void seats_give_for_call(struct cluster *c, struct group_record *set);
+void set_assign_slots_for_call(struct cluster *c, struct group_record *set);
 /* Find a seat for a spare that a client wants to start: a free one, or that of a member that does
  * not run (`*ret_holder`; else NULL). Returns false if there is none. */
-bool seat_find(const struct group_record *member, struct group_record **ret_holder);
+bool member_find_slot(const struct group_record *member, struct group_record **ret_holder);
 /* Get a locked resource that would have to stop if Copies were lowered to `copies`; NULL: none. */
-const struct resource *surplus_locked(const struct group_record *set, uint32_t copies);
+const struct resource *surplus_locked_resource(const struct group_record *set, uint32_t copies);
 /* Set `spare` without starting or stopping anything; CAUSE_NONE gives a seat. */
-void spare_set(struct cluster *c, struct group_record *member, enum cause spare);
+void member_set_spare(struct cluster *c, struct group_record *member, enum cause spare);
 /* Make a member a spare, and stop it. */
-void seat_withdraw(struct cluster *c, struct group_record *member);
+void member_withdraw_slot(struct cluster *c, struct group_record *member);
 /* Return whether a spare could start in place of the member now. */
 bool member_is_replaceable(const struct group_record *member);
 /* Return whether `g` is a queued member that must leave its seat to a spare with a higher score. */

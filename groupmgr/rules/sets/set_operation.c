@@ -55,7 +55,7 @@ bool member_start_is_awaited(const struct group_record *member)
 
 /* Get what the set's operation waits for. CAUSE_NONE: a part runs. CAUSE_OPERATION_ENDED: nothing.
  */
-static enum cause parts_wait(const struct group_record *set)
+static enum cause member_parts_wait_cause(const struct group_record *set)
 {
     const struct operation *op = &set->group.operation;
     bool may_queue = op->kind == OPERATION_ONLINE && op->resource == 0 && op->code == 0;
@@ -78,13 +78,14 @@ static enum cause parts_wait(const struct group_record *set)
 /* ------------------------------------------------------------- turning back */
 
 /* Give a member that has finished its stop a part again, so that undoing it restarts the member. */
-static void part_reopen(struct cluster *c, struct group_record *m, const struct operation *op)
+static void reopen_member_part(struct cluster *c, struct group_record *m,
+                               const struct operation *op)
 {
     const struct resource_record *original = find_resource(c, op->resource);
     struct operation *part = &m->group.operation;
 
     if (part->kind != OPERATION_NONE || !node_is_up(m->owner) || m->owner->node.leaving ||
-        !group_is_incomplete(m) || group_awaits_hold(c, m))
+        !group_has_resource_to_start(m) || group_owner_is_presumed_down(c, m))
         return;
     enum cause cause = op->stayed ? CAUSE_STAYED_ONLINE : CAUSE_CANCELLED;
 
@@ -102,22 +103,21 @@ static void part_reopen(struct cluster *c, struct group_record *m, const struct 
         part->resource = resource_copy_in(&original->resource, &m->group)->id;
 }
 
-void set_operation_turn_back(struct cluster *c, struct group_record *set,
-                             const struct operation *op)
+void set_operation_revert(struct cluster *c, struct group_record *set, const struct operation *op)
 {
-    wanted_restore(c, set, op);
+    desired_restore(c, set, op);
     digest_touch(c, &set->tracked);
     for (unsigned i = 0; i < set->group.member_count; i++) {
         struct group_record *m = group_record(set->group.members[i]);
         struct operation *part = m->group.next.id == op->id ? &m->group.next : &m->group.operation;
 
         if (op->kind == OPERATION_OFFLINE)
-            part_reopen(c, m, op);
+            reopen_member_part(c, m, op);
         if (part->id != op->id)
             continue;
         /* Undoing a part restores its own former states, which must not differ from these. */
         part->was_persistent_online = m->group.persistent_online;
-        wanted_settle(c, m);
+        desired_commit(c, m);
         digest_touch(c, &m->tracked);
     }
 }
@@ -134,13 +134,13 @@ static void operation_resume(struct cluster *c, struct group_record *set)
     group_update_state(c, set);
 }
 
-bool set_operation_follow(struct cluster *c, struct group_record *set)
+bool set_operation_update(struct cluster *c, struct group_record *set)
 {
     struct operation *op = &set->group.operation;
 
     if (op->kind == OPERATION_NONE)
         return false;
-    enum cause wait = parts_wait(set);
+    enum cause wait = member_parts_wait_cause(set);
 
     if (wait == CAUSE_OPERATION_ENDED) {
         operation_end(c, set);
@@ -161,7 +161,7 @@ bool set_operation_follow(struct cluster *c, struct group_record *set)
 }
 
 /* Get why the state of `set` has changed while its operation has not. */
-static enum cause change_cause(const struct cluster *c, const struct group *set)
+static enum cause set_state_change_cause(const struct cluster *c, const struct group *set)
 {
     for (unsigned i = 0; i < set->member_count; i++)
         if (set->members[i]->why.index == c->index)
@@ -172,7 +172,7 @@ static enum cause change_cause(const struct cluster *c, const struct group *set)
 void set_update_state(struct cluster *c, struct group_record *set)
 {
     if (set->shown_operation == set->group.operation.id && set->ended_index != c->index)
-        set->touched_cause = change_cause(c, &set->group);
+        set->touched_cause = set_state_change_cause(c, &set->group);
     group_update_state(c, set);
 }
 
@@ -183,7 +183,7 @@ const char *set_operation_fault(const struct group_record *set)
     MUST(op->kind == OPERATION_NONE || set->cluster->level >= SET_OPERATION_LEVEL);
     MUST(next->kind == OPERATION_NONE || (next->queued && operation_runs(op)));
     MUST(op->target == 0 && next->target == 0 && op->queued == (op->wait != CAUSE_NONE));
-    MUST(op->kind == OPERATION_NONE || parts_wait(set) == op->wait);
+    MUST(op->kind == OPERATION_NONE || member_parts_wait_cause(set) == op->wait);
     MUST(op->resource == 0 ||
          (find_resource(set->cluster, op->resource) != NULL &&
           find_resource(set->cluster, op->resource)->resource.group == &set->group));

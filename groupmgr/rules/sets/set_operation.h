@@ -7,7 +7,7 @@
  * Invariant: a call is undone for the set and all its members, or not at all. This holds because
  * - the former desired states are kept until the set's operation has finished (wanted_state.h);
  * - a member that has stopped keeps its seat until then (seats.c), so it can start again;
- * - a cancel or a refused stop in any part goes through set_operation_turn_back(). */
+ * - a cancel or a refused stop in any part goes through set_operation_revert(). */
 #ifndef HOLDFAST_GROUPMGR_RULES_SET_OPERATION_H
 #define HOLDFAST_GROUPMGR_RULES_SET_OPERATION_H
 
@@ -23,11 +23,10 @@ void member_join_online(struct group_record *member);
 bool member_start_is_awaited(const struct group_record *member);
 /* Restore the desired states that the set's operation `op` has changed. If it has stopped members,
  * give those that have finished a new part. The caller must then undo all parts. */
-void set_operation_turn_back(struct cluster *c, struct group_record *set,
-                             const struct operation *op);
+void set_operation_revert(struct cluster *c, struct group_record *set, const struct operation *op);
 /* Finish, queue or resume the operation of `set` according to its parts. All members must be
  * settled. Returns true if an operation has finished. */
-bool set_operation_follow(struct cluster *c, struct group_record *set);
+bool set_operation_update(struct cluster *c, struct group_record *set);
 /* Record an event if the state or the operation of `set` has changed. */
 void set_update_state(struct cluster *c, struct group_record *set);
 /* Between commands: returns what is wrong with the operation of `set`, or NULL. */

@@ -12,9 +12,9 @@
 #define LISTED_ACTIVE (ROLE_LISTED(STEP_MASTER) | ROLE_LISTED(STEP_SLAVE))
 
 /* The copies of an original, each with the promotion on its node, or NULL. */
-struct peers {
+struct copy_roster {
     const struct resource *original;
-    struct peer {
+    struct copy_entry {
         const struct resource *copy, *promotion;
     } items[NODES_MAX];
     unsigned count;
@@ -34,18 +34,18 @@ static bool will_start(const struct resource *r)
     return r != NULL && (resource_will_start(r) || r->restart_at_ms != 0);
 }
 
-static void peers_get(const struct resource *original, struct peers *ret)
+static void gather_copies(const struct resource *original, struct copy_roster *ret)
 {
     const struct resource *p = resource_promotion(original), *copy;
 
-    *ret = (struct peers){.original = original};
+    *ret = (struct copy_roster){.original = original};
     if (p != NULL && operation_is_leaving(group_record(p->group)) &&
-        resource_is_wanted(resource_record(p)))
+        resource_should_run(resource_record(p)))
         ret->next_owner = p->group->operation.target;
     while ((copy = copy_at(original, ret->count)) != NULL) {
         const struct resource *here = p != NULL ? copy_promotion(copy) : NULL;
 
-        ret->items[ret->count++] = (struct peer){copy, here};
+        ret->items[ret->count++] = (struct copy_entry){copy, here};
         ret->listen |= role_has(copy, ROLE_LISTENS);
         ret->demote_is_planned |= will_stop(here);
         ret->promote_is_held |= role_has(here, ROLE_HELD) && will_start(here);
@@ -59,17 +59,17 @@ static void peers_get(const struct resource *original, struct peers *ret)
 /* ------------------------------------------------------------------- lists */
 
 /* Begin a new plan for `copy`, from the role that the other copies know of. */
-static void plan_begin(const struct resource *copy)
+static void reset_step_lists(const struct resource *copy)
 {
     uint32_t on = 0;
 
-    if (role_has(copy, ROLE_UNTOLD(STEP_DEMOTE)))
+    if (role_has(copy, ROLE_POST_DUE(STEP_DEMOTE)))
         on = ROLE_LISTED(STEP_MASTER) | ROLE_DONE(STEP_DEMOTE);
     else if (role_has(copy, ROLE_PROMOTED))
         on = ROLE_LISTED(STEP_MASTER);
-    else if (role_has(copy, ROLE_STARTED | ROLE_UNTOLD(STEP_STOP)))
+    else if (role_has(copy, ROLE_STARTED | ROLE_POST_DUE(STEP_STOP)))
         on = ROLE_LISTED(STEP_SLAVE);
-    if (role_has(copy, ROLE_UNTOLD(STEP_STOP)))
+    if (role_has(copy, ROLE_POST_DUE(STEP_STOP)))
         on |= ROLE_DONE(STEP_STOP);
     else
         role_change(copy, ROLE_LOST, 0);
@@ -79,14 +79,14 @@ static void plan_begin(const struct resource *copy)
                 on);
 }
 
-static void plans_begin(const struct peers *all)
+static void reset_all_step_lists(const struct copy_roster *all)
 {
     for (unsigned i = 0; i < all->count; i++)
-        plan_begin(all->items[i].copy);
+        reset_step_lists(all->items[i].copy);
 }
 
 /* Get the lists that `one` is in for what it has not done yet. */
-static uint32_t foreseen(const struct peers *all, const struct peer *one)
+static uint32_t planned_action_lists(const struct copy_roster *all, const struct copy_entry *one)
 {
     bool stops = role_has(one->copy, ROLE_STARTED) && will_stop(one->copy);
     /* A group that stops for its provider or its score keeps its starts planned. */
@@ -103,26 +103,26 @@ static uint32_t foreseen(const struct peers *all, const struct peer *one)
 
 /* Return whether one plan cannot say what happens to `copy`. A primary whose node has come back
  * may have had a successor, so it must not look like one that recovers in place. */
-static bool outgrows_plan(const struct resource *copy, uint32_t coming)
+static bool needs_new_step_plan(const struct resource *copy, uint32_t coming)
 {
     if (role_has(copy, ROLE_LOST) && (coming & ROLE_LISTED(STEP_START)) != 0)
         return true;
-    if (role_has(copy, ROLE_FOUND | ROLE_UNTOLD(STEP_DEMOTE)) &&
-        !role_has(copy, ROLE_LISTED(STEP_MASTER) | ROLE_UNTOLD(STEP_START)))
+    if (role_has(copy, ROLE_FOUND | ROLE_POST_DUE(STEP_DEMOTE)) &&
+        !role_has(copy, ROLE_LISTED(STEP_MASTER) | ROLE_POST_DUE(STEP_START)))
         return true;
     return !role_has(copy, LISTED_ACTIVE) &&
            ((coming & ROLE_LISTED(STEP_STOP)) != 0 || role_has(copy, ROLE_DONE(STEP_STOP)));
 }
 
-static void lists_update(const struct peers *all, enum step_list action)
+static void update_notify_lists(const struct copy_roster *all, enum step_list action)
 {
     for (unsigned i = 0; i < all->count; i++) {
-        const struct peer *one = &all->items[i];
+        const struct copy_entry *one = &all->items[i];
         const struct resource *copy = one->copy;
-        uint32_t on = action != STEP_PROMOTE ? foreseen(all, one) : 0;
+        uint32_t on = action != STEP_PROMOTE ? planned_action_lists(all, one) : 0;
 
-        if (outgrows_plan(copy, on))
-            plan_begin(copy);
+        if (needs_new_step_plan(copy, on))
+            reset_step_lists(copy);
         /* No copy can be ahead of the last primary, but a restarted one may seem to be behind. So
          * list it as recovering, for which agents hold no election. In maintenance the promote may
          * also be for a copy that has failed. */
@@ -137,7 +137,7 @@ static void lists_update(const struct peers *all, enum step_list action)
             on |= ROLE_LISTED(STEP_START);
         if (role_has(copy, ROLE_DONE(STEP_STOP)))
             on |= ROLE_LISTED(STEP_STOP);
-        if (role_has(copy, ROLE_UNTOLD(STEP_PROMOTE)) ||
+        if (role_has(copy, ROLE_POST_DUE(STEP_PROMOTE)) ||
             (action == STEP_PROMOTE && role_has(one->promotion, ROLE_ACTS)))
             on |= ROLE_LISTED(STEP_PROMOTE);
         role_change(copy, ALL_ACTIONS(ROLE_LISTED), on);
@@ -146,15 +146,17 @@ static void lists_update(const struct peers *all, enum step_list action)
 
 /* ------------------------------------------------------------- what is due */
 
-static const struct resource *actor(const struct peer *one, enum step_list action)
+static const struct resource *resource_for_action(const struct copy_entry *one,
+                                                  enum step_list action)
 {
     return action == STEP_DEMOTE || action == STEP_PROMOTE ? one->promotion : one->copy;
 }
 
 /* Return whether `one` waits only for a step of `action`. */
-static bool is_ready(const struct peers *all, const struct peer *one, enum step_list action)
+static bool is_ready_for_step(const struct copy_roster *all, const struct copy_entry *one,
+                              enum step_list action)
 {
-    const struct resource *r = actor(one, action);
+    const struct resource *r = resource_for_action(one, action);
 
     if (!role_has(r, ROLE_HELD) || (r->state == RESOURCE_ONLINE_PENDING) != (action >= STEP_START))
         return false;
@@ -170,19 +172,21 @@ static bool is_ready(const struct peers *all, const struct peer *one, enum step_
 
 /* Return whether the others can be notified that `one` has done `action`. Of a lost primary that is
  * true only after its budget. */
-static bool has_news(const struct peers *all, const struct peer *one, enum step_list action)
+static bool post_notification_is_due(const struct copy_roster *all, const struct copy_entry *one,
+                                     enum step_list action)
 {
     (void)all;
-    if (!role_has(one->copy, ROLE_UNTOLD(action)))
+    if (!role_has(one->copy, ROLE_POST_DUE(action)))
         return false;
-    return !role_has(one->copy, ROLE_UNTOLD(STEP_DEMOTE)) || one->promotion == NULL ||
+    return !role_has(one->copy, ROLE_POST_DUE(STEP_DEMOTE)) || one->promotion == NULL ||
            !group_may_still_run(group_record(one->promotion->group));
 }
 
 /* Find the first action for which `holds` is true of a copy. */
-static bool first_action(const struct peers *all,
-                         bool (*holds)(const struct peers *, const struct peer *, enum step_list),
-                         enum step_list *ret)
+static bool find_first_action(const struct copy_roster *all,
+                              bool (*holds)(const struct copy_roster *, const struct copy_entry *,
+                                            enum step_list),
+                              enum step_list *ret)
 {
     for (*ret = STEP_DEMOTE; *ret <= STEP_PROMOTE; ++*ret)
         for (unsigned i = 0; i < all->count; i++)
@@ -193,49 +197,50 @@ static bool first_action(const struct peers *all,
 
 /* ------------------------------------------------------------------ phases */
 
-static void notify(const struct peers *all, enum step_phase phase, enum step_list action)
+static void notify_copies(const struct copy_roster *all, enum step_phase phase,
+                          enum step_list action)
 {
     struct copy_step *step = &role_edit(all->original)->step;
 
     *step = (struct copy_step){phase, action, step->number % UINT32_MAX + 1};
-    lists_update(all, action);
+    update_notify_lists(all, action);
     for (unsigned i = 0; all->listen && i < all->count; i++) {
         const struct resource *copy = all->items[i].copy;
 
         if (!role_has(copy, ROLE_LISTENS) || !role_has(copy, ROLE_STARTED) ||
             (copy->state != RESOURCE_ONLINE && !resource_is_held(copy)))
             continue;
-        role_change(copy, 0, ROLE_OWES);
+        role_change(copy, 0, ROLE_NOTIFY_DUE);
         role_note_change(copy);
     }
 }
 
-static void pre_begin(const struct peers *all, enum step_list action)
+static void begin_pre_phase(const struct copy_roster *all, enum step_list action)
 {
     for (unsigned i = 0; i < all->count; i++)
-        if (is_ready(all, &all->items[i], action))
-            role_change(actor(&all->items[i], action), 0, ROLE_ACTS);
-    notify(all, STEP_PRE, action);
+        if (is_ready_for_step(all, &all->items[i], action))
+            role_change(resource_for_action(&all->items[i], action), 0, ROLE_ACTS);
+    notify_copies(all, STEP_PRE, action);
 }
 
-static void post_begin(const struct peers *all, enum step_list action)
+static void begin_post_phase(const struct copy_roster *all, enum step_list action)
 {
-    notify(all, STEP_POST, action);
+    notify_copies(all, STEP_POST, action);
     for (unsigned i = 0; i < all->count; i++)
-        if (has_news(all, &all->items[i], action))
-            role_change(all->items[i].copy, ROLE_UNTOLD(action), 0);
+        if (post_notification_is_due(all, &all->items[i], action))
+            role_change(all->items[i].copy, ROLE_POST_DUE(action), 0);
 }
 
 /* Let the actions run. If a copy has failed meanwhile, the agents have prepared for the wrong
  * lists, and the step is taken again later. */
-static void pre_finish(const struct peers *all, enum step_list action)
+static void finish_pre_phase(const struct copy_roster *all, enum step_list action)
 {
-    enum step_list news;
-    bool is_stale = all->listen && first_action(all, has_news, &news);
+    enum step_list unannounced;
+    bool is_stale = all->listen && find_first_action(all, post_notification_is_due, &unannounced);
 
     role_edit(all->original)->step.phase = is_stale ? STEP_NONE : STEP_ACTION;
     for (unsigned i = 0; i < all->count; i++) {
-        const struct resource *r = actor(&all->items[i], action);
+        const struct resource *r = resource_for_action(&all->items[i], action);
 
         if (!role_has(r, ROLE_ACTS) || !role_has(r, ROLE_HELD))
             continue;
@@ -252,60 +257,61 @@ static void pre_finish(const struct peers *all, enum step_list action)
     }
 }
 
-static void step_finish(const struct peers *all, struct copy_step step)
+static void step_finish(const struct copy_roster *all, struct copy_step step)
 {
-    enum step_list news;
+    enum step_list unannounced;
 
     role_edit(all->original)->step.phase = STEP_NONE;
     if (step.action == STEP_PROMOTE &&
-        (step.phase == STEP_POST || !first_action(all, has_news, &news)))
-        plans_begin(all);
+        (step.phase == STEP_POST ||
+         !find_first_action(all, post_notification_is_due, &unannounced)))
+        reset_all_step_lists(all);
 }
 
 /* Let promotions stop whose copies have stopped already: nothing is left to announce. */
-static void release_needless_demotes(const struct peers *all)
+static void release_needless_demotes(const struct copy_roster *all)
 {
     for (unsigned i = 0; all->demote_is_planned && i < all->count; i++) {
-        const struct peer *one = &all->items[i];
+        const struct copy_entry *one = &all->items[i];
 
-        if (!is_ready(all, one, STEP_DEMOTE) || copy_is_promoted(one->copy))
+        if (!is_ready_for_step(all, one, STEP_DEMOTE) || copy_is_promoted(one->copy))
             continue;
         role_change(one->promotion, ROLE_HELD | ROLE_ACTS, 0);
         role_note_change(one->promotion);
     }
 }
 
-static bool plan_goes_on(const struct peers *all)
+static bool has_planned_actions(const struct copy_roster *all)
 {
     for (unsigned i = 0; i < all->count; i++)
-        if (foreseen(all, &all->items[i]) != 0)
+        if (planned_action_lists(all, &all->items[i]) != 0)
             return true;
     return false;
 }
 
 /* Take one turn. Returns false if there is nothing to do now. */
-static bool advance(const struct peers *all)
+static bool advance_step_phase(const struct copy_roster *all)
 {
     struct copy_step step = resource_step(all->original);
     enum step_list action;
 
     if (step_awaited(all->original) != NULL) {
         /* Without notifications, copies need not wait for each other. */
-        if (all->listen || !first_action(all, is_ready, &action))
+        if (all->listen || !find_first_action(all, is_ready_for_step, &action))
             return false;
-        pre_begin(all, action);
-        pre_finish(all, action);
+        begin_pre_phase(all, action);
+        finish_pre_phase(all, action);
     } else if (step.phase == STEP_PRE) {
-        pre_finish(all, step.action);
+        finish_pre_phase(all, step.action);
     } else if (step.phase != STEP_NONE) {
         step_finish(all, step);
-    } else if (first_action(all, has_news, &action)) {
-        post_begin(all, action);
-    } else if (first_action(all, is_ready, &action)) {
-        pre_begin(all, action);
+    } else if (find_first_action(all, post_notification_is_due, &action)) {
+        begin_post_phase(all, action);
+    } else if (find_first_action(all, is_ready_for_step, &action)) {
+        begin_pre_phase(all, action);
     } else {
-        if (!plan_goes_on(all))
-            plans_begin(all);
+        if (!has_planned_actions(all))
+            reset_all_step_lists(all);
         return false;
     }
     return true;
@@ -313,24 +319,24 @@ static bool advance(const struct peers *all)
 
 void steps_advance(const struct resource *original)
 {
-    struct peers all;
+    struct copy_roster all;
 
-    peers_get(original, &all);
+    gather_copies(original, &all);
     release_needless_demotes(&all);
     /* The other rules run between two turns: the end of a step may allow an election. */
-    if (advance(&all))
+    if (advance_step_phase(&all))
         role_wake(original);
 }
 
 void steps_report(const struct resource *copy, const struct report *report)
 {
-    if (copy->original == NULL || stepping_original(copy) != copy->original ||
+    if (copy->original == NULL || step_original_of(copy) != copy->original ||
         !resource_runs(resource_record(copy)))
         return;
     if (report->event == REPORT_LISTENS)
         role_change(copy, 0, ROLE_LISTENS);
     else if (report->code == resource_step(copy).number)
-        role_change(copy, ROLE_OWES, 0);
+        role_change(copy, ROLE_NOTIFY_DUE, 0);
     role_wake(copy->original);
 }
 
@@ -354,41 +360,41 @@ void steps_reset(const struct resource *original)
 
 /* ------------------------------------------------------------------ checks */
 
-static const char *original_fault(const struct resource *original)
+static const char *original_steps_fault(const struct resource *original)
 {
     struct copy_step step = resource_step(original);
     enum step_list action;
-    struct peers all;
+    struct copy_roster all;
 
-    peers_get(original, &all);
+    gather_copies(original, &all);
     MUST((step.phase != STEP_NONE) == (step_awaited(original) != NULL));
-    MUST(step.phase != STEP_NONE || !first_action(&all, is_ready, &action));
-    MUST(step.phase != STEP_NONE || !first_action(&all, has_news, &action));
+    MUST(step.phase != STEP_NONE || !find_first_action(&all, is_ready_for_step, &action));
+    MUST(step.phase != STEP_NONE || !find_first_action(&all, post_notification_is_due, &action));
     for (unsigned i = 0; step.phase == STEP_PRE && step.action == STEP_PROMOTE && i < all.count;
          i++) {
         const struct resource *copy = all.items[i].copy;
         int votes = role_has(copy, LISTED_ACTIVE) + role_has(copy, ROLE_LISTED(STEP_START)) -
                     role_has(copy, ROLE_LISTED(STEP_STOP));
 
-        MUST(votes == role_has(copy, ROLE_STARTED) || role_has(copy, ALL_ACTIONS(ROLE_UNTOLD)));
+        MUST(votes == role_has(copy, ROLE_STARTED) || role_has(copy, ALL_ACTIONS(ROLE_POST_DUE)));
     }
     return NULL;
 }
 
 static const char *role_fault(const struct resource *r)
 {
-    const struct resource *original = stepping_original(r);
+    const struct resource *original = step_original_of(r);
 
     MUST(original != NULL || !role_has(r, ROLE_FLAGS_ALL));
     MUST(!role_has(r, ROLE_HISTORY | ROLE_RECOVERS) ||
          (r->original == original && group_record(r->group)->cluster->level >= LAST_PRIMARY_LEVEL));
     MUST(!role_has(r, ROLE_HELD | ROLE_ACTS | ROLE_RECOVERS) ||
          resource_is_pending(resource_record(r)));
-    MUST(!role_has(r, ROLE_STARTED | ROLE_PROMOTED | ROLE_OWES) ||
+    MUST(!role_has(r, ROLE_STARTED | ROLE_PROMOTED | ROLE_NOTIFY_DUE) ||
          (r->original == original && resource_runs(resource_record(r))));
     if (role_has(r, ROLE_PROMOTED) && !role_has(r, ROLE_FOUND))
         MUST(copy_promotion(r) != NULL && resource_runs(resource_record(copy_promotion(r))));
-    return r == original ? original_fault(r) : NULL;
+    return r == original ? original_steps_fault(r) : NULL;
 }
 
 const char *steps_fault(const struct cluster *c)

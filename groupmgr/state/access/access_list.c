@@ -46,7 +46,7 @@ static bool number_parse(const char *text, uint32_t *ret)
     return true;
 }
 
-enum entry_form entry_form_of(const char *name, uint32_t *ret_number)
+enum entry_form entry_form_from_name(const char *name, uint32_t *ret_number)
 {
     if (!name_is_valid(name))
         return ENTRY_INVALID;
@@ -252,7 +252,7 @@ bool node_is_gone(const struct cluster *c, uint32_t id)
     return n != NULL ? node_is_vacant(c, n) : departed_find(c, id) != NULL;
 }
 
-bool access_needs_gone_nodes(const struct cluster *c)
+bool access_allows_evicted_nodes(const struct cluster *c)
 {
     for (unsigned i = 0; i < c->node_count; i++)
         if (node_is_up(c->nodes[i]))
@@ -262,12 +262,12 @@ bool access_needs_gone_nodes(const struct cluster *c)
 
 bool author_may_invite(const struct cluster *c, const struct author *who)
 {
-    bool may_be_called = !node_is_gone(c, who->node) || access_needs_gone_nodes(c);
+    bool may_be_called = !node_is_gone(c, who->node) || access_allows_evicted_nodes(c);
 
     return cluster_access(c, who) == ACCESS_FULL && may_be_called;
 }
 
-void invitations_review(struct cluster *c)
+void invitations_revoke_unauthorized(struct cluster *c)
 {
     for (unsigned at = c->access.invitation_count; at-- > 0;) {
         struct invitation *i = &c->access.invitations[at];
@@ -293,7 +293,7 @@ void access_changed(struct cluster *c)
     INVARIANT(c->level >= ACCESS_LEVEL);
     c->access.index = access_index_now(c);
     c->access.digested = false;
-    invitations_review(c);
+    invitations_revoke_unauthorized(c);
 }
 
 void access_forget_node(struct cluster *c, uint32_t id)
@@ -301,10 +301,10 @@ void access_forget_node(struct cluster *c, uint32_t id)
     if (node_keys_remove(c, id))
         access_changed(c);
     else
-        invitations_review(c);
+        invitations_revoke_unauthorized(c);
 }
 
-void access_keep_only(struct cluster *c, uint32_t self)
+void access_keep_only_node(struct cluster *c, uint32_t self)
 {
     struct access_lists *a = &c->access;
 

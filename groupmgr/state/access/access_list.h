@@ -19,7 +19,7 @@ enum { UNMAPPED_ID = 65534 };
 
 enum entry_form { ENTRY_INVALID, ENTRY_USER, ENTRY_UID, ENTRY_GID, ENTRY_SUBJECT, ENTRY_TOKEN };
 /* Return what `name` (NULL is fine) names. *ret_number is written for ENTRY_UID and ENTRY_GID. */
-enum entry_form entry_form_of(const char *name, uint32_t *ret_number);
+enum entry_form entry_form_from_name(const char *name, uint32_t *ret_number);
 
 struct access_entry *entry_find(const struct cluster *c, const char *name);
 struct access_entry *entry_with_key(const struct cluster *c, const struct key_id *key);
@@ -35,7 +35,7 @@ bool node_is_gone(const struct cluster *c, uint32_t id);
 /* Remove the keys of node `id`, which is gone, and the invitations that were made through it. */
 void access_forget_node(struct cluster *c, uint32_t id);
 /* Remove all invitations, and the keys of all nodes but `self`. */
-void access_keep_only(struct cluster *c, uint32_t self);
+void access_keep_only_node(struct cluster *c, uint32_t self);
 
 struct invitation *invitation_find(const struct cluster *c, const struct invitation_id *id);
 /* Append a copy of `i`. Pointers to other invitations become invalid. */
@@ -43,11 +43,11 @@ void invitation_insert(struct cluster *c, const struct invitation *i);
 void invitation_remove(struct cluster *c, struct invitation *i);
 /* Return whether calls through an evicted node count, because no member is up. That node then
  * leads, and may have the only replica: a member can come back only by its invitation. */
-bool access_needs_gone_nodes(const struct cluster *c);
+bool access_allows_evicted_nodes(const struct cluster *c);
 /* Return whether `who` may have unused invitations. */
 bool author_may_invite(const struct cluster *c, const struct author *who);
 /* Remove the unused invitations whose makers may no longer invite. */
-void invitations_review(struct cluster *c);
+void invitations_revoke_unauthorized(struct cluster *c);
 
 /* Get what cluster_access_index() is after a change by the present command. A recovery may take the
  * log's index back, and vouchers and logins go by this number: so it is made as a fencing token. */

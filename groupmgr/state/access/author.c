@@ -9,7 +9,7 @@
  * and are left out at the end. Root takes 10 bytes, a user with a key about 60. */
 enum { AT_KIND, AT_NODE, AT_UID, AT_ADDRESS, AT_KEY, AT_SUBJECT, AT_GIDS };
 
-static uint32_t items_needed(const struct author *who)
+static uint32_t author_item_count(const struct author *who)
 {
     if (who->gid_count > 0)
         return AT_GIDS + who->gid_count;
@@ -24,7 +24,7 @@ static uint32_t items_needed(const struct author *who)
 
 void author_write(struct field_writer *w, const struct author *who)
 {
-    uint32_t count = who->kind != AUTHOR_CLUSTER ? items_needed(who) : 0;
+    uint32_t count = who->kind != AUTHOR_CLUSTER ? author_item_count(who) : 0;
 
     if (author_is_visitor(who)) {
         field_str(w, "author_account", who->account);
@@ -49,13 +49,13 @@ void author_write(struct field_writer *w, const struct author *who)
         sink_uint(w->s, who->gids[i]);
 }
 
-static uint32_t number_take(struct field_reader *r, const struct value *v, uint32_t max)
+static uint32_t read_bounded_number(struct field_reader *r, const struct value *v, uint32_t max)
 {
     r->bad |= v->type != VALUE_UINT || v->uint > max;
     return r->bad ? 0 : (uint32_t)v->uint;
 }
 
-static const char *text_or_nil(struct field_reader *r, const struct value *v)
+static const char *read_optional_text(struct field_reader *r, const struct value *v)
 {
     if (v->type == VALUE_NIL)
         return NULL;
@@ -71,7 +71,7 @@ void author_read(struct field_reader *r, struct arena *a, struct author *ret)
     *ret = (struct author){0};
     if (count == 0)
         return;
-    ret->kind = (enum author_kind)number_take(r, &items[AT_KIND], AUTHOR_KIND_END - 1);
+    ret->kind = (enum author_kind)read_bounded_number(r, &items[AT_KIND], AUTHOR_KIND_END - 1);
     r->bad |= ret->kind == AUTHOR_CLUSTER;
     if (author_is_visitor(ret)) {
         ret->account = read_str(r, "author_account");
@@ -79,23 +79,23 @@ void author_read(struct field_reader *r, struct arena *a, struct author *ret)
         ret->operates = read_bool(r, "author_operates");
     }
     if (count > AT_NODE)
-        ret->node = number_take(r, &items[AT_NODE], UINT32_MAX);
+        ret->node = read_bounded_number(r, &items[AT_NODE], UINT32_MAX);
     if (count > AT_UID)
-        ret->uid = number_take(r, &items[AT_UID], UINT32_MAX);
+        ret->uid = read_bounded_number(r, &items[AT_UID], UINT32_MAX);
     if (count > AT_ADDRESS)
-        ret->address = text_or_nil(r, &items[AT_ADDRESS]);
+        ret->address = read_optional_text(r, &items[AT_ADDRESS]);
     if (count > AT_KEY && items[AT_KEY].type == VALUE_BIN && items[AT_KEY].len == sizeof ret->key)
         memcpy(&ret->key, items[AT_KEY].bin, sizeof ret->key);
     else if (count > AT_KEY)
         r->bad |= items[AT_KEY].type != VALUE_NIL;
     if (count > AT_SUBJECT)
-        ret->subject = text_or_nil(r, &items[AT_SUBJECT]);
+        ret->subject = read_optional_text(r, &items[AT_SUBJECT]);
     if (count <= AT_GIDS)
         return;
     ret->gid_count = count - AT_GIDS;
     ret->gids = gids = arena_alloc(a, ret->gid_count * sizeof *gids);
     for (unsigned i = 0; i < ret->gid_count; i++)
-        gids[i] = number_take(r, &items[AT_GIDS + i], UINT32_MAX);
+        gids[i] = read_bounded_number(r, &items[AT_GIDS + i], UINT32_MAX);
 }
 
 bool author_is_valid(const struct author *who)

@@ -6,15 +6,15 @@
 #include "groupmgr/state/access/access_list.h"
 
 /* The sum of all entries that match an author. */
-struct badge {
+struct entry_sum {
     enum access granted;
     const struct access_entry *denial; /* The first one; NULL: none. */
     bool listed;
 };
 
-static void standing_add(const struct access_entry *e, void *data)
+static void entry_sum_add(const struct access_entry *e, void *data)
 {
-    struct badge *s = data;
+    struct entry_sum *s = data;
 
     s->listed = true;
     if (e->denied && s->denial == NULL)
@@ -23,8 +23,8 @@ static void standing_add(const struct access_entry *e, void *data)
         s->granted = e->granted;
 }
 
-static const struct access_entry *entry_of_number(const struct cluster *c, const char *prefix,
-                                                  uint32_t number)
+static const struct access_entry *find_entry_by_id(const struct cluster *c, const char *prefix,
+                                                   uint32_t number)
 {
     char name[sizeof "uid:4294967295"];
 
@@ -42,15 +42,17 @@ static bool subject_name(const struct author *who, struct author_text *ret)
 
 /* Find the entry for the key of `who`. A token never counts as a user's key, nor a key as a token:
  * the digests of keys are public, and so are the keys of which they are made. */
-static const struct access_entry *entry_of_key(const struct cluster *c, const struct author *who)
+static const struct access_entry *find_entry_for_key(const struct cluster *c,
+                                                     const struct author *who)
 {
     const struct access_entry *e = entry_with_key(c, &who->key);
     uint32_t number;
 
     if (e == NULL)
         return NULL;
-    return (entry_form_of(e->name, &number) == ENTRY_TOKEN) == (who->kind == AUTHOR_TOKEN) ? e
-                                                                                           : NULL;
+    return (entry_form_from_name(e->name, &number) == ENTRY_TOKEN) == (who->kind == AUTHOR_TOKEN)
+               ? e
+               : NULL;
 }
 
 static bool has_uid(const struct author *who)
@@ -64,29 +66,29 @@ bool author_is_above_list(const struct author *who)
            (who->kind == AUTHOR_ACCOUNT && who->uid == 0);
 }
 
-static void visit_found(const struct access_entry *e, access_visitor visit, void *data)
+static void visit_if_found(const struct access_entry *e, access_entry_callback visit, void *data)
 {
     if (e != NULL)
         visit(e, data);
 }
 
-void cluster_each_entry_of(const struct cluster *c, const struct author *who, access_visitor visit,
-                           void *data)
+void cluster_each_entry_of(const struct cluster *c, const struct author *who,
+                           access_entry_callback visit, void *data)
 {
     struct author_text subject;
 
     if (c->access.entry_count == 0 || author_is_above_list(who))
         return;
     if (has_uid(who)) {
-        visit_found(entry_of_number(c, "uid", who->uid), visit, data);
+        visit_if_found(find_entry_by_id(c, "uid", who->uid), visit, data);
         for (unsigned i = 0; i < who->gid_count; i++)
-            visit_found(entry_of_number(c, "gid", who->gids[i]), visit, data);
+            visit_if_found(find_entry_by_id(c, "gid", who->gids[i]), visit, data);
     } else if (who->kind == AUTHOR_TOKEN) {
-        visit_found(entry_of_key(c, who), visit, data);
+        visit_if_found(find_entry_for_key(c, who), visit, data);
     } else if (who->kind == AUTHOR_KEY || who->kind == AUTHOR_CERTIFICATE) {
-        visit_found(entry_of_key(c, who), visit, data);
+        visit_if_found(find_entry_for_key(c, who), visit, data);
         if (subject_name(who, &subject))
-            visit_found(entry_find(c, subject.text), visit, data);
+            visit_if_found(entry_find(c, subject.text), visit, data);
     }
 }
 
@@ -100,11 +102,11 @@ const struct access_entry *cluster_user_with_key(const struct cluster *c, const 
     return entry_with_key(c, key);
 }
 
-static struct badge standing_of(const struct cluster *c, const struct author *who)
+static struct entry_sum sum_author_entries(const struct cluster *c, const struct author *who)
 {
-    struct badge s = {0};
+    struct entry_sum s = {0};
 
-    cluster_each_entry_of(c, who, standing_add, &s);
+    cluster_each_entry_of(c, who, entry_sum_add, &s);
     if (has_uid(who) && who->uid == UNMAPPED_ID)
         s.granted = ACCESS_NONE;
     if ((who->kind == AUTHOR_ACCOUNT || who->kind == AUTHOR_ANONYMOUS) && who->role > s.granted)
@@ -112,7 +114,7 @@ static struct badge standing_of(const struct cluster *c, const struct author *wh
     return s;
 }
 
-static enum access access_of(const struct cluster *c, const struct author *who, bool secured)
+static enum access compute_access(const struct cluster *c, const struct author *who, bool secured)
 {
     if (who->kind == AUTHOR_CLUSTER || who->kind == AUTHOR_ROOT)
         return ACCESS_FULL;
@@ -120,7 +122,7 @@ static enum access access_of(const struct cluster *c, const struct author *who, 
         return ACCESS_READ;
     if (who->kind == AUTHOR_KEY && node_with_key(c, &who->key) != 0)
         return ACCESS_FULL;
-    struct badge s = standing_of(c, who);
+    struct entry_sum s = sum_author_entries(c, who);
     if (s.denial != NULL)
         return ACCESS_NONE;
     if (secured)
@@ -135,21 +137,21 @@ static enum access access_of(const struct cluster *c, const struct author *who, 
 
 enum access cluster_access(const struct cluster *c, const struct author *who)
 {
-    return access_of(c, who, c->access.secured);
+    return compute_access(c, who, c->access.secured);
 }
 
 bool author_is_denied(const struct cluster *c, const struct author *who)
 {
-    return standing_of(c, who).denial != NULL;
+    return sum_author_entries(c, who).denial != NULL;
 }
 
 enum access cluster_access_if_secured(const struct cluster *c, const struct author *who)
 {
-    return access_of(c, who, true);
+    return compute_access(c, who, true);
 }
 
 /* Drop the part of a character that snprintf() has left at the end. */
-static struct author_text whole_characters(struct author_text t)
+static struct author_text trim_partial_utf8(struct author_text t)
 {
     for (size_t len = strlen(t.text); !utf8_is_valid(t.text, len);)
         t.text[--len] = '\0';
@@ -158,7 +160,7 @@ static struct author_text whole_characters(struct author_text t)
 
 static struct author_text key_name(const struct cluster *c, const struct author *who)
 {
-    const struct access_entry *user = entry_of_key(c, who);
+    const struct access_entry *user = find_entry_for_key(c, who);
     const struct node *n = cluster_node(c, node_with_key(c, &who->key));
     struct author_text t;
 
@@ -169,7 +171,7 @@ static struct author_text key_name(const struct cluster *c, const struct author 
     else if (!subject_name(who, &t))
         snprintf(t.text, sizeof t.text, "%s",
                  key_id_is_none(&who->key) ? "anonymous" : key_id_brief(&who->key).text);
-    return whole_characters(t);
+    return trim_partial_utf8(t);
 }
 
 struct author_text author_name(const struct cluster *c, const struct author *who)
@@ -189,7 +191,7 @@ struct author_text author_name(const struct cluster *c, const struct author *who
         snprintf(t.text, sizeof t.text, "web:%s", who->account);
     if (who->kind == AUTHOR_ROOT || who->kind == AUTHOR_UNIX)
         snprintf(t.text, sizeof t.text, "uid:%u", who->uid);
-    return whole_characters(t);
+    return trim_partial_utf8(t);
 }
 
 /* Word the refusal of a web user that is not denied, or of holdfast-web itself. */
@@ -213,7 +215,7 @@ static void web_refusal(const struct cluster *c, const struct author *who, enum 
                  "%.72s %s. An administrator can allow it: add the account to the group "
                  "holdfast-%s on this node",
                  name.text, state, groups[needed]);
-    else if (who->kind == AUTHOR_TOKEN && entry_of_key(c, who) == NULL)
+    else if (who->kind == AUTHOR_TOKEN && find_entry_for_key(c, who) == NULL)
         snprintf(ret->text, size, "this token is not known, or was revoked: `holdfast token list`");
     else if (who->kind == AUTHOR_TOKEN)
         snprintf(ret->text, size, "%.72s %s: `holdfast token create` makes another token",
@@ -230,7 +232,7 @@ struct author_text author_refusal(const struct cluster *c, const struct author *
     static const char LOGIN[] =
         "`holdfast user invite NAME` on a node prints the command to log in";
     const char *level = needed > ACCESS_READ ? "full" : "read";
-    struct badge s = standing_of(c, who);
+    struct entry_sum s = sum_author_entries(c, who);
     struct author_text name = author_name(c, who), t;
     size_t size = sizeof t.text;
 
@@ -259,7 +261,7 @@ struct author_text author_refusal(const struct cluster *c, const struct author *
     else
         snprintf(t.text, size, "this cluster is secured, and takes no call without a key: %s",
                  LOGIN);
-    return whole_characters(t);
+    return trim_partial_utf8(t);
 }
 
 const char *author_kind_name(enum author_kind kind)

@@ -17,7 +17,7 @@ struct authorship_record {
     char texts[];
 };
 
-static const struct authorship *keep(struct cluster *c, const struct authorship *by)
+static const struct authorship *store_authorship(struct cluster *c, const struct authorship *by)
 {
     size_t name_size = strlen(by->name) + 1;
     size_t address_size = by->address != NULL ? strlen(by->address) + 1 : 0;
@@ -34,7 +34,7 @@ static const struct authorship *keep(struct cluster *c, const struct authorship 
 }
 
 /* An enrolling client's key has no name yet, so use the name in its invitation. */
-static struct author_text name_of(const struct cluster *c, const struct command *cmd)
+static struct author_text command_author_name(const struct cluster *c, const struct command *cmd)
 {
     const struct invitation *i = NULL;
     struct author_text t;
@@ -50,11 +50,11 @@ static struct author_text name_of(const struct cluster *c, const struct command 
     return t;
 }
 
-const struct authorship *authorship_of(struct cluster *c, const struct command *cmd)
+const struct authorship *authorship_from_command(struct cluster *c, const struct command *cmd)
 {
     if (c->level < ACCESS_LEVEL || cmd->by.kind == AUTHOR_CLUSTER)
         return NULL;
-    struct author_text name = name_of(c, cmd);
+    struct author_text name = command_author_name(c, cmd);
     struct authorship by = {.index = c->index,
                             .stamp_ms = c->now_ms,
                             .command = cmd->kind,
@@ -64,23 +64,23 @@ const struct authorship *authorship_of(struct cluster *c, const struct command *
                             .address = cmd->by.address};
 
     memcpy(by.key, cmd->by.key.bytes, sizeof by.key);
-    return keep(c, &by);
+    return store_authorship(c, &by);
 }
 
-static void mark(const struct authorship *by)
+static void mark_record_used(const struct authorship *by)
 {
     if (by != NULL)
         ((struct authorship_record *)by)->used = true;
 }
 
-static void mark_group(const struct group *g)
+static void mark_group_records_used(const struct group *g)
 {
-    mark(g->asked);
-    mark(g->operation.by);
-    mark(g->next.by);
+    mark_record_used(g->asked);
+    mark_record_used(g->operation.by);
+    mark_record_used(g->next.by);
     for (unsigned i = 0; i < g->resource_count; i++)
         for (unsigned k = 0; k < g->resources[i]->lock_count; k++)
-            mark(g->resources[i]->locks[k].by);
+            mark_record_used(g->resources[i]->locks[k].by);
 }
 
 void authorships_sweep(struct cluster *c)
@@ -90,15 +90,15 @@ void authorships_sweep(struct cluster *c)
     if (c->new_authorships < SWEEP_AFTER)
         return;
     c->new_authorships = 0;
-    mark(c->maintenance.by);
+    mark_record_used(c->maintenance.by);
     for (unsigned i = 0; i < cluster_event_count(c); i++)
-        mark(cluster_event(c, i)->by);
+        mark_record_used(cluster_event(c, i)->by);
     for (unsigned i = 0; i < c->node_count; i++)
-        mark(c->nodes[i]->node.asked);
+        mark_record_used(c->nodes[i]->node.asked);
     while ((g = next_set_or_group(c, g)) != NULL)
-        mark_group(&g->group);
+        mark_group_records_used(&g->group);
     for (const struct outcome_record *o = c->outcomes->by_id; o != NULL; o = o->by_id.next)
-        mark(o->outcome.by);
+        mark_record_used(o->outcome.by);
     for (struct authorship_record **link = &c->authorships, *r; (r = *link) != NULL;) {
         if (r->used) {
             r->used = false;
@@ -159,7 +159,7 @@ const struct authorship *authorship_read(struct cluster *c, struct field_reader 
     read_fixed(&fields, "key", by.key, sizeof by.key);
     if (fields_end(&fields) && c->level >= ACCESS_LEVEL && by.kind != AUTHOR_CLUSTER &&
         by.name != NULL)
-        return keep(c, &by);
+        return store_authorship(c, &by);
     r->bad = true;
     return NULL;
 }

@@ -16,8 +16,9 @@
 
 /* Make the record of the present command. NULL for the cluster's own commands, and below
  * ACCESS_LEVEL. */
-const struct authorship *authorship_of(struct cluster *c, const struct command *cmd);
-/* Free unused records, if there may be many. Call this between commands, after events_absorb(). */
+const struct authorship *authorship_from_command(struct cluster *c, const struct command *cmd);
+/* Free unused records, if there may be many. Call this between commands, after
+ * events_archive_latest(). */
 void authorships_sweep(struct cluster *c);
 void authorships_release(struct cluster *c);
 

@@ -10,7 +10,7 @@
 
 /* When a node comes or goes, this many of its interfaces and their networks get an event. The
  * others change without one, so that the story of the failover stays among the kept events. */
-enum { TOLD_INTERFACES_MAX = 4 };
+enum { REPORTED_INTERFACES_MAX = 4 };
 
 /* ----------------------------------------------------------------- states */
 
@@ -41,8 +41,8 @@ enum network_state network_state_of(const struct network *n)
 
 /* ----------------------------------------------------------------- events */
 
-static void interface_tell(struct cluster *c, const struct net_interface *i,
-                           enum interface_state from, enum cause cause, const char *text)
+static void interface_record_event(struct cluster *c, const struct net_interface *i,
+                                   enum interface_state from, enum cause cause, const char *text)
 {
     network_record(i->network)->digested = false;
     event_record(c, &(struct event){.object = OBJECT_INTERFACE,
@@ -56,8 +56,9 @@ static void interface_tell(struct cluster *c, const struct net_interface *i,
                                     .text = (char *)(uintptr_t)text});
 }
 
-static void network_tell(struct cluster *c, const struct network *n, enum network_state from,
-                         enum cause cause, uint32_t about, const char *text)
+static void network_record_event(struct cluster *c, const struct network *n,
+                                 enum network_state from, enum cause cause, uint32_t about,
+                                 const char *text)
 {
     network_record(n)->digested = false;
     event_record(c, &(struct event){.object = OBJECT_NETWORK,
@@ -72,17 +73,18 @@ static void network_tell(struct cluster *c, const struct network *n, enum networ
 
 void interface_note(struct cluster *c, struct net_interface *i, enum cause cause, const char *text)
 {
-    interface_tell(c, i, i->state, cause, text);
+    interface_record_event(c, i, i->state, cause, text);
 }
 
 void network_note(struct cluster *c, struct network *n, enum cause cause, const char *text)
 {
-    network_tell(c, n, n->state, cause, 0, text);
+    network_record_event(c, n, n->state, cause, 0, text);
 }
 
 /* ------------------------------------------------------ insert and remove */
 
-static void row_insert(struct net_interface ***row, unsigned *count, struct net_interface *i)
+static void interface_array_insert(struct net_interface ***row, unsigned *count,
+                                   struct net_interface *i)
 {
     unsigned at = (*count)++;
 
@@ -92,7 +94,8 @@ static void row_insert(struct net_interface ***row, unsigned *count, struct net_
     (*row)[at] = i;
 }
 
-static void row_remove(struct net_interface **row, unsigned *count, const struct net_interface *i)
+static void interface_array_remove(struct net_interface **row, unsigned *count,
+                                   const struct net_interface *i)
 {
     unsigned at = 0;
 
@@ -131,8 +134,8 @@ struct net_interface *interface_insert(struct network *in, struct node_record *n
         .id = id, .ordinal = ordinal, .node = n->node.id, .network = in, .facts = *facts};
     i->name = interface_name(&n->node, i);
     i->state = interface_state_of(&n->node, facts);
-    row_insert(&in->interfaces, &in->interface_count, i);
-    row_insert(&n->node.interfaces, &n->node.interface_count, i);
+    interface_array_insert(&in->interfaces, &in->interface_count, i);
+    interface_array_insert(&n->node.interfaces, &n->node.interface_count, i);
     network_record(in)->digested = false;
     return i;
 }
@@ -149,8 +152,8 @@ void interface_remove(struct cluster *c, struct net_interface *i)
 
     interface_note(c, i, CAUSE_DELETED, NULL);
     registry_forget(c, OBJECT_INTERFACE, i->id);
-    row_remove(i->network->interfaces, &i->network->interface_count, i);
-    row_remove(n->interfaces, &n->interface_count, i);
+    interface_array_remove(i->network->interfaces, &i->network->interface_count, i);
+    interface_array_remove(n->interfaces, &n->interface_count, i);
     interface_free(c, i);
 }
 
@@ -186,16 +189,16 @@ void networks_release(struct cluster *c)
 
 /* --------------------------------------------------------------- settling */
 
-void interface_settle(struct cluster *c, struct net_interface *i, enum cause cause)
+void interface_update_state(struct cluster *c, struct net_interface *i, enum cause cause)
 {
     enum interface_state from = i->state;
 
     i->state = interface_state_of(&find_node(c, i->node)->node, &i->facts);
     if (i->state != from)
-        interface_tell(c, i, from, cause, NULL);
+        interface_record_event(c, i, from, cause, NULL);
 }
 
-void network_settle(struct cluster *c, struct network *n, enum cause cause)
+void network_update_state(struct cluster *c, struct network *n, enum cause cause)
 {
     enum network_state from = n->state;
 
@@ -205,16 +208,16 @@ void network_settle(struct cluster *c, struct network *n, enum cause cause)
     }
     n->state = network_state_of(n);
     if (n->state != from)
-        network_tell(c, n, from, cause, 0, NULL);
+        network_record_event(c, n, from, cause, 0, NULL);
 }
 
-void networks_follow_state(struct cluster *c, struct node_record *n, enum cause cause)
+void networks_on_node_state(struct cluster *c, struct node_record *n, enum cause cause)
 {
     for (unsigned k = 0; k < n->node.interface_count; k++) {
         struct net_interface *i = n->node.interfaces[k];
 
-        if (k < TOLD_INTERFACES_MAX)
-            interface_settle(c, i, cause);
+        if (k < REPORTED_INTERFACES_MAX)
+            interface_update_state(c, i, cause);
         i->state = interface_state_of(&n->node, &i->facts);
     }
     for (unsigned k = 0; k < n->node.interface_count; k++) {
@@ -222,12 +225,12 @@ void networks_follow_state(struct cluster *c, struct node_record *n, enum cause 
         enum network_state from = network->state;
 
         network->state = network_state_of(network);
-        if (k < TOLD_INTERFACES_MAX && network->state != from)
-            network_tell(c, network, from, cause, n->node.id, NULL);
+        if (k < REPORTED_INTERFACES_MAX && network->state != from)
+            network_record_event(c, network, from, cause, n->node.id, NULL);
     }
 }
 
-void networks_follow_name(struct cluster *c, struct node_record *n)
+void networks_on_node_renamed(struct cluster *c, struct node_record *n)
 {
     for (unsigned k = 0; k < n->node.interface_count; k++) {
         struct net_interface *i = n->node.interfaces[k];
@@ -245,7 +248,7 @@ void networks_follow_name(struct cluster *c, struct node_record *n)
     }
 }
 
-void networks_follow_id(struct node_record *n)
+void networks_on_node_renumbered(struct node_record *n)
 {
     for (unsigned k = 0; k < n->node.interface_count; k++) {
         n->node.interfaces[k]->node = n->node.id;
@@ -259,7 +262,7 @@ void networks_forget_node(struct cluster *c, struct node_record *n)
         struct network *network = n->node.interfaces[k]->network;
 
         interface_remove(c, n->node.interfaces[k]);
-        network_settle(c, network, CAUSE_EVICTED);
+        network_update_state(c, network, CAUSE_EVICTED);
     }
     alternatives_review(c, CAUSE_EVICTED);
 }

@@ -29,27 +29,27 @@ struct network *network_insert(struct cluster *c, uint64_t id, const char *name,
                                const struct ip_address *subnet);
 struct net_interface *interface_insert(struct network *in, struct node_record *n, uint64_t id,
                                        uint32_t ordinal, const struct interface_facts *facts);
-/* Remove an interface, with an event. Call network_settle() for its network afterwards. */
+/* Remove an interface, with an event. Call network_update_state() for its network afterwards. */
 void interface_remove(struct cluster *c, struct net_interface *i);
 /* Set the state as the facts say, with an event if it changes. A network without interfaces is
  * removed. */
-void interface_settle(struct cluster *c, struct net_interface *i, enum cause cause);
-void network_settle(struct cluster *c, struct network *n, enum cause cause);
+void interface_update_state(struct cluster *c, struct net_interface *i, enum cause cause);
+void network_update_state(struct cluster *c, struct network *n, enum cause cause);
 /* Record an event while the state stays. `text` is copied and may be NULL. */
 void interface_note(struct cluster *c, struct net_interface *i, enum cause cause, const char *text);
 void network_note(struct cluster *c, struct network *n, enum cause cause, const char *text);
 void networks_release(struct cluster *c);
 
 /* Call these when `n` has entered a state, has got another name or id, or is being removed. */
-void networks_follow_state(struct cluster *c, struct node_record *n, enum cause cause);
-void networks_follow_name(struct cluster *c, struct node_record *n);
-void networks_follow_id(struct node_record *n);
+void networks_on_node_state(struct cluster *c, struct node_record *n, enum cause cause);
+void networks_on_node_renamed(struct cluster *c, struct node_record *n);
+void networks_on_node_renumbered(struct node_record *n);
 void networks_forget_node(struct cluster *c, struct node_record *n);
 
 enum interface_state interface_state_of(const struct node *n, const struct interface_facts *f);
 enum network_state network_state_of(const struct network *n);
 /* Return whether `n` may be called `name`, unless another network is. */
-bool network_may_be_called(const struct network *n, const char *name);
+bool network_name_is_allowed(const struct network *n, const char *name);
 /* Return whether `subnets`, a value of ClusterNetworks, has that of `n`. */
 bool network_is_listed(const struct strings *subnets, const struct network *n);
 /* Look-ups; NULL if there is none. */

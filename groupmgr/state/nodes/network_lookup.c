@@ -60,7 +60,8 @@ const struct network *cluster_network_of(const struct cluster *c, const struct i
 }
 
 /* Find the interface with this name or, if `name` is NULL, with this id. */
-static struct net_interface *interface_with(const struct cluster *c, const char *name, uint64_t id)
+static struct net_interface *find_interface_by_name_or_id(const struct cluster *c, const char *name,
+                                                          uint64_t id)
 {
     for (unsigned i = 0; i < c->node_count; i++) {
         const struct node *n = &c->nodes[i]->node;
@@ -75,7 +76,7 @@ static struct net_interface *interface_with(const struct cluster *c, const char 
 
 struct net_interface *find_interface(const struct cluster *c, uint64_t id)
 {
-    return interface_with(c, NULL, id);
+    return find_interface_by_name_or_id(c, NULL, id);
 }
 
 const struct net_interface *cluster_interface_by_name(const struct cluster *c, const char *name)
@@ -83,7 +84,7 @@ const struct net_interface *cluster_interface_by_name(const struct cluster *c, c
     uint64_t id;
 
     return guid_parse(name, GUID_INTERFACE, &id) ? find_interface(c, id)
-                                                 : interface_with(c, name, 0);
+                                                 : find_interface_by_name_or_id(c, name, 0);
 }
 
 bool network_is_listed(const struct strings *subnets, const struct network *n)
@@ -127,7 +128,7 @@ bool network_carries_cluster(const struct cluster *c, const struct network *n)
     return network_is_chosen(c, n);
 }
 
-bool network_may_be_called(const struct network *n, const char *name)
+bool network_name_is_allowed(const struct network *n, const char *name)
 {
     struct ip_address a;
     uint64_t id;
@@ -150,7 +151,8 @@ const char *resource_private_text(const struct resource *r, const char *name)
 
 /* Get the interface of `n` that the driver of the address resource `r` would choose: one of the
  * adapter that `r` names, or else the one with the narrowest subnet around the address. */
-static const struct net_interface *interface_for(const struct resource *r, const struct node *n)
+static const struct net_interface *interface_for_address(const struct resource *r,
+                                                         const struct node *n)
 {
     const char *adapter = resource_private_text(r, "Interface");
     const struct net_interface *best = NULL;
@@ -173,7 +175,7 @@ const struct net_interface *resource_interface(const struct resource *r, const s
 {
     bool is_used = strcmp(r->type, ADDRESS_TYPE) == 0 && !resource_is_unused_on(r, n);
 
-    return is_used ? interface_for(r, n) : NULL;
+    return is_used ? interface_for_address(r, n) : NULL;
 }
 
 bool interface_serves_clients(const struct cluster *c, const struct net_interface *i)

@@ -12,7 +12,7 @@ struct shared_set {
     struct arena names;
 };
 
-static struct shared_set *shared(const struct type_set *set)
+static struct shared_set *as_shared_set(const struct type_set *set)
 {
     return (struct shared_set *)set;
 }
@@ -33,7 +33,7 @@ uint64_t type_names_digest(const struct name_list *names)
     return digest_sink_end(&d) | 1; /* 0 stands for no set. */
 }
 
-bool type_set_is_sound(const struct name_list *names)
+bool type_set_is_valid(const struct name_list *names)
 {
     for (unsigned i = 0; i < names->count; i++)
         if (!name_is_valid(names->items[i]) ||
@@ -65,19 +65,19 @@ const struct type_set *type_set_new(const struct name_list *names)
 const struct type_set *type_set_hold(const struct type_set *set)
 {
     if (set != NULL)
-        shared(set)->users++;
+        as_shared_set(set)->users++;
     return set;
 }
 
 void type_set_drop(const struct type_set *set)
 {
-    if (set == NULL || --shared(set)->users > 0)
+    if (set == NULL || --as_shared_set(set)->users > 0)
         return;
-    arena_release(&shared(set)->names);
-    free(shared(set));
+    arena_release(&as_shared_set(set)->names);
+    free(as_shared_set(set));
 }
 
-static int by_name(const void *name, const void *item)
+static int compare_type_name(const void *name, const void *item)
 {
     return strcmp(name, *(const char *const *)item);
 }
@@ -85,7 +85,7 @@ static int by_name(const void *name, const void *item)
 bool type_set_has(const struct type_set *set, const char *type)
 {
     return set == NULL ||
-           bsearch(type, set->names, set->count, sizeof *set->names, by_name) != NULL;
+           bsearch(type, set->names, set->count, sizeof *set->names, compare_type_name) != NULL;
 }
 
 bool node_has_type(const struct node *n, const char *type)
@@ -143,7 +143,7 @@ void type_sets_write(const struct cluster *c, struct field_writer *w)
 }
 
 /* Get a new set from a list of names; NULL if the list is none. */
-static const struct type_set *set_read(const struct value *v)
+static const struct type_set *type_set_read(const struct value *v)
 {
     const struct type_set *set = NULL;
     const char **names;
@@ -154,7 +154,7 @@ static const struct type_set *set_read(const struct value *v)
     for (uint32_t i = 0; i < v->len; i++)
         if (v->items[i].type == VALUE_STR && strlen(v->items[i].str) == v->items[i].len)
             names[i] = v->items[i].str;
-    if (type_set_is_sound(&(struct name_list){names, v->len}))
+    if (type_set_is_valid(&(struct name_list){names, v->len}))
         set = type_set_new(&(struct name_list){names, v->len});
     free(names);
     return set;
@@ -166,14 +166,14 @@ bool type_sets_read(struct cluster *c, struct field_reader *r, const struct valu
     const struct value *lists = read_array(r, "type_sets", &count);
 
     for (uint32_t i = 0; i < count; i++) {
-        const struct type_set *set = type_set_hold(set_read(&lists[i]));
+        const struct type_set *set = type_set_hold(type_set_read(&lists[i]));
         bool is_new = set != NULL && type_set_find(c, set->digest) == NULL;
 
         for (uint32_t k = 0; is_new && k < node_count; k++)
             if (value_number(&nodes->items[k], "types") == set->digest)
                 node_types_set(c, find_node(c, (uint32_t)value_number(&nodes->items[k], "id")),
                                set);
-        bool is_used = is_new && shared(set)->users > 1;
+        bool is_used = is_new && as_shared_set(set)->users > 1;
         type_set_drop(set);
         if (!is_used)
             return false;
@@ -198,7 +198,7 @@ const char *node_types_fault(const struct cluster *c)
         for (unsigned k = 0; k < c->node_count; k++)
             users += c->nodes[k]->node.types == set;
         MUST(c->level >= TYPES_LEVEL);
-        MUST(type_set_find(c, set->digest) == set && shared(set)->users == users);
+        MUST(type_set_find(c, set->digest) == set && as_shared_set(set)->users == users);
     }
     return NULL;
 }

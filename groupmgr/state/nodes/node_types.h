@@ -11,7 +11,7 @@
 
 /* Return whether `names` may be a set: valid names, ascending by strcmp(), at least one and at most
  * NODE_TYPES_MAX. */
-bool type_set_is_sound(const struct name_list *names);
+bool type_set_is_valid(const struct name_list *names);
 /* Get the set of some node that has this digest; NULL if there is none. */
 const struct type_set *type_set_find(const struct cluster *c, uint64_t digest);
 /* Get a new set with a copy of `names`, which must be sound. It has no user yet. */

@@ -85,7 +85,7 @@ static void share_book(const struct group_record *g, bool add)
             continue;
         class_list_count(&g->apart, places[i], add ? 1 : -1);
         class_list_count(&g->together, places[i], add ? 1 : -1);
-        needs_book(g, places[i], add);
+        needs_account(g, places[i], add);
         queue_note_place(g->cluster, g, places[i]);
     }
     if (share->at != NULL) {
@@ -122,10 +122,10 @@ static void share_set(struct cluster *c, struct group_record *g, struct share ne
     share_book(g, false);
     g->share = next;
     share_book(g, true);
-    victim_note(c, g);
+    victim_invalidate(c, g);
     queue_note_group(g);
     if (next.at != NULL)
-        promise_end(c, g);
+        capacity_promise_remove(c, g);
     if (matters && (leaves || (last.gives_way && !next.gives_way)))
         room_freed(c);
 }
@@ -175,7 +175,7 @@ static void group_unbook(struct cluster *c, struct group_record *g)
     share_set(c, g, (struct share){0});
     active_set(g, NULL);
     victim_forget(c, g);
-    promise_end(c, g);
+    capacity_promise_remove(c, g);
 }
 
 void group_configured(struct cluster *c, struct group_record *g)
@@ -197,7 +197,7 @@ void group_configured(struct cluster *c, struct group_record *g)
             if (c->settings.enforced_anti_affinity != 0)
                 queue_note_place(c, g, g->share.at);
         }
-        victim_note(c, g);
+        victim_invalidate(c, g);
         queue_note_group(g);
     } else {
         group_unbook(c, g);
@@ -210,7 +210,7 @@ void group_configured(struct cluster *c, struct group_record *g)
 
 void node_configured(struct cluster *c, struct node_record *n)
 {
-    offers_set(c, n, &n->node.capacities);
+    node_set_capacities(c, n, &n->node.capacities);
     domains_update(c);
     room_freed(c);
 }
@@ -239,7 +239,7 @@ void account_forget_node(struct cluster *c, struct node_record *n)
     victims_renew(c);
     /* The node owns no group, and node_depart() has redirected each move to it. */
     assert(n->arriving == 0 && n->giving_way == 0 && n->victims.count == 0);
-    offers_set(c, n, &none);
+    node_set_capacities(c, n, &none);
 }
 
 void account_release(struct cluster *c)

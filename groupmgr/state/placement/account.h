@@ -32,7 +32,7 @@ struct affinity_class {
     char *name;                 /* In lower case. */
     unsigned users;             /* Groups that name it. */
     uint16_t counts[NODES_MAX]; /* How many of these have a place on each node, by its slot. */
-    uint16_t tops[NODES_MAX];   /* Cache of class_list_top(), plus 1; 0: not known. */
+    uint16_t tops[NODES_MAX];   /* Cache of class_list_top_priority(), plus 1; 0: not known. */
     UT_hash_handle by_name;
 };
 

@@ -86,8 +86,8 @@ void class_list_count(const struct class_list *list, const struct node_record *n
     }
 }
 
-unsigned class_list_others(const struct class_list *list, const struct group_record *g,
-                           const struct node_record *n)
+unsigned class_list_count_others(const struct class_list *list, const struct group_record *g,
+                                 const struct node_record *n)
 {
     unsigned itself = g->share.at == n || g->share.toward == n, others = 0;
 
@@ -122,7 +122,7 @@ static uint32_t class_top(const struct affinity_class *class, const struct node_
     return left == 0 ? top : PRIORITY_THOUSANDS * 1000;
 }
 
-uint32_t class_list_top(const struct class_list *list, const struct node_record *n)
+uint32_t class_list_top_priority(const struct class_list *list, const struct node_record *n)
 {
     uint32_t top = 1;
 

@@ -13,13 +13,13 @@ bool class_list_equals(struct affinity_class **table, const struct class_list *l
 void class_list_count(const struct class_list *list, const struct node_record *n, int by);
 /* Count the groups on `n`, other than `g`, that have a class in `list`. `list` must be one of the
  * class lists of `g`. A group that has two of these classes counts twice. */
-unsigned class_list_others(const struct class_list *list, const struct group_record *g,
-                           const struct node_record *n);
+unsigned class_list_count_others(const struct class_list *list, const struct group_record *g,
+                                 const struct node_record *n);
 /* Return whether two different groups have an anti-affinity class in common. */
 bool groups_are_rivals(const struct group_record *a, const struct group_record *b);
 /* Get the highest Priority of the groups of these anti-affinity classes that have a place on `n`. A
  * group that is on its way there counts as higher than any. */
-uint32_t class_list_top(const struct class_list *list, const struct node_record *n);
+uint32_t class_list_top_priority(const struct class_list *list, const struct node_record *n);
 /* Recompute which nodes share a site or rack. */
 void domains_update(struct cluster *c);
 void classes_release(struct affinity_class **table);

@@ -7,7 +7,7 @@
 
 /* Limit on the groups renewed after each command. Most commands change fewer groups, and renewing
  * this many takes less than 1 ms. */
-enum { KEPT_UP_MAX = 256 };
+enum { RENEWED_PER_COMMAND_MAX = 256 };
 
 /* ------------------------------------------------------------------ places */
 
@@ -27,8 +27,8 @@ static bool is_failback(const struct operation *op)
 
 /* Note the moves under way: the node that a drain takes the group from, and the node that a
  * failback takes it to. */
-static void place_moves(const struct cluster *c, const struct group_record *g,
-                        struct agenda_place *place)
+static void agenda_place_add_moves(const struct cluster *c, const struct group_record *g,
+                                   struct agenda_place *place)
 {
     const struct operation *op = &g->group.operation;
     struct node_record *source = find_node(c, op->source), *target = find_node(c, op->target);
@@ -42,7 +42,8 @@ static void place_moves(const struct cluster *c, const struct group_record *g,
         place->back = target;
 }
 
-static struct agenda_place place_now(const struct cluster *c, const struct group_record *g)
+static struct agenda_place agenda_place_compute(const struct cluster *c,
+                                                const struct group_record *g)
 {
     struct agenda_place place = {.priority = g->group.priority};
     struct node_record *from = find_node(c, g->group.drained_from), *wished;
@@ -50,8 +51,8 @@ static struct agenda_place place_now(const struct cluster *c, const struct group
     INVARIANT(g->owner != NULL);
     if (g->group.set != NULL || g->group.copies != 0) /* Sets and members never move. */
         return place;
-    if (!group_rests(g)) {
-        place_moves(c, g, &place);
+    if (!group_is_quiescent(g)) {
+        agenda_place_add_moves(c, g, &place);
         return place;
     }
     if (g->group.drain_failed)
@@ -71,21 +72,21 @@ static struct agenda_place place_now(const struct cluster *c, const struct group
 /* ------------------------------------------------------------------- lists */
 
 /* Return whether `g` comes before a group with this priority and id in the lists. */
-static bool stands_before(const struct group_record *g, uint32_t priority, uint64_t id)
+static bool sorts_before_in_agenda(const struct group_record *g, uint32_t priority, uint64_t id)
 {
     uint32_t own = g->agenda.priority;
 
     return own != priority ? own > priority : g->group.id < id;
 }
 
-static unsigned list_place(const struct group_list *list, uint32_t priority, uint64_t id)
+static unsigned agenda_list_position(const struct group_list *list, uint32_t priority, uint64_t id)
 {
     unsigned low = 0, high = list->count;
 
     while (low < high) {
         unsigned middle = low + (high - low) / 2;
 
-        if (stands_before(list->groups[middle], priority, id))
+        if (sorts_before_in_agenda(list->groups[middle], priority, id))
             low = middle + 1;
         else
             high = middle;
@@ -93,23 +94,23 @@ static unsigned list_place(const struct group_list *list, uint32_t priority, uin
     return low;
 }
 
-static void list_add(struct group_list *list, struct group_record *g)
+static void agenda_list_add(struct group_list *list, struct group_record *g)
 {
-    unsigned at = list_place(list, g->agenda.priority, g->group.id);
+    unsigned at = agenda_list_position(list, g->agenda.priority, g->group.id);
 
     assert(at == list->count || list->groups[at] != g);
     group_list_insert(list, at, g);
 }
 
-static void list_remove(struct group_list *list, const struct group_record *g)
+static void agenda_list_remove(struct group_list *list, const struct group_record *g)
 {
-    unsigned at = list_place(list, g->agenda.priority, g->group.id);
+    unsigned at = agenda_list_position(list, g->agenda.priority, g->group.id);
 
     assert(at < list->count && list->groups[at] == g);
     group_list_remove(list, at);
 }
 
-static void count(struct node_record *n, size_t offset, unsigned by)
+static void agenda_counter_add(struct node_record *n, size_t offset, unsigned by)
 {
     unsigned *groups;
 
@@ -120,35 +121,35 @@ static void count(struct node_record *n, size_t offset, unsigned by)
     INVARIANT(*groups <= GROUPS_MAX); /* Fails also if the count fell below 0. */
 }
 
-static void counts_book(const struct agenda_place *place, unsigned by)
+static void agenda_counters_add(const struct agenda_place *place, unsigned by)
 {
-    count(place->returned, offsetof(struct agenda, returned), by);
-    count(place->away, offsetof(struct agenda, moves_away), by);
-    count(place->back, offsetof(struct agenda, moves_back), by);
+    agenda_counter_add(place->returned, offsetof(struct agenda, returned), by);
+    agenda_counter_add(place->away, offsetof(struct agenda, moves_away), by);
+    agenda_counter_add(place->back, offsetof(struct agenda, moves_back), by);
 }
 
 /* Give the group its new place. Do not touch the lists in which the group stays: most changes do
  * not move it. */
-static void place_set(struct group_record *g, const struct agenda_place *next)
+static void agenda_place_set(struct group_record *g, const struct agenda_place *next)
 {
     struct agenda_place last = g->agenda;
     bool sorted = last.priority == next->priority;
 
     assert(!last.noted && !next->noted);
-    counts_book(&last, -1u);
+    agenda_counters_add(&last, -1u);
     for (unsigned i = 0; i < AGENDA_KINDS; i++)
         if (last.lists[i] != NULL && (!sorted || last.lists[i] != next->lists[i]))
-            list_remove(&last.lists[i]->agenda.lists[i], g);
+            agenda_list_remove(&last.lists[i]->agenda.lists[i], g);
     g->agenda = *next;
-    counts_book(next, 1);
+    agenda_counters_add(next, 1);
     for (unsigned i = 0; i < AGENDA_KINDS; i++)
         if (next->lists[i] != NULL && (!sorted || last.lists[i] != next->lists[i]))
-            list_add(&next->lists[i]->agenda.lists[i], g);
+            agenda_list_add(&next->lists[i]->agenda.lists[i], g);
 }
 
 /* ------------------------------------------------------------------- notes */
 
-void agenda_note_group(struct cluster *c, struct group_record *g)
+void agenda_invalidate_group(struct cluster *c, struct group_record *g)
 {
     if (g->owner != NULL)
         g->owner->agenda.group_notes++;
@@ -158,12 +159,12 @@ void agenda_note_group(struct cluster *c, struct group_record *g)
     DL_APPEND2(c->noted, g, agenda.prev, agenda.next);
 }
 
-void agenda_note_nodes(struct cluster *c)
+void agenda_invalidate_nodes(struct cluster *c)
 {
     c->node_changes++;
 }
 
-static void agenda_unnote(struct cluster *c, struct group_record *g)
+static void agenda_unlink_invalid(struct cluster *c, struct group_record *g)
 {
     assert(g->agenda.noted);
     DL_DELETE2(c->noted, g, agenda.prev, agenda.next);
@@ -172,20 +173,20 @@ static void agenda_unnote(struct cluster *c, struct group_record *g)
 }
 
 /* Renew the places of at most `count` noted groups. */
-static void places_renew(struct cluster *c, unsigned count)
+static void agenda_renew_invalid(struct cluster *c, unsigned count)
 {
     for (; count > 0 && c->noted != NULL; count--) {
         struct group_record *g = c->noted;
-        struct agenda_place next = place_now(c, g);
+        struct agenda_place next = agenda_place_compute(c, g);
 
-        agenda_unnote(c, g);
-        place_set(g, &next);
+        agenda_unlink_invalid(c, g);
+        agenda_place_set(g, &next);
     }
 }
 
-void agenda_keep_up(struct cluster *c)
+void agenda_renew_some(struct cluster *c)
 {
-    places_renew(c, KEPT_UP_MAX);
+    agenda_renew_invalid(c, RENEWED_PER_COMMAND_MAX);
 }
 
 void agenda_renew(struct cluster *c)
@@ -193,9 +194,9 @@ void agenda_renew(struct cluster *c)
     /* The target of a planned failback depends on which nodes are available. If a node has changed,
      * renew all groups with a planned failback. */
     for (unsigned i = 0; c->node_changes != c->node_changes_seen && i < c->wishes.count; i++)
-        agenda_note_group(c, c->wishes.groups[i]);
+        agenda_invalidate_group(c, c->wishes.groups[i]);
     c->node_changes_seen = c->node_changes;
-    places_renew(c, UINT_MAX);
+    agenda_renew_invalid(c, UINT_MAX);
 }
 
 void agenda_forget_group(struct cluster *c, struct group_record *g)
@@ -203,14 +204,14 @@ void agenda_forget_group(struct cluster *c, struct group_record *g)
     struct agenda_place nowhere = {0};
 
     if (g->agenda.noted)
-        agenda_unnote(c, g);
-    place_set(g, &nowhere);
+        agenda_unlink_invalid(c, g);
+    agenda_place_set(g, &nowhere);
 }
 
 void agenda_forget_node(struct cluster *c, struct node_record *n)
 {
     assert(find_node(c, n->node.id) == NULL); /* No group can be placed there again. */
-    agenda_note_nodes(c);
+    agenda_invalidate_nodes(c);
     agenda_renew(c);
     for (unsigned i = 0; i < AGENDA_KINDS; i++)
         assert(n->agenda.lists[i].count == 0);
@@ -247,8 +248,9 @@ struct group_record *agenda_next(struct agenda_walk *w)
 
         next[i] = w->at[i] < list->count ? list->groups[w->at[i]] : NULL;
     }
-    second = next[0] == NULL || (next[1] != NULL && stands_before(next[1], next[0]->agenda.priority,
-                                                                  next[0]->group.id));
+    second = next[0] == NULL ||
+             (next[1] != NULL &&
+              sorts_before_in_agenda(next[1], next[0]->agenda.priority, next[0]->group.id));
     if (next[second] != NULL)
         w->at[second]++;
     return next[second];
@@ -256,10 +258,10 @@ struct group_record *agenda_next(struct agenda_walk *w)
 
 /* ----------------------------------------------------------------- recount */
 
-static const char *place_fault(const struct cluster *c, const struct group_record *g)
+static const char *agenda_place_fault(const struct cluster *c, const struct group_record *g)
 {
     const struct agenda_place *is = &g->agenda;
-    struct agenda_place should = place_now(c, g);
+    struct agenda_place should = agenda_place_compute(c, g);
     bool wish_may_differ = c->node_changes != c->node_changes_seen;
 
     MUST(is->priority == should.priority);
@@ -270,11 +272,11 @@ static const char *place_fault(const struct cluster *c, const struct group_recor
     return NULL;
 }
 
-static const char *list_fault(const struct group_list *list)
+static const char *agenda_order_fault(const struct group_list *list)
 {
     for (unsigned i = 1; i < list->count; i++)
-        MUST(stands_before(list->groups[i - 1], list->groups[i]->agenda.priority,
-                           list->groups[i]->group.id));
+        MUST(sorts_before_in_agenda(list->groups[i - 1], list->groups[i]->agenda.priority,
+                                    list->groups[i]->group.id));
     return NULL;
 }
 
@@ -286,10 +288,10 @@ const char *agenda_fault(const struct cluster *c)
     DL_FOREACH(c->groups, g)
     {
         if (fault == NULL && !g->agenda.noted)
-            fault = place_fault(c, g);
+            fault = agenda_place_fault(c, g);
     }
     for (unsigned i = 0; i < c->node_count; i++)
         for (unsigned j = 0; fault == NULL && j < AGENDA_KINDS; j++)
-            fault = list_fault(&c->nodes[i]->agenda.lists[j]);
+            fault = agenda_order_fault(&c->nodes[i]->agenda.lists[j]);
     return fault;
 }

@@ -31,7 +31,7 @@ enum agenda_kind {
 };
 
 /* All that decides whether a failed drain can move a group. The first three count changes. */
-struct drain_premises {
+struct drain_inputs {
     uint64_t nodes, room, groups;
     unsigned group_count;
     uint32_t enforced_anti_affinity;
@@ -44,7 +44,7 @@ struct agenda {
     unsigned moves_away; /* Moves under way by its drain, on this node or at their targets. */
     unsigned moves_back; /* Failbacks to the node under way. */
     uint64_t group_notes;               /* Changes of the groups that the node owns, so far. */
-    struct drain_premises failed_under; /* When its failed drain was last tried in vain. */
+    struct drain_inputs failed_under;   /* When its failed drain was last tried in vain. */
     bool failed_for_online;             /* That was during a call that brings something online. */
 };
 
@@ -59,14 +59,14 @@ struct agenda_place {
 };
 
 /* Note that the object has changed, or will change before the next agenda_renew(). */
-void agenda_note_group(struct cluster *c, struct group_record *g);
-void agenda_note_nodes(struct cluster *c);
+void agenda_invalidate_group(struct cluster *c, struct group_record *g);
+void agenda_invalidate_nodes(struct cluster *c);
 /* Bring all lists and counts up to date. They then stay as they are until the next call, whatever
  * changes, so they can be walked while groups are moved. */
 void agenda_renew(struct cluster *c);
 /* Renew some of the noted groups at the end of each command. Otherwise the next command that
  * needs the lists would pay for all changes since the last such command, which may be thousands. */
-void agenda_keep_up(struct cluster *c);
+void agenda_renew_some(struct cluster *c);
 /* Take an object out of the lists before it is freed. */
 void agenda_forget_group(struct cluster *c, struct group_record *g);
 void agenda_forget_node(struct cluster *c, struct node_record *n);

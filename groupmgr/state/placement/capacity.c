@@ -106,7 +106,7 @@ uint64_t need_of(const struct group_record *g, const struct quantity *quantity)
     return 0;
 }
 
-void needs_book(const struct group_record *g, struct node_record *n, bool add)
+void needs_account(const struct group_record *g, struct node_record *n, bool add)
 {
     for (unsigned i = 0; i < g->need_count; i++) {
         struct offer *offer = offer_find(n, g->needs[i].quantity);
@@ -127,23 +127,23 @@ static void offers_recount(const struct cluster *c, struct node_record *n)
 
     for (unsigned i = 0; i < n->group_count; i++)
         if (n->groups[i]->share.at == n)
-            needs_book(n->groups[i], n, true);
+            needs_account(n->groups[i], n, true);
     if (n->arriving == 0)
         return;
     DL_FOREACH(c->groups, g)
     {
         if (g->share.toward == n)
-            needs_book(g, n, true);
+            needs_account(g, n, true);
     }
 }
 
-void offers_set(struct cluster *c, struct node_record *n, const struct strings *list)
+void node_set_capacities(struct cluster *c, struct node_record *n, const struct strings *list)
 {
     struct offer *last = n->offers;
     unsigned last_count = n->offer_count;
     struct need *amounts;
 
-    promises_end(c);
+    capacity_promises_clear(c);
     n->offer_count = quantities_read(c, list, &amounts);
     n->offers = xcalloc(n->offer_count + 1, sizeof *n->offers);
     for (unsigned i = 0; i < n->offer_count; i++)
@@ -156,7 +156,7 @@ void offers_set(struct cluster *c, struct node_record *n, const struct strings *
     free(last);
     offers_recount(c, n);
     victims_recount(n);
-    queue_note_room(c, n);
+    queue_note_capacity(c, n);
 }
 
 void offers_release(struct node_record *n)
@@ -187,7 +187,7 @@ static inline unsigned first_lacking(const struct need *needs, unsigned count,
     return count;
 }
 
-unsigned need_lacking(const struct group_record *g, const struct node_record *n)
+unsigned first_unmet_need(const struct group_record *g, const struct node_record *n)
 {
     return first_lacking(g->needs, g->need_count, n, g->share.at == n || g->share.toward == n);
 }
@@ -197,7 +197,7 @@ bool needs_fit(const struct need *needs, unsigned count, const struct node_recor
     return first_lacking(needs, count, n, false) == count;
 }
 
-uint64_t room_for(const struct quantity *quantity, const struct node_record *n)
+uint64_t free_capacity_on(const struct quantity *quantity, const struct node_record *n)
 {
     const struct offer *offer = offer_find(n, quantity);
 

@@ -10,11 +10,11 @@ void needs_set(struct cluster *c, struct group_record *g, const struct strings *
 bool needs_equal(struct cluster *c, const struct group_record *g, const struct strings *list);
 /* Get how much of `quantity` the group needs. */
 uint64_t need_of(const struct group_record *g, const struct quantity *quantity);
-void offers_set(struct cluster *c, struct node_record *n, const struct strings *list);
+void node_set_capacities(struct cluster *c, struct node_record *n, const struct strings *list);
 /* Free the offers of `n`, but not their quantities. */
 void offers_release(struct node_record *n);
 /* Book the group's needs on `n`, or take them off again. */
-void needs_book(const struct group_record *g, struct node_record *n, bool add);
+void needs_account(const struct group_record *g, struct node_record *n, bool add);
 /* Get the offer of `quantity` by `n`; NULL: `n` does not limit it. */
 static inline struct offer *offer_find(const struct node_record *n, const struct quantity *quantity)
 {
@@ -26,11 +26,11 @@ static inline struct offer *offer_find(const struct node_record *n, const struct
 
 /* Get the position of the first need of `g` that does not fit on `n` next to the node's other
  * groups. Returns `need_count` if all needs fit. */
-unsigned need_lacking(const struct group_record *g, const struct node_record *n);
+unsigned first_unmet_need(const struct group_record *g, const struct node_record *n);
 /* Return whether these needs of a group that has no place on `n` fit there. */
 bool needs_fit(const struct need *needs, unsigned count, const struct node_record *n);
 /* Get the largest need of `quantity` that fits on `n` in that way. */
-uint64_t room_for(const struct quantity *quantity, const struct node_record *n);
+uint64_t free_capacity_on(const struct quantity *quantity, const struct node_record *n);
 void quantities_release(struct cluster *c);
 const char *capacity_fault(const struct cluster *c);
 

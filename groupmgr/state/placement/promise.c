@@ -3,7 +3,7 @@
 #include "groupmgr/state/placement/capacity.h"
 #include "groupmgr/state/placement/waiting.h"
 
-static void promise_book(struct cluster *c, const struct group_record *g, bool add)
+static void promise_account_needs(struct cluster *c, const struct group_record *g, bool add)
 {
     for (unsigned i = 0; i < g->need_count; i++) {
         struct offer *offer = offer_find(g->promised_on, g->needs[i].quantity);
@@ -11,20 +11,20 @@ static void promise_book(struct cluster *c, const struct group_record *g, bool a
         if (offer != NULL)
             offer->promised += add ? g->needs[i].amount : -g->needs[i].amount;
     }
-    queue_note_room(c, g->promised_on);
+    queue_note_capacity(c, g->promised_on);
 }
 
-void promise_make(struct cluster *c, struct group_record *g, struct node_record *n)
+void capacity_promise_add(struct cluster *c, struct group_record *g, struct node_record *n)
 {
-    assert(g->promised_on == NULL); /* The only caller has just called promise_end(). */
+    assert(g->promised_on == NULL); /* The only caller has just called capacity_promise_remove(). */
     g->promised_on = n;
     c->promising |= node_bit(n);
     group_list_insert(&c->promised, c->promised.count, g);
-    promise_book(c, g, true);
+    promise_account_needs(c, g, true);
     queue_note_group(g);
 }
 
-void promise_end(struct cluster *c, struct group_record *g)
+void capacity_promise_remove(struct cluster *c, struct group_record *g)
 {
     unsigned at = 0;
 
@@ -33,19 +33,19 @@ void promise_end(struct cluster *c, struct group_record *g)
     while (c->promised.groups[at] != g)
         at++;
     group_list_remove(&c->promised, at);
-    promise_book(c, g, false);
+    promise_account_needs(c, g, false);
     g->promised_on = NULL;
     queue_note_group(g);
 }
 
-void promises_end(struct cluster *c)
+void capacity_promises_clear(struct cluster *c)
 {
     while (c->promised.count > 0)
-        promise_end(c, c->promised.groups[0]);
+        capacity_promise_remove(c, c->promised.groups[0]);
     c->promising = 0;
 }
 
-static bool are_rivals(const struct group_record *a, const struct group_record *b)
+static bool share_anti_affinity_class(const struct group_record *a, const struct group_record *b)
 {
     for (unsigned i = 0; i < a->apart.count; i++)
         for (unsigned j = 0; j < b->apart.count; j++)
@@ -54,13 +54,14 @@ static bool are_rivals(const struct group_record *a, const struct group_record *
     return false;
 }
 
-bool promised_to_rival(const struct cluster *c, const struct group_record *g,
-                       const struct node_record *n)
+bool capacity_is_promised_to_rival(const struct cluster *c, const struct group_record *g,
+                                   const struct node_record *n)
 {
     if (g->apart.count == 0 || (c->promising & node_bit(n)) == 0)
         return false;
     for (unsigned i = 0; i < c->promised.count; i++)
-        if (c->promised.groups[i]->promised_on == n && are_rivals(g, c->promised.groups[i]))
+        if (c->promised.groups[i]->promised_on == n &&
+            share_anti_affinity_class(g, c->promised.groups[i]))
             return true;
     return false;
 }

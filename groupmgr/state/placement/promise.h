@@ -10,13 +10,13 @@
 #include "groupmgr/state/record.h"
 
 /* `g` must have no promise. */
-void promise_make(struct cluster *c, struct group_record *g, struct node_record *n);
+void capacity_promise_add(struct cluster *c, struct group_record *g, struct node_record *n);
 /* End the promise to `g`, if it has one. */
-void promise_end(struct cluster *c, struct group_record *g);
-void promises_end(struct cluster *c);
+void capacity_promise_remove(struct cluster *c, struct group_record *g);
+void capacity_promises_clear(struct cluster *c);
 /* Return whether capacity on `n` is promised to a group that shares an anti-affinity class with
  * `g`. */
-bool promised_to_rival(const struct cluster *c, const struct group_record *g,
-                       const struct node_record *n);
+bool capacity_is_promised_to_rival(const struct cluster *c, const struct group_record *g,
+                                   const struct node_record *n);
 
 #endif

@@ -9,13 +9,13 @@
 
 enum { REFUSAL_MS = 10 * 60 * 1000 };
 
-void refusing_add(struct cluster *c, struct resource_record *r)
+void refusing_list_add(struct cluster *c, struct resource_record *r)
 {
     assert(r->resource.refused_count > 0 && r->prev_refusing == NULL);
     DL_APPEND2(c->refusing, r, prev_refusing, next_refusing);
 }
 
-void refusing_remove(struct cluster *c, struct resource_record *r)
+void refusing_list_remove(struct cluster *c, struct resource_record *r)
 {
     DL_DELETE2(c->refusing, r, prev_refusing, next_refusing);
     r->prev_refusing = r->next_refusing = NULL;
@@ -35,7 +35,7 @@ void refusal_add(struct cluster *c, struct resource_record *r, uint32_t node)
             (res->refused_count - at) * sizeof *res->refused);
     res->refused[at] = node;
     if (res->refused_count++ == 0)
-        refusing_add(c, r);
+        refusing_list_add(c, r);
     digest_touch(c, &r->tracked);
 }
 
@@ -55,7 +55,7 @@ void refusals_clear(struct cluster *c, struct resource_record *r)
     free(r->resource.refused);
     r->resource.refused = NULL;
     r->resource.refused_count = 0;
-    refusing_remove(c, r);
+    refusing_list_remove(c, r);
     if (r->resource.group->refusals_until_ms != 0 && !group_has_refusals(r->resource.group))
         timer_set(c, &group_record(r->resource.group)->refusals, 0);
     room_need_less(c, group_record(r->resource.group));
@@ -96,7 +96,7 @@ unsigned group_first_refusing(const struct group *g, uint32_t node)
     unsigned i = 0;
 
     while (i < g->resource_count &&
-           !is_among(node, g->resources[i]->refused, g->resources[i]->refused_count))
+           !node_list_contains(node, g->resources[i]->refused, g->resources[i]->refused_count))
         i++;
     return i;
 }
@@ -106,7 +106,7 @@ void refusal_lift(struct cluster *c, struct resource_record *r, uint32_t node)
     struct group *g = r->resource.group;
 
     if (c->level < EARLY_RETRY_LEVEL ||
-        !is_among(node, r->resource.refused, r->resource.refused_count))
+        !node_list_contains(node, r->resource.refused, r->resource.refused_count))
         return;
     refusal_remove(c, r, node);
     if (group_first_refusing(g, node) < g->resource_count)
@@ -114,20 +114,20 @@ void refusal_lift(struct cluster *c, struct resource_record *r, uint32_t node)
     /* The default FailoverThreshold allows one try of each node. This node deserves another. */
     if (g->failover_threshold == UINT32_MAX && g->failovers > 0)
         g->failovers--;
-    tried_remove(c, group_record(g), node);
+    tried_nodes_remove(c, group_record(g), node);
 }
 
-void refusals_follow(struct cluster *c, struct group_record *g)
+void refusals_update_expiry(struct cluster *c, struct group_record *g)
 {
     const struct group *group = &g->group;
 
     if (c->level < EARLY_RETRY_LEVEL ||
         (c->refusing == NULL && group->tried_count == 0 && group->refusals_until_ms == 0))
         return;
-    bool is_well = !group_is_incomplete(g);
+    bool is_well = !group_has_resource_to_start(g);
 
     if (is_well)
-        tried_outdate_all(c, g);
+        tried_nodes_outdate_all(c, g);
     /* A start that has succeeded disproves the refusal of the owner. */
     for (unsigned i = 0; i < group->resource_count; i++)
         if (group->resources[i]->state == RESOURCE_ONLINE)

@@ -19,10 +19,10 @@ void refusals_clear(struct cluster *c, struct resource_record *r);
 /* Forget the refusals on `n`, which comes up again or is evicted. Visits only
  * resources with refusals. */
 void refusals_forget(struct cluster *c, const struct node_record *n);
-/* refusing_add() puts `r` on the list of resources with refusals. refusing_remove() takes `r` off
- * that list when it has no refusals left. */
-void refusing_add(struct cluster *c, struct resource_record *r);
-void refusing_remove(struct cluster *c, struct resource_record *r);
+/* refusing_list_add() puts `r` on the list of resources with refusals. refusing_list_remove() takes
+ * `r` off that list when it has no refusals left. */
+void refusing_list_add(struct cluster *c, struct resource_record *r);
+void refusing_list_remove(struct cluster *c, struct resource_record *r);
 /* Forget that `r` has refused `node`, if it has. */
 void refusal_remove(struct cluster *c, struct resource_record *r, uint32_t node);
 /* Undo a refusal whose reason has passed, and what it has cost the group. */
@@ -30,7 +30,7 @@ void refusal_lift(struct cluster *c, struct resource_record *r, uint32_t node);
 /* Get the position of the first resource of `g` that has refused `node`; else resource_count. */
 unsigned group_first_refusing(const struct group *g, uint32_t node);
 /* Plan or cancel the expiry of the refusals of `g`, which has just been settled. */
-void refusals_follow(struct cluster *c, struct group_record *g);
+void refusals_update_expiry(struct cluster *c, struct group_record *g);
 void refusals_expire(struct cluster *c, struct group_record *g);
 
 #endif

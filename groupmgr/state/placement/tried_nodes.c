@@ -6,14 +6,14 @@ enum { HOUR_MS = 3600 * 1000 };
 
 /* Return whether the group's failures still count. After the last failure they count for the
  * group's FailoverPeriod, but for at least an hour. */
-static bool is_remembered(const struct cluster *c, const struct group *g)
+static bool failures_are_recent(const struct cluster *c, const struct group *g)
 {
     uint64_t hours = g->failover_period_h > 0 ? g->failover_period_h : 1;
 
     return g->tried_count > 0 && c->now_ms - g->tried_ms < hours * HOUR_MS;
 }
 
-void tried_remove(struct cluster *c, struct group_record *g, uint32_t node)
+void tried_nodes_remove(struct cluster *c, struct group_record *g, uint32_t node)
 {
     struct group *group = &g->group;
     unsigned kept = 0;
@@ -28,7 +28,7 @@ void tried_remove(struct cluster *c, struct group_record *g, uint32_t node)
     digest_touch(c, &g->tracked);
 }
 
-void tried_clear(struct cluster *c, struct group_record *g)
+void tried_nodes_clear(struct cluster *c, struct group_record *g)
 {
     g->group.tried_count = 0;
     g->group.tried_outdated = 0;
@@ -36,47 +36,47 @@ void tried_clear(struct cluster *c, struct group_record *g)
     digest_touch(c, &g->tracked);
 }
 
-void tried_add(struct cluster *c, struct group_record *g)
+void tried_nodes_add(struct cluster *c, struct group_record *g)
 {
     struct group *group = &g->group;
 
     if (c->level < TRIED_LEVEL)
         return;
-    if (!is_remembered(c, group))
-        tried_clear(c, g);
-    tried_remove(c, g, group->owner);
+    if (!failures_are_recent(c, group))
+        tried_nodes_clear(c, g);
+    tried_nodes_remove(c, g, group->owner);
     group->tried = xrealloc(group->tried, (group->tried_count + 1) * sizeof *group->tried);
     group->tried[group->tried_count++] = group->owner;
     group->tried_ms = c->now_ms;
 }
 
-uint32_t tried_rank(const struct cluster *c, const struct group *g, uint32_t node)
+uint32_t tried_nodes_rank(const struct cluster *c, const struct group *g, uint32_t node)
 {
     unsigned at = g->tried_count;
 
     while (at > 0 && g->tried[at - 1] != node)
         at--;
-    return is_remembered(c, g) ? at : 0;
+    return failures_are_recent(c, g) ? at : 0;
 }
 
-bool tried_is_known_to_fail(const struct cluster *c, const struct group *g, uint32_t node)
+bool group_is_known_to_fail_on(const struct cluster *c, const struct group *g, uint32_t node)
 {
-    return tried_rank(c, g, node) > g->tried_outdated;
+    return tried_nodes_rank(c, g, node) > g->tried_outdated;
 }
 
-void tried_outdate(struct cluster *c, struct group_record *g, uint32_t node)
+void tried_nodes_outdate(struct cluster *c, struct group_record *g, uint32_t node)
 {
     struct group *group = &g->group;
 
-    if (!tried_is_known_to_fail(c, group, node))
+    if (!group_is_known_to_fail_on(c, group, node))
         return;
-    for (unsigned at = tried_rank(c, group, node) - 1; at > group->tried_outdated; at--)
+    for (unsigned at = tried_nodes_rank(c, group, node) - 1; at > group->tried_outdated; at--)
         group->tried[at] = group->tried[at - 1];
     group->tried[group->tried_outdated++] = node;
     digest_touch(c, &g->tracked);
 }
 
-void tried_outdate_all(struct cluster *c, struct group_record *g)
+void tried_nodes_outdate_all(struct cluster *c, struct group_record *g)
 {
     if (c->level < EARLY_RETRY_LEVEL || g->group.tried_outdated == g->group.tried_count)
         return;

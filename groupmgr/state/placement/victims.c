@@ -18,7 +18,7 @@ struct priority_sums {
 };
 
 /* The sums wrap round, so a negated `amount` takes a booking back. */
-static void sums_add(struct offer *offer, uint32_t priority, uint64_t amount)
+static void priority_sums_add(struct offer *offer, uint32_t priority, uint64_t amount)
 {
     unsigned block = priority / BLOCK;
 
@@ -34,7 +34,7 @@ static void sums_add(struct offer *offer, uint32_t priority, uint64_t amount)
         sums->before[i] += amount;
 }
 
-uint64_t victims_use_below(const struct offer *offer, uint32_t priority)
+uint64_t victims_usage_below_priority(const struct offer *offer, uint32_t priority)
 {
     const struct priority_sums *sums = offer->of_victims;
     unsigned block = priority / BLOCK;
@@ -54,20 +54,21 @@ void victims_release_offer(struct offer *offer)
     offer->of_victims = NULL;
 }
 
-static void sums_book(const struct group_record *g, bool add)
+static void priority_sums_account_group(const struct group_record *g, bool add)
 {
     for (unsigned i = 0; i < g->need_count; i++) {
         struct offer *offer = offer_find(g->victim.on, g->needs[i].quantity);
 
         if (offer != NULL)
-            sums_add(offer, g->victim.priority, add ? g->needs[i].amount : -g->needs[i].amount);
+            priority_sums_add(offer, g->victim.priority,
+                              add ? g->needs[i].amount : -g->needs[i].amount);
     }
 }
 
 void victims_recount(struct node_record *n)
 {
     for (unsigned i = 0; i < n->victims.count; i++)
-        sums_book(n->victims.groups[i], true);
+        priority_sums_account_group(n->victims.groups[i], true);
 }
 
 /* ------------------------------------------------------------------- lists */
@@ -83,21 +84,21 @@ static struct node_record *victim_node(const struct group_record *g)
     return g->share.at;
 }
 
-static bool goes_before(const struct group_record *a, const struct group_record *b)
+static bool is_preempted_before(const struct group_record *a, const struct group_record *b)
 {
     if (a->victim.priority != b->victim.priority)
         return a->victim.priority < b->victim.priority;
     return a->group.id < b->group.id;
 }
 
-static unsigned list_place(const struct group_list *list, const struct group_record *g)
+static unsigned victim_list_position(const struct group_list *list, const struct group_record *g)
 {
     unsigned low = 0, high = list->count;
 
     while (low < high) {
         unsigned middle = low + (high - low) / 2;
 
-        if (goes_before(list->groups[middle], g))
+        if (is_preempted_before(list->groups[middle], g))
             low = middle + 1;
         else
             high = middle;
@@ -105,16 +106,16 @@ static unsigned list_place(const struct group_list *list, const struct group_rec
     return low;
 }
 
-static void victim_unbook(struct group_record *g)
+static void victim_remove_from_node(struct group_record *g)
 {
     if (g->victim.on == NULL)
         return;
     struct group_list *list = &g->victim.on->victims;
-    unsigned at = list_place(list, g);
+    unsigned at = victim_list_position(list, g);
 
     assert(at < list->count && list->groups[at] == g);
     group_list_remove(list, at);
-    sums_book(g, false);
+    priority_sums_account_group(g, false);
     g->victim.on = NULL;
 }
 
@@ -124,13 +125,13 @@ static void victim_renew(struct cluster *c, struct group_record *g)
 
     if (n == g->victim.on && g->victim.priority == g->group.priority)
         return;
-    victim_unbook(g);
+    victim_remove_from_node(g);
     if (n == NULL)
         return;
     g->victim.on = n;
     g->victim.priority = g->group.priority;
-    group_list_insert(&n->victims, list_place(&n->victims, g), g);
-    sums_book(g, true);
+    group_list_insert(&n->victims, victim_list_position(&n->victims, g), g);
+    priority_sums_account_group(g, true);
     queue_note_victim(c, g);
 }
 
@@ -150,13 +151,13 @@ uint32_t victims_lowest_priority(const struct cluster *c)
 
 /* ------------------------------------------------------------------- notes */
 
-void victim_note(struct cluster *c, struct group_record *g)
+void victim_invalidate(struct cluster *c, struct group_record *g)
 {
     if (g->need_count > 0 && g->victim.prev == NULL)
         DL_APPEND2(c->noted_victims, g, victim.prev, victim.next);
 }
 
-static void victim_unnote(struct cluster *c, struct group_record *g)
+static void victim_unlink_invalid(struct cluster *c, struct group_record *g)
 {
     DL_DELETE2(c->noted_victims, g, victim.prev, victim.next);
     g->victim.prev = g->victim.next = NULL;
@@ -164,9 +165,9 @@ static void victim_unnote(struct cluster *c, struct group_record *g)
 
 void victim_forget(struct cluster *c, struct group_record *g)
 {
-    victim_unbook(g);
+    victim_remove_from_node(g);
     if (g->victim.prev != NULL)
-        victim_unnote(c, g);
+        victim_unlink_invalid(c, g);
 }
 
 void victims_renew(struct cluster *c)
@@ -174,14 +175,14 @@ void victims_renew(struct cluster *c)
     while (c->noted_victims != NULL) {
         struct group_record *g = c->noted_victims;
 
-        victim_unnote(c, g);
+        victim_unlink_invalid(c, g);
         victim_renew(c, g);
     }
 }
 
 /* ----------------------------------------------------------------- recount */
 
-static const char *offer_fault(const struct node_record *n, const struct offer *offer)
+static const char *victim_sums_fault(const struct node_record *n, const struct offer *offer)
 {
     uint64_t below = 0;
 
@@ -189,23 +190,23 @@ static const char *offer_fault(const struct node_record *n, const struct offer *
         const struct group_record *g = n->victims.groups[i];
 
         if (i == 0 || n->victims.groups[i - 1]->victim.priority != g->victim.priority)
-            MUST(victims_use_below(offer, g->victim.priority) == below);
+            MUST(victims_usage_below_priority(offer, g->victim.priority) == below);
         below += need_of(g, offer->quantity);
     }
-    MUST(victims_use_below(offer, PRIORITY_THOUSANDS * 1000) == below);
+    MUST(victims_usage_below_priority(offer, PRIORITY_THOUSANDS * 1000) == below);
     return NULL;
 }
 
-static const char *node_fault(const struct node_record *n)
+static const char *node_victims_fault(const struct node_record *n)
 {
     const char *fault = NULL;
 
     for (unsigned i = 0; i < n->victims.count; i++) {
         MUST(n->victims.groups[i]->victim.on == n);
-        MUST(i == 0 || goes_before(n->victims.groups[i - 1], n->victims.groups[i]));
+        MUST(i == 0 || is_preempted_before(n->victims.groups[i - 1], n->victims.groups[i]));
     }
     for (unsigned i = 0; fault == NULL && i < n->offer_count; i++)
-        fault = offer_fault(n, &n->offers[i]);
+        fault = victim_sums_fault(n, &n->offers[i]);
     return fault;
 }
 
@@ -222,6 +223,6 @@ const char *victims_fault(const struct cluster *c)
         MUST(g->victim.on == NULL || g->victim.priority == g->group.priority);
     }
     for (unsigned i = 0; fault == NULL && i < c->node_count; i++)
-        fault = node_fault(c->nodes[i]);
+        fault = node_victims_fault(c->nodes[i]);
     return fault;
 }

@@ -24,7 +24,7 @@ struct victim {
 };
 
 /* Note that the group has changed, or will change before the next victims_renew(). */
-void victim_note(struct cluster *c, struct group_record *g);
+void victim_invalidate(struct cluster *c, struct group_record *g);
 /* Take the group out of the books, before its needs change or it is freed. */
 void victim_forget(struct cluster *c, struct group_record *g);
 /* Bring the books up to date. The queries below need that. */
@@ -35,7 +35,7 @@ void victims_recount(struct node_record *n);
 /* Get the lowest priority of a possible victim on any node; UINT32_MAX if there is none. */
 uint32_t victims_lowest_priority(const struct cluster *c);
 /* Get how much of `offer` the possible victims with a priority below `priority` use. */
-uint64_t victims_use_below(const struct offer *offer, uint32_t priority);
+uint64_t victims_usage_below_priority(const struct offer *offer, uint32_t priority);
 void victims_release_offer(struct offer *offer);
 
 /* Compare the books with a recount of everything: returns a difference, NULL if there is none. */

@@ -29,8 +29,8 @@ int queue_rank_compare(const struct queue_rank *a, const struct queue_rank *b)
 
 /* ---------------------------------------------------------------- sleepers */
 
-static unsigned place_among(const struct sleeper *sleepers, unsigned count,
-                            const struct queue_rank *rank)
+static unsigned search_sleepers_by_rank(const struct sleeper *sleepers, unsigned count,
+                                        const struct queue_rank *rank)
 {
     unsigned low = 0, high = count;
 
@@ -45,15 +45,15 @@ static unsigned place_among(const struct sleeper *sleepers, unsigned count,
     return low;
 }
 
-unsigned sleepers_place(const struct queue *q, const struct queue_rank *rank)
+unsigned sleepers_position(const struct queue *q, const struct queue_rank *rank)
 {
-    return place_among(q->sleepers, q->sleeper_count, rank);
+    return search_sleepers_by_rank(q->sleepers, q->sleeper_count, rank);
 }
 
 /* Get the entry with this rank, which is empty if its group has woken; NULL if there is none. */
 static struct sleeper *sleeper_find(const struct queue *q, const struct queue_rank *rank)
 {
-    unsigned at = sleepers_place(q, rank);
+    unsigned at = sleepers_position(q, rank);
 
     return at < q->sleeper_count && queue_rank_compare(&q->sleepers[at].rank, rank) == 0
                ? &q->sleepers[at]
@@ -87,7 +87,7 @@ static void sleepers_merge(struct queue *q, const struct sleeper *fresh, unsigne
         q->sleepers = xrealloc(q->sleepers, q->sleeper_size * sizeof *q->sleepers);
     }
     for (; count > 0; count--) {
-        unsigned at = place_among(q->sleepers, end, &fresh[count - 1].rank);
+        unsigned at = search_sleepers_by_rank(q->sleepers, end, &fresh[count - 1].rank);
 
         memmove(&q->sleepers[at + count], &q->sleepers[at], (end - at) * sizeof *q->sleepers);
         q->sleepers[at + count - 1] = fresh[count - 1];
@@ -108,7 +108,7 @@ static void waiter_enter(struct queue *q, struct group_record *g, enum waiter_st
 {
     if (g->waiter.state == WAITER_CHANGED)
         DL_DELETE2(q->changed, g, waiter.prev, waiter.next);
-    else if (g->waiter.state == WAITER_RESTLESS)
+    else if (g->waiter.state == WAITER_CANNOT_SLEEP)
         DL_DELETE2(q->restless, g, waiter.prev, waiter.next);
     else if (g->waiter.state == WAITER_ASLEEP)
         sleeper_find(q, &g->waiter.rank)->group = NULL;
@@ -117,7 +117,7 @@ static void waiter_enter(struct queue *q, struct group_record *g, enum waiter_st
     g->waiter.state = next;
     if (next == WAITER_CHANGED)
         DL_APPEND2(q->changed, g, waiter.prev, waiter.next);
-    else if (next == WAITER_RESTLESS)
+    else if (next == WAITER_CANNOT_SLEEP)
         DL_APPEND2(q->restless, g, waiter.prev, waiter.next);
 }
 
@@ -148,7 +148,7 @@ void sleepers_add(struct cluster *c, struct sleeper *fresh, unsigned count)
 void waiter_stay_awake(struct cluster *c, struct group_record *g)
 {
     INVARIANT(g->waiter.state == WAITER_CHANGED);
-    waiter_enter(&c->queue, g, WAITER_RESTLESS);
+    waiter_enter(&c->queue, g, WAITER_CANNOT_SLEEP);
 }
 
 void queue_link(struct cluster *c, struct group_record *g)
@@ -181,15 +181,15 @@ void queue_release(struct cluster *c)
 
 void queue_note_group(struct group_record *g)
 {
-    if (g->waiter.state == WAITER_ASLEEP || g->waiter.state == WAITER_RESTLESS)
+    if (g->waiter.state == WAITER_ASLEEP || g->waiter.state == WAITER_CANNOT_SLEEP)
         waiter_enter(&g->cluster->queue, g, WAITER_CHANGED);
 }
 
-void queue_note_room(struct cluster *c, const struct node_record *n)
+void queue_note_capacity(struct cluster *c, const struct node_record *n)
 {
     c->queue.changes.nodes |= node_bit(n);
     c->queue.partly_seen = false;
-    c->queue.room_notes++;
+    c->queue.capacity_notes++;
 }
 
 uint64_t class_bits(const struct class_list *list)
@@ -205,14 +205,14 @@ void queue_note_place(struct cluster *c, const struct group_record *g, const str
 {
     if (g->need_count == 0 && g->apart.count == 0 && !g->share.gives_way)
         return;
-    queue_note_room(c, n);
+    queue_note_capacity(c, n);
     c->queue.changes.classes[n->slot] |= class_bits(&g->apart);
 }
 
 void queue_note_victim(struct cluster *c, const struct group_record *g)
 {
     if (g->victim.priority < c->queue.preempts_below)
-        queue_note_room(c, g->victim.on);
+        queue_note_capacity(c, g->victim.on);
 }
 
 /* ----------------------------------------------------------------- recount */
@@ -225,7 +225,7 @@ const char *waiting_fault(const struct cluster *c)
 
     DL_FOREACH(c->groups, g) queued += g->group.operation.queued;
     DL_FOREACH2(q->changed, g, waiter.next) awake += g->waiter.state == WAITER_CHANGED;
-    DL_FOREACH2(q->restless, g, waiter.next) awake += g->waiter.state == WAITER_RESTLESS;
+    DL_FOREACH2(q->restless, g, waiter.next) awake += g->waiter.state == WAITER_CANNOT_SLEEP;
     for (unsigned i = 0; i < q->sleeper_count; i++) {
         const struct sleeper *s = &q->sleepers[i];
 

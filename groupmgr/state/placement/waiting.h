@@ -29,9 +29,10 @@ struct queue_rank {
 /* Part of each group. */
 struct waiter {
     enum waiter_state {
-        WAITER_NONE,     /* The group's operation is not queued. */
-        WAITER_CHANGED,  /* Awake; it may be able to sleep. */
-        WAITER_RESTLESS, /* Awake; it could not sleep, and has not changed or been tried since. */
+        WAITER_NONE,         /* The group's operation is not queued. */
+        WAITER_CHANGED,      /* Awake; it may be able to sleep. */
+        WAITER_CANNOT_SLEEP, /* Awake; it could not sleep, and has not changed or been tried since.
+                              */
         WAITER_ASLEEP,
     } state;
     struct queue_rank rank;           /* Of its sleeper. */
@@ -48,7 +49,7 @@ struct sleeper {
     unsigned need_count;
     bool ignores_affinity;
     uint32_t preempts_below; /* Victims must have a lower priority; 0: it does not preempt. */
-    uint32_t displaces_below; /* Likewise for rules/placement/displace.h. */
+    uint32_t displacement_priority_limit; /* Likewise for rules/placement/displace.h. */
     uint64_t classes;        /* class_bits() of its anti-affinity, if that is enforced. */
     uint64_t able;           /* Nodes that only capacity or anti-affinity can exclude. */
     uint64_t full;           /* Nodes in `able` that lack capacity. */
@@ -58,17 +59,17 @@ struct sleeper {
 };
 
 /* Changes of the accounts (account.h) that sleepers have not seen yet. */
-struct room_changes {
+struct capacity_changes {
     uint64_t nodes;
     /* class_bits() of the anti-affinity classes whose counts have changed, by the node's slot. */
     uint64_t classes[NODES_MAX];
 };
 
 /* The inputs of a try, besides the group itself and the accounts. */
-struct queue_premises {
+struct queue_inputs {
     uint32_t level, enforced_anti_affinity, never_preempt_priority, preemptor_priority;
     unsigned node_count;
-    struct node_premises {
+    struct node_inputs {
         uint64_t types;
         uint32_t id, slot, host_code;
         bool awaits_fencing, holds_groups;
@@ -83,13 +84,13 @@ struct queue {
     unsigned sleeper_count, sleeper_size;
     unsigned asleep;         /* Sleepers that have a group. */
     uint32_t preempts_below; /* No sleeper has a higher value. */
-    uint64_t room_notes;     /* Calls of queue_note_room() so far. */
-    struct room_changes changes;
+    uint64_t capacity_notes; /* Calls of queue_note_capacity() so far. */
+    struct capacity_changes changes;
     /* Set by a walk, and cleared by each further change: the sleepers from `seen_from` on have seen
      * all of `changes`. */
     bool partly_seen;
     struct queue_rank seen_from;
-    struct queue_premises premises; /* Under which all sleepers fell asleep. */
+    struct queue_inputs inputs; /* Under which all sleepers fell asleep. */
     /* To measure the cost: tries of groups, and checks of sleepers, so far. */
     uint64_t tries, checks;
 };
@@ -109,7 +110,7 @@ int queue_rank_compare(const struct queue_rank *a, const struct queue_rank *b);
 /* Note that the group has changed, or will before the queue runs again. It need not be queued. */
 void queue_note_group(struct group_record *g);
 /* Note that the capacities of `n` have changed, or what is used or promised of them. */
-void queue_note_room(struct cluster *c, const struct node_record *n);
+void queue_note_capacity(struct cluster *c, const struct node_record *n);
 /* Note that `g` has taken or left a place on `n`. */
 void queue_note_place(struct cluster *c, const struct group_record *g, const struct node_record *n);
 /* Note that `g` has become a possible victim. */
@@ -123,7 +124,7 @@ void waiter_stay_awake(struct cluster *c, struct group_record *g);
 void sleepers_add(struct cluster *c, struct sleeper *fresh, unsigned count);
 /* Get the position of the first sleeper that does not come before `rank`. Positions are valid until
  * the next sleepers_add(). */
-unsigned sleepers_place(const struct queue *q, const struct queue_rank *rank);
+unsigned sleepers_position(const struct queue *q, const struct queue_rank *rank);
 
 /* Compare the lists with a recount of everything: returns a difference, NULL if there is none. */
 const char *waiting_fault(const struct cluster *c);

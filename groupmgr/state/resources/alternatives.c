@@ -13,7 +13,7 @@ static struct cluster *cluster_of(const struct resource *r)
 
 /* Get what the present walk knows of `r`. Without that memory a walk could take exponential time.
  * The walk does not use `visit`, since callers may be in the middle of a walk of their own. */
-static struct fit_memo *memo_of(const struct resource *r)
+static struct fit_memo *walk_cache_of(const struct resource *r)
 {
     struct fit_memo *memo = &resource_record(r)->fit;
 
@@ -22,7 +22,8 @@ static struct fit_memo *memo_of(const struct resource *r)
     return memo;
 }
 
-static bool can_do_without(const struct resource *dependent, const struct resource *provider)
+static bool can_run_without_provider(const struct resource *dependent,
+                                     const struct resource *provider)
 {
     bool there[PROVIDERS_MAX];
 
@@ -36,7 +37,7 @@ static bool can_do_without(const struct resource *dependent, const struct resour
 static bool is_alternative(const struct resource *r)
 {
     const struct resource_record *record = resource_record(r);
-    struct fit_memo *memo = memo_of(r);
+    struct fit_memo *memo = walk_cache_of(r);
 
     if (memo->knows_role)
         return memo->is_alternative;
@@ -45,7 +46,7 @@ static bool is_alternative(const struct resource *r)
     for (unsigned i = 0; memo->is_alternative && i < record->dependent_count; i++) {
         const struct resource *d = &record->dependents[i]->resource;
 
-        memo->is_alternative = can_do_without(d, r) || is_alternative(d);
+        memo->is_alternative = can_run_without_provider(d, r) || is_alternative(d);
     }
     return memo->is_alternative;
 }
@@ -67,20 +68,21 @@ static bool lacks_subnet(const struct resource *r, const struct node *n)
 }
 
 /* With `as_desired`, an alternative whose desired state is Offline fits no node. */
-static enum fit fit_of(const struct resource *r, const struct node *n, bool as_desired);
+static enum fit compute_fit_on_node(const struct resource *r, const struct node *n,
+                                    bool as_desired);
 
 static bool providers_fit(const struct resource *r, const struct node *n, bool as_desired)
 {
     bool there[PROVIDERS_MAX];
 
     for (unsigned i = 0; i < r->provider_count; i++)
-        there[i] = fit_of(r->providers[i], n, as_desired) <= FIT_USABLE;
+        there[i] = compute_fit_on_node(r->providers[i], n, as_desired) <= FIT_USABLE;
     return resource_has_what_it_needs(r, there);
 }
 
-static enum fit fit_of(const struct resource *r, const struct node *n, bool as_desired)
+static enum fit compute_fit_on_node(const struct resource *r, const struct node *n, bool as_desired)
 {
-    struct fit_memo *memo = memo_of(r);
+    struct fit_memo *memo = walk_cache_of(r);
 
     if (memo->knows_fit || !is_alternative(r))
         return memo->fit;
@@ -89,7 +91,7 @@ static enum fit fit_of(const struct resource *r, const struct node *n, bool as_d
         memo->fit = FIT_NOT_POSSIBLE_OWNER;
     else if (lacks_subnet(r, n))
         memo->fit = FIT_NO_SUBNET;
-    else if (as_desired && !resource_is_wanted_somewhere(resource_record(r)))
+    else if (as_desired && !resource_should_run_somewhere(resource_record(r)))
         memo->fit = FIT_NO_PROVIDER;
     else
         memo->fit = providers_fit(r, n, as_desired) ? FIT_USABLE : FIT_NO_PROVIDER;
@@ -107,7 +109,7 @@ bool resource_is_alternative(const struct resource *r)
 
 enum fit resource_fit_on(const struct resource *r, const struct node *n)
 {
-    return resource_is_alternative(r) ? fit_of(r, n, false) : FIT_REQUIRED;
+    return resource_is_alternative(r) ? compute_fit_on_node(r, n, false) : FIT_REQUIRED;
 }
 
 bool resource_is_unused_on(const struct resource *r, const struct node *n)
@@ -147,7 +149,7 @@ bool group_lacks_desired_alternative(const struct group *g, const struct node *n
         return false;
     group_record(g)->cluster->fit_walk++;
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (resource_is_wanted(resource_record(g->resources[i])) &&
+        if (resource_should_run(resource_record(g->resources[i])) &&
             !is_alternative(g->resources[i]) && !providers_fit(g->resources[i], n, true))
             return true;
     return false;
@@ -155,7 +157,7 @@ bool group_lacks_desired_alternative(const struct group *g, const struct node *n
 
 bool group_is_allowed_on(const struct group *g, const struct node *n)
 {
-    return group_first_impossible(group_record(g), node_record(n)) == g->resource_count &&
+    return group_first_not_possible_on(group_record(g), node_record(n)) == g->resource_count &&
            group_first_without_alternative(g, n) == g->resource_count;
 }
 

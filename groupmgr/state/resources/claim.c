@@ -4,10 +4,10 @@
 #include <arpa/inet.h>
 #include <string.h>
 
-static const struct naming {
+static const struct claim_source {
     const char *type, *property;
     enum claim_kind kind;
-} namings[] = {
+} claim_sources[] = {
     {"File System", "Device", CLAIM_DISK},
     {"Physical Disk", "Device", CLAIM_DISK},
     {"ocf:heartbeat:Filesystem", "device", CLAIM_DISK},
@@ -21,36 +21,36 @@ static const struct naming {
     {"Generic Service", "ServiceName", CLAIM_UNIT},
 };
 
-static const struct naming *naming_of(const char *type)
+static const struct claim_source *claim_source_of_type(const char *type)
 {
-    for (size_t i = 0; i < COUNT(namings); i++)
-        if (strcmp(namings[i].type, type) == 0)
-            return &namings[i];
+    for (size_t i = 0; i < COUNT(claim_sources); i++)
+        if (strcmp(claim_sources[i].type, type) == 0)
+            return &claim_sources[i];
     return NULL;
 }
 
 const char *claim_property(const char *type)
 {
-    const struct naming *n = naming_of(type);
+    const struct claim_source *n = claim_source_of_type(type);
 
     return n != NULL ? n->property : NULL;
 }
 
 bool type_is_storage(const char *type)
 {
-    const struct naming *n = naming_of(type);
+    const struct claim_source *n = claim_source_of_type(type);
 
     return n != NULL && (n->kind == CLAIM_DISK || n->kind == CLAIM_VOLUME_GROUP);
 }
 
 bool type_is_guest(const char *type)
 {
-    return naming_of(type) != NULL && naming_of(type)->kind == CLAIM_GUEST;
+    return claim_source_of_type(type) != NULL && claim_source_of_type(type)->kind == CLAIM_GUEST;
 }
 
 bool claim_types_overlap(const char *type, const char *other)
 {
-    const struct naming *a = naming_of(type), *b = naming_of(other);
+    const struct claim_source *a = claim_source_of_type(type), *b = claim_source_of_type(other);
 
     return a != NULL && b != NULL ? a->kind == b->kind : strcmp(type, other) == 0;
 }
@@ -61,7 +61,7 @@ static bool begins_with(const char *text, const char *prefix)
 }
 
 /* A disk has a path or a tag. A file server may be mounted anywhere, so it is no claim. */
-static void disk_spell(struct claim *claim)
+static void normalize_disk_claim(struct claim *claim)
 {
     static const char *const tags[][3] = {
         {"LABEL=", "/dev/disk/by-label/", "-L "},
@@ -86,7 +86,7 @@ static void disk_spell(struct claim *claim)
 }
 
 /* The length of a prefix is no part of an address. Only IPv6 addresses have several spellings. */
-static void address_spell(struct claim *claim)
+static void normalize_address_claim(struct claim *claim)
 {
     char text[INET6_ADDRSTRLEN] = "";
     uint8_t ipv6[sizeof claim->ipv6];
@@ -100,7 +100,7 @@ static void address_spell(struct claim *claim)
     claim->key_len = 0;
 }
 
-static void unit_spell(struct claim *claim)
+static void normalize_unit_claim(struct claim *claim)
 {
     const char *dot = strrchr(claim->name, '.');
 
@@ -110,18 +110,18 @@ static void unit_spell(struct claim *claim)
 
 struct claim claim_of(const char *type, const char *text)
 {
-    const struct naming *n = naming_of(type);
+    const struct claim_source *n = claim_source_of_type(type);
     struct claim claim = {.name = text, .len = strlen(text), .key = text, .key_len = strlen(text)};
 
     if (n == NULL)
         return (struct claim){.name = "", .key = ""};
     claim.kind = n->kind;
     if (n->kind == CLAIM_DISK)
-        disk_spell(&claim);
+        normalize_disk_claim(&claim);
     else if (n->kind == CLAIM_ADDRESS)
-        address_spell(&claim);
+        normalize_address_claim(&claim);
     else if (n->kind == CLAIM_UNIT)
-        unit_spell(&claim);
+        normalize_unit_claim(&claim);
     return claim.len > 0 ? claim : (struct claim){.name = "", .key = ""};
 }
 
@@ -137,7 +137,7 @@ int claim_compare(const struct claim *a, const struct claim *b)
                           : memcmp(a->ipv6, b->ipv6, sizeof a->ipv6);
 }
 
-static const char *text_of(const struct property_list *list, const char *name)
+static const char *property_text_by_name(const struct property_list *list, const char *name)
 {
     for (unsigned i = 0; i < list->count; i++) {
         const struct property *p = &list->items[i];
@@ -155,15 +155,15 @@ static bool disk_is_shareable(const char *type, const struct property_list *prop
                                         "ceph", "nfs",  "nfs4",  "glusterfs", "none", "tmpfs"};
 
     for (size_t i = 0; begins_with(type, "ocf:") && i < COUNT(kinds); i++)
-        if (strcmp(text_of(properties, "fstype"), kinds[i]) == 0)
+        if (strcmp(property_text_by_name(properties, "fstype"), kinds[i]) == 0)
             return true;
     return strcmp(type, "Physical Disk") != 0 &&
-           claim_of(type, text_of(properties, claim_property(type))).len == 0;
+           claim_of(type, property_text_by_name(properties, claim_property(type))).len == 0;
 }
 
 const char *copy_obstacle(const char *type, const struct property_list *properties)
 {
-    const struct naming *n = naming_of(type);
+    const struct claim_source *n = claim_source_of_type(type);
 
     switch (n != NULL ? n->kind : CLAIM_UNIT) {
     case CLAIM_ADDRESS:
@@ -174,7 +174,7 @@ const char *copy_obstacle(const char *type, const struct property_list *properti
         return disk_is_shareable(type, properties) ? NULL
                                                    : "two nodes that write to one disk corrupt it";
     case CLAIM_VOLUME_GROUP:
-        return strcmp(text_of(properties, "activation_mode"), "shared") == 0
+        return strcmp(property_text_by_name(properties, "activation_mode"), "shared") == 0
                    ? NULL
                    : "a volume group is exclusive without activation_mode=shared";
     case CLAIM_UNIT:

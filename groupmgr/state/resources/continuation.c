@@ -6,7 +6,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 
-void continuation_end(struct cluster *c, struct resource_record *r)
+void continuation_clear(struct cluster *c, struct resource_record *r)
 {
     if (!r->resource.continues)
         return;
@@ -14,14 +14,14 @@ void continuation_end(struct cluster *c, struct resource_record *r)
     digest_touch(c, &r->tracked);
 }
 
-void continuation_end_on(struct cluster *c, const struct node_record *n)
+void continuation_clear_on_node(struct cluster *c, const struct node_record *n)
 {
     for (unsigned i = 0; n->member_count > 0 && i < n->group_count; i++)
         for (unsigned k = 0; k < n->groups[i]->group.resource_count; k++)
-            continuation_end(c, resource_record(n->groups[i]->group.resources[k]));
+            continuation_clear(c, resource_record(n->groups[i]->group.resources[k]));
 }
 
-void continuation_follow(struct cluster *c, struct resource_record *r, enum resource_state from)
+void continuation_update(struct cluster *c, struct resource_record *r, enum resource_state from)
 {
     /* A start that has failed may not have reached the run that it was to adopt. */
     bool is_reported = c->command == COMMAND_REPORT &&
@@ -31,7 +31,7 @@ void continuation_follow(struct cluster *c, struct resource_record *r, enum reso
         r->resource.continues = true;
         digest_touch(c, &r->tracked);
     } else if (!resource_runs(r) && is_reported) {
-        continuation_end(c, r);
+        continuation_clear(c, r);
     }
 }
 
@@ -43,7 +43,7 @@ const struct resource *member_continuing(const struct group *m)
     return NULL;
 }
 
-bool copy_continues_unseen(const struct resource *r)
+bool copy_continues_on_lost_node(const struct resource *r)
 {
     return r->continues && !node_is_up(group_record(r->group)->owner);
 }

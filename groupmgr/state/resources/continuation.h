@@ -13,13 +13,13 @@
 #include "groupmgr/state/record.h"
 
 /* Update the mark of `r`, which has come from the state `from`, or has new settings. */
-void continuation_follow(struct cluster *c, struct resource_record *r, enum resource_state from);
+void continuation_update(struct cluster *c, struct resource_record *r, enum resource_state from);
 /* Record that `r` no longer runs on its owner. */
-void continuation_end(struct cluster *c, struct resource_record *r);
+void continuation_clear(struct cluster *c, struct resource_record *r);
 /* Record that nothing runs on `n`. */
-void continuation_end_on(struct cluster *c, const struct node_record *n);
+void continuation_clear_on_node(struct cluster *c, const struct node_record *n);
 /* Return whether `r` has the mark, and its node is down. */
-bool copy_continues_unseen(const struct resource *r);
+bool copy_continues_on_lost_node(const struct resource *r);
 /* Get a resource of the member `m` that has the mark; NULL: none. */
 const struct resource *member_continuing(const struct group *m);
 /* Refuse if a resource of `set` has the setting, or a copy has the mark. `change` completes "which

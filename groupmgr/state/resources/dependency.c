@@ -4,8 +4,8 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/expression.h"
 
-bool resource_is_provided(const struct resource_record *r,
-                          bool (*holds)(const struct resource_record *))
+bool resource_dependencies_hold(const struct resource_record *r,
+                                bool (*holds)(const struct resource_record *))
 {
     bool held[PROVIDERS_MAX];
     const struct resource *res = &r->resource;
@@ -38,7 +38,7 @@ bool resource_stays_online(const struct resource_record *r)
 
 /* Dependents of a resource in maintenance keep running even if that resource fails: its failure may
  * be part of the administrator's work. */
-bool resource_supports(const struct resource_record *p)
+bool resource_supports_dependents(const struct resource_record *p)
 {
     bool may_go = (p->plan & PLAN_STOP) != 0 || p->resource.state == RESOURCE_OFFLINE;
 
@@ -46,7 +46,7 @@ bool resource_supports(const struct resource_record *p)
 }
 
 /* Return whether `r` still has the providers that it needs if all marked resources go away. */
-static bool survives(const struct cluster *c, const struct resource_record *r)
+static bool keeps_providers_without_marked(const struct cluster *c, const struct resource_record *r)
 {
     const struct resource *res = &r->resource;
     bool held[PROVIDERS_MAX];
@@ -54,7 +54,7 @@ static bool survives(const struct cluster *c, const struct resource_record *r)
     for (unsigned i = 0; i < res->provider_count; i++) {
         const struct resource_record *p = resource_record(res->providers[i]);
 
-        held[i] = p->visit != c->visit && resource_supports(p);
+        held[i] = p->visit != c->visit && resource_supports_dependents(p);
     }
     return expression_holds(res->expression, res->expression_len, held, res->provider_count);
 }
@@ -68,7 +68,7 @@ void mark_lost_dependents(struct cluster *c, struct resource_record *r)
     for (unsigned i = 0; i < r->dependent_count; i++) {
         struct resource_record *d = r->dependents[i];
 
-        if (d->visit != c->visit && resource_runs(d) && !survives(c, d))
+        if (d->visit != c->visit && resource_runs(d) && !keeps_providers_without_marked(c, d))
             mark_lost_dependents(c, d);
     }
 }
@@ -77,7 +77,7 @@ void mark_needed_providers(struct cluster *c, struct resource_record *r)
 {
     const struct resource *res = &r->resource;
     const struct node *owner = &group_record(res->group)->owner->node;
-    bool held[PROVIDERS_MAX], fits[PROVIDERS_MAX], needed[PROVIDERS_MAX], is_vain = false;
+    bool held[PROVIDERS_MAX], fits[PROVIDERS_MAX], needed[PROVIDERS_MAX], needs_unfit = false;
 
     if (r->visit == c->visit)
         return;
@@ -87,9 +87,9 @@ void mark_needed_providers(struct cluster *c, struct resource_record *r)
     expression_needs(res->expression, res->expression_len, held, res->provider_count, needed);
     for (unsigned i = 0; i < res->provider_count; i++) {
         fits[i] = held[i] || !resource_is_unused_on(res->providers[i], owner);
-        is_vain |= needed[i] && !fits[i];
+        needs_unfit |= needed[i] && !fits[i];
     }
-    if (is_vain)
+    if (needs_unfit)
         expression_needs(res->expression, res->expression_len, fits, res->provider_count, needed);
     for (unsigned i = 0; i < res->provider_count; i++)
         if (needed[i] || !fits[i])

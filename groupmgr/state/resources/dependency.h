@@ -8,11 +8,11 @@
 bool resource_stays_online(const struct resource_record *r);
 /* True if resources that depend on `p` may go on running: `p` is Online with no stop planned, or
  * `p` is in maintenance. Maintenance does not affect other resources. */
-bool resource_supports(const struct resource_record *p);
+bool resource_supports_dependents(const struct resource_record *p);
 /* True if the dependency expression of `r` is true. The function `holds` gives the value of each
  * provider. */
-bool resource_is_provided(const struct resource_record *r,
-                          bool (*holds)(const struct resource_record *));
+bool resource_dependencies_hold(const struct resource_record *r,
+                                bool (*holds)(const struct resource_record *));
 /* Get what is wrong with the form of the dependency expression of `r`; NULL: nothing. */
 const char *resource_expression_fault(const struct resource_record *r);
 /* Mark `r` and, recursively, all resources that would lose the providers they need if `r`

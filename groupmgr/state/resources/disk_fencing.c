@@ -27,7 +27,7 @@ static bool needs_guard(const struct resource *r)
 /* While a lost node may write, any Device counts: it may be another name of the same disk. */
 static bool is_reserved(const struct resource *r)
 {
-    return r->disk.lost_count > 0 || disk_is_named(r, r->disk.reserved);
+    return r->disk.lost_count > 0 || disk_matches_device(r, r->disk.reserved);
 }
 
 enum disk_fencing resource_disk_fencing(const struct resource *r)
@@ -104,7 +104,7 @@ enum disk_guard resource_guard(const struct resource *r)
     return guard;
 }
 
-const struct resource *group_would_wait_for(const struct group *g)
+const struct resource *group_disk_needing_fencing(const struct group *g)
 {
     for (unsigned i = 0; g->disk_tag != 0 && i < g->resource_count; i++)
         if (resource_guard(g->resources[i]) == DISK_GUARD_WAIT)

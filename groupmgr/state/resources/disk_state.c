@@ -15,7 +15,7 @@
 
 /* The time tells apart clusters that one script has built. The tag is stored, so it outlasts the
  * cluster's name. */
-void disk_join_group(struct cluster *c, const struct resource_record *r)
+void disk_assign_group_tag(struct cluster *c, const struct resource_record *r)
 {
     enum { TAGS = 0xFFFE };
     struct group_record *g = group_record(r->resource.group);
@@ -36,14 +36,15 @@ void disk_migrate(struct cluster *c, struct resource_record *r)
     const struct property_list list = {&p, 1};
     struct reply unread;
 
-    disk_join_group(c, r);
+    disk_assign_group_tag(c, r);
     if (!resource_has_disk(&r->resource) || resource_properties_check(c, r, &list, &unread) != 0)
         return;
     resource_properties_set(c, r, &list);
     resource_note_text(c, r, CAUSE_DISK_FENCING, "DiskFencing=none, as before the upgrade");
 }
 
-static bool names_claim(const struct resource *r, const char *device, const struct claim *claim)
+static bool device_matches_claim(const struct resource *r, const char *device,
+                                 const struct claim *claim)
 {
     if (device == NULL)
         return false;
@@ -51,21 +52,21 @@ static bool names_claim(const struct resource *r, const char *device, const stru
     return claim_compare(&named, claim) == 0;
 }
 
-bool disk_is_named(const struct resource *r, const char *device)
+bool disk_matches_device(const struct resource *r, const char *device)
 {
-    const struct claim next = claim_next(resource_record(r));
+    const struct claim next = claim_for_next_start(resource_record(r));
 
-    return names_claim(r, device, &next);
+    return device_matches_claim(r, device, &next);
 }
 
 static bool replaces_device(const struct resource *r, const struct property_list *list)
 {
     struct claim given;
 
-    return claim_given(r->type, list, &given) && !disk_is_named(r, given.name);
+    return claim_from_properties(r->type, list, &given) && !disk_matches_device(r, given.name);
 }
 
-void disk_settings_follow(struct resource_record *r, const struct property_list *list)
+void disk_on_settings_change(struct resource_record *r, const struct property_list *list)
 {
     if (!replaces_device(&r->resource, list))
         return;
@@ -74,7 +75,7 @@ void disk_settings_follow(struct resource_record *r, const struct property_list 
         r->resource.disk.flags &= ~(uint32_t)DISK_TEST_FAILED;
 }
 
-void disks_meet_node(struct cluster *c, const struct node *n)
+void disks_reset_tests_for_node(struct cluster *c, const struct node *n)
 {
     for (struct group_record *g = c->groups; g != NULL && !n->witness; g = g->next) {
         for (unsigned i = 0; g->group.disk_tag != 0 && i < g->group.resource_count; i++) {
@@ -93,13 +94,13 @@ uint32_t disk_settings_check(const struct resource_record *r, const struct prope
 {
     const struct resource *res = &r->resource;
     enum disk_fencing fencing = DISK_FENCING_AUTO;
-    struct claim next = claim_next(r);
+    struct claim next = claim_for_next_start(r);
 
     if (resource_disk_is_locked(res) && replaces_device(res, list))
         return refuse(reply, ERROR_INVALID_STATE, "the disk of %s is being tested or released",
                       res->name);
-    claim_given(res->type, list, &next);
-    if (res->disk.lost_count == 0 && !names_claim(res, res->disk.reserved, &next))
+    claim_from_properties(res->type, list, &next);
+    if (res->disk.lost_count == 0 && !device_matches_claim(res, res->disk.reserved, &next))
         return 0;
     for (const struct property *p = list->items; p != NULL && p < list->items + list->count; p++)
         if (name_equal(p->name, "DiskFencing") && p->type == PROPERTY_SZ && p->text != NULL)
@@ -115,7 +116,7 @@ uint32_t disk_settings_check(const struct resource_record *r, const struct prope
 /* -------------------------------------------------------------- instances */
 
 /* Get the tag of a reserved disk that `r` depends on, directly or not; 0: there is none. */
-static uint16_t tag_below(const struct cluster *c, const struct resource *r)
+static uint16_t reserved_provider_tag(const struct cluster *c, const struct resource *r)
 {
     uint16_t tag = 0;
 
@@ -125,7 +126,7 @@ static uint16_t tag_below(const struct cluster *c, const struct resource *r)
         if (resource_record(p)->visit == c->visit)
             continue;
         resource_record(p)->visit = c->visit;
-        tag = p->disk.reserved != NULL ? p->disk.tag : tag_below(c, p);
+        tag = p->disk.reserved != NULL ? p->disk.tag : reserved_provider_tag(c, p);
     }
     return tag;
 }
@@ -134,7 +135,7 @@ static uint16_t tag_below(const struct cluster *c, const struct resource *r)
 static uint16_t tag_for_start(struct cluster *c, const struct resource *r)
 {
     c->visit++;
-    uint16_t tag = r->disk.reserved == NULL ? tag_below(c, r) : 0;
+    uint16_t tag = r->disk.reserved == NULL ? reserved_provider_tag(c, r) : 0;
     return tag != 0 ? tag : resource_disk_tag(r);
 }
 
@@ -150,7 +151,7 @@ static uint32_t watchdog_budget_ms(const struct resource *r)
     return ms > r->budget_ms ? ms : r->budget_ms;
 }
 
-void disk_start(struct cluster *c, struct resource_record *r)
+void disk_record_start(struct cluster *c, struct resource_record *r)
 {
     struct resource *res = &r->resource;
     struct disk_state *d = &res->disk;
@@ -180,10 +181,10 @@ void disk_start(struct cluster *c, struct resource_record *r)
 void disk_set_reserved(struct cluster *c, struct resource_record *r)
 {
     struct disk_state *d = &r->resource.disk;
-    const struct claim claim = resource_runs(r) ? claim_held(r) : claim_next(r);
+    const struct claim claim = resource_runs(r) ? claim_of_current_run(r) : claim_for_next_start(r);
 
     /* The Device of a lost node stays on record, so that it is not released. */
-    if (d->lost_count > 0 || names_claim(&r->resource, d->reserved, &claim))
+    if (d->lost_count > 0 || device_matches_claim(&r->resource, d->reserved, &claim))
         return;
     free(d->reserved);
     d->reserved = xstrdup(claim.name);

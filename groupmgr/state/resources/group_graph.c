@@ -41,10 +41,10 @@ const struct group *group_dependent_at(const struct group *g, unsigned i)
 
 /* ---------------------------------------------------------------- changes */
 
-static void linked_update(struct cluster *c, struct group_record *g)
+static void update_linked_list(struct cluster *c, struct group_record *g)
 {
     group_set_remove(&c->linked, g);
-    if (group_is_linked(g))
+    if (group_has_dependency_links(g))
         group_set_add(&c->linked, g);
 }
 
@@ -67,27 +67,27 @@ static void dependency_store(struct cluster *c, struct group_record *g, struct g
                 (size_t)(group->providers + group->provider_count - stored) * sizeof d);
         group_set_remove(&provider->dependents, g);
     }
-    linked_update(c, g);
-    linked_update(c, provider);
+    update_linked_list(c, g);
+    update_linked_list(c, provider);
     digest_touch(c, &g->tracked);
 }
 
 /* A group that has lost its last dependency is not reviewed any more, but may have waited. */
-static void instances_touch(struct cluster *c, const struct group *g)
+static void touch_group_or_members(struct cluster *c, const struct group *g)
 {
     struct group_record *one;
 
     for (unsigned i = 0; (one = group_instance(g, i)) != NULL; i++)
         group_touch(c, one, CAUSE_CONFIGURED);
-    agenda_note_nodes(c);
+    agenda_invalidate_nodes(c);
     room_freed(c);
 }
 
 static void dependency_change(struct cluster *c, struct group_record *g, struct group_dependency d)
 {
     dependency_store(c, g, d);
-    instances_touch(c, d.group);
-    instances_touch(c, &g->group);
+    touch_group_or_members(c, d.group);
+    touch_group_or_members(c, &g->group);
 }
 
 void group_depend(struct cluster *c, struct group_record *g, struct group_record *provider,
@@ -95,12 +95,14 @@ void group_depend(struct cluster *c, struct group_record *g, struct group_record
 {
     const struct group_dependency *d = group_dependency_on(&g->group, &provider->group);
 
-    INVARIANT(kind == GROUP_DEPENDENCY_NONE || !group_leads_to(&provider->group, &g->group));
+    INVARIANT(kind == GROUP_DEPENDENCY_NONE ||
+              !group_depends_transitively(&provider->group, &g->group));
     dependency_change(c, g,
                       (struct group_dependency){&provider->group, kind, d != NULL && d->implied});
 }
 
-void group_imply(struct cluster *c, struct group_record *g, struct group_record *set, bool implied)
+void group_set_implied_dependency(struct cluster *c, struct group_record *g,
+                                  struct group_record *set, bool implied)
 {
     const struct group_dependency *d = group_dependency_on(&g->group, &set->group);
     enum group_dependency_kind kind = d != NULL ? d->kind : GROUP_DEPENDENCY_NONE;
@@ -114,19 +116,19 @@ void group_unlink(struct cluster *c, struct group_record *g)
         struct group *provider = g->group.providers[0].group;
 
         dependency_store(c, g, (struct group_dependency){.group = provider});
-        instances_touch(c, provider);
+        touch_group_or_members(c, provider);
     }
     while (g->dependents.count > 0) {
         struct group_record *dependent = g->dependents.groups[0];
 
         dependency_store(c, dependent, (struct group_dependency){.group = &g->group});
-        instances_touch(c, &dependent->group);
+        touch_group_or_members(c, &dependent->group);
     }
 }
 
 /* ------------------------------------------------------------------ walks */
 
-static const struct group *walk_into(struct group_walk *w, const struct group *other)
+static const struct group *walk_next_instance(struct group_walk *w, const struct group *other)
 {
     unsigned i = w->member++;
     const struct group_record *g = NULL;
@@ -148,7 +150,7 @@ const struct group *group_next_provider(struct group_walk *w)
 
     while (g == NULL && w->at < from->provider_count) {
         w->dependency = &from->providers[w->at];
-        g = walk_into(w, w->dependency->group);
+        g = walk_next_instance(w, w->dependency->group);
     }
     return g;
 }
@@ -159,7 +161,7 @@ const struct group *group_next_dependent(struct group_walk *w)
 
     while (g == NULL && (dependent = group_dependent_at(w->from, w->at)) != NULL) {
         w->dependency = group_dependency_on(dependent, group_definition(w->from));
-        g = walk_into(w, dependent);
+        g = walk_next_instance(w, dependent);
     }
     return g;
 }
@@ -178,7 +180,7 @@ void group_search_release(struct group_search *s)
     group_list_release(&s->by_id);
 }
 
-bool group_leads_to(const struct group *g, const struct group *provider)
+bool group_depends_transitively(const struct group *g, const struct group *provider)
 {
     struct group_search s = {0};
     bool leads = false;
@@ -247,7 +249,8 @@ bool group_providers_read(struct cluster *c, const struct value *group)
         d.implied = read_bool(&r, "implied");
         if (!fields_end(&r) || d.group == NULL || d.group->set != NULL || g->group.set != NULL ||
             group_dependency_kind(&d) == GROUP_DEPENDENCY_NONE ||
-            group_dependency_on(&g->group, d.group) != NULL || group_leads_to(d.group, &g->group))
+            group_dependency_on(&g->group, d.group) != NULL ||
+            group_depends_transitively(d.group, &g->group))
             return false;
         dependency_store(c, g, d);
     }

@@ -9,7 +9,7 @@
 #include "groupmgr/state/record.h"
 
 /* Return whether `g`, or its set, is a dependent or a provider. */
-static inline bool group_is_linked(const struct group_record *g)
+static inline bool group_has_dependency_links(const struct group_record *g)
 {
     const struct group *definition = group_definition(&g->group);
 
@@ -27,7 +27,8 @@ struct group_dependency *group_dependency_on(const struct group *g, const struct
  * group_depend_check() before adding one. */
 void group_depend(struct cluster *c, struct group_record *g, struct group_record *provider,
                   enum group_dependency_kind kind);
-void group_imply(struct cluster *c, struct group_record *g, struct group_record *set, bool implied);
+void group_set_implied_dependency(struct cluster *c, struct group_record *g,
+                                  struct group_record *set, bool implied);
 /* Remove all dependencies of `g` and on `g`. */
 void group_unlink(struct cluster *c, struct group_record *g);
 
@@ -40,7 +41,7 @@ struct group_search {
 void group_search_add(struct group_search *s, const struct group *g);
 void group_search_release(struct group_search *s);
 /* Return whether `g` is `provider` or depends on it, directly or not. Neither is a member. */
-bool group_leads_to(const struct group *g, const struct group *provider);
+bool group_depends_transitively(const struct group *g, const struct group *provider);
 
 /* The fields of a group in a snapshot. Call group_providers_read() once all groups are read. */
 void group_links_write(const struct group_record *g, struct field_writer *w);

@@ -129,7 +129,7 @@ void locks_clear(struct cluster *c, struct resource_record *r)
         queue_wake(c);
 }
 
-void locks_turn_back(struct cluster *c, struct resource_record *r, uint64_t back_ms)
+void locks_on_clock_setback(struct cluster *c, struct resource_record *r, uint64_t back_ms)
 {
     for (unsigned i = 0; i < r->resource.lock_count; i++) {
         struct resource_lock *lock = &r->resource.locks[i];
@@ -217,11 +217,11 @@ const char *locks_fault(const struct resource_record *r)
     MUST(r->unlock_at_ms == first_deadline(res));
     for (unsigned i = 0; i < res->lock_count; i++) {
         const struct resource_lock *lock = &res->locks[i];
-        bool is_clients = lock->holder != LOCK_BY_DRIVER;
+        bool is_client_lock = lock->holder != LOCK_BY_DRIVER;
 
         MUST(lock_find(res, lock->id) == lock);
-        MUST(is_clients == (lock->id != 0) && is_clients == (lock->until_ms != 0));
-        MUST(!is_clients || lock->reason != NULL);
+        MUST(is_client_lock == (lock->id != 0) && is_client_lock == (lock->until_ms != 0));
+        MUST(!is_client_lock || lock->reason != NULL);
         MUST(locks_count(res, lock->holder) <= LOCKS_PER_HOLDER_MAX);
     }
     return NULL;

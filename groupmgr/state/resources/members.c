@@ -57,12 +57,13 @@ struct resource *resource_copy_on(const struct resource *original, uint32_t node
     return member != NULL ? resource_copy_in(original, member) : NULL;
 }
 
-bool set_belongs_on(const struct group *set, const struct node_record *n)
+bool set_needs_member_on(const struct group *set, const struct node_record *n)
 {
-    return !n->node.witness && group_first_impossible(group_record(set), n) == set->resource_count;
+    return !n->node.witness &&
+           group_first_not_possible_on(group_record(set), n) == set->resource_count;
 }
 
-uint32_t member_refuse(const struct group_record *g, struct reply *reply)
+uint32_t refuse_if_member(const struct group_record *g, struct reply *reply)
 {
     if (g->group.set == NULL)
         return 0;
@@ -79,7 +80,8 @@ struct copy_name {
 
 /* No other object may begin with "NAME@" (commands/groups/set_checks.c), so the result is unique. The id
  * stands in for a node's name that is too long, or that could be mistaken for an id. */
-static struct copy_name name_on(const char *name, const struct node_record *n, uint64_t id)
+static struct copy_name copy_name_on_node(const char *name, const struct node_record *n,
+                                          uint64_t id)
 {
     struct copy_name full;
 
@@ -89,9 +91,10 @@ static struct copy_name name_on(const char *name, const struct node_record *n, u
     return full;
 }
 
-void member_follow_names(struct cluster *c, struct group_record *member)
+void member_update_names(struct cluster *c, struct group_record *member)
 {
-    struct copy_name name = name_on(member->group.set->name, member->owner, member->group.id);
+    struct copy_name name =
+        copy_name_on_node(member->group.set->name, member->owner, member->group.id);
     char was[NAME_BYTES_MAX + 16];
 
     if (strcmp(name.text, member->group.name) != 0) {
@@ -102,7 +105,7 @@ void member_follow_names(struct cluster *c, struct group_record *member)
     for (unsigned i = 0; i < member->group.resource_count; i++) {
         struct resource *r = member->group.resources[i];
 
-        name = name_on(r->original->name, member->owner, r->id);
+        name = copy_name_on_node(r->original->name, member->owner, r->id);
         if (strcmp(name.text, r->name) == 0)
             continue;
         snprintf(was, sizeof was, "name was %s", r->name);
@@ -113,7 +116,7 @@ void member_follow_names(struct cluster *c, struct group_record *member)
 
 /* ------------------------------------------------------ insert and remove */
 
-void set_adopt(struct cluster *c, struct group_record *set)
+void group_convert_to_set(struct cluster *c, struct group_record *set)
 {
     INVARIANT(set->owner == NULL && group_is_set(&set->group));
     agenda_forget_group(c, set);
@@ -124,7 +127,7 @@ void set_adopt(struct cluster *c, struct group_record *set)
     group_book(set, &c->no_node);
 }
 
-static void commons_copy(enum object_kind object, void *to, const void *from)
+static void copy_common_properties(enum object_kind object, void *to, const void *from)
 {
     size_t count;
     const struct common *table = common_table(object, &count);
@@ -141,7 +144,7 @@ void copy_insert(struct cluster *c, struct group_record *member, struct resource
 
     uint64_t id = COPY_ID_MIN + c->copy_ids++;
     struct resource_record *r =
-        resource_insert(c, id, name_on(original->name, member->owner, id).text, member);
+        resource_insert(c, id, copy_name_on_node(original->name, member->owner, id).text, member);
     struct resource *copy = &r->resource;
 
     copy->original = original;
@@ -154,11 +157,11 @@ void copy_insert(struct cluster *c, struct group_record *member, struct resource
     r->set_undo = original->was_persistent;
     copy->possible = xmalloc(sizeof *copy->possible);
     copy->possible[copy->possible_count++] = member->group.owner;
-    commons_copy(OBJECT_RESOURCE, copy, original);
+    copy_common_properties(OBJECT_RESOURCE, copy, original);
     resource_properties_set(
         c, r, &(struct property_list){original->properties, original->property_count});
-    disk_join_group(c, r);
-    changed_resource(c, r);
+    disk_assign_group_tag(c, r);
+    resource_settings_changed(c, r);
     resource_note(c, r, CAUSE_CREATED);
     group_touch(c, member, CAUSE_CREATED);
 }
@@ -182,7 +185,7 @@ static void member_link(struct group_record *member, struct group *set)
     member->group.set = set;
     set->members[set->member_count++] = &member->group;
     member->owner->member_count++;
-    member->owner->seats += member->group.spare == CAUSE_NONE;
+    member->owner->slot_holders += member->group.spare == CAUSE_NONE;
 }
 
 bool member_insert(struct cluster *c, struct group_record *set, struct node_record *n)
@@ -191,14 +194,15 @@ bool member_insert(struct cluster *c, struct group_record *set, struct node_reco
         c->resource_count + set->group.resource_count > RESOURCES_MAX)
         return false;
     uint64_t id = COPY_ID_MIN + c->copy_ids++;
-    struct group_record *member = group_insert(c, id, name_on(set->group.name, n, id).text, n);
+    struct group_record *member =
+        group_insert(c, id, copy_name_on_node(set->group.name, n, id).text, n);
     struct group *g = &member->group;
     const struct operation *call =
         set->group.next.kind != OPERATION_NONE ? &set->group.next : &set->group.operation;
 
     g->spare = CAUSE_NOT_WANTED;
     member_link(member, &set->group);
-    commons_copy(OBJECT_GROUP, g, &set->group);
+    copy_common_properties(OBJECT_GROUP, g, &set->group);
     g->copies = 0;
     g->persistent_online = set->group.persistent_online;
     if (call->kind != OPERATION_NONE && call->resource == 0 && call->code == 0)
@@ -206,7 +210,7 @@ bool member_insert(struct cluster *c, struct group_record *set, struct node_reco
     g->why = why_now(c, CAUSE_CREATED);
     g->since_ms = c->now_ms;
     group_configured(c, member);
-    changed_group(c, member);
+    group_settings_changed(c, member);
     group_take_token(c, member);
     placement_settle(c, member, CAUSE_CREATED);
     group_note_owner(c, member, CAUSE_CREATED, NULL);
@@ -239,7 +243,7 @@ void member_remove(struct cluster *c, struct group_record *member)
             set->members[kept++] = set->members[i];
     set->member_count = kept;
     member->owner->member_count--;
-    member->owner->seats -= g->spare == CAUSE_NONE;
+    member->owner->slot_holders -= g->spare == CAUSE_NONE;
     group_remove(c, member);
 }
 
@@ -276,7 +280,8 @@ static const char *copy_fault(const struct cluster *c, const struct resource *r)
     const struct resource *original = r->original;
 
     MUST(r->id >= COPY_ID_MIN && r->id - COPY_ID_MIN < c->copy_ids);
-    MUST(strcmp(r->name, name_on(original->name, group_record(r->group)->owner, r->id).text) == 0);
+    MUST(strcmp(r->name,
+                copy_name_on_node(original->name, group_record(r->group)->owner, r->id).text) == 0);
     MUST(strcmp(r->type, original->type) == 0 && r->property_count == original->property_count);
     MUST(r->possible_count == 1 && r->possible[0] == r->group->owner);
     MUST(r->provider_count == original->provider_count);
@@ -298,7 +303,7 @@ const char *members_fault(const struct cluster *c, const struct group_record *se
         const struct group *g = s->members[i];
 
         MUST(g->id - COPY_ID_MIN < c->copy_ids && g->resource_count == s->resource_count);
-        MUST(strcmp(g->name, name_on(s->name, group_record(g)->owner, g->id).text) == 0);
+        MUST(strcmp(g->name, copy_name_on_node(s->name, group_record(g)->owner, g->id).text) == 0);
         MUST(g->operation.target == 0 || g->operation.target == g->owner);
         MUST(g->preferred_count == 0 && g->drained_from == 0);
         MUST(group_record(g)->set_undo == 0 || s->operation.kind != OPERATION_NONE);

@@ -12,7 +12,7 @@ bool resource_is_promotion(const struct resource *r)
     return name_equal(r->type, PROMOTION_TYPE);
 }
 
-static const struct resource *linked(const struct resource *r)
+static const struct resource *linked_role_resource(const struct resource *r)
 {
     const struct role *role = resource_record(resource_definition(r))->role;
 
@@ -21,12 +21,14 @@ static const struct resource *linked(const struct resource *r)
 
 const struct resource *promotion_original(const struct resource *r)
 {
-    return linked(r) != NULL && resource_is_promotion(resource_definition(r)) ? linked(r) : NULL;
+    return linked_role_resource(r) != NULL && resource_is_promotion(resource_definition(r))
+               ? linked_role_resource(r)
+               : NULL;
 }
 
 const struct resource *resource_promotion(const struct resource *r)
 {
-    return promotion_original(r) == NULL ? linked(r) : NULL;
+    return promotion_original(r) == NULL ? linked_role_resource(r) : NULL;
 }
 
 const struct resource *promotion_copy(const struct resource *r)
@@ -64,7 +66,8 @@ const struct resource *cluster_manual_primary(const struct cluster *c)
     return NULL;
 }
 
-static const char *attribute_of(const char *prefix, const struct resource *original, uint32_t node)
+static const char *original_node_attribute(const char *prefix, const struct resource *original,
+                                           uint32_t node)
 {
     char name[sizeof OUTDATED_PREFIX + NAME_BYTES_MAX];
 
@@ -74,14 +77,14 @@ static const char *attribute_of(const char *prefix, const struct resource *origi
 
 bool promotion_score(const struct resource *original, uint32_t node, int64_t *ret)
 {
-    const char *text = attribute_of(SCORE_PREFIX, original, node);
+    const char *text = original_node_attribute(SCORE_PREFIX, original, node);
 
     return text != NULL && attribute_number(text, ret);
 }
 
 bool promotion_is_outdated(const struct resource *original, uint32_t node)
 {
-    return attribute_of(OUTDATED_PREFIX, original, node) != NULL;
+    return original_node_attribute(OUTDATED_PREFIX, original, node) != NULL;
 }
 
 bool copy_may_stay_promoted(const struct resource *copy)
@@ -135,7 +138,7 @@ const char *step_phase_name(enum step_phase phase)
 
 struct copy_step resource_step(const struct resource *r)
 {
-    const struct resource *original = stepping_original(r);
+    const struct resource *original = step_original_of(r);
     const struct role *role = original != NULL ? resource_record(original)->role : NULL;
 
     return role != NULL ? role->step : (struct copy_step){0};
@@ -149,10 +152,10 @@ bool resource_is_held(const struct resource *r)
 
 bool copy_owes_notification(const struct resource *copy)
 {
-    return role_has(copy, ROLE_OWES);
+    return role_has(copy, ROLE_NOTIFY_DUE);
 }
 
-static bool is_listed(const struct resource *copy, enum step_list list)
+static bool copy_is_in_step_list(const struct resource *copy, enum step_list list)
 {
     if (list == STEP_SLAVE && resource_promotion(copy) == NULL)
         return false;
@@ -165,24 +168,24 @@ static bool is_listed(const struct resource *copy, enum step_list list)
 unsigned step_list_get(const struct resource *r, enum step_list list,
                        const struct resource *ret[NODES_MAX])
 {
-    const struct resource *original = stepping_original(r), *copy;
+    const struct resource *original = step_original_of(r), *copy;
     const struct cluster *c = group_record(r->group)->cluster;
     unsigned count = 0;
 
     for (unsigned i = 0; original != NULL && i < c->node_count; i++)
         if ((copy = resource_copy_on(original, c->nodes[i]->node.id)) != NULL &&
-            is_listed(copy, list))
+            copy_is_in_step_list(copy, list))
             ret[count++] = copy;
     return count;
 }
 
 const struct resource *step_awaited(const struct resource *r)
 {
-    const struct resource *original = stepping_original(r), *copy;
+    const struct resource *original = step_original_of(r), *copy;
     enum step_phase phase = resource_step(r).phase;
 
     for (unsigned i = 0; phase != STEP_NONE && (copy = copy_at(original, i)) != NULL; i++) {
-        if (role_has(copy, phase == STEP_ACTION ? ROLE_ACTS : ROLE_OWES))
+        if (role_has(copy, phase == STEP_ACTION ? ROLE_ACTS : ROLE_NOTIFY_DUE))
             return copy;
         if (phase == STEP_ACTION && role_has(copy_promotion(copy), ROLE_ACTS))
             return copy_promotion(copy);

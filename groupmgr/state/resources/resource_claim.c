@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 /* Get the text by which `items` make the claim of `type`; NULL if they lack that property. */
-static const char *text_among(const char *type, const struct property *items, unsigned count)
+static const char *find_claim_text(const char *type, const struct property *items, unsigned count)
 {
     const char *name = count > 0 ? claim_property(type) : NULL;
 
@@ -16,47 +16,47 @@ static const char *text_among(const char *type, const struct property *items, un
     return NULL;
 }
 
-static const char *text_next(const struct resource *r)
+static const char *claim_text_for_next_start(const struct resource *r)
 {
-    const char *text = text_among(r->type, r->properties, r->property_count);
+    const char *text = find_claim_text(r->type, r->properties, r->property_count);
 
     return text != NULL ? text : "";
 }
 
-static const char *text_held(const struct resource_record *record)
+static const char *claim_text_of_current_run(const struct resource_record *record)
 {
     const struct resource *r = &record->resource;
     const char *text = record->former_claim;
 
     if (text == NULL)
-        text = text_among(r->type, r->in_force, r->in_force_count);
-    return text != NULL ? text : text_next(r);
+        text = find_claim_text(r->type, r->in_force, r->in_force_count);
+    return text != NULL ? text : claim_text_for_next_start(r);
 }
 
-bool claim_given(const char *type, const struct property_list *list, struct claim *ret)
+bool claim_from_properties(const char *type, const struct property_list *list, struct claim *ret)
 {
-    const char *text = text_among(type, list->items, list->count);
+    const char *text = find_claim_text(type, list->items, list->count);
 
     if (text != NULL)
         *ret = claim_of(type, text);
     return text != NULL;
 }
 
-struct claim claim_next(const struct resource_record *r)
+struct claim claim_for_next_start(const struct resource_record *r)
 {
-    return claim_of(r->resource.type, text_next(&r->resource));
+    return claim_of(r->resource.type, claim_text_for_next_start(&r->resource));
 }
 
-struct claim claim_held(const struct resource_record *r)
+struct claim claim_of_current_run(const struct resource_record *r)
 {
-    return claim_of(r->resource.type, text_held(r));
+    return claim_of(r->resource.type, claim_text_of_current_run(r));
 }
 
-void claim_keep(const struct cluster *c, struct resource_record *r)
+void claim_preserve(const struct cluster *c, struct resource_record *r)
 {
     if (c->level >= DOUBLE_RUN_LEVEL && r->former_claim == NULL &&
         claim_property(r->resource.type) != NULL)
-        r->former_claim = xstrdup(text_held(r));
+        r->former_claim = xstrdup(claim_text_of_current_run(r));
 }
 
 void claim_forget(struct resource_record *r)

@@ -12,7 +12,7 @@ static struct cluster *cluster_of(const struct resource *r)
     return group_record(r->group)->cluster;
 }
 
-static struct role *role_of(const struct resource *r)
+static struct role *role_get_or_create(const struct resource *r)
 {
     if (resource_record(r)->role == NULL)
         resource_record(r)->role = xcalloc(1, sizeof(struct role));
@@ -22,14 +22,14 @@ static struct role *role_of(const struct resource *r)
 struct role *role_edit(const struct resource *r)
 {
     digest_touch(cluster_of(r), &resource_record(r)->tracked);
-    return role_of(r);
+    return role_get_or_create(r);
 }
 
 void role_change(const struct resource *r, uint32_t off, uint32_t on)
 {
-    uint32_t flags = (role_of(r)->flags & ~off) | on;
+    uint32_t flags = (role_get_or_create(r)->flags & ~off) | on;
 
-    if (flags != role_of(r)->flags)
+    if (flags != role_get_or_create(r)->flags)
         role_edit(r)->flags = flags;
 }
 
@@ -52,7 +52,7 @@ bool resource_guards_role(const struct resource *r)
     return r != NULL && name_equal(r->type, POSTGRESQL_TYPE);
 }
 
-const struct resource *stepping_original(const struct resource *r)
+const struct resource *step_original_of(const struct resource *r)
 {
     if (cluster_of(r)->sets == NULL)
         return NULL;
@@ -67,7 +67,7 @@ const struct resource *stepping_original(const struct resource *r)
                : NULL;
 }
 
-const char *promotion_of(const struct property_list *properties)
+const char *promotion_original_name(const struct property_list *properties)
 {
     const char *of = NULL;
 
@@ -106,7 +106,8 @@ bool promotion_link(struct cluster *c, struct resource_record *r)
 
     if (!resource_is_promotion(res) || res->original != NULL)
         return true;
-    const char *of = promotion_of(&(struct property_list){res->properties, res->property_count});
+    const char *of =
+        promotion_original_name(&(struct property_list){res->properties, res->property_count});
     struct resource_record *original = find_resource_by_name(c, of);
 
     promotion_unlink(r);
@@ -115,8 +116,8 @@ bool promotion_link(struct cluster *c, struct resource_record *r)
     if (promotion_obstacle(&original->resource) != NULL ||
         resource_promotion(&original->resource) != NULL)
         return false;
-    role_of(res)->link = original;
-    role_of(&original->resource)->link = r;
+    role_get_or_create(res)->link = original;
+    role_get_or_create(&original->resource)->link = r;
     return true;
 }
 
@@ -154,7 +155,7 @@ const struct resource *last_primary(const struct resource *original)
 }
 
 /* Take the flags `off` from all copies, and give `copy` the flags `on`. */
-static void role_pass_to(const struct resource *copy, uint32_t off, uint32_t on)
+static void role_transfer_flags(const struct resource *copy, uint32_t off, uint32_t on)
 {
     const struct resource *other;
 
@@ -165,19 +166,19 @@ static void role_pass_to(const struct resource *copy, uint32_t off, uint32_t on)
 
 void role_note_promote(const struct resource *copy)
 {
-    role_pass_to(copy, ROLE_NEWEST, ROLE_NEWEST);
+    role_transfer_flags(copy, ROLE_NEWEST, ROLE_NEWEST);
     role_change(copy, ROLE_FOLLOWED, 0);
 }
 
 void role_note_primary(const struct resource *copy)
 {
-    role_pass_to(copy, ROLE_LAST | ROLE_NEWEST | ROLE_HANDED_OVER, ROLE_LAST | ROLE_NEWEST);
+    role_transfer_flags(copy, ROLE_LAST | ROLE_NEWEST | ROLE_HANDED_OVER, ROLE_LAST | ROLE_NEWEST);
     role_change(copy, ROLE_FOLLOWED, 0);
 }
 
 /* -------------------------------------------------------- changes of state */
 
-void role_note_return(const struct resource *r)
+void role_before_restart(const struct resource *r)
 {
     enum { AWAY_MS_MAX = 60000 };
     const struct resource *last = role_has(r, ROLE_FOLLOWED) ? last_primary(r->original) : NULL;
@@ -190,36 +191,37 @@ void role_note_return(const struct resource *r)
         role_change(r, ROLE_FOLLOWED, 0);
 }
 
-static void copy_demoted(const struct resource *copy, bool gracefully)
+static void role_note_demoted(const struct resource *copy, bool gracefully)
 {
     if (gracefully && role_has(copy, ROLE_PROMOTED) && role_has(copy, ROLE_LAST))
         role_change(copy, 0, ROLE_HANDED_OVER);
     if (role_has(copy, ROLE_PROMOTED))
-        role_change(copy, ROLE_PROMOTED | ROLE_UNSCORED | ROLE_UNTOLD(STEP_PROMOTE),
-                    ROLE_UNTOLD(STEP_DEMOTE) | ROLE_DONE(STEP_DEMOTE));
+        role_change(copy, ROLE_PROMOTED | ROLE_UNSCORED | ROLE_POST_DUE(STEP_PROMOTE),
+                    ROLE_POST_DUE(STEP_DEMOTE) | ROLE_DONE(STEP_DEMOTE));
 }
 
-static void copy_follow(const struct resource *copy, enum resource_state from)
+static void copy_update_role(const struct resource *copy, enum resource_state from)
 {
     if (copy->state != RESOURCE_OFFLINE_PENDING) /* An interrupted start has reported nothing. */
         role_change(copy, ROLE_MAY_STAY | ROLE_RECOVERS, 0);
     if (copy->state == RESOURCE_ONLINE_PENDING)
         role_change(copy, ROLE_FOUND | ROLE_MANUAL, 0);
     if (copy->state == RESOURCE_ONLINE && !role_has(copy, ROLE_STARTED))
-        role_change(copy, 0, ROLE_STARTED | ROLE_UNTOLD(STEP_START));
+        role_change(copy, 0, ROLE_STARTED | ROLE_POST_DUE(STEP_START));
     if (resource_runs(resource_record(copy)) || from == RESOURCE_FAILED)
         return;
-    copy_demoted(copy, copy->why.cause == CAUSE_STOPPED_BY_DEMOTE);
+    role_note_demoted(copy, copy->why.cause == CAUSE_STOPPED_BY_DEMOTE);
     if (role_has(copy, ROLE_CURRENT) && !role_has(last_primary(copy->original), ROLE_HANDED_OVER))
         role_change(copy, ROLE_CURRENT, 0);
     if (role_has(copy, ROLE_STARTED))
-        role_change(copy, 0, ROLE_UNTOLD(STEP_STOP) | ROLE_DONE(STEP_STOP));
+        role_change(copy, 0, ROLE_POST_DUE(STEP_STOP) | ROLE_DONE(STEP_STOP));
     role_change(copy,
-                ROLE_STARTED | ROLE_UNTOLD(STEP_START) | ROLE_LISTENS | ROLE_OWES | ROLE_DEMOTING,
+                ROLE_STARTED | ROLE_POST_DUE(STEP_START) | ROLE_LISTENS | ROLE_NOTIFY_DUE |
+                    ROLE_DEMOTING,
                 cause_ends_lives(copy->why.cause) ? ROLE_LOST : 0);
 }
 
-static void promotion_follow(const struct resource *p)
+static void promotion_update_roles(const struct resource *p)
 {
     const struct resource *copy = promotion_copy(p);
 
@@ -241,30 +243,30 @@ static void promotion_follow(const struct resource *p)
         role_note_primary(copy);
     if (p->state == RESOURCE_ONLINE)
         role_change(copy, ROLE_FOUND | ROLE_MANUAL | ROLE_DEMOTING,
-                    ROLE_PROMOTED | ROLE_UNTOLD(STEP_PROMOTE));
+                    ROLE_PROMOTED | ROLE_POST_DUE(STEP_PROMOTE));
     else if (resource_is_pending(resource_record(p)))
         role_change(copy, ROLE_DEMOTING, p->state == RESOURCE_OFFLINE_PENDING ? ROLE_DEMOTING : 0);
     else if (!role_has(copy, ROLE_FOUND)) /* Else the node may never have got an order. */
-        copy_demoted(copy, p->state == RESOURCE_OFFLINE && p->why.cause == CAUSE_REPORTED);
+        role_note_demoted(copy, p->state == RESOURCE_OFFLINE && p->why.cause == CAUSE_REPORTED);
 }
 
-void role_follow(const struct resource *r, enum resource_state from)
+void role_on_state_change(const struct resource *r, enum resource_state from)
 {
-    if (stepping_original(r) == NULL)
+    if (step_original_of(r) == NULL)
         return;
     /* A stop that interrupts a start must not wait for the step of that start. */
     bool held = resource_is_pending(resource_record(r)) && from != RESOURCE_ONLINE_PENDING;
 
     role_change(r, ROLE_HELD | ROLE_ACTS, held ? ROLE_HELD : 0);
     if (resource_is_promotion(r))
-        promotion_follow(r);
+        promotion_update_roles(r);
     else
-        copy_follow(r, from);
+        copy_update_role(r, from);
 }
 
 /* ------------------------------------------------------ work of a command */
 
-static struct roles *roles_of(struct cluster *c)
+static struct roles *roles_get_or_create(struct cluster *c)
 {
     if (c->roles == NULL)
         c->roles = xcalloc(1, sizeof *c->roles);
@@ -282,11 +284,11 @@ static void ids_add(struct role_ids *ids, uint64_t id)
 
 void role_wake(const struct resource *original)
 {
-    struct role *role = role_of(original);
+    struct role *role = role_get_or_create(original);
 
     for (unsigned kind = ROLE_WORK_ELECTION; kind <= ROLE_WORK_STEPS; kind++) {
         if (!role->woken[kind])
-            ids_add(&roles_of(cluster_of(original))->woken[kind], original->id);
+            ids_add(&roles_get_or_create(cluster_of(original))->woken[kind], original->id);
         role->woken[kind] = true;
     }
 }
@@ -294,15 +296,15 @@ void role_wake(const struct resource *original)
 void roles_wake_group(const struct group_record *g)
 {
     for (unsigned i = 0; g->cluster->sets != NULL && i < g->group.resource_count; i++) {
-        const struct resource *original = stepping_original(g->group.resources[i]);
+        const struct resource *original = step_original_of(g->group.resources[i]);
 
         if (original != NULL)
             role_wake(original);
     }
 }
 
-bool roles_work(struct cluster *c, enum role_work kind,
-                void (*work)(struct cluster *, const struct resource *original))
+bool roles_run_woken(struct cluster *c, enum role_work kind,
+                     void (*work)(struct cluster *, const struct resource *original))
 {
     if (c->roles == NULL || c->roles->woken[kind].count == 0)
         return false;
@@ -315,7 +317,7 @@ bool roles_work(struct cluster *c, enum role_work kind,
         if (original == NULL)
             continue;
         original->role->woken[kind] = false;
-        if (stepping_original(&original->resource) != NULL)
+        if (step_original_of(&original->resource) != NULL)
             work(c, &original->resource);
     }
     free(ids.items);
@@ -325,7 +327,7 @@ bool roles_work(struct cluster *c, enum role_work kind,
 void role_note_change(const struct resource *r)
 {
     struct cluster *c = cluster_of(r);
-    struct roles *roles = roles_of(c);
+    struct roles *roles = roles_get_or_create(c);
 
     if (roles->changes_index != c->index)
         roles->changes.count = 0;
@@ -368,5 +370,5 @@ void role_read(struct resource_record *r, struct field_reader *reader)
     role.step.action = (enum step_list)read_uint(reader, "step_action", STEP_PROMOTE);
     role.elections = read_u32(reader, "elections");
     if ((role.flags | role.step.number | role.step.phase | role.step.action | role.elections) != 0)
-        *role_of(&r->resource) = role;
+        *role_get_or_create(&r->resource) = role;
 }

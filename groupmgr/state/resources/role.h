@@ -10,7 +10,7 @@
 
 /* Flags of a copy, by enum step_list. */
 #define ROLE_LISTED(list) (0x1u << (list))      /* Up to STEP_SLAVE. */
-#define ROLE_UNTOLD(action) (0x40u << (action)) /* Done, and its `post` has not begun. */
+#define ROLE_POST_DUE(action) (0x40u << (action)) /* Done, and its `post` has not begun. */
 #define ROLE_DONE(action) (0x400u << (action))  /* Done in this plan: demote and stop only. */
 
 enum {
@@ -18,7 +18,7 @@ enum {
     ROLE_STARTED = 0x1000,
     ROLE_PROMOTED = 0x2000,
     ROLE_LISTENS = 0x4000,
-    ROLE_OWES = 0x8000,
+    ROLE_NOTIFY_DUE = 0x8000,
     ROLE_LOST = 0x10000,      /* The copy stopped in this plan with its node's incarnation. */
     ROLE_MAY_STAY = 0x20000,  /* copy_may_stay_promoted(), during the start. */
     ROLE_FOUND = 0x40000,     /* Found promoted, and its promotion has not been Online yet. */
@@ -81,12 +81,12 @@ void role_change(const struct resource *r, uint32_t off, uint32_t on);
 /* Get a copy of `original`; NULL after the last. */
 const struct resource *copy_at(const struct resource *original, unsigned i);
 /* Get the original in whose steps `r` takes part; NULL: none. */
-const struct resource *stepping_original(const struct resource *r);
+const struct resource *step_original_of(const struct resource *r);
 /* Return whether an OCF agent runs `r`. */
 bool resource_has_agent(const struct resource *r);
 
 /* Get the value of `Of`; NULL: it is not in the list. */
-const char *promotion_of(const struct property_list *properties);
+const char *promotion_original_name(const struct property_list *properties);
 /* Get why `original` cannot be promoted, as the rest of a sentence; NULL: it can. */
 const char *promotion_obstacle(const struct resource *original);
 /* Link `r` to the original that its `Of` names, if `r` is the definition of a promotion. Returns
@@ -101,20 +101,20 @@ bool role_tracks_primary(const struct resource *original);
 const struct resource *last_primary(const struct resource *original);
 /* Call this before the stopped resource `r` starts. A copy that has missed over a minute of the
  * primary's writes loses ROLE_FOLLOWED, because some servers boot as primaries. */
-void role_note_return(const struct resource *r);
+void role_before_restart(const struct resource *r);
 /* Note that the promote of `copy` begins; that `copy` has been promoted. */
 void role_note_promote(const struct resource *copy);
 void role_note_primary(const struct resource *copy);
 
 /* Update the roles after `r` has changed its state. */
-void role_follow(const struct resource *r, enum resource_state from);
+void role_on_state_change(const struct resource *r, enum resource_state from);
 /* Have the elections and steps of an original, or of those that `g` takes part in, looked at before
  * the command ends. */
 void role_wake(const struct resource *original);
 void roles_wake_group(const struct group_record *g);
 /* Call `work` for each original that has been woken since the last call. False: there was none. */
-bool roles_work(struct cluster *c, enum role_work kind,
-                void (*work)(struct cluster *, const struct resource *original));
+bool roles_run_woken(struct cluster *c, enum role_work kind,
+                     void (*work)(struct cluster *, const struct resource *original));
 /* Add `r` to cluster_step_changes(). */
 void role_note_change(const struct resource *r);
 void roles_free(struct roles *roles);

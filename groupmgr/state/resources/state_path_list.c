@@ -15,12 +15,12 @@ uint64_t resource_last_run(const struct resource *r)
     return resource_record(r)->last_run;
 }
 
-static bool has_list(const struct cluster *c, const struct resource *r)
+static bool keeps_state_paths(const struct cluster *c, const struct resource *r)
 {
     return c->level >= STATE_PATHS_LEVEL && strcmp(r->type, "Virtual Machine") == 0;
 }
 
-static void append(struct resource_record *r, const char *path)
+static void state_path_append(struct resource_record *r, const char *path)
 {
     r->state_paths = xrealloc(r->state_paths, (r->state_path_count + 1) * sizeof *r->state_paths);
     r->state_paths[r->state_path_count++] = xstrdup(path);
@@ -33,7 +33,7 @@ void state_paths_add(const struct cluster *c, struct resource_record *r)
     unsigned max = r->resource.state == RESOURCE_ONLINE ? STATE_PATHS_MAX / 2 : STATE_PATHS_MAX;
     const char *path;
 
-    if (!has_list(c, &r->resource))
+    if (!keeps_state_paths(c, &r->resource))
         return;
     path = resource_private_text(&r->resource, "StatePath");
     for (unsigned i = 0; i < r->state_path_count; i++)
@@ -41,16 +41,17 @@ void state_paths_add(const struct cluster *c, struct resource_record *r)
             return;
     if (r->state_path_count >= max)
         free(r->state_paths[--r->state_path_count]);
-    append(r, path);
+    state_path_append(r, path);
 }
 
 /* A start that fails adds nothing: a mistyped StatePath must not hold up the next start. */
-void state_paths_follow(const struct cluster *c, struct resource_record *r,
-                        enum resource_state from)
+void state_paths_on_state_change(const struct cluster *c, struct resource_record *r,
+                                 enum resource_state from)
 {
     const struct resource *res = &r->resource;
 
-    if (from == RESOURCE_ONLINE_PENDING && res->state == RESOURCE_ONLINE && has_list(c, res)) {
+    if (from == RESOURCE_ONLINE_PENDING && res->state == RESOURCE_ONLINE &&
+        keeps_state_paths(c, res)) {
         r->last_run = res->operation;
         /* The start has used up all states. But after a change during the start, the guest may run
          * with a former value. */
@@ -87,6 +88,6 @@ void state_paths_read(struct field_reader *reader, struct resource_record *r)
     for (unsigned i = 0; !reader->bad && i < count; i++) {
         reader->bad = items[i].type != VALUE_STR || strlen(items[i].str) != items[i].len;
         if (!reader->bad)
-            append(r, items[i].str);
+            state_path_append(r, items[i].str);
     }
 }

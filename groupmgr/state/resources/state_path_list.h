@@ -9,8 +9,8 @@
 /* Add the present StatePath of `r`, if `r` is a guest. */
 void state_paths_add(const struct cluster *c, struct resource_record *r);
 /* Update the list after `r` has left the state `from`. */
-void state_paths_follow(const struct cluster *c, struct resource_record *r,
-                        enum resource_state from);
+void state_paths_on_state_change(const struct cluster *c, struct resource_record *r,
+                                 enum resource_state from);
 void state_paths_forget(struct resource_record *r);
 
 /* Write and read the list among the fields of a resource. */

@@ -81,8 +81,8 @@ const char *attribute_configured(const struct node_record *n, const char *name)
     return NULL;
 }
 
-static const char *node_value_for(const struct node_record *n, const char *name,
-                                  enum attribute_lifetime lifetime)
+static const char *node_value_with_lifetime(const struct node_record *n, const char *name,
+                                            enum attribute_lifetime lifetime)
 {
     const struct attribute *a = store_find(&n->attributes, name, lifetime);
 
@@ -91,11 +91,11 @@ static const char *node_value_for(const struct node_record *n, const char *name,
     return lifetime == ATTRIBUTE_FOREVER ? attribute_configured(n, name) : NULL;
 }
 
-static const char *node_value(const struct node_record *n, const char *name)
+static const char *node_effective_value(const struct node_record *n, const char *name)
 {
-    const char *value = node_value_for(n, name, ATTRIBUTE_REBOOT);
+    const char *value = node_value_with_lifetime(n, name, ATTRIBUTE_REBOOT);
 
-    return value != NULL ? value : node_value_for(n, name, ATTRIBUTE_FOREVER);
+    return value != NULL ? value : node_value_with_lifetime(n, name, ATTRIBUTE_FOREVER);
 }
 
 const char *cluster_attribute_for(const struct cluster *c, uint32_t node, const char *name,
@@ -104,7 +104,7 @@ const char *cluster_attribute_for(const struct cluster *c, uint32_t node, const 
     const struct node_record *n = find_node(c, node);
 
     if (node != 0)
-        return n != NULL ? node_value_for(n, name, lifetime) : NULL;
+        return n != NULL ? node_value_with_lifetime(n, name, lifetime) : NULL;
     const struct attribute *a = store_find(&c->attributes, name, lifetime);
     return a != NULL ? a->value : NULL;
 }
@@ -113,7 +113,7 @@ const char *cluster_attribute(const struct cluster *c, uint32_t node, const char
 {
     const struct node_record *n = find_node(c, node);
 
-    return n != NULL ? node_value(n, name)
+    return n != NULL ? node_effective_value(n, name)
                      : cluster_attribute_for(c, node, name, ATTRIBUTE_FOREVER);
 }
 
@@ -125,7 +125,7 @@ const struct attribute *cluster_attribute_at(const struct cluster *c, uint32_t n
     return (node == 0 || n != NULL) && at < store->count ? &store->items[at] : NULL;
 }
 
-const char *conditions_unmet(const struct strings *conditions, const struct node_record *n)
+const char *first_unmet_condition(const struct strings *conditions, const struct node_record *n)
 {
     for (size_t at = 0; at < conditions->len; at += strlen(conditions->text + at) + 1) {
         const char *condition = conditions->text + at;
@@ -135,7 +135,7 @@ const char *conditions_unmet(const struct strings *conditions, const struct node
         assert(len < sizeof name);
         memcpy(name, condition, len);
         name[len] = '\0';
-        if (!attribute_condition_holds(condition, node_value(n, name)))
+        if (!attribute_condition_holds(condition, node_effective_value(n, name)))
             return condition;
     }
     return NULL;
@@ -143,7 +143,7 @@ const char *conditions_unmet(const struct strings *conditions, const struct node
 
 const char *group_unmet_requirement(const struct group *g, const struct node *n)
 {
-    return conditions_unmet(&g->requirements, node_record(n));
+    return first_unmet_condition(&g->requirements, node_record(n));
 }
 
 /* ---------------------------------------------------------------- writing */
@@ -198,7 +198,7 @@ void attributes_expire(struct cluster *c, struct node_record *n)
         queue_note_group(c->requiring.groups[i]);
 }
 
-void attributes_uncover_configured(struct node_record *n)
+void attributes_drop_shadowing(struct node_record *n)
 {
     for (unsigned at = n->attributes.count; at-- > 0;) {
         const struct attribute *a = &n->attributes.items[at];

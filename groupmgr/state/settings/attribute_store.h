@@ -17,13 +17,13 @@ void attribute_remove(struct cluster *c, struct node_record *n, const char *name
 /* Remove the attributes that last only as long as the incarnation of `n`. */
 void attributes_expire(struct cluster *c, struct node_record *n);
 /* Remove the permanent attributes that would hide a value of the property Attributes. */
-void attributes_uncover_configured(struct node_record *n);
+void attributes_drop_shadowing(struct node_record *n);
 /* Get the value that the property Attributes has for `name`, or NULL. */
 const char *attribute_configured(const struct node_record *n, const char *name);
 void attribute_store_release(struct attribute_store *store);
 
 /* Get the first of `conditions` that `n` does not meet; NULL: it meets all. */
-const char *conditions_unmet(const struct strings *conditions, const struct node_record *n);
+const char *first_unmet_condition(const struct strings *conditions, const struct node_record *n);
 
 /* 0 if no attribute is stored. */
 uint64_t attributes_digest(const struct cluster *c);

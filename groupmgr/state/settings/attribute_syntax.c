@@ -111,7 +111,7 @@ bool attribute_condition_is_valid(const char *condition)
     return strspn(operand, "=<> ") == 0 && attribute_value_is_valid(operand);
 }
 
-static unsigned compare(const char *value, const char *operand)
+static unsigned compare_with_operand(const char *value, const char *operand)
 {
     struct decimal a, b;
 
@@ -131,5 +131,5 @@ bool attribute_condition_holds(const char *condition, const char *value)
     const char *operand = NULL;
     unsigned accepts = operator_parse(condition, &operand);
 
-    return accepts == 0 ? value != NULL : (accepts & compare(value, operand)) != 0;
+    return accepts == 0 ? value != NULL : (accepts & compare_with_operand(value, operand)) != 0;
 }

@@ -14,20 +14,20 @@
 
 /* Note that the present command changes the settings. Those of the cluster include fence devices
  * and networks; those of a group include its resources'. */
-void changed_cluster(struct cluster *c);
-void changed_node(struct cluster *c, struct node_record *n);
-void changed_group(struct cluster *c, struct group_record *g);
-void changed_resource(struct cluster *c, struct resource_record *r);
+void cluster_settings_changed(struct cluster *c);
+void node_settings_changed(struct cluster *c, struct node_record *n);
+void group_settings_changed(struct cluster *c, struct group_record *g);
+void resource_settings_changed(struct cluster *c, struct resource_record *r);
 /* Note a change of everything: when counting begins, and when a recovery may have undone any. */
-void changed_all(struct cluster *c);
+void all_settings_changed(struct cluster *c);
 
 /* Note that the name of a group is free again, since no object is left to record that. */
-void changed_group_names(struct cluster *c);
+void group_name_freed(struct cluster *c);
 /* Note a change of whether `g`, or a resource of it, is wanted online. */
-void changed_wanted(struct cluster *c, struct group_record *g);
+void desired_state_changed(struct cluster *c, struct group_record *g);
 
 /* Read one of these indices from a snapshot, after the cluster's index, level and epoch. */
 struct field_reader;
-uint64_t changed_read(const struct cluster *c, struct field_reader *r, const char *key);
+uint64_t changed_index_read(const struct cluster *c, struct field_reader *r, const char *key);
 
 #endif

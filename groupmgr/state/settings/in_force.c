@@ -7,7 +7,7 @@
 #include "groupmgr/state/settings/common_property.h"
 #include "groupmgr/state/settings/property.h"
 
-static struct property *find(const struct resource *r, const char *name)
+static struct property *find_value_in_force(const struct resource *r, const char *name)
 {
     for (unsigned i = 0; i < r->in_force_count; i++)
         if (name_equal(r->in_force[i].name, name))
@@ -16,8 +16,8 @@ static struct property *find(const struct resource *r, const char *name)
 }
 
 /* Get the value that is set now, borrowed from the resource; an empty text if none is. */
-static struct property value_now(const struct cluster *c, const struct resource *r,
-                                 const char *name)
+static struct property configured_property_value(const struct cluster *c, const struct resource *r,
+                                                 const char *name)
 {
     struct property p = {.name = (char *)name, .type = PROPERTY_SZ};
 
@@ -31,7 +31,7 @@ static struct property value_now(const struct cluster *c, const struct resource 
     return p;
 }
 
-static bool is_same(const struct property *a, const struct property *b)
+static bool property_values_equal(const struct property *a, const struct property *b)
 {
     if (a->type != PROPERTY_DWORD && b->type != PROPERTY_DWORD && a->text_len + b->text_len == 0)
         return true; /* Neither value is set. */
@@ -56,7 +56,7 @@ void in_force_add(struct resource *r, const struct property *p)
         memcpy(own->text, p->text, p->text_len);
 }
 
-void in_force_keep(const struct cluster *c, struct resource_record *r,
+void in_force_save(const struct cluster *c, struct resource_record *r,
                    const struct property_list *list)
 {
     if (c->level < IN_FORCE_LEVEL || !resource_runs(r))
@@ -64,22 +64,23 @@ void in_force_keep(const struct cluster *c, struct resource_record *r,
     for (unsigned i = 0; i < list->count; i++) {
         const char *name = list->items[i].name;
 
-        if (resource_property_waits(c, &r->resource, name) && find(&r->resource, name) == NULL) {
-            struct property now = value_now(c, &r->resource, name);
+        if (resource_property_needs_restart(c, &r->resource, name) &&
+            find_value_in_force(&r->resource, name) == NULL) {
+            struct property now = configured_property_value(c, &r->resource, name);
             in_force_add(&r->resource, &now);
         }
     }
 }
 
-void in_force_settle(const struct cluster *c, struct resource_record *record)
+void in_force_prune(const struct cluster *c, struct resource_record *record)
 {
     struct resource *r = &record->resource;
     unsigned kept = 0;
 
     for (unsigned i = 0; i < r->in_force_count; i++) {
-        struct property now = value_now(c, r, r->in_force[i].name);
+        struct property now = configured_property_value(c, r, r->in_force[i].name);
 
-        if (is_same(&r->in_force[i], &now))
+        if (property_values_equal(&r->in_force[i], &now))
             property_release(&r->in_force[i]);
         else
             r->in_force[kept++] = r->in_force[i];

@@ -11,10 +11,10 @@
 #include "groupmgr/state/record.h"
 
 /* Keep the values that `r` runs with. Call it before `list` is set on `r`. */
-void in_force_keep(const struct cluster *c, struct resource_record *r,
+void in_force_save(const struct cluster *c, struct resource_record *r,
                    const struct property_list *list);
 /* Forget kept values that equal what is set now. Call it after the properties of `r` were set. */
-void in_force_settle(const struct cluster *c, struct resource_record *r);
+void in_force_prune(const struct cluster *c, struct resource_record *r);
 /* Forget the values in force, because `r` has stopped. */
 void in_force_forget(struct resource *r);
 /* Add a copy of `p`, read from a snapshot, to the values in force. */

@@ -220,7 +220,8 @@ static bool waits_for_online(const struct cluster *c, const struct resource *r,
     return c->level < STOP_PROPERTIES_LEVEL || (!counts_at_stop(r, name) && !is_followed(r, name));
 }
 
-bool resource_property_waits(const struct cluster *c, const struct resource *r, const char *name)
+bool resource_property_needs_restart(const struct cluster *c, const struct resource *r,
+                                     const char *name)
 {
     return waits_for_online(c, r, common_find(OBJECT_RESOURCE, name, c->level), name);
 }
@@ -243,7 +244,7 @@ bool resource_properties_set(const struct cluster *c, struct resource_record *r,
     return for_handler;
 }
 
-void resource_private_adopt(struct resource_record *r, uint32_t level)
+void resource_migrate_private_properties(struct resource_record *r, uint32_t level)
 {
     struct resource *res = &r->resource;
 

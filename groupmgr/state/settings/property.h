@@ -18,10 +18,11 @@ void commons_set(const struct cluster *c, enum object_kind object, void *of,
 bool resource_properties_set(const struct cluster *c, struct resource_record *r,
                              const struct property_list *list);
 /* True if a resource's handler learns of a change of property `name` only with the next online. */
-bool resource_property_waits(const struct cluster *c, const struct resource *r, const char *name);
+bool resource_property_needs_restart(const struct cluster *c, const struct resource *r,
+                                     const char *name);
 /* Convert each private property that has the name of a common property at `level`. If its value is
  * valid for the common property, the value moves there. Otherwise it is dropped. */
-void resource_private_adopt(struct resource_record *r, uint32_t level);
+void resource_migrate_private_properties(struct resource_record *r, uint32_t level);
 void property_release(struct property *p);
 
 #endif

@@ -72,8 +72,8 @@ const struct registry_value *registry_key_value(const struct registry_key *key, 
 
 /* ---------------------------------------------------------------- changes */
 
-void registry_note(struct cluster *c, enum registry_verb verb, const struct key_record *k,
-                   const struct registry_value *v)
+void registry_record_change(struct cluster *c, enum registry_verb verb, const struct key_record *k,
+                            const struct registry_value *v)
 {
     struct registry *r = &c->registry;
     char *path = registry_key_path(&k->key);
@@ -95,13 +95,13 @@ void registry_note(struct cluster *c, enum registry_verb verb, const struct key_
     r->changes[r->change_count++] = change;
 }
 
-void registry_unnote(struct cluster *c, unsigned count)
+void registry_discard_changes(struct cluster *c, unsigned count)
 {
     assert(count <= c->registry.change_count);
     c->registry.change_count = count;
 }
 
-static bool has_changed(const struct registry *r)
+static bool registry_has_changed(const struct registry *r)
 {
     return r->change_count > 0 || r->renumbered;
 }
@@ -115,7 +115,7 @@ void registry_begin_command(struct cluster *c)
 
 void registry_end_command(struct cluster *c)
 {
-    c->registry.number += has_changed(&c->registry);
+    c->registry.number += registry_has_changed(&c->registry);
 }
 
 uint64_t cluster_registry_number(const struct cluster *c)
@@ -128,16 +128,16 @@ bool cluster_registry_changes(const struct cluster *c, struct registry_steps *re
     const struct registry *r = &c->registry;
 
     *ret = (struct registry_steps){r->changes, r->renumbered ? 0 : r->change_count};
-    return has_changed(r);
+    return registry_has_changed(r);
 }
 
 /* -------------------------------------------------------- keys of objects */
 
-static const struct shelf {
+static const struct object_branch {
     const char *name;
     enum object_kind object;
     enum guid_kind guid; /* 0: the subkeys are decimal ids. */
-} shelves[] = {
+} object_branches[] = {
     {"Groups", OBJECT_GROUP, GUID_GROUP},
     {"Resources", OBJECT_RESOURCE, GUID_RESOURCE},
     {"Nodes", OBJECT_NODE, 0},
@@ -145,24 +145,25 @@ static const struct shelf {
     {"NetworkInterfaces", OBJECT_INTERFACE, GUID_INTERFACE},
 };
 
-static struct guid_text key_name_of(const struct shelf *shelf, uint64_t id)
+static struct guid_text object_key_name(const struct object_branch *object_branch, uint64_t id)
 {
     struct guid_text name;
 
-    if (shelf->guid != 0)
-        return guid_format(shelf->guid, id);
+    if (object_branch->guid != 0)
+        return guid_format(object_branch->guid, id);
     snprintf(name.text, sizeof name.text, "%" PRIu64, id);
     return name;
 }
 
-static bool names_an_object(const struct cluster *c, const struct shelf *shelf, const char *name)
+static bool names_an_object(const struct cluster *c, const struct object_branch *object_branch,
+                            const char *name)
 {
     uint64_t id = strtoull(name, NULL, 10);
 
-    if ((shelf->guid != 0 && !guid_parse(name, shelf->guid, &id)) ||
-        !name_equal(name, key_name_of(shelf, id).text))
+    if ((object_branch->guid != 0 && !guid_parse(name, object_branch->guid, &id)) ||
+        !name_equal(name, object_key_name(object_branch, id).text))
         return false;
-    switch (shelf->object) {
+    switch (object_branch->object) {
     case OBJECT_GROUP:
         return find_group(c, id) != NULL;
     case OBJECT_RESOURCE:
@@ -176,38 +177,41 @@ static bool names_an_object(const struct cluster *c, const struct shelf *shelf, 
     }
 }
 
-bool registry_may_hold(const struct cluster *c, const struct key_record *parent, const char *name)
+bool registry_allows_subkey(const struct cluster *c, const struct key_record *parent,
+                            const char *name)
 {
-    for (unsigned i = 0; parent->parent == c->registry.root && i < COUNT(shelves); i++)
-        if (name_equal(parent->key.name, shelves[i].name))
-            return names_an_object(c, &shelves[i], name);
+    for (unsigned i = 0; parent->parent == c->registry.root && i < COUNT(object_branches); i++)
+        if (name_equal(parent->key.name, object_branches[i].name))
+            return names_an_object(c, &object_branches[i], name);
     return true;
 }
 
-static const struct shelf *shelf_of(enum object_kind object)
+static const struct object_branch *branch_of_object_kind(enum object_kind object)
 {
     unsigned at = 0;
 
-    while (at + 1 < COUNT(shelves) && shelves[at].object != object)
+    while (at + 1 < COUNT(object_branches) && object_branches[at].object != object)
         at++;
-    INVARIANT(shelves[at].object == object);
-    return &shelves[at];
+    INVARIANT(object_branches[at].object == object);
+    return &object_branches[at];
 }
 
-static struct key_record *key_of(const struct cluster *c, enum object_kind object, uint64_t id)
+static struct key_record *find_object_key(const struct cluster *c, enum object_kind object,
+                                          uint64_t id)
 {
-    const struct shelf *shelf = shelf_of(object);
+    const struct object_branch *object_branch = branch_of_object_kind(object);
 
-    return key_find(key_find(c->registry.root, shelf->name), key_name_of(shelf, id).text);
+    return key_find(key_find(c->registry.root, object_branch->name),
+                    object_key_name(object_branch, id).text);
 }
 
 void registry_forget(struct cluster *c, enum object_kind object, uint64_t id)
 {
-    struct key_record *k = key_of(c, object, id);
+    struct key_record *k = find_object_key(c, object, id);
 
     if (k == NULL)
         return;
-    registry_note(c, REGISTRY_DELETE_KEY, k, NULL);
+    registry_record_change(c, REGISTRY_DELETE_KEY, k, NULL);
     key_set_time(k->parent, c->now_ms);
     key_detach(k);
     key_free(k);
@@ -215,13 +219,13 @@ void registry_forget(struct cluster *c, enum object_kind object, uint64_t id)
 
 void registry_renumber_node(struct cluster *c, uint32_t old, uint32_t next)
 {
-    struct key_record *k = key_of(c, OBJECT_NODE, old);
+    struct key_record *k = find_object_key(c, OBJECT_NODE, old);
 
     if (k == NULL)
         return;
     struct key_record *nodes = k->parent;
     key_detach(k);
-    key_rename(k, key_name_of(shelf_of(OBJECT_NODE), next).text);
+    key_rename(k, object_key_name(branch_of_object_kind(OBJECT_NODE), next).text);
     key_attach(nodes, k);
     key_set_time(nodes, c->now_ms);
     c->registry.renumbered = true;
@@ -254,11 +258,11 @@ const char *registry_fault(const struct cluster *c)
     MUST(c->registry.number > 0 || (root->below.entries == 0 && root->key.written_ms == 0));
     MUST(root->below.entries <= REGISTRY_ENTRIES_MAX);
     MUST(root->below.bytes <= REGISTRY_BYTES_MAX + RENUMBERING_BYTES);
-    for (unsigned i = 0; i < COUNT(shelves); i++) {
-        const struct key_record *k = key_find(root, shelves[i].name);
+    for (unsigned i = 0; i < COUNT(object_branches); i++) {
+        const struct key_record *k = key_find(root, object_branches[i].name);
 
         for (unsigned j = 0; k != NULL && j < k->key.subkey_count; j++)
-            MUST(names_an_object(c, &shelves[i], k->key.subkeys[j]->name));
+            MUST(names_an_object(c, &object_branches[i], k->key.subkeys[j]->name));
     }
     return key_tree_fault(root);
 }

@@ -19,13 +19,14 @@ void registry_release(struct cluster *c);
 /* Find the key of a valid path; NULL if there is none. */
 struct key_record *registry_find(const struct cluster *c, const char *path);
 /* Return whether `parent` may have a subkey `name`: false if that names a missing object. */
-bool registry_may_hold(const struct cluster *c, const struct key_record *parent, const char *name);
+bool registry_allows_subkey(const struct cluster *c, const struct key_record *parent,
+                            const char *name);
 
 /* Note a change of `k`, which is in the tree, or of its value `v` (NULL: of the key itself). */
-void registry_note(struct cluster *c, enum registry_verb verb, const struct key_record *k,
-                   const struct registry_value *v);
+void registry_record_change(struct cluster *c, enum registry_verb verb, const struct key_record *k,
+                            const struct registry_value *v);
 /* Take back all noted changes but the first `count`. */
-void registry_unnote(struct cluster *c, unsigned count);
+void registry_discard_changes(struct cluster *c, unsigned count);
 /* cluster_apply() calls these before and after each command. */
 void registry_begin_command(struct cluster *c);
 void registry_end_command(struct cluster *c);

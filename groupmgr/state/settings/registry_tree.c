@@ -94,7 +94,7 @@ static struct registry_totals totals_of_value(const struct value_record *v)
     return (struct registry_totals){1, strlen(v->value.name) + v->value.len, v->digest};
 }
 
-static struct registry_totals negated(struct registry_totals t)
+static struct registry_totals totals_negated(struct registry_totals t)
 {
     return (struct registry_totals){-t.entries, -t.bytes, -t.digest};
 }
@@ -107,7 +107,7 @@ static void totals_add(struct registry_totals *sum, struct registry_totals t)
 }
 
 /* Add `t` to what is below `k`, and carry the difference up to the root. */
-static void book(struct key_record *k, struct registry_totals t)
+static void totals_propagate(struct key_record *k, struct registry_totals t)
 {
     for (; k != NULL; k = k->parent) {
         uint64_t before = key_digest(k);
@@ -118,10 +118,10 @@ static void book(struct key_record *k, struct registry_totals t)
 }
 
 /* Notify the parent that the digest of `k` is no longer `before`. */
-static void book_own_change(struct key_record *k, uint64_t before)
+static void propagate_digest_change(struct key_record *k, uint64_t before)
 {
     if (key_digest(k) != before)
-        book(k->parent, (struct registry_totals){.digest = key_digest(k) - before});
+        totals_propagate(k->parent, (struct registry_totals){.digest = key_digest(k) - before});
 }
 
 void key_set_time(struct key_record *k, uint64_t written_ms)
@@ -129,7 +129,7 @@ void key_set_time(struct key_record *k, uint64_t written_ms)
     uint64_t before = key_digest(k);
 
     k->key.written_ms = written_ms;
-    book_own_change(k, before);
+    propagate_digest_change(k, before);
 }
 
 void key_reread(struct key_record *k, uint64_t first, uint64_t count)
@@ -142,7 +142,7 @@ void key_reread(struct key_record *k, uint64_t first, uint64_t count)
 
         v->digest = value_digest(&v->value);
         if (v->digest != before)
-            book(k, (struct registry_totals){.digest = v->digest - before});
+            totals_propagate(k, (struct registry_totals){.digest = v->digest - before});
     }
     for (unsigned i = 0; i < k->key.subkey_count && at < end; i++) {
         struct key_record *sub = key_record(k->key.subkeys[i]);
@@ -151,7 +151,7 @@ void key_reread(struct key_record *k, uint64_t first, uint64_t count)
             uint64_t before = key_digest(sub);
 
             sub->name_digest = name_digest(sub->key.name);
-            book_own_change(sub, before);
+            propagate_digest_change(sub, before);
         }
         uint64_t from = first > at ? first : at;
         if (from < end && from < at + sub->below.entries)
@@ -166,23 +166,23 @@ void key_reread(struct key_record *k, uint64_t first, uint64_t count)
 _Static_assert(offsetof(struct registry_key, name) == 0, "a key begins with its name");
 _Static_assert(offsetof(struct registry_value, name) == 0, "a value begins with its name");
 
-static const char *row_name(const void *row, unsigned at)
+static const char *array_item_name(const void *array, unsigned at)
 {
     const char *const *item;
 
-    memcpy(&item, (const char *)row + at * sizeof item, sizeof item);
+    memcpy(&item, (const char *)array + at * sizeof item, sizeof item);
     return *item;
 }
 
 /* Get the place of `name` in the row, or the place where it belongs. */
-static unsigned row_place(const void *row, unsigned count, const char *name)
+static unsigned array_search_name(const void *array, unsigned count, const char *name)
 {
     unsigned low = 0, high = count;
 
     while (low < high) {
         unsigned middle = low + (high - low) / 2;
 
-        if (name_compare(row_name(row, middle), name) < 0)
+        if (name_compare(array_item_name(array, middle), name) < 0)
             low = middle + 1;
         else
             high = middle;
@@ -191,21 +191,21 @@ static unsigned row_place(const void *row, unsigned count, const char *name)
 }
 
 /* Make a gap at `at`. Returns the row, whose capacity is the next power of two. */
-static void *row_open(void *row, unsigned count, unsigned at)
+static void *array_open_gap(void *array, unsigned count, unsigned at)
 {
     const size_t size = sizeof(void *);
 
     if ((count & (count - 1)) == 0)
-        row = xrealloc(row, (count > 0 ? 2 * count : 1) * size);
-    memmove((char *)row + (at + 1) * size, (char *)row + at * size, (count - at) * size);
-    return row;
+        array = xrealloc(array, (count > 0 ? 2 * count : 1) * size);
+    memmove((char *)array + (at + 1) * size, (char *)array + at * size, (count - at) * size);
+    return array;
 }
 
-static void row_close(void *row, unsigned count, unsigned at)
+static void array_close_gap(void *array, unsigned count, unsigned at)
 {
     const size_t size = sizeof(void *);
 
-    memmove((char *)row + at * size, (char *)row + (at + 1) * size, (count - at - 1) * size);
+    memmove((char *)array + at * size, (char *)array + (at + 1) * size, (count - at - 1) * size);
 }
 
 /* -------------------------------------------------------- keys and values */
@@ -256,7 +256,7 @@ struct key_record *key_find(const struct key_record *k, const char *name)
 {
     if (k == NULL)
         return NULL;
-    unsigned at = row_place(k->key.subkeys, k->key.subkey_count, name);
+    unsigned at = array_search_name(k->key.subkeys, k->key.subkey_count, name);
     return at < k->key.subkey_count && name_equal(k->key.subkeys[at]->name, name)
                ? key_record(k->key.subkeys[at])
                : NULL;
@@ -266,7 +266,7 @@ struct value_record *value_find(const struct key_record *k, const char *name)
 {
     if (k == NULL)
         return NULL;
-    unsigned at = row_place(k->key.values, k->key.value_count, name);
+    unsigned at = array_search_name(k->key.values, k->key.value_count, name);
     return at < k->key.value_count && name_equal(k->key.values[at]->name, name)
                ? (struct value_record *)k->key.values[at]
                : NULL;
@@ -275,44 +275,44 @@ struct value_record *value_find(const struct key_record *k, const char *name)
 void key_attach(struct key_record *parent, struct key_record *k)
 {
     struct registry_key *p = &parent->key;
-    unsigned at = row_place(p->subkeys, p->subkey_count, k->key.name);
+    unsigned at = array_search_name(p->subkeys, p->subkey_count, k->key.name);
 
     INVARIANT(key_find(parent, k->key.name) == NULL);
     assert(k->parent == NULL);
-    p->subkeys = row_open(p->subkeys, p->subkey_count++, at);
+    p->subkeys = array_open_gap(p->subkeys, p->subkey_count++, at);
     p->subkeys[at] = &k->key;
     k->parent = parent;
-    book(parent, totals_of_key(k));
+    totals_propagate(parent, totals_of_key(k));
 }
 
 void key_detach(struct key_record *k)
 {
     struct registry_key *p = &k->parent->key;
-    unsigned at = row_place(p->subkeys, p->subkey_count, k->key.name);
+    unsigned at = array_search_name(p->subkeys, p->subkey_count, k->key.name);
 
     assert(p->subkeys[at] == &k->key);
-    row_close(p->subkeys, p->subkey_count--, at);
-    book(k->parent, negated(totals_of_key(k)));
+    array_close_gap(p->subkeys, p->subkey_count--, at);
+    totals_propagate(k->parent, totals_negated(totals_of_key(k)));
     k->parent = NULL;
 }
 
 void value_attach(struct key_record *k, struct value_record *v)
 {
-    unsigned at = row_place(k->key.values, k->key.value_count, v->value.name);
+    unsigned at = array_search_name(k->key.values, k->key.value_count, v->value.name);
 
     INVARIANT(value_find(k, v->value.name) == NULL);
-    k->key.values = row_open(k->key.values, k->key.value_count++, at);
+    k->key.values = array_open_gap(k->key.values, k->key.value_count++, at);
     k->key.values[at] = &v->value;
-    book(k, totals_of_value(v));
+    totals_propagate(k, totals_of_value(v));
 }
 
 void value_detach(struct key_record *k, struct value_record *v)
 {
-    unsigned at = row_place(k->key.values, k->key.value_count, v->value.name);
+    unsigned at = array_search_name(k->key.values, k->key.value_count, v->value.name);
 
     assert(k->key.values[at] == &v->value);
-    row_close(k->key.values, k->key.value_count--, at);
-    book(k, negated(totals_of_value(v)));
+    array_close_gap(k->key.values, k->key.value_count--, at);
+    totals_propagate(k, totals_negated(totals_of_value(v)));
 }
 
 /* ------------------------------------------------------------- invariants */

@@ -15,7 +15,7 @@ struct description {
     struct description *prev, *next;
 };
 
-static struct description *find(const struct cluster *c, const char *type)
+static struct description *find_type_description(const struct cluster *c, const char *type)
 {
     struct description *d = c->descriptions;
 
@@ -26,7 +26,7 @@ static struct description *find(const struct cluster *c, const char *type)
 
 const uint8_t *cluster_type_description(const struct cluster *c, const char *type, size_t *ret_len)
 {
-    const struct description *d = find(c, type);
+    const struct description *d = find_type_description(c, type);
 
     *ret_len = d != NULL ? d->len : 0;
     return d != NULL ? d->data : NULL;
@@ -34,12 +34,13 @@ const uint8_t *cluster_type_description(const struct cluster *c, const char *typ
 
 const char *cluster_next_described_type(const struct cluster *c, const char *after)
 {
-    const struct description *d = after == NULL ? c->descriptions : find(c, after)->next;
+    const struct description *d =
+        after == NULL ? c->descriptions : find_type_description(c, after)->next;
 
     return d != NULL ? d->type : NULL;
 }
 
-static unsigned users_of(const struct cluster *c, const char *type)
+static unsigned count_resources_of_type(const struct cluster *c, const char *type)
 {
     unsigned users = 0;
 
@@ -49,7 +50,7 @@ static unsigned users_of(const struct cluster *c, const char *type)
     return users;
 }
 
-static unsigned count_all(const struct cluster *c)
+static unsigned count_descriptions(const struct cluster *c)
 {
     const struct description *d;
     unsigned count;
@@ -66,20 +67,20 @@ static void description_fields(const void *object, struct field_writer *w)
     field_bin(w, "description", d->data, d->len);
 }
 
-void description_keep(struct cluster *c, const char *type, const uint8_t *data, size_t len)
+void description_store(struct cluster *c, const char *type, const uint8_t *data, size_t len)
 {
     struct description *d;
     struct digest_sink digest;
 
     if (c->level < TYPES_LEVEL || len == 0 || len > TYPE_DESCRIPTION_BYTES_MAX)
         return;
-    d = find(c, type);
-    if (d == NULL && count_all(c) == TYPE_DESCRIPTIONS_MAX)
+    d = find_type_description(c, type);
+    if (d == NULL && count_descriptions(c) == TYPE_DESCRIPTIONS_MAX)
         return;
     if (d == NULL) {
         d = xcalloc(1, sizeof *d);
         d->type = xstrdup(type);
-        d->users = users_of(c, type);
+        d->users = count_resources_of_type(c, type);
         DL_APPEND(c->descriptions, d);
     }
     d->data = xrealloc(d->data, len);
@@ -103,7 +104,7 @@ static void description_remove(struct cluster *c, struct description *d)
 
 void description_use(struct cluster *c, const char *type)
 {
-    struct description *d = find(c, type);
+    struct description *d = find_type_description(c, type);
 
     if (d != NULL)
         d->users++;
@@ -111,7 +112,7 @@ void description_use(struct cluster *c, const char *type)
 
 void description_unuse(struct cluster *c, const char *type)
 {
-    struct description *d = find(c, type);
+    struct description *d = find_type_description(c, type);
 
     if (d != NULL && --d->users == 0)
         description_remove(c, d);
@@ -125,7 +126,7 @@ void descriptions_release(struct cluster *c)
 
 void descriptions_write(const struct cluster *c, struct field_writer *w)
 {
-    if (field_array(w, "type_descriptions", count_all(c)))
+    if (field_array(w, "type_descriptions", count_descriptions(c)))
         for (const struct description *d = c->descriptions; d != NULL; d = d->next)
             fields_write(d, description_fields, w->s);
 }
@@ -142,10 +143,10 @@ bool descriptions_read(struct cluster *c, struct field_reader *r)
         fields_begin(&item, &items[i]);
         const char *type = read_str(&item, "type");
         const uint8_t *data = read_bin(&item, "description", &len);
-        if (!fields_end(&item) || type == NULL || find(c, type) != NULL)
+        if (!fields_end(&item) || type == NULL || find_type_description(c, type) != NULL)
             return false;
-        description_keep(c, type, data, len);
-        if (find(c, type) == NULL)
+        description_store(c, type, data, len);
+        if (find_type_description(c, type) == NULL)
             return false;
     }
     return true;
@@ -154,6 +155,6 @@ bool descriptions_read(struct cluster *c, struct field_reader *r)
 const char *descriptions_fault(const struct cluster *c)
 {
     for (const struct description *d = c->descriptions; d != NULL; d = d->next)
-        MUST(d->users > 0 && d->users == users_of(c, d->type));
+        MUST(d->users > 0 && d->users == count_resources_of_type(c, d->type));
     return NULL;
 }

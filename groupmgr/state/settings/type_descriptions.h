@@ -10,7 +10,7 @@
 /* Keep a copy of the description of `type`, in the place of a former one. A resource of that type
  * must exist. Does nothing below TYPES_LEVEL, if `len` is 0 or above TYPE_DESCRIPTION_BYTES_MAX, or
  * if TYPE_DESCRIPTIONS_MAX others are kept. */
-void description_keep(struct cluster *c, const char *type, const uint8_t *data, size_t len);
+void description_store(struct cluster *c, const char *type, const uint8_t *data, size_t len);
 /* Count a resource of `type` that was created, or one that is deleted. */
 void description_use(struct cluster *c, const char *type);
 void description_unuse(struct cluster *c, const char *type);

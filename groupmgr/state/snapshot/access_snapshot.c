@@ -41,7 +41,7 @@ static void invitation_fields(const void *object, struct field_writer *w)
     field_str(w, "by", i->by_name);
 }
 
-static void lists_fields(const void *object, struct field_writer *w)
+static void access_lists_fields(const void *object, struct field_writer *w)
 {
     const struct access_lists *a = object;
 
@@ -59,26 +59,26 @@ static void lists_fields(const void *object, struct field_writer *w)
             fields_write(&a->invitations[i], invitation_fields, w->s);
 }
 
-static bool lists_are_used(const struct access_lists *a)
+static bool access_lists_are_used(const struct access_lists *a)
 {
     return a->index != 0 || a->invitation_count > 0;
 }
 
 void access_write(const struct cluster *c, struct field_writer *w)
 {
-    if (field_object(w, "access", lists_are_used(&c->access)))
-        fields_write(&c->access, lists_fields, w->s);
+    if (field_object(w, "access", access_lists_are_used(&c->access)))
+        fields_write(&c->access, access_lists_fields, w->s);
 }
 
 uint64_t access_digest(struct cluster *c)
 {
     struct digest_sink d;
 
-    if (!lists_are_used(&c->access))
+    if (!access_lists_are_used(&c->access))
         return 0;
     if (!c->access.digested) {
         digest_sink_begin(&d);
-        fields_write(&c->access, lists_fields, &d.sink);
+        fields_write(&c->access, access_lists_fields, &d.sink);
         c->access.digest = digest_sink_end(&d);
         c->access.digested = true;
     }
@@ -173,7 +173,7 @@ bool access_read(struct cluster *c, struct field_reader *r)
 static const char *entry_fault(const struct cluster *c, const struct access_entry *e)
 {
     uint32_t number = 0;
-    enum entry_form form = entry_form_of(e->name, &number);
+    enum entry_form form = entry_form_from_name(e->name, &number);
 
     MUST(form != ENTRY_INVALID);
     MUST(form != ENTRY_UID || number != 0);
@@ -200,7 +200,7 @@ static const char *invitation_fault(const struct cluster *c, const struct invita
     uint32_t number;
 
     MUST(!invitation_id_is_none(&i->id) && i->role != 0 && name_is_valid(i->name));
-    MUST(i->role == INVITE_NODE || entry_form_of(i->name, &number) == ENTRY_USER);
+    MUST(i->role == INVITE_NODE || entry_form_from_name(i->name, &number) == ENTRY_USER);
     MUST(author_is_valid(&i->by));
     MUST(!key_id_is_none(&i->used_by) || author_may_invite(c, &i->by));
     return NULL;
@@ -212,7 +212,7 @@ const char *access_fault(const struct cluster *c)
     const char *fault = NULL;
     unsigned unknown = 0;
 
-    MUST(c->level >= ACCESS_LEVEL || !lists_are_used(a));
+    MUST(c->level >= ACCESS_LEVEL || !access_lists_are_used(a));
     MUST(a->index != 0 || (!a->secured && !a->opened && a->entry_count + a->node_count == 0));
     for (unsigned i = 0; fault == NULL && i < a->entry_count; i++)
         fault = entry_fault(c, &a->entries[i]);

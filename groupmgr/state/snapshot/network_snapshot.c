@@ -181,7 +181,7 @@ bool networks_read(struct cluster *c, struct field_reader *r)
 static const char *network_fault(const struct cluster *c, const struct network *n)
 {
     MUST(n->id > 0 && n->id <= c->networks.id_max && n->interface_count > 0);
-    MUST(network_may_be_called(n, n->name) && cluster_network_by_name(c, n->name) == n);
+    MUST(network_name_is_allowed(n, n->name) && cluster_network_by_name(c, n->name) == n);
     MUST(find_network_by_subnet(c, &n->subnet) == n);
     MUST(n->state == network_state_of(n));
     MUST(n->role != 2);

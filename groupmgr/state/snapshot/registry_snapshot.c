@@ -82,12 +82,12 @@ static bool values_read(struct key_record *k, struct field_reader *r)
 }
 
 /* The keys that lead to the one that was read last, the root first. */
-struct lineage {
+struct key_ancestors {
     struct key_record *keys[REGISTRY_DEPTH_MAX + 1];
     unsigned count;
 };
 
-static bool key_read(struct cluster *c, const struct value *v, struct lineage *line)
+static bool key_read(struct cluster *c, const struct value *v, struct key_ancestors *ancestors)
 {
     struct key_record *k = c->registry.root;
     struct field_reader r;
@@ -95,29 +95,30 @@ static bool key_read(struct cluster *c, const struct value *v, struct lineage *l
     fields_begin(&r, v);
     unsigned depth = (unsigned)read_uint(&r, "depth", REGISTRY_DEPTH_MAX);
     const char *name = read_str(&r, "name");
-    if (name == NULL || depth > line->count || (depth == 0 && (line->count > 0 || name[0] != '\0')))
+    if (name == NULL || depth > ancestors->count ||
+        (depth == 0 && (ancestors->count > 0 || name[0] != '\0')))
         return false;
     if (depth > 0) {
-        if (depth < line->count && name_compare(line->keys[depth]->key.name, name) >= 0)
+        if (depth < ancestors->count && name_compare(ancestors->keys[depth]->key.name, name) >= 0)
             return false;
         k = key_new(name, 0);
-        key_attach(line->keys[depth - 1], k);
+        key_attach(ancestors->keys[depth - 1], k);
     }
-    line->keys[depth] = k;
-    line->count = depth + 1;
+    ancestors->keys[depth] = k;
+    ancestors->count = depth + 1;
     key_set_time(k, read_uint(&r, "ms", UINT64_MAX));
     return values_read(k, &r) && fields_end(&r);
 }
 
 bool registry_read(struct cluster *c, struct field_reader *r)
 {
-    struct lineage line = {0};
+    struct key_ancestors ancestors = {0};
     uint32_t count;
 
     c->registry.number = read_uint(r, "registry_number", UINT64_MAX);
     const struct value *keys = read_array(r, "registry", &count);
     for (uint32_t i = 0; i < count; i++)
-        if (!key_read(c, &keys[i], &line))
+        if (!key_read(c, &keys[i], &ancestors))
             return false;
     return (count > 0) == (c->registry.number > 0);
 }

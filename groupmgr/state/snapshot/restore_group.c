@@ -128,7 +128,7 @@ bool group_read(struct cluster *c, const struct value *v)
     if (group_is_set(group) != (owner == NULL) || (owner == NULL && id >= COPY_ID_MIN))
         return false;
     if (group_is_set(group))
-        set_adopt(c, g);
+        group_convert_to_set(c, g);
     set_member_read(c, g, &r);
     group->token = read_uint(&r, "token", UINT64_MAX);
     group->persistent_online = read_bool(&r, "persistent_online");
@@ -140,8 +140,8 @@ bool group_read(struct cluster *c, const struct value *v)
     group->state = (enum group_state)read_uint(&r, "state", GROUP_PENDING);
     group->since_ms = read_uint(&r, "since_ms", UINT64_MAX);
     why_read(&r, "why", &group->why);
-    group->changed_index = changed_read(c, &r, "changed");
-    group->wanted_index = changed_read(c, &r, "wanted");
+    group->changed_index = changed_index_read(c, &r, "changed");
+    group->wanted_index = changed_index_read(c, &r, "wanted");
     group->asked = authorship_read(c, &r, "asked");
     placement_read(&r, "placement", true, &group->placement);
     placement_read(&r, "nowhere", false, &group->nowhere);
@@ -273,7 +273,7 @@ static bool resource_read_life(struct field_reader *r, struct resource_record *r
     res->since_ms = read_uint(r, "since_ms", UINT64_MAX);
     why_read(r, "why", &res->why);
     why_read(r, "verdict", &res->verdict);
-    res->changed_index = changed_read(group_record(res->group)->cluster, r, "changed");
+    res->changed_index = changed_index_read(group_record(res->group)->cluster, r, "changed");
     res->persistent = (int)read_uint(r, "persistent", 2) - 1;
     res->was_persistent = (unsigned)read_uint(r, "was_persistent", FORMER_MAX);
     record->set_undo = (unsigned)read_uint(r, "set_undo", FORMER_MAX);
@@ -312,7 +312,7 @@ static void owners_read(struct cluster *c, struct field_reader *r, struct resour
     r->bad |= !named && res->possible_count > 0;
     res->refused_count = numbers_read(r, "refused", NODES_MAX, &res->refused);
     if (res->refused_count > 0)
-        refusing_add(c, record);
+        refusing_list_add(c, record);
 }
 
 /* Read a resource, but not its providers, which may come later in the tree: providers_read() is

@@ -254,9 +254,9 @@ Test(capacity, what_is_asked_before_a_start_takes_the_room)
     world_do(&w, "configure A Capacities memory=10");
     world_do(&w, "set g1 Needs memory=6");
     world_do(&w, "set g2 Needs memory=6");
-    cr_assert(room_take_for_start(w.cluster, choice_group(&w, "g1")));
-    cr_assert(!room_take_for_start(w.cluster, choice_group(&w, "g2")));
-    cr_assert(room_take_for_start(w.cluster, choice_group(&w, "g1")));
+    cr_assert(capacity_take_for_start(w.cluster, choice_group(&w, "g1")));
+    cr_assert(!capacity_take_for_start(w.cluster, choice_group(&w, "g2")));
+    cr_assert(capacity_take_for_start(w.cluster, choice_group(&w, "g1")));
     /* Nobody started it: the end of the command gives the room back. */
     world_do(&w, "wait 1");
     cr_assert_eq(choice_used(&w, "A", "memory"), 0);
