@@ -31,7 +31,7 @@ static void drop_output(struct control_dedup *m, struct control_record *r)
     r->output = NULL;
 }
 
-static void forget(struct control_dedup *m, struct control_record *r)
+static void record_free(struct control_dedup *m, struct control_record *r)
 {
     assert(r->waiter_count == 0 && m->by_client != NULL);
     if (r->output != NULL)
@@ -42,7 +42,7 @@ static void forget(struct control_dedup *m, struct control_record *r)
     free(r);
 }
 
-static struct control_record *find(const struct control_dedup *m, uint64_t client)
+static struct control_record *record_find(const struct control_dedup *m, uint64_t client)
 {
     struct control_record *r;
 
@@ -50,14 +50,14 @@ static struct control_record *find(const struct control_dedup *m, uint64_t clien
     return r;
 }
 
-static void refuse(const struct control_caller *caller, uint32_t code, const char *text)
+static void refuse_caller(const struct control_caller *caller, uint32_t code, const char *text)
 {
     const struct control_answer refusal = control_refusal(code, text);
 
     caller->done(&refusal, caller->data);
 }
 
-static struct control_answer first_answer(const struct control_record *r)
+static struct control_answer cached_answer(const struct control_record *r)
 {
     if (r->output == NULL && r->len > 0)
         return (struct control_answer){
@@ -67,25 +67,26 @@ static struct control_answer first_answer(const struct control_record *r)
         .code = r->code, .text = r->text, .output = r->output, .len = r->len};
 }
 
-bool control_dedup_repeat(struct control_dedup *m, const struct control_caller *caller,
-                          uint64_t now_ms)
+bool control_dedup_handle_retry(struct control_dedup *m, const struct control_caller *caller,
+                                uint64_t now_ms)
 {
     struct control_record *r;
 
     while (m->answered != NULL && m->answered->answered_ms + CONTROL_DEDUP_MS <= now_ms)
-        forget(m, m->answered);
-    r = find(m, caller->client);
+        record_free(m, m->answered);
+    r = record_find(m, caller->client);
     if (r == NULL || r->seq < caller->seq || (r->seq == caller->seq && r->refused))
         return false;
     if (r->seq > caller->seq) {
-        refuse(caller, ERROR_INVALID_PARAMETER,
-               "this client has sent a later `seq` since, so this request is outdated");
+        refuse_caller(caller, ERROR_INVALID_PARAMETER,
+                      "this client has sent a later `seq` since, so this request is outdated");
     } else if (r->waiter_count == CONTROL_DEDUP_WAITERS_MAX) {
-        refuse(caller, RPC_S_SERVER_TOO_BUSY, "an earlier attempt of this call is still running");
+        refuse_caller(caller, RPC_S_SERVER_TOO_BUSY,
+                      "an earlier attempt of this call is still running");
     } else if (r->waiter_count > 0) {
         r->waiters[r->waiter_count++] = *caller;
     } else {
-        const struct control_answer answer = first_answer(r);
+        const struct control_answer answer = cached_answer(r);
 
         caller->done(&answer, caller->data);
     }
@@ -95,20 +96,20 @@ bool control_dedup_repeat(struct control_dedup *m, const struct control_caller *
 struct control_record *control_dedup_begin(struct control_dedup *m,
                                            const struct control_caller *caller)
 {
-    struct control_record *r = find(m, caller->client);
+    struct control_record *r = record_find(m, caller->client);
 
     if (r != NULL && r->waiter_count > 0) {
-        refuse(caller, RPC_S_SERVER_TOO_BUSY,
-               "this client's previous control request is still running");
+        refuse_caller(caller, RPC_S_SERVER_TOO_BUSY,
+                      "this client's previous control request is still running");
         return NULL;
     }
     if (r == NULL && HASH_COUNT(m->by_client) >= CONTROL_DEDUP_CLIENTS_MAX) {
-        refuse(caller, RPC_S_SERVER_TOO_BUSY,
-               "too many clients have sent control requests recently");
+        refuse_caller(caller, RPC_S_SERVER_TOO_BUSY,
+                      "too many clients have sent control requests recently");
         return NULL;
     }
     if (r != NULL)
-        forget(m, r);
+        record_free(m, r);
     r = xcalloc(1, sizeof *r);
     r->client = caller->client;
     r->seq = caller->seq;
@@ -117,8 +118,8 @@ struct control_record *control_dedup_begin(struct control_dedup *m,
     return r;
 }
 
-static void keep(struct control_dedup *m, struct control_record *r,
-                 const struct control_answer *answer)
+static void cache_answer(struct control_dedup *m, struct control_record *r,
+                         const struct control_answer *answer)
 {
     r->code = answer->code;
     r->text = xstrdup(answer->text);
@@ -132,23 +133,23 @@ static void keep(struct control_dedup *m, struct control_record *r,
     DL_APPEND2(m->with_output, r, output_prev, output_next);
 }
 
-void control_dedup_end(struct control_dedup *m, struct control_record *r,
-                       const struct control_answer *answer, uint64_t now_ms)
+void control_dedup_finish(struct control_dedup *m, struct control_record *r,
+                          const struct control_answer *answer, uint64_t now_ms)
 {
     for (unsigned i = 0; i < r->waiter_count; i++)
         r->waiters[i].done(answer, r->waiters[i].data);
     r->waiter_count = 0;
     r->answered_ms = now_ms;
     DL_APPEND(m->answered, r);
-    if (answer->refused) /* Keep the `seq`, so that a late copy of an older call does not run. */
+    if (answer->refused) /* Keep the `seq`, so that a late retry of an older call does not run. */
         r->refused = true;
     else
-        keep(m, r, answer);
+        cache_answer(m, r, answer);
 }
 
 void control_dedup_release(struct control_dedup *m)
 {
     while (m->answered != NULL)
-        forget(m, m->answered);
+        record_free(m, m->answered);
     assert(m->by_client == NULL);
 }

@@ -1,5 +1,6 @@
-/* The controls that this daemon has sent to its monitor, by client. A client repeats a call whose
- * answer it has not got; the repetition gets the first answer, and does not reach the handler.
+/* The control requests that this daemon has sent to its monitor, by client. A client repeats a call
+ * whose answer it has not got; the repetition gets the first answer, and does not reach the
+ * handler.
  *
  * A client has one call at a time, so only its newest is kept.
  *
@@ -17,16 +18,16 @@ enum {
     CONTROL_DEDUP_MS = 60000,
     CONTROL_DEDUP_CLIENTS_MAX = 16384,
     CONTROL_DEDUP_BYTES_MAX = 16 << 20, /* Of all outputs; the oldest go first. */
-    CONTROL_DEDUP_WAITERS_MAX = 4,      /* Copies of one call that wait for its answer. */
+    CONTROL_DEDUP_WAITERS_MAX = 4,      /* Retries of one call that wait for its answer. */
 };
 
 struct control_record;
 
-/* A zeroed struct is an empty memory. */
+/* A zeroed struct is an empty cache. */
 struct control_dedup {
     struct control_record *by_client;
     struct control_record *answered;    /* Oldest answer first. */
-    struct control_record *with_output; /* Likewise. */
+    struct control_record *with_output; /* Oldest answer first. */
     size_t output_bytes;
 };
 
@@ -36,18 +37,18 @@ struct control_caller {
     void *data;
 };
 
-/* If the client has sent this call or a later one before, take it and return true. `done` is then
- * called once, perhaps from inside this call. */
-bool control_dedup_repeat(struct control_dedup *m, const struct control_caller *caller,
-                          uint64_t now_ms);
-/* Take a call for which control_dedup_repeat() has returned false. `done` is called once: by
- * control_dedup_end(), or at once with a refusal, and then the result is NULL. */
+/* If the client has sent this call or a later one before, handle the retry and return true. `done`
+ * is then called once, perhaps from inside this call. */
+bool control_dedup_handle_retry(struct control_dedup *m, const struct control_caller *caller,
+                                uint64_t now_ms);
+/* Record a call for which control_dedup_handle_retry() has returned false. `done` is called once:
+ * by control_dedup_finish(), or at once with a refusal, and then the result is NULL. */
 struct control_record *control_dedup_begin(struct control_dedup *m,
                                            const struct control_caller *caller);
-/* Answer all copies of the call. A refusal is not kept: the next copy is a new attempt. */
-void control_dedup_end(struct control_dedup *m, struct control_record *r,
-                       const struct control_answer *answer, uint64_t now_ms);
-/* All calls must have finished. */
+/* Answer the call and all its retries. A refusal is not cached: the next retry is a new attempt. */
+void control_dedup_finish(struct control_dedup *m, struct control_record *r,
+                          const struct control_answer *answer, uint64_t now_ms);
+/* Free the cache. All calls must have finished. */
 void control_dedup_release(struct control_dedup *m);
 
 #endif

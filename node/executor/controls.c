@@ -1,4 +1,4 @@
-/* Gives programs' controls to this node's monitor, each at most once. */
+/* Passes clients' control requests to this node's monitor, each at most once. */
 #include <stdlib.h>
 
 #include "base/clock.h"
@@ -6,7 +6,7 @@
 #include "base/memory.h"
 #include "node/executor/executor_private.h"
 
-struct running {
+struct running_control {
     struct executor *executor;
     struct control_caller caller;
     struct control_record *record; /* NULL: the caller has named no client. */
@@ -14,18 +14,18 @@ struct running {
 
 static void on_answer(const struct control_answer *answer, void *data)
 {
-    struct running *r = data;
+    struct running_control *r = data;
 
     r->executor->controls_running--;
     if (r->record != NULL)
-        control_dedup_end(&r->executor->controls, r->record, answer, clock_boot_ms());
+        control_dedup_finish(&r->executor->controls, r->record, answer, clock_boot_ms());
     else
         r->caller.done(answer, r->caller.data);
     free(r);
 }
 
-/* The answer's code is 0 if a new control may go to the monitor. */
-static struct control_answer judge(const struct executor *x, uint64_t until_ms)
+/* Check whether a new control request may go to the monitor. If so, the answer's code is 0. */
+static struct control_answer check_admission(const struct executor *x, uint64_t until_ms)
 {
     if (until_ms != 0 && replica_now_ms(x->replica) > until_ms)
         return control_refusal(RPC_S_CALL_FAILED_DNE,
@@ -40,15 +40,15 @@ static struct control_answer judge(const struct executor *x, uint64_t until_ms)
 
 bool executor_repeat_control(struct executor *x, const struct control_caller *caller)
 {
-    return caller->client != 0 && control_dedup_repeat(&x->controls, caller, clock_boot_ms());
+    return caller->client != 0 && control_dedup_handle_retry(&x->controls, caller, clock_boot_ms());
 }
 
 void executor_control(struct executor *x, uint64_t resource, const struct control *control,
                       uint64_t until_ms, const struct control_caller *caller)
 {
-    const struct control_answer refusal = judge(x, until_ms);
+    const struct control_answer refusal = check_admission(x, until_ms);
     struct control_record *record = NULL;
-    struct running *r;
+    struct running_control *r;
 
     if (executor_repeat_control(x, caller))
         return;
@@ -59,7 +59,7 @@ void executor_control(struct executor *x, uint64_t resource, const struct contro
     if (caller->client != 0 && (record = control_dedup_begin(&x->controls, caller)) == NULL)
         return;
     r = xcalloc(1, sizeof *r);
-    *r = (struct running){x, *caller, record};
+    *r = (struct running_control){x, *caller, record};
     x->controls_running++;
     monitor_control(x->monitor, resource, control, on_answer, r);
 }

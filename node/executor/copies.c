@@ -1,5 +1,6 @@
-/* Carries out the steps of copies and promotions (groupmgr/promotion.h). Like the rest of the
- * executor this is level-triggered: the monitor remembers the last notification of each copy. */
+/* Carries out the ordered steps and notifications of copies and promotions (groupmgr/promotion.h).
+ * Like the rest of the executor this is level-triggered: the monitor remembers the last
+ * notification of each copy. */
 #include <string.h>
 
 #include "groupmgr/management.h"
@@ -11,29 +12,29 @@
 
 /* ----------------------------------------------------------- what agents get */
 
-static void append(struct bytes *out, const char *text)
+static void append_text(struct bytes *out, const char *text)
 {
     bytes_append(out, text, strlen(text));
 }
 
 /* An empty list is one space, as agents expect. */
-static void append_list(const struct executor *x, const struct resource *r, enum step_list list,
-                        const char *name, struct bytes *out)
+static void append_notify_list(const struct executor *x, const struct resource *r,
+                               enum step_list list, const char *name, struct bytes *out)
 {
     const struct resource *copies[NODES_MAX];
     unsigned count = step_list_get(r, list, copies);
     struct arena a = {0};
 
-    append(out, arena_printf(&a, "notify_%s_uname=%s", name, count == 0 ? " " : ""));
+    append_text(out, arena_printf(&a, "notify_%s_uname=%s", name, count == 0 ? " " : ""));
     for (unsigned i = 0; i < count; i++) {
-        append(out, i > 0 ? " " : "");
-        append(out, cluster_node(executor_state(x), copies[i]->group->owner)->name);
+        append_text(out, i > 0 ? " " : "");
+        append_text(out, cluster_node(executor_state(x), copies[i]->group->owner)->name);
     }
-    append(out, arena_printf(&a, "\nnotify_%s_resource=%s", name, count == 0 ? " " : ""));
+    append_text(out, arena_printf(&a, "\nnotify_%s_resource=%s", name, count == 0 ? " " : ""));
     for (unsigned i = 0; i < count; i++)
-        append(out, arena_printf(&a, "%s%s:%u", i > 0 ? " " : "", copies[i]->original->name,
-                                 copy_meta(copies[i]).clone));
-    append(out, "\n");
+        append_text(out, arena_printf(&a, "%s%s:%u", i > 0 ? " " : "", copies[i]->original->name,
+                                      copy_meta(copies[i]).clone));
+    append_text(out, "\n");
     arena_release(&a);
 }
 
@@ -44,9 +45,9 @@ const char *executor_lists(const struct executor *x, const struct resource *r, s
     if (resource_step(r).phase == STEP_NONE)
         return NULL;
     for (enum step_list list = 0; list < STEP_LIST_COUNT; list++)
-        append_list(x, r, list, step_list_name(list), &out);
-    append_list(x, r, STEP_MASTER, "promoted", &out);
-    append_list(x, r, STEP_SLAVE, "unpromoted", &out);
+        append_notify_list(x, r, list, step_list_name(list), &out);
+    append_notify_list(x, r, STEP_MASTER, "promoted", &out);
+    append_notify_list(x, r, STEP_SLAVE, "unpromoted", &out);
     const char *lists = arena_strndup(a, (const char *)out.data, out.len);
     bytes_release(&out);
     return lists;
@@ -84,10 +85,10 @@ void executor_notify(struct executor *x, struct local *l, const struct resource 
     const struct copy_step step = resource_step(copy);
     struct arena a = {0};
 
-    /* The cluster hears of a failure first, so that it takes the step again without this copy. */
+    /* Report a failure first, so that the cluster repeats the step without this copy. */
     if (l->state == MONITOR_TERMINATING && l->obstacle == NULL)
         return;
-    /* A release changes no role, so the agents must not prepare for a demote or a stop. */
+    /* `cluster release` changes no role, so the agents must not prepare for a demote or a stop. */
     if (!l->listens || l->notified == step.number || cluster_is_released(executor_state(x))) {
         executor_report_code(x, l, REPORT_NOTIFIED, step.number, copy->operation);
     } else if (l->notifying != step.number) {
@@ -122,7 +123,8 @@ void executor_follow_maintenance(const struct executor *x, const struct resource
 
 /* ---------------------------------------------------------------- promotions */
 
-static const struct local *copy_of(const struct executor *x, const struct resource *r)
+static const struct local *local_of_promoted_copy(const struct executor *x,
+                                                  const struct resource *r)
 {
     const struct resource *copy = r != NULL ? promotion_copy(r) : NULL;
 
@@ -131,7 +133,7 @@ static const struct local *copy_of(const struct executor *x, const struct resour
 
 bool executor_copy_is_ending(const struct executor *x, const struct resource *r)
 {
-    const struct local *copy = copy_of(x, r);
+    const struct local *copy = local_of_promoted_copy(x, r);
 
     if (copy == NULL || promotion_copy(r)->state != RESOURCE_ONLINE)
         return false;
@@ -141,16 +143,16 @@ bool executor_copy_is_ending(const struct executor *x, const struct resource *r)
 
 bool executor_awaits_copy(const struct executor *x, uint64_t id)
 {
-    const struct local *copy = copy_of(x, cluster_resource(executor_state(x), id));
+    const struct local *copy = local_of_promoted_copy(x, cluster_resource(executor_state(x), id));
 
     if (copy == NULL || cluster_is_released(executor_state(x)))
         return false;
-    /* The monitor has not run this promotion, so it could not wait for a role that was kept. */
+    /* The monitor has not run this promotion, so it did not wait for the copy's demotion. */
     if (copy->promoted) {
         monitor_demote(x->monitor, copy->id);
         return true;
     }
-    /* The cluster hears of the copy first, so that it does not choose this copy again. */
+    /* Report the copy's failure first, so that the cluster does not choose this copy again. */
     return copy->state == MONITOR_TERMINATING && copy->obstacle == NULL;
 }
 
@@ -161,5 +163,5 @@ void executor_follow_partner(struct executor *x, const struct resource *r)
     if (copy != NULL)
         executor_follow_maintenance(x, copy);
     else if (r->original != NULL && !resource_is_promotion(r) && copy_promotion(r) != NULL)
-        executor_look_at(x, copy_promotion(r)->id);
+        executor_reconcile(x, copy_promotion(r)->id);
 }

@@ -42,7 +42,7 @@ static void look_at_group_of(struct executor *x, uint64_t id)
     struct group_walk w = {.from = r != NULL ? r->group : NULL};
     for (const struct group *g = w.from; g != NULL; g = group_next_dependent(&w))
         for (unsigned i = 0; i < g->resource_count; i++)
-            executor_look_at(x, g->resources[i]->id);
+            executor_reconcile(x, g->resources[i]->id);
 }
 
 void executor_on_changed(struct executor *x, const struct monitor_resource *resource)
@@ -56,7 +56,7 @@ void executor_on_changed(struct executor *x, const struct monitor_resource *reso
         executor_wind_down_after(x, resource->id);
         return;
     }
-    executor_look_at(x, resource->id);
+    executor_reconcile(x, resource->id);
     /* The orphans that need a copy must end with it. */
     if (x->ailing < ailing_before || (continued && resource->state != MONITOR_ONLINE))
         look_at_group_of(x, resource->id);
@@ -64,7 +64,7 @@ void executor_on_changed(struct executor *x, const struct monitor_resource *reso
 }
 
 /* The monitor is gone, and so is everything that it ran. A resource without a local does not run.
- * executor_look_at() reports that once there is a monitor again. */
+ * executor_reconcile() reports that once there is a monitor again. */
 void executor_on_gone(struct executor *x)
 {
     x->monitor = NULL;

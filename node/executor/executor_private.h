@@ -237,14 +237,14 @@ void executor_follow_suspension(struct executor *x, struct local *l, const struc
 bool executor_follow_orphan(struct executor *x, struct local *l, const struct resource *r);
 
 /* Compare resource `id` with what the state wants, and do or report what is missing. */
-void executor_look_at(struct executor *x, uint64_t id);
+void executor_reconcile(struct executor *x, uint64_t id);
 /* This copy has applied a command: look at resources whose reports waited for that. */
 void executor_on_reports_applied(struct executor *x);
 /* Send what is queued, and go on looking, at the end of this turn of the loop. */
 void executor_act_later(struct executor *x);
 
-bool executor_has_looks(const struct executor *x);
-void executor_go_on_looking(struct executor *x);
+bool executor_has_queued_passes(const struct executor *x);
+void executor_run_queued_passes(struct executor *x);
 
 /* Order the monitor to start `r`, or to take it offline, in the life that the state gives it. */
 void executor_order_online(struct executor *x, struct local *l, const struct resource *r);

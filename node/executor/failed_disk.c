@@ -16,19 +16,19 @@ static bool is_among(const struct resource *r, const struct resource **list)
     return *list != NULL;
 }
 
-static bool needs_one_of(const struct resource *r, const struct resource **lost,
-                         const struct executor *x)
+static bool needs_lost_provider(const struct resource *r, const struct resource **lost,
+                                const struct executor *x)
 {
-    bool there[PROVIDERS_MAX], any = false;
+    bool available[PROVIDERS_MAX], any = false;
 
     for (unsigned i = 0; i < r->provider_count; i++) {
         const struct local *l = executor_local(x, r->providers[i]->id);
         bool is_lost = is_among(r->providers[i], lost);
 
         any |= is_lost;
-        there[i] = !is_lost && l != NULL && l->state == MONITOR_ONLINE;
+        available[i] = !is_lost && l != NULL && l->state == MONITOR_ONLINE;
     }
-    return any && !resource_has_what_it_needs(r, there);
+    return any && !resource_has_what_it_needs(r, available);
 }
 
 void executor_free_failed_disk(struct executor *x, const struct local *l,
@@ -50,7 +50,7 @@ void executor_free_failed_disk(struct executor *x, const struct local *l,
             const struct resource *r = g->resources[i];
             const struct local *user = executor_local(x, r->id);
 
-            if (is_among(r, lost) || !needs_one_of(r, lost, x))
+            if (is_among(r, lost) || !needs_lost_provider(r, lost, x))
                 continue;
             lost[count++] = r;
             if (user != NULL &&

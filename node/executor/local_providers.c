@@ -3,9 +3,9 @@
 #include "groupmgr/sets.h"
 #include "node/executor/executor_private.h"
 
-/* Go on with a walk up to the next group of this node that is linked by more than start order. */
-static const struct group *next_here(const struct executor *x, struct group_walk *w,
-                                     const struct group *(*next)(struct group_walk *))
+/* Advance the walk to the next group on this node whose dependency is more than a start order. */
+static const struct group *next_local_group(const struct executor *x, struct group_walk *w,
+                                            const struct group *(*next)(struct group_walk *))
 {
     const struct group *g;
 
@@ -17,7 +17,7 @@ static const struct group *next_here(const struct executor *x, struct group_walk
 }
 
 /* Return whether nothing can stand in for the provider of `d` on this node. */
-static bool is_sole(const struct group_dependency *d)
+static bool is_sole_provider(const struct group_dependency *d)
 {
     return !group_is_set(d->group) || group_dependency_kind(d) == GROUP_DEPENDENCY_SAME_NODE;
 }
@@ -27,8 +27,8 @@ const struct resource *executor_find_in_providers(const struct executor *x, cons
 {
     struct group_walk w = {.from = g};
 
-    for (const struct group *p; (p = next_here(x, &w, group_next_provider)) != NULL;) {
-        for (unsigned i = 0; is_sole(w.dependency) && i < p->resource_count; i++) {
+    for (const struct group *p; (p = next_local_group(x, &w, group_next_provider)) != NULL;) {
+        for (unsigned i = 0; is_sole_provider(w.dependency) && i < p->resource_count; i++) {
             const struct local *l = executor_local(x, p->resources[i]->id);
 
             if (l != NULL && p->resources[i]->state == RESOURCE_ONLINE && holds(l))
@@ -42,7 +42,7 @@ bool executor_runs_dependent_group(const struct executor *x, const struct group 
 {
     struct group_walk w = {.from = g};
 
-    for (const struct group *d; (d = next_here(x, &w, group_next_dependent)) != NULL;) {
+    for (const struct group *d; (d = next_local_group(x, &w, group_next_dependent)) != NULL;) {
         for (unsigned i = 0; i < d->resource_count; i++) {
             const struct local *l = executor_local(x, d->resources[i]->id);
 
@@ -58,10 +58,10 @@ static void fail_dependents(struct executor *x, const struct group *g, const cha
 {
     struct group_walk w = {.from = g};
 
-    for (const struct group *d; (d = next_here(x, &w, group_next_dependent)) != NULL;) {
+    for (const struct group *d; (d = next_local_group(x, &w, group_next_dependent)) != NULL;) {
         bool is_new = false;
 
-        for (unsigned i = 0; is_sole(w.dependency) && i < d->resource_count; i++) {
+        for (unsigned i = 0; is_sole_provider(w.dependency) && i < d->resource_count; i++) {
             struct local *l = executor_local(x, d->resources[i]->id);
 
             if (l == NULL || l->walk == x->walk)

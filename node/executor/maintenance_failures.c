@@ -1,30 +1,31 @@
 /* A resource that fails in maintenance stays Online, so the state lets its dependents start. Only
- * the owner knows better. A database must not start on the mount point of an unmounted disk. */
+ * its node knows better. A database must not start on the mount point of an unmounted disk. */
 #include "node/executor/executor_private.h"
 
-/* Each resource is searched once in a walk. DEPENDENCY_DEPTH_MAX limits the recursion. */
-static uint64_t search(struct executor *x, const struct resource *r)
+/* Get the id of a provider of `r` that has failed in maintenance; 0: none. Each resource is
+ * searched once in a walk. DEPENDENCY_DEPTH_MAX limits the recursion. */
+static uint64_t find_failed_provider(struct executor *x, const struct resource *r)
 {
-    bool there[PROVIDERS_MAX];
+    bool available[PROVIDERS_MAX];
     uint64_t found = 0;
 
     for (unsigned i = 0; i < r->provider_count; i++) {
         const struct resource *p = r->providers[i];
         struct local *l = executor_local(x, p->id);
 
-        there[i] = p->state == RESOURCE_ONLINE;
-        if (l == NULL || !there[i])
+        available[i] = p->state == RESOURCE_ONLINE;
+        if (l == NULL || !available[i])
             continue;
         if (l->walk != x->walk)
-            l->ailing_provider = l->ailing ? l->id : search(x, p);
+            l->ailing_provider = l->ailing ? l->id : find_failed_provider(x, p);
         l->walk = x->walk;
-        there[i] = l->ailing_provider == 0;
-        found = there[i] ? found : l->ailing_provider;
+        available[i] = l->ailing_provider == 0;
+        found = available[i] ? found : l->ailing_provider;
     }
-    return found != 0 && !resource_has_what_it_needs(r, there) ? found : 0;
+    return found != 0 && !resource_has_what_it_needs(r, available) ? found : 0;
 }
 
-static bool ails(const struct local *l)
+static bool has_failed_in_maintenance(const struct local *l)
 {
     return l->ailing;
 }
@@ -34,6 +35,6 @@ const struct resource *executor_ailing_provider(struct executor *x, const struct
     x->walk++;
     if (x->ailing == 0)
         return NULL;
-    const struct resource *own = cluster_resource(executor_state(x), search(x, r));
-    return own != NULL ? own : executor_find_in_providers(x, r->group, ails);
+    const struct resource *own = cluster_resource(executor_state(x), find_failed_provider(x, r));
+    return own != NULL ? own : executor_find_in_providers(x, r->group, has_failed_in_maintenance);
 }

@@ -1,5 +1,6 @@
 /* Chooses which resources the executor reconciles, and in which loop iteration. A reconcile pass
- * compares one resource with the state, and orders or reports what is missing (executor_look_at()).
+ * compares one resource with the state, and orders or reports what is missing
+ * (executor_reconcile()).
  *
  * One command may concern all 65,536 resources of a node, for example the one with which the node
  * joins after a power cut. Checking all of them takes 0.1 s, and the loop has leases to renew. So
@@ -21,24 +22,24 @@ enum { LOOKS_A_TURN = 1024 };
 #endif
 enum { CHANGES_A_TURN = 8 * LOOKS_A_TURN }; /* Applying so many takes as long as the passes. */
 
-static enum look_kind kind_of_resource(const struct executor *x, uint32_t owner)
+static enum look_kind pass_kind_for_owner(const struct executor *x, uint32_t owner)
 {
     return owner == x->self ? LOOK_RESOURCE : LOOK_FOREIGN;
 }
 
-static void look_at_resource(struct executor *x, uint64_t id, enum look_kind kind)
+static void reconcile_resource(struct executor *x, uint64_t id, enum look_kind kind)
 {
     if (kind == LOOK_RESOURCE || executor_local(x, id) != NULL)
-        executor_look_at(x, id);
+        executor_reconcile(x, id);
 }
 
-static void look_at_group(struct executor *x, const struct group *g)
+static void reconcile_group(struct executor *x, const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
-        look_at_resource(x, g->resources[i]->id, kind_of_resource(x, g->owner));
+        reconcile_resource(x, g->resources[i]->id, pass_kind_for_owner(x, g->owner));
 }
 
-static void look_later(struct executor *x, uint64_t id, enum look_kind kind)
+static void queue_pass(struct executor *x, uint64_t id, enum look_kind kind)
 {
     struct looks *l = &x->looks;
 
@@ -49,38 +50,38 @@ static void look_later(struct executor *x, uint64_t id, enum look_kind kind)
     l->items[l->count++] = (struct look){id, kind};
 }
 
-bool executor_has_looks(const struct executor *x)
+bool executor_has_queued_passes(const struct executor *x)
 {
     return x->looks.next < x->looks.count;
 }
 
-void executor_go_on_looking(struct executor *x)
+void executor_run_queued_passes(struct executor *x)
 {
     struct looks *l = &x->looks;
 
-    for (unsigned made = 0; made < LOOKS_A_TURN && executor_has_looks(x); made++) {
+    for (unsigned made = 0; made < LOOKS_A_TURN && executor_has_queued_passes(x); made++) {
         struct look k = l->items[l->next++];
         const struct group *g =
             k.kind == LOOK_GROUP ? cluster_group(executor_state(x), k.id) : NULL;
 
         if (k.kind != LOOK_GROUP) {
-            look_at_resource(x, k.id, k.kind);
+            reconcile_resource(x, k.id, k.kind);
         } else if (g != NULL) { /* Resources of a deleted group have their own events. */
-            look_at_group(x, g);
+            reconcile_group(x, g);
             made += g->resource_count;
         }
     }
-    if (!executor_has_looks(x))
+    if (!executor_has_queued_passes(x))
         l->next = l->count = 0;
     executor_act_later(x);
 }
 
-static void look_at_own_later(struct executor *x)
+static void queue_own_groups(struct executor *x)
 {
     for (const struct group *g = cluster_next_group(executor_state(x), NULL); g != NULL;
          g = cluster_next_group(executor_state(x), g))
         if (g->owner == x->self)
-            look_later(x, g->id, LOOK_GROUP);
+            queue_pass(x, g->id, LOOK_GROUP);
 }
 
 void executor_look_at_all(struct executor *x)
@@ -88,10 +89,10 @@ void executor_look_at_all(struct executor *x)
     struct local *l, *next;
 
     x->looks.next = x->looks.count = 0; /* A full pass replaces those that still wait. */
-    look_at_own_later(x);
+    queue_own_groups(x);
     HASH_ITER(hh, x->locals, l, next)
-    look_later(x, l->id, LOOK_RESOURCE);
-    executor_go_on_looking(x);
+    queue_pass(x, l->id, LOOK_RESOURCE);
+    executor_run_queued_passes(x);
 }
 
 static int compare_ids(const void *a, const void *b)
@@ -102,48 +103,48 @@ static int compare_ids(const void *a, const void *b)
 }
 
 /* Queue each group once, however much of it has changed. */
-static void look_at_groups_later(struct executor *x, uint64_t ids[], unsigned count)
+static void queue_changed_groups(struct executor *x, uint64_t ids[], unsigned count)
 {
     if (count > 1)
         qsort(ids, count, sizeof *ids, compare_ids);
     for (unsigned i = 0; i < count; i++)
         if (i == 0 || ids[i] != ids[i - 1])
-            look_later(x, ids[i], LOOK_GROUP);
+            queue_pass(x, ids[i], LOOK_GROUP);
 }
 
 /* A refused stop undoes the group's operation, and so may withdraw the stops of other resources. */
-static void look_at_siblings_later(struct executor *x, const struct resource *r)
+static void queue_siblings(struct executor *x, const struct resource *r)
 {
     if (r != NULL && r->group->owner == x->self && r->group->operation.kind == OPERATION_MOVE)
-        look_later(x, r->group->id, LOOK_GROUP);
+        queue_pass(x, r->group->id, LOOK_GROUP);
 }
 
 /* Whether a copy continues without a lease depends on the other resources of its set, too. */
-static void look_at_continuing_later(struct executor *x)
+static void queue_continuing_members(struct executor *x)
 {
     for (const struct group *s = NULL; (s = cluster_next_set(executor_state(x), s)) != NULL;) {
         const struct group *member = group_member_on(s, x->self);
 
         if (member != NULL && member_continuing(member) != NULL)
-            look_later(x, member->id, LOOK_GROUP);
+            queue_pass(x, member->id, LOOK_GROUP);
     }
 }
 
-static void look_at_steps_later(struct executor *x)
+static void queue_step_changes(struct executor *x)
 {
     unsigned count;
     const uint64_t *ids = cluster_step_changes(executor_state(x), &count);
 
     for (unsigned i = 0; i < count; i++)
-        look_later(x, ids[i], LOOK_RESOURCE);
+        queue_pass(x, ids[i], LOOK_RESOURCE);
 }
 
 void executor_on_command(struct executor *x)
 {
     const struct cluster *c = executor_state(x);
     /* If passes are still queued, this loop iteration has used its share: one Raft log entry may
-     * have hundreds of commands. A command with many changes has used up its turn. */
-    bool behind = executor_has_looks(x) || cluster_change_count(c) > CHANGES_A_TURN;
+     * have hundreds of commands. A command with many changes has used up the share, too. */
+    bool behind = executor_has_queued_passes(x) || cluster_change_count(c) > CHANGES_A_TURN;
     enum command_kind kind = COMMAND_NONE; /* Known only if the command has changed something. */
     unsigned group_count = 0, room = 0;
     uint64_t *groups = NULL;
@@ -156,11 +157,11 @@ void executor_on_command(struct executor *x)
         kind = e->command;
         if (e->object == OBJECT_CLUSTER &&
             (e->command == COMMAND_CLUSTER_MAINTENANCE || e->cause == CAUSE_FOUND_PROMOTED))
-            look_at_own_later(x);
+            queue_own_groups(x);
         if (e->object == OBJECT_RESOURCE)
-            look_later(x, e->id, kind_of_resource(x, e->node));
+            queue_pass(x, e->id, pass_kind_for_owner(x, e->node));
         if (e->object == OBJECT_RESOURCE && e->cause == CAUSE_STAYED_ONLINE)
-            look_at_siblings_later(x, cluster_resource(c, e->id));
+            queue_siblings(x, cluster_resource(c, e->id));
         if (e->object != OBJECT_GROUP || (group_count > 0 && groups[group_count - 1] == e->id))
             continue;
         if (group_count == room) {
@@ -169,15 +170,15 @@ void executor_on_command(struct executor *x)
         }
         groups[group_count++] = e->id;
     }
-    look_at_groups_later(x, groups, group_count);
+    queue_changed_groups(x, groups, group_count);
     free(groups);
     if (kind == COMMAND_RESOURCE_CREATE || kind == COMMAND_RESOURCE_SET ||
         kind == COMMAND_RESOURCE_DELETE)
-        look_at_continuing_later(x);
-    look_at_steps_later(x);
+        queue_continuing_members(x);
+    queue_step_changes(x);
     executor_on_reports_applied(x);
     if (behind)
         executor_act_later(x);
     else
-        executor_go_on_looking(x);
+        executor_run_queued_passes(x);
 }

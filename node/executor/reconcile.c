@@ -106,7 +106,7 @@ static void on_stuck_poll(void *data)
 
     for (const struct local *l = x->locals; l != NULL; l = l->hh.next)
         if (l->held)
-            executor_look_at(x, l->id);
+            executor_reconcile(x, l->id);
     executor_act_later(x);
 }
 
@@ -152,7 +152,7 @@ _Static_assert((int)REPORT_CODE_UNPROVED == (int)ERROR_IO_PENDING,
 
 static uint32_t online_code(const struct local *l, const struct resource *r)
 {
-    return l->code == 0 && !resource_tells_ready(r) ? REPORT_CODE_UNPROVED : l->code;
+    return l->code == 0 && !resource_reports_readiness(r) ? REPORT_CODE_UNPROVED : l->code;
 }
 
 static void report_notice(struct executor *x, struct local *l, const struct resource *r)
@@ -177,7 +177,7 @@ void executor_set_notice(struct executor *x, uint64_t resource, const char *text
     if (l == NULL || l->own_notice == text)
         return;
     l->own_notice = text;
-    executor_look_at(x, resource);
+    executor_reconcile(x, resource);
     executor_act_later(x);
 }
 
@@ -516,7 +516,7 @@ static void while_unwanted(struct executor *x, struct local *l, const struct res
     local_free(x, l);
 }
 
-void executor_look_at(struct executor *x, uint64_t id)
+void executor_reconcile(struct executor *x, uint64_t id)
 {
     const struct resource *r = cluster_resource(executor_state(x), id);
     bool mine = r != NULL && r->group->owner == x->self;

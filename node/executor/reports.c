@@ -17,7 +17,7 @@ static void look_at_held_in(struct executor *x, const struct group *g)
         if (l == NULL || !l->held)
             continue;
         local_set_held(x, l, false);
-        executor_look_at(x, l->id);
+        executor_reconcile(x, l->id);
     }
 }
 
@@ -32,7 +32,7 @@ static void look_at_held(struct executor *x, const struct resource *ended)
 static void reports_look(struct executor *x, const struct sent_reports *s)
 {
     for (unsigned i = 0; i < s->count; i++) {
-        executor_look_at(x, s->ids[i]);
+        executor_reconcile(x, s->ids[i]);
         look_at_held(x, cluster_resource(executor_state(x), s->ids[i]));
     }
     executor_act_later(x);
@@ -110,8 +110,8 @@ static void on_later(void *data)
 {
     struct executor *x = data;
 
-    if (executor_has_looks(x))
-        executor_go_on_looking(x);
+    if (executor_has_queued_passes(x))
+        executor_run_queued_passes(x);
     executor_send_reports(x);
 }
 
@@ -126,7 +126,7 @@ void executor_act_later(struct executor *x)
 {
     if (x->closing || loop_timer_is_pending(&x->later))
         return;
-    if (executor_has_looks(x)) {
+    if (executor_has_queued_passes(x)) {
         /* After a long command the timer would be due already. */
         uv_update_time(x->later.handle.loop);
         loop_timer_start(&x->later, on_later, NEXT_TURN_MS, 0);

@@ -17,15 +17,15 @@
 #include "resources/logs/owner.h"
 #include "resources/logs/rotate.h"
 
-enum { LOOK_MS = 10000, BARRIER_MS = 5000 };
+enum { SCAN_MS = 10000, BARRIER_MS = 5000 };
 
 /* A log and the service that it belongs to: see resources/logs/name.h. */
-struct owned {
+struct service_log {
     char *file;
     char service[NAME_BYTES_MAX + 1];
     uint64_t id; /* The resource's; 0: not known. */
-    bool stray;  /* To be removed. */
-    struct owned *next;
+    bool is_orphan; /* Its resource is gone. */
+    struct service_log *next;
 };
 
 struct log_keeper {
@@ -34,19 +34,19 @@ struct log_keeper {
     uv_timer_t timer;
     struct replica *replica;
     struct relay *relay;
-    char *folder;
-    uint64_t most; /* Bytes. */
+    char *dir_path;
+    uint64_t bytes_max; /* Bytes. */
     bool closing;
     int lock;            /* The directory while its lock is held, or -1. */
-    struct owned *owned; /* While `work` runs on a thread, only that thread may use it. */
+    struct service_log *logs; /* While `work` runs on a thread, only that thread may use it. */
 };
 
-static void forget(struct log_keeper *k)
+static void free_log_list(struct log_keeper *k)
 {
-    struct owned *o;
+    struct service_log *o;
 
-    while ((o = k->owned) != NULL) {
-        k->owned = o->next;
+    while ((o = k->logs) != NULL) {
+        k->logs = o->next;
         free(o->file);
         free(o);
     }
@@ -54,42 +54,42 @@ static void forget(struct log_keeper *k)
 
 /* ------------------------------------------------------------- on a thread */
 
-static bool has_ending(const char *name, const char *ending)
+static bool has_suffix(const char *name, const char *suffix)
 {
-    size_t len = strlen(name), ending_len = strlen(ending);
+    size_t len = strlen(name), suffix_len = strlen(suffix);
 
-    return len > ending_len && strcmp(name + len - ending_len, ending) == 0;
+    return len > suffix_len && strcmp(name + len - suffix_len, suffix) == 0;
 }
 
-static void note_id(const struct log_keeper *k, struct owned *o)
+static void read_resource_id(const struct log_keeper *k, struct service_log *o)
 {
-    char *path = xasprintf("%s/%s", k->folder, o->file);
+    char *path = xasprintf("%s/%s", k->dir_path, o->file);
 
     o->id = log_owner(path);
     free(path);
 }
 
-/* `place` leads from the logs' directory to that of the link. */
-static void note_owner(struct log_keeper *k, const char *place, const char *link)
+/* List the log that `link` stands for. `place` leads from the logs' directory to the link's. */
+static void list_log(struct log_keeper *k, const char *place, const char *link)
 {
-    struct owned *o = xcalloc(1, sizeof *o);
-    char *path = xasprintf("%s/%s%s", k->folder, place, link);
+    struct service_log *o = xcalloc(1, sizeof *o);
+    char *path = xasprintf("%s/%s%s", k->dir_path, place, link);
 
     if (readlink(path, o->service, sizeof o->service - 1) > 0) {
         o->file = xasprintf("%s%s", place, link + 1);
-        note_id(k, o);
-        o->next = k->owned;
-        k->owned = o;
+        read_resource_id(k, o);
+        o->next = k->logs;
+        k->logs = o;
     } else {
         free(o);
     }
     free(path);
 }
 
-static void keep_small(const struct log_keeper *k, const char *name)
+static void rotate_if_large(const struct log_keeper *k, const char *name)
 {
-    char *path = xasprintf("%s/%s", k->folder, name);
-    int error = log_rotate(path, k->most);
+    char *path = xasprintf("%s/%s", k->dir_path, name);
+    int error = log_rotate(path, k->bytes_max);
 
     if (error != 0)
         log_warn("resource",
@@ -99,55 +99,55 @@ static void keep_small(const struct log_keeper *k, const char *name)
 }
 
 /* A dummy records its instructions in the data directory. That file is removed like a log. */
-static void note_records(struct log_keeper *k)
+static void list_instruction_files(struct log_keeper *k)
 {
-    char *path = xasprintf("%s/..", k->folder);
+    char *path = xasprintf("%s/..", k->dir_path);
     DIR *dir = opendir(path);
 
     free(path);
     if (dir == NULL)
         return;
     for (const struct dirent *entry; (entry = readdir(dir)) != NULL;)
-        if (entry->d_name[0] == '.' && has_ending(entry->d_name, ".instructions"))
-            note_owner(k, "../", entry->d_name);
+        if (entry->d_name[0] == '.' && has_suffix(entry->d_name, ".instructions"))
+            list_log(k, "../", entry->d_name);
     closedir(dir);
 }
 
-static void on_look(uv_work_t *work)
+static void scan_logs(uv_work_t *work)
 {
     struct log_keeper *k = (struct log_keeper *)work;
-    DIR *folder = opendir(k->folder);
+    DIR *dir_path = opendir(k->dir_path);
     const struct dirent *entry;
 
-    while (folder != NULL && (entry = readdir(folder)) != NULL) {
-        if (!has_ending(entry->d_name, ".log"))
+    while (dir_path != NULL && (entry = readdir(dir_path)) != NULL) {
+        if (!has_suffix(entry->d_name, ".log"))
             continue;
         if (entry->d_name[0] == '.')
-            note_owner(k, "", entry->d_name);
+            list_log(k, "", entry->d_name);
         else
-            keep_small(k, entry->d_name);
+            rotate_if_large(k, entry->d_name);
     }
-    if (folder != NULL)
-        closedir(folder);
-    note_records(k);
+    if (dir_path != NULL)
+        closedir(dir_path);
+    list_instruction_files(k);
 }
 
 /* Take the lock under which services get their logs (resources/guardian/child_start.c). */
-static void on_lock(uv_work_t *work)
+static void lock_log_dir(uv_work_t *work)
 {
     struct log_keeper *k = (struct log_keeper *)work;
 
-    k->lock = open(k->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    k->lock = open(k->dir_path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (k->lock >= 0 && flock(k->lock, LOCK_EX) != 0) {
         close(k->lock);
         k->lock = -1;
     }
-    /* Since on_look(), a new resource may have taken the log of a deleted one. */
-    for (struct owned *o = k->owned; o != NULL; o = o->next)
-        note_id(k, o);
+    /* Since scan_logs(), a new resource may have taken the log of a deleted one. */
+    for (struct service_log *o = k->logs; o != NULL; o = o->next)
+        read_resource_id(k, o);
 }
 
-static void unlock(struct log_keeper *k)
+static void unlock_log_dir(struct log_keeper *k)
 {
     if (k->lock < 0)
         return;
@@ -157,40 +157,40 @@ static void unlock(struct log_keeper *k)
     k->lock = -1;
 }
 
-static void on_remove(uv_work_t *work)
+static void remove_orphans(uv_work_t *work)
 {
     struct log_keeper *k = (struct log_keeper *)work;
 
-    for (const struct owned *o = k->owned; o != NULL; o = o->next)
-        if (o->stray) {
-            char *path = xasprintf("%s/%s", k->folder, o->file);
+    for (const struct service_log *o = k->logs; o != NULL; o = o->next)
+        if (o->is_orphan) {
+            char *path = xasprintf("%s/%s", k->dir_path, o->file);
             log_remove(path);
             free(path);
         }
-    unlock(k);
+    unlock_log_dir(k);
 }
 
 /* ---------------------------------------------------------------- on the loop */
 
-static void on_time(uv_timer_t *timer);
+static void on_timer(uv_timer_t *timer);
 
-static void look_again_later(struct log_keeper *k)
+static void schedule_scan(struct log_keeper *k)
 {
-    unlock(k);
-    forget(k);
+    unlock_log_dir(k);
+    free_log_list(k);
     if (!k->closing)
-        uv_timer_start(&k->timer, on_time, LOOK_MS, 0);
+        uv_timer_start(&k->timer, on_timer, SCAN_MS, 0);
 }
 
-static bool find_strays(struct log_keeper *k)
+static bool find_orphans(struct log_keeper *k)
 {
     bool found = false;
 
-    for (struct owned *o = k->owned; o != NULL; o = o->next) {
+    for (struct service_log *o = k->logs; o != NULL; o = o->next) {
         const struct resource *r =
             cluster_resource_by_name(replica_cluster(k->replica), o->service);
-        o->stray = r == NULL || (o->id != 0 && o->id != r->id);
-        found |= o->stray;
+        o->is_orphan = r == NULL || (o->id != 0 && o->id != r->id);
+        found |= o->is_orphan;
     }
     return found;
 }
@@ -198,43 +198,43 @@ static bool find_strays(struct log_keeper *k)
 static void on_removed(uv_work_t *work, int status)
 {
     (void)status;
-    look_again_later((struct log_keeper *)work);
+    schedule_scan((struct log_keeper *)work);
 }
 
 static void on_locked(uv_work_t *work, int status)
 {
     struct log_keeper *k = (struct log_keeper *)work;
 
-    if (status != 0 || k->closing || k->lock < 0 || !find_strays(k) ||
-        uv_queue_work(k->loop, &k->work, on_remove, on_removed) != 0)
-        look_again_later(k);
+    if (status != 0 || k->closing || k->lock < 0 || !find_orphans(k) ||
+        uv_queue_work(k->loop, &k->work, remove_orphans, on_removed) != 0)
+        schedule_scan(k);
 }
 
-static void on_current(uint32_t code, void *data)
+static void on_barrier_done(uint32_t code, void *data)
 {
     struct log_keeper *k = data;
 
-    if (code != 0 || k->closing || !find_strays(k) ||
-        uv_queue_work(k->loop, &k->work, on_lock, on_locked) != 0)
-        look_again_later(k);
+    if (code != 0 || k->closing || !find_orphans(k) ||
+        uv_queue_work(k->loop, &k->work, lock_log_dir, on_locked) != 0)
+        schedule_scan(k);
 }
 
-static void on_looked(uv_work_t *work, int status)
+static void on_scanned(uv_work_t *work, int status)
 {
     struct log_keeper *k = (struct log_keeper *)work;
 
-    if (status == 0 && !k->closing && find_strays(k))
-        relay_read(k->relay, BARRIER_MS, on_current, k);
+    if (status == 0 && !k->closing && find_orphans(k))
+        relay_read(k->relay, BARRIER_MS, on_barrier_done, k);
     else
-        look_again_later(k);
+        schedule_scan(k);
 }
 
-static void on_time(uv_timer_t *timer)
+static void on_timer(uv_timer_t *timer)
 {
     struct log_keeper *k = timer->data;
 
-    if (uv_queue_work(k->loop, &k->work, on_look, on_looked) != 0)
-        look_again_later(k);
+    if (uv_queue_work(k->loop, &k->work, scan_logs, on_scanned) != 0)
+        schedule_scan(k);
 }
 
 struct log_keeper *log_keeper_open(uv_loop_t *loop, const struct config *config,
@@ -246,11 +246,11 @@ struct log_keeper *log_keeper_open(uv_loop_t *loop, const struct config *config,
     k->lock = -1;
     k->replica = replica;
     k->relay = relay;
-    k->folder = xasprintf("%s/resources", config->data_dir);
-    k->most = (uint64_t)config->service_log_mib << 20;
+    k->dir_path = xasprintf("%s/resources", config->data_dir);
+    k->bytes_max = (uint64_t)config->service_log_mib << 20;
     uv_timer_init(loop, &k->timer);
     k->timer.data = k;
-    look_again_later(k);
+    schedule_scan(k);
     return k;
 }
 
@@ -262,7 +262,7 @@ void log_keeper_close(struct log_keeper *k)
 
 void log_keeper_free(struct log_keeper *k)
 {
-    forget(k);
-    free(k->folder);
+    free_log_list(k);
+    free(k->dir_path);
     free(k);
 }

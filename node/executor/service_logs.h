@@ -5,7 +5,7 @@
  * again under its name (resources/logs/owner.h), may have to be removed.
  *
  * Invariant: no log of a resource that exists is removed. This replica may be old, above
- * all after a start, so a barrier comes first (relay_read()). After the barrier the copy has all
+ * all after a start, so a barrier comes first (relay_read()). After the barrier the replica has all
  * that was committed before it. A thread removes the files, since the disk may hang. Meanwhile a
  * resource of the same name may be created. So the thread first takes the lock of the directory; no
  * service here gets its log without that lock. The loop checks which resources are missing only

@@ -44,18 +44,19 @@ static bool is_in_held_cgroup(pid_t pid, int holds)
 {
     char *top = cgroup_mount_point(), *own = cgroup_path_of(pid);
     char *path = top != NULL && own != NULL ? xasprintf("%s%s/", top, own) : NULL;
-    bool is_held = false;
+    bool is_held_by_resource = false;
     struct hold hold;
 
-    for (unsigned at = 0; path != NULL && !is_held && holds_next(holds, HOLD_CGROUP, &at, &hold);) {
+    for (unsigned at = 0;
+         path != NULL && !is_held_by_resource && holds_next(holds, HOLD_CGROUP, &at, &hold);) {
         size_t len = strlen(hold.path);
 
-        is_held = len > 0 && strncmp(path, hold.path, len) == 0 && path[len] == '/';
+        is_held_by_resource = len > 0 && strncmp(path, hold.path, len) == 0 && path[len] == '/';
     }
     free(path);
     free(own);
     free(top);
-    return is_held;
+    return is_held_by_resource;
 }
 
 static int open_holds(const struct service_question *q)
@@ -69,7 +70,7 @@ static int open_holds(const struct service_question *q)
     return fd;
 }
 
-static bool is_held(const struct service_question *q)
+static bool is_held_by_resource(const struct service_question *q)
 {
     int holds = open_holds(q);
     struct hold hold;
@@ -87,7 +88,7 @@ bool service_has_process(const struct service_question *q)
 {
     struct process_stat after;
 
-    if (!descends_from(q->pid, q->ancestor, 0) && !is_held(q))
+    if (!descends_from(q->pid, q->ancestor, 0) && !is_held_by_resource(q))
         return false;
     /* Check the age last: a process that has had the id all along is the one that was examined. */
     return process_stat(q->pid, &after) &&

@@ -51,7 +51,7 @@ uint32_t timeout_of(const struct type *t, const struct resource *r, const char *
 
 /* Get how long a resource with a driver may take to stop. Its StopTimeout need not limit the whole
  * offline (a guest may be saved first), so the monitor's limit counts. Then it is terminated. */
-static uint64_t driven_promise_ms(const struct type *t, const struct resource *r)
+static uint64_t driver_stop_limit_ms(const struct type *t, const struct resource *r)
 {
     struct arena a = {0};
     struct value map = properties_map(NULL, r, &a);
@@ -68,7 +68,7 @@ static uint64_t driven_promise_ms(const struct type *t, const struct resource *r
 /* Get how long a resource may take to stop: its StopTimeout, after which it is killed. A
  * StopCommand doubles the time, since it runs again to clean up after the kill. If the type has no
  * StopTimeout, use the resource's PendingTimeout. */
-static uint64_t promise_ms(const struct resource *r)
+static uint64_t stop_limit_ms(const struct resource *r)
 {
     const struct type *t = type_find(r->type);
     bool own = t != NULL && type_find_property(t, "StopTimeout") != NULL;
@@ -76,16 +76,16 @@ static uint64_t promise_ms(const struct resource *r)
     unsigned times = 1;
 
     if (t != NULL && t->driver != NULL)
-        return driven_promise_ms(t, r);
+        return driver_stop_limit_ms(t, r);
     for (unsigned i = 0; own && i < r->property_count; i++)
         if (name_equal(r->properties[i].name, "StopCommand"))
             times = 2;
     return ms != UINT32_MAX ? (uint64_t)ms * times : UINT64_MAX;
 }
 
-static void promise_add(struct stop_times *p, const struct resource *r)
+static void stop_times_add(struct stop_times *p, const struct resource *r)
 {
-    uint64_t ms = promise_ms(r);
+    uint64_t ms = stop_limit_ms(r);
 
     p->resources++;
     if (ms > p->longest_ms)
@@ -105,7 +105,7 @@ struct stop_times stop_times_of(const struct cluster *c, uint32_t id, bool other
         for (unsigned i = 0; i < g->resource_count; i++)
             if (g->resources[i]->state != RESOURCE_OFFLINE &&
                 g->resources[i]->state != RESOURCE_FAILED)
-                promise_add(&p, g->resources[i]);
+                stop_times_add(&p, g->resources[i]);
     }
     return p;
 }

@@ -13,7 +13,7 @@
 #include "node/executor/stop_timeouts.h"
 
 /* Return whether `g` needs the provider only for promotions whose copies can be suspended. The
- * monitor ends a promotion with its copy, and the rest of its group with it. */
+ * monitor stops a promotion with its copy, and the rest of its group with it. */
 static bool needs_only_guarded_roles(const struct group *g, const struct group_dependency *d)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
@@ -25,8 +25,8 @@ static bool needs_only_guarded_roles(const struct group *g, const struct group_d
     return d->kind != GROUP_DEPENDENCY_SAME_NODE;
 }
 
-/* The monitor decides for each group alone, and nothing may run on without what it depends on. */
-bool group_continues(const struct group *g)
+/* The monitor decides for each group alone, and nothing may run without its providers. */
+bool group_runs_without_lease(const struct group *g)
 {
     const struct group *set = group_definition(g);
 
@@ -64,7 +64,7 @@ const char *suspension_settings_obstacle(const struct cluster *c, const struct r
     return why;
 }
 
-static bool runs(const struct resource *r)
+static bool is_active(const struct resource *r)
 {
     return r->state != RESOURCE_OFFLINE && r->state != RESOURCE_FAILED;
 }
@@ -76,14 +76,14 @@ const char *suspension_group_obstacle(const struct cluster *c, const struct grou
     bool any_runs = false;
 
     for (unsigned i = 0; i < g->resource_count; i++)
-        any_runs |= runs(g->resources[i]);
+        any_runs |= is_active(g->resources[i]);
     for (unsigned i = 0; i < g->resource_count && why == NULL; i++) {
         const struct resource *r = g->resources[i];
 
-        if (any_runs && !runs(r))
+        if (any_runs && !is_active(r))
             continue;
         why = suspension_settings_obstacle(c, r);
-        if (why == NULL && runs(r))
+        if (why == NULL && is_active(r))
             why = r->state == RESOURCE_ONLINE ? r->unsuspendable : "it is starting or stopping";
         if (why != NULL)
             *ret = r;
@@ -93,9 +93,10 @@ const char *suspension_group_obstacle(const struct cluster *c, const struct grou
 
 /* ------------------------------------------------------------ to the monitor */
 
-static struct monitor_suspension terms_of(const struct executor *x, const struct resource *r)
+static struct monitor_suspension suspension_terms(const struct executor *x,
+                                                  const struct resource *r)
 {
-    bool continues = r->continues && group_continues(r->group);
+    bool continues = r->continues && group_runs_without_lease(r->group);
     bool may = !continues && suspension_settings_obstacle(executor_state(x), r) == NULL;
 
     return (struct monitor_suspension){r->group->id, may ? r->suspend_timeout_ms : 0,
@@ -104,7 +105,7 @@ static struct monitor_suspension terms_of(const struct executor *x, const struct
 }
 
 /* Clusters on one machine may have equal names, but the ids of data directories are random. */
-static uint64_t identity_of(const struct cluster *c, const struct resource *r)
+static uint64_t resource_identity(const struct cluster *c, const struct resource *r)
 {
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
         if (n->disk != NULL && n->disk[0] != '\0')
@@ -116,13 +117,13 @@ void executor_add_suspension(const struct executor *x, struct local *l, const st
                              struct monitor_order *order)
 {
     l->suspension.is_orphan = false;
-    order->suspension = l->suspension.terms = terms_of(x, r);
-    order->identity = identity_of(executor_state(x), r);
+    order->suspension = l->suspension.terms = suspension_terms(x, r);
+    order->identity = resource_identity(executor_state(x), r);
 }
 
-static void update_terms(const struct executor *x, struct local *l, const struct resource *r)
+static void send_changed_terms(const struct executor *x, struct local *l, const struct resource *r)
 {
-    const struct monitor_suspension now = terms_of(x, r), *sent = &l->suspension.terms;
+    const struct monitor_suspension now = suspension_terms(x, r), *sent = &l->suspension.terms;
 
     if (now.group != sent->group || now.limit_ms != sent->limit_ms ||
         now.requested != sent->requested || now.continues != sent->continues ||
@@ -150,7 +151,7 @@ void executor_note_suspension(struct executor *x, struct local *l, const struct 
     s->obstacle = m != NULL ? xstrdup(m->unsuspendable) : NULL;
 }
 
-/* The report is only for people, and is not repeated if it is lost. */
+/* Report a finished suspension. This is only informational, and is not repeated if it is lost. */
 static void report_resumption(struct executor *x, struct local *l, const struct resource *r)
 {
     struct phrase phrase;
@@ -167,7 +168,7 @@ void executor_follow_suspension(struct executor *x, struct local *l, const struc
 {
     const char *why = l->suspension.obstacle;
 
-    update_terms(x, l, r);
+    send_changed_terms(x, l, r);
     if (l->suspension.unreported_ms != 0)
         report_resumption(x, l, r);
     if (l->suspension.terms.limit_ms == 0 || l->state != MONITOR_ONLINE ||
@@ -193,7 +194,7 @@ static bool awaits_start(const struct local *l, const struct resource *r)
 }
 
 /* A provider that has died without quorum starts again, and its dependents must follow. */
-static bool has_providers(const struct executor *x, const struct resource *r)
+static bool providers_are_online(const struct executor *x, const struct resource *r)
 {
     for (unsigned i = 0; i < r->provider_count; i++) {
         const struct local *p = executor_local(x, r->providers[i]->id);
@@ -209,7 +210,7 @@ bool executor_follow_orphan(struct executor *x, struct local *l, const struct re
     if (l == NULL || !l->suspension.is_orphan)
         return false;
     if (r != NULL && r->group->owner == x->self && l->state == MONITOR_ONLINE &&
-        terms_of(x, r).continues && awaits_start(l, r) && has_providers(x, r))
+        suspension_terms(x, r).continues && awaits_start(l, r) && providers_are_online(x, r))
         return r->state == RESOURCE_OFFLINE;
     if (l->state != MONITOR_TERMINATING)
         monitor_terminate(x->monitor, l->id);

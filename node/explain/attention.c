@@ -162,7 +162,7 @@ const char *attention_time_until(const struct finder *f, uint64_t until_ms)
     return text_duration(f->a, until_ms > now_ms ? until_ms - now_ms : 0);
 }
 
-/* -------------------------------------------------------------- the whole */
+/* --------------------------------------------------------------- the list */
 
 static int compare_items(const void *first, const void *second)
 {
@@ -178,7 +178,7 @@ static int compare_items(const void *first, const void *second)
 }
 
 /* Return whether the advice for `kind` can be followed without a quorum. */
-static bool advises_without_quorum(enum attention_kind kind)
+static bool advice_holds_without_quorum(enum attention_kind kind)
 {
     return kind == ATTENTION_NO_QUORUM || kind == ATTENTION_REFUSED_BY ||
            kind == ATTENTION_NODE_DOWN || kind == ATTENTION_NODE_OFF ||
@@ -192,18 +192,18 @@ void attention_find(const struct attention_facts *facts, struct attention *ret)
 
     *ret = (struct attention){0};
     f.streaks = crash_loops_find(facts->cluster, f.a);
-    attention_of_cluster(&f);
-    attention_of_nodes(&f);
-    attention_of_networks(&f);
-    attention_of_groups(&f);
-    attention_of_disks(&f);
-    attention_of_standbys(&f);
+    attention_check_cluster(&f);
+    attention_check_nodes(&f);
+    attention_check_networks(&f);
+    attention_check_groups(&f);
+    attention_check_disks(&f);
+    attention_check_standbys(&f);
     /* Without a quorum the other items stay, or an alert would take them for fixed. But the
      * cluster does nothing about them. */
     for (unsigned i = 0; !facts->quorum && i < ret->count; i++) {
         if (ret->items[i].kind != ATTENTION_NO_QUORUM)
             ret->items[i].does = NULL;
-        if (!advises_without_quorum(ret->items[i].kind))
+        if (!advice_holds_without_quorum(ret->items[i].kind))
             ret->items[i].advice = NULL;
     }
     for (unsigned i = 0; i < ret->count; i++)

@@ -2,7 +2,7 @@
  * alerts. docs/reference/attention.md lists the kinds of item. attention_facts.c gathers the facts,
  * and writes the answer to cluster.attention.
  *
- * Pure: no I/O and no clock. The number of items does not grow with the number of groups. */
+ * Pure: no I/O and no clock. The list's length does not grow with the number of groups. */
 #ifndef HOLDFAST_NODE_EXPLAIN_ATTENTION_H
 #define HOLDFAST_NODE_EXPLAIN_ATTENTION_H
 
@@ -106,12 +106,12 @@ struct member_facts {
     bool deviant;                  /* The node's replica differed. */
     const char *refuses;           /* Why it refuses the answering node. */
     const char *refused;           /* Why a start on its data directory was refused. */
-    const char *trouble, *exposed; /* The node's remarks: self_report.h. */
-    const char *misses;            /* The first node that is up, and that it does not reach. */
+    const char *trouble, *exposed; /* The node's own: self_report.h. */
+    const char *misses;            /* The first node that is up and that it cannot reach. */
     const char *aio;               /* aio_limit_warning(). */
     uint64_t certificate_until_ms; /* 0: none, or not known. */
     const char *version;           /* peers_version(). */
-    uint32_t clock_against;        /* These two as in struct standby_clock. */
+    uint32_t clock_against;        /* See struct standby_clock. */
     uint64_t clock_apart_ms;
 };
 
@@ -130,7 +130,7 @@ struct attention_facts {
     const struct member_facts *members;
     unsigned member_count;
     const struct lacks *lacks, *predictions; /* The results of the standby checks; NULL: none. */
-    const struct lacks *hashes;              /* Likewise, of SameFiles. */
+    const struct lacks *hashes;              /* The hashes of SameFiles; NULL: none. */
 };
 
 /* ------------------------------------------------------------------ items */
@@ -146,7 +146,7 @@ struct attention_names {
     unsigned count; /* All objects, named or not. */
 };
 
-/* A call that helps. */
+/* An API call that a console offers as the fix. */
 struct attention_action {
     const char *label; /* "Start it again" */
     const char *method;

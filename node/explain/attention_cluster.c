@@ -7,7 +7,7 @@
 #include "node/membership/disk_witness.h"
 #include "node/views/modes.h"
 
-static bool is_refused(const struct attention_facts *facts)
+static bool any_member_refuses(const struct attention_facts *facts)
 {
     for (unsigned i = 0; i < facts->member_count; i++)
         if (facts->members[i].refuses != NULL)
@@ -15,7 +15,7 @@ static bool is_refused(const struct attention_facts *facts)
     return false;
 }
 
-static void find_stall(const struct finder *f)
+static void report_stalled_log(const struct finder *f)
 {
     struct attention_item *item = attention_add(f, ATTENTION_NO_QUORUM, NULL);
 
@@ -27,7 +27,7 @@ static void find_stall(const struct finder *f)
     item->advice = "check the voters' data directories for hung or full disks";
 }
 
-static void find_no_quorum(const struct finder *f)
+static void report_no_quorum(const struct finder *f)
 {
     const struct attention_facts *facts = f->facts;
     struct attention_item *item = attention_add(f, ATTENTION_NO_QUORUM, NULL);
@@ -49,7 +49,7 @@ static void find_no_quorum(const struct finder *f)
                                   facts->suspended, facts->suspended == 1 ? " is" : "s are");
     /* A member that refuses this node runs and is reached: its item has the remedy. The advice to
      * give up data comes last, since the others may be about to start. */
-    if (!is_refused(facts))
+    if (!any_member_refuses(facts))
         item->advice =
             "start holdfastd on the other nodes; if it is running, check the network; if all "
             "addresses have changed, list the new ones as `peers` in every node's file "
@@ -86,7 +86,7 @@ static struct votes count_votes(const struct attention_facts *facts)
     return v;
 }
 
-bool attention_has_reserve(const struct finder *f)
+bool attention_has_spare_voter(const struct finder *f)
 {
     const struct votes v = count_votes(f->facts);
 
@@ -94,7 +94,7 @@ bool attention_has_reserve(const struct finder *f)
 }
 
 /* Report if the loss of one more voter would stop the cluster. */
-static void find_no_reserve(const struct finder *f)
+static void check_spare_voters(const struct finder *f)
 {
     const struct votes v = count_votes(f->facts);
     const char *const *names = v.known.first;
@@ -128,8 +128,8 @@ static void find_no_reserve(const struct finder *f)
     item->advice = advice;
 }
 
-/* A disk witness that is a member, but down, has the item of a node. */
-static void find_witness(const struct finder *f)
+/* A disk witness that is a member, but down, is reported like any other node. */
+static void check_witness(const struct finder *f)
 {
     bool is_member = disk_witness_of(f->facts->cluster) != NULL;
     struct witness_setting setting;
@@ -146,7 +146,7 @@ static void find_witness(const struct finder *f)
 }
 
 /* Report if an upgrade lacks only its last step, the new functional level. */
-static void find_level(const struct finder *f)
+static void check_functional_level(const struct finder *f)
 {
     uint32_t level = cluster_level(f->facts->cluster);
     uint32_t possible = cluster_level_possible(f->facts->cluster);
@@ -177,7 +177,7 @@ static void explain_manual_primary(const struct finder *f, const struct resource
                                 keep);
 }
 
-static void find_maintenance(const struct finder *f)
+static void check_maintenance(const struct finder *f)
 {
     const struct maintenance *m = cluster_maintenance(f->facts->cluster);
 
@@ -203,7 +203,7 @@ static void find_maintenance(const struct finder *f)
                                   attention_time_until(f, m->probes_until_ms));
 }
 
-static void find_modes(const struct finder *f)
+static void check_modes(const struct finder *f)
 {
     static const enum attention_kind kinds[] = {
         [MODE_CLUSTER_STOPPED] = ATTENTION_CLUSTER_STOPPED,
@@ -226,7 +226,7 @@ static void find_modes(const struct finder *f)
     }
 }
 
-static void find_open(const struct finder *f)
+static void check_authentication(const struct finder *f)
 {
     if (f->facts->open_at == NULL)
         return;
@@ -237,9 +237,9 @@ static void find_open(const struct finder *f)
     item->advice = "`holdfast cluster secure --check`";
 }
 
-/* holdfast-web keeps a value below this key for each alert that no program has taken, with the name
- * of the node that tried last: clients/web/alerts/sent.h. */
-static void find_failed_alerts(const struct finder *f)
+/* holdfast-web keeps a value below this key for each alert that no program has delivered, with the
+ * name of the node that tried last: clients/web/alerts/sent.h. */
+static void check_failed_alerts(const struct finder *f)
 {
     const struct cluster *c = f->facts->cluster;
     const struct registry_key *failed = cluster_registry_key(c, "Holdfast\\Alerts\\Failed");
@@ -257,7 +257,7 @@ static void find_failed_alerts(const struct finder *f)
                                 n != NULL ? n->name : "the nodes");
 }
 
-static void add_web_certificate(const struct finder *f, const struct node *n, uint64_t until_ms)
+static void report_web_certificate(const struct finder *f, const struct node *n, uint64_t until_ms)
 {
     const uint64_t week_ms = UINT64_C(7) * 86400 * 1000, now_ms = f->facts->now_ms;
     struct attention_item *item =
@@ -276,7 +276,7 @@ static void add_web_certificate(const struct finder *f, const struct node *n, ui
 }
 
 /* holdfast-web notes a certificate that expires soon: clients/web/alerts/expiry.h. */
-static void find_web_certificates(const struct finder *f)
+static void check_web_certificates(const struct finder *f)
 {
     const struct cluster *c = f->facts->cluster;
     const struct registry_key *key = cluster_registry_key(c, "Holdfast\\Web\\Certificates");
@@ -290,30 +290,30 @@ static void find_web_certificates(const struct finder *f)
             continue;
         const char *text = arena_strndup(f->a, (const char *)v->data, v->len);
         if (scan_u64(&text, &until_s) && until_s <= INT64_MAX / 1000)
-            add_web_certificate(f, n, until_s * 1000);
+            report_web_certificate(f, n, until_s * 1000);
     }
 }
 
-void attention_of_cluster(const struct finder *f)
+void attention_check_cluster(const struct finder *f)
 {
     const struct attention_facts *facts = f->facts;
 
     if (facts->quorum)
-        find_no_reserve(f);
+        check_spare_voters(f);
     else if (facts->stalled)
-        find_stall(f);
+        report_stalled_log(f);
     else
-        find_no_quorum(f);
+        report_no_quorum(f);
     if (facts->read_only != NULL)
         attention_add(f, ATTENTION_READ_ONLY, NULL)->text =
             arena_printf(f->a, "nothing can be changed: %s", facts->read_only);
     if (facts->copies_differ != NULL)
         attention_add(f, ATTENTION_COPIES_DIFFER, NULL)->text = facts->copies_differ;
-    find_witness(f);
-    find_failed_alerts(f);
-    find_web_certificates(f);
-    find_maintenance(f);
-    find_modes(f);
-    find_open(f);
-    find_level(f);
+    check_witness(f);
+    check_failed_alerts(f);
+    check_web_certificates(f);
+    check_maintenance(f);
+    check_modes(f);
+    check_authentication(f);
+    check_functional_level(f);
 }

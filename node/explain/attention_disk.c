@@ -1,18 +1,18 @@
 /* Shared storage that two nodes could write to at once, or whose group would not fail over without
- * a person. node/views/disk_verdict.h decides that, and words the remedies. */
+ * a person. node/views/disk_verdict.h decides that, and provides the remedies. */
 #include "node/explain/attention_private.h"
 #include "node/types/disk_settings.h"
 #include "node/views/disk_verdict.h"
 
-/* Each matter has one item, which names all its resources, and explains the first. */
-enum matter {
+/* Each problem has one attention item, which names all its resources and explains the first. */
+enum problem {
     NO_GUARD,
     PAUSED_WATCHDOG,
     WAITS,
     UNTESTED,
     UNTESTED_WATCHDOG,
     DIFFERS,
-    MATTER_COUNT
+    PROBLEM_COUNT
 };
 
 struct affected {
@@ -21,7 +21,7 @@ struct affected {
     const struct resource *last;
 };
 
-static enum matter matter_of(const struct disk_verdict *d)
+static enum problem classify_verdict(const struct disk_verdict *d)
 {
     if (d->differs_from != NULL)
         return DIFFERS;
@@ -32,7 +32,7 @@ static enum matter matter_of(const struct disk_verdict *d)
         d->node->state != NODE_DOWN && d->resource->group->fencing_resource == 0)
         return WAITS;
     if (!d->untested)
-        return MATTER_COUNT;
+        return PROBLEM_COUNT;
     return d->guard == DISK_GUARD_WATCHDOG ? UNTESTED_WATCHDOG : UNTESTED;
 }
 
@@ -47,7 +47,8 @@ static void affected_add(struct affected *all, const struct disk_verdict *d)
     all->last = d->resource;
 }
 
-static void examine_group(const struct finder *f, const struct group *g, struct affected *matters)
+static void check_group_disks(const struct finder *f, const struct group *g,
+                              struct affected *problems)
 {
     struct disk_hosts hosts;
     bool has_hosts = false;
@@ -61,33 +62,33 @@ static void examine_group(const struct finder *f, const struct group *g, struct 
         for (unsigned k = 0; k < hosts.count; k++) {
             const struct disk_verdict d = disk_verdict_on(&hosts, g->resources[i], k);
 
-            if (matter_of(&d) != MATTER_COUNT)
-                affected_add(&matters[matter_of(&d)], &d);
+            if (classify_verdict(&d) != PROBLEM_COUNT)
+                affected_add(&problems[classify_verdict(&d)], &d);
         }
     }
 }
 
-static const char *text_of(const struct finder *f, enum matter matter, const struct affected *all,
-                           const struct disk_words *w)
+static const char *problem_text(const struct finder *f, enum problem problem,
+                                const struct affected *all, const struct disk_texts *w)
 {
     const char *names = attention_names_text(f, &all->resources);
     const char *s = plural_s(all->resources.count);
 
-    if (matter == NO_GUARD)
+    if (problem == NO_GUARD)
         return arena_printf(
             f->a,
             "%s%s %s can fail over without fencing: a node that was frozen or "
             "paused would write at the same time as the new owner, and destroy data",
             disk_type_mounts(all->first.resource->type) ? "file system" : "resource", s, names);
-    if (matter == DIFFERS)
+    if (problem == DIFFERS)
         return arena_printf(f->a, "resource%s %s would not use the same disk on all nodes (%s): %s",
                             s, names, w->reason, w->consequence);
-    if (matter == UNTESTED_WATCHDOG)
+    if (problem == UNTESTED_WATCHDOG)
         return arena_printf(f->a,
                             "the watchdog that guards resource%s %s has not been tested on %s, and "
                             "some watchdogs never reset their machine",
                             s, names, attention_names_text(f, &all->nodes));
-    if (matter == UNTESTED)
+    if (problem == UNTESTED)
         return arena_printf(f->a,
                             "the reservation of resource%s %s has not been tested, and does not "
                             "separate virtual machines that share their host's initiator",
@@ -98,7 +99,7 @@ static const char *text_of(const struct finder *f, enum matter matter, const str
         w->reason != NULL ? arena_printf(f->a, " (%s)", w->reason) : "", w->consequence);
 }
 
-static void add_item(const struct finder *f, enum matter matter, const struct affected *all)
+static void report_problem(const struct finder *f, enum problem problem, const struct affected *all)
 {
     static const enum attention_kind kinds[] = {[NO_GUARD] = ATTENTION_DISK_UNGUARDED,
                                                 [PAUSED_WATCHDOG] = ATTENTION_DISK_UNGUARDED,
@@ -112,22 +113,22 @@ static void add_item(const struct finder *f, enum matter matter, const struct af
         nodes = arena_printf(f->a, "its owner (any of %s)", nodes);
     else if (all->first.predicted)
         nodes = arena_printf(f->a, "%s takes it over and", nodes);
-    const struct disk_words w = disk_verdict_words(f->facts->cluster, &all->first, nodes, f->a);
-    bool is_of_watchdog = matter == PAUSED_WATCHDOG || matter == UNTESTED_WATCHDOG;
+    const struct disk_texts w = disk_verdict_texts(f->facts->cluster, &all->first, nodes, f->a);
+    bool is_of_watchdog = problem == PAUSED_WATCHDOG || problem == UNTESTED_WATCHDOG;
     struct attention_item *item =
-        attention_add(f, kinds[matter], is_of_watchdog ? "watchdog" : NULL);
+        attention_add(f, kinds[problem], is_of_watchdog ? "watchdog" : NULL);
     item->names = all->resources;
-    item->text = text_of(f, matter, all, &w);
+    item->text = problem_text(f, problem, all, &w);
     item->advice = w.remedy;
 }
 
-void attention_of_disks(const struct finder *f)
+void attention_check_disks(const struct finder *f)
 {
-    struct affected matters[MATTER_COUNT] = {0};
+    struct affected problems[PROBLEM_COUNT] = {0};
 
     for (const struct group *g = NULL; (g = cluster_next_group(f->facts->cluster, g)) != NULL;)
-        examine_group(f, g, matters);
-    for (enum matter matter = 0; matter < MATTER_COUNT; matter++)
-        if (matters[matter].last != NULL)
-            add_item(f, matter, &matters[matter]);
+        check_group_disks(f, g, problems);
+    for (enum problem problem = 0; problem < PROBLEM_COUNT; problem++)
+        if (problems[problem].last != NULL)
+            report_problem(f, problem, &problems[problem]);
 }

@@ -1,5 +1,5 @@
-/* The answer to cluster.attention: gathers what this node knows, and shows what attention.h makes
- * of it. */
+/* The answer to cluster.attention: gathers this node's facts, and writes the items that
+ * attention_find() derives from them. */
 #include "base/clock.h"
 #include "consensus/consensus.h"
 #include "node/executor/executor.h"
@@ -69,8 +69,9 @@ static void gather_members(const struct view *v, struct attention_facts *facts, 
     facts->member_count = count;
 }
 
-/* Of the past only the state is known: not who voted, nor what the nodes said of themselves. */
-static struct attention_facts gather_past(const struct view *v, uint64_t now_ms, struct arena *a)
+/* For a past time only the state is known: not the voters, nor the nodes' own reports. */
+static struct attention_facts gather_past_facts(const struct view *v, uint64_t now_ms,
+                                                struct arena *a)
 {
     struct member_facts *members = arena_alloc(a, NODES_MAX * sizeof *members);
     struct attention_facts facts = {
@@ -87,10 +88,11 @@ static struct attention_facts gather_past(const struct view *v, uint64_t now_ms,
     return facts;
 }
 
-static struct attention_facts gather(const struct view *v, uint64_t now_ms, struct arena *a)
+static struct attention_facts gather_current_facts(const struct view *v, uint64_t now_ms,
+                                                   struct arena *a)
 {
     enum { TEXT_BYTES = 300 };
-    char *lack = arena_alloc(a, TEXT_BYTES);
+    char *no_space = arena_alloc(a, TEXT_BYTES);
     struct attention_facts facts = {
         .cluster = v->cluster,
         .now_ms = now_ms,
@@ -99,7 +101,8 @@ static struct attention_facts gather(const struct view *v, uint64_t now_ms, stru
         .as_of_ms = view_copy_as_of_ms(v),
         .has_data = view_copy_has_data(v),
         .suspended = v->executor != NULL ? executor_suspended(v->executor) : 0,
-        .read_only = space_is_lacking(v->cluster, v->consensus, lack, TEXT_BYTES) ? lack : NULL,
+        .read_only =
+            space_is_lacking(v->cluster, v->consensus, no_space, TEXT_BYTES) ? no_space : NULL,
         .lacks = standby_lacks(v->standby),
         .predictions = standby_predictions(v->standby),
         .hashes = standby_hashes(v->standby),
@@ -113,7 +116,8 @@ static struct attention_facts gather(const struct view *v, uint64_t now_ms, stru
 void view_attention_facts(const struct view *v, uint64_t now_ms, struct arena *a,
                           struct attention_facts *ret)
 {
-    *ret = v->consensus != NULL ? gather(v, now_ms, a) : gather_past(v, now_ms, a);
+    *ret =
+        v->consensus != NULL ? gather_current_facts(v, now_ms, a) : gather_past_facts(v, now_ms, a);
 }
 
 /* ----------------------------------------------------------------- answer */
@@ -164,7 +168,7 @@ void view_attention_item(const struct attention_item *item, struct sink *s)
 void view_attention(const struct view *v, struct sink *s)
 {
     struct arena a = {0};
-    const struct attention_facts facts = gather(v, clock_wall_ms(), &a);
+    const struct attention_facts facts = gather_current_facts(v, clock_wall_ms(), &a);
     struct attention found;
 
     attention_find(&facts, &found);

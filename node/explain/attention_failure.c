@@ -1,4 +1,4 @@
-/* The rules for groups whose resources fail. attention_fold.c makes items by them. */
+/* The attention rules for groups whose resources fail. */
 #include "base/error.h"
 #include "base/format/duration.h"
 #include "base/format/shell_quote.h"
@@ -23,17 +23,17 @@ static bool is_failed(const struct finder *f, struct finding *found)
     const struct group *g = found->group;
     const struct resource *r = g->state == GROUP_FAILED ? view_failed_resource(g) : NULL;
 
-    if (r == NULL || badge_is_overdue(g, f->facts->now_ms))
+    if (r == NULL || badge_maintenance_is_overdue(g, f->facts->now_ms))
         return false;
     found->cause = r->maintenance ? CAUSE_FAILED : r->verdict.cause;
-    if (badge_has_failed_as_planned(g))
+    if (badge_is_down_in_maintenance(g))
         found->cause = CAUSE_IN_MAINTENANCE;
     found->since_ms = g->since_ms;
     return true;
 }
 
 /* Get what is planned for the Failed group `g`; NULL: nothing. */
-static const char *plan_after_failure(const struct finder *f, const struct group *g)
+static const char *planned_recovery_text(const struct finder *f, const struct group *g)
 {
     const struct resource *r = view_failed_resource(g);
     uint64_t at_ms = r->restart_at_ms != 0 ? r->restart_at_ms : r->retry_at_ms;
@@ -47,7 +47,7 @@ static const char *plan_after_failure(const struct finder *f, const struct group
 }
 
 /* Describe how the first Failed resource of `g` has failed, and what was decided about that. */
-static const char *failure_in_words(const struct finder *f, const struct group *g)
+static const char *describe_group_failure(const struct finder *f, const struct group *g)
 {
     const struct resource *r = view_failed_resource(g);
     const char *owner = cluster_node_name(f->facts->cluster, g->owner);
@@ -65,49 +65,50 @@ static void describe_failed(const struct finder *f, const struct fold *fold,
     const char *time = attention_time_since(f, item->since_ms);
 
     item->text =
-        fold_is_one(fold)
+        fold_has_one_group(fold)
             ? arena_printf(f->a, "group %s has been Failed for %s%s", g->name, time,
                            group_should_run(g) ? " and should be Online" : "")
             : arena_printf(f->a, "%s have been Failed for up to %s", fold_subject(f, fold), time);
-    item->detail = fold_with_names(f, fold, failure_in_words(f, g));
-    item->does = plan_after_failure(f, g);
-    item->resource = fold_is_one(fold) ? view_failed_resource(g)->name : NULL;
-    if (badge_has_failed_as_planned(g)) {
+    item->detail = fold_prefix_names(f, fold, describe_group_failure(f, g));
+    item->does = planned_recovery_text(f, g);
+    item->resource = fold_has_one_group(fold) ? view_failed_resource(g)->name : NULL;
+    if (badge_is_down_in_maintenance(g)) {
         item->severity = SEVERITY_NOTICE;
         item->text =
             arena_printf(f->a, "%s: Failed in maintenance, for %s", fold_subject(f, fold), time);
-        item->title = fold_is_one(fold) ? arena_printf(f->a, "%s is down in maintenance", g->name)
-                                        : arena_printf(f->a, "%u groups are down in maintenance",
-                                                       fold->names.count);
+        item->title =
+            fold_has_one_group(fold)
+                ? arena_printf(f->a, "%s is down in maintenance", g->name)
+                : arena_printf(f->a, "%u groups are down in maintenance", fold->names.count);
         item->does = arena_printf(
             f->a,
             "recovers the group when the maintenance ends, and warns once it has been down for %s",
             text_duration(f->a, BADGE_OVERDUE_MS));
     }
-    item->advice = fold_ask_why(f, fold);
+    item->advice = fold_why_command(f, fold);
 }
 
 const struct group_rule attention_failed_rule = {ATTENTION_GROUP_FAILED, BY_CAUSE, true, is_failed,
                                                  describe_failed};
 
-/* This is a kind of its own, since an alert is sent only when its key appears. */
-static bool is_overdue(const struct finder *f, struct finding *found)
+/* An overdue maintenance is a separate kind of item, since an alert is sent only for a new key. */
+static bool is_maintenance_overdue(const struct finder *f, struct finding *found)
 {
     found->cause = CAUSE_IN_MAINTENANCE;
     found->since_ms = found->group->since_ms;
-    return badge_is_overdue(found->group, f->facts->now_ms);
+    return badge_maintenance_is_overdue(found->group, f->facts->now_ms);
 }
 
-static void describe_overdue(const struct finder *f, const struct fold *fold,
-                             struct attention_item *item)
+static void describe_overdue_maintenance(const struct finder *f, const struct fold *fold,
+                                         struct attention_item *item)
 {
     const struct group *g = fold->oldest.group;
     const struct resource *r = view_failed_resource(g);
     const char *time = attention_time_since(f, item->since_ms);
 
-    item->text =
-        arena_printf(f->a, "%s %s been down in maintenance for %s%s", fold_subject(f, fold),
-                     fold_is_one(fold) ? "has" : "have", fold_is_one(fold) ? "" : "up to ", time);
+    item->text = arena_printf(f->a, "%s %s been down in maintenance for %s%s",
+                              fold_subject(f, fold), fold_has_one_group(fold) ? "has" : "have",
+                              fold_has_one_group(fold) ? "" : "up to ", time);
     item->does = "starts nothing before the maintenance ends";
     item->advice = arena_printf(f->a,
                                 "if the work is done, `holdfast resource maintenance %s off`; "
@@ -115,14 +116,15 @@ static void describe_overdue(const struct finder *f, const struct fold *fold,
                                 shell_operand(r->name).text, shell_operand(g->name).text);
     if (r->with_cluster)
         item->advice = "if the work is done, `holdfast cluster maintenance off --wait`";
-    item->resource = fold_is_one(fold) ? r->name : NULL;
+    item->resource = fold_has_one_group(fold) ? r->name : NULL;
 }
 
 const struct group_rule attention_overdue_rule = {ATTENTION_MAINTENANCE_OVERDUE, BY_CAUSE, true,
-                                                  is_overdue, describe_overdue};
+                                                  is_maintenance_overdue,
+                                                  describe_overdue_maintenance};
 
 /* Return whether `g` is Failed, and nothing starts it before `until_ms`. */
-static bool is_given_up(const struct finder *f, const struct group *g, uint64_t until_ms)
+static bool stays_failed_until(const struct finder *f, const struct group *g, uint64_t until_ms)
 {
     const struct resource *r = view_failed_resource(g);
 
@@ -131,33 +133,34 @@ static bool is_given_up(const struct finder *f, const struct group *g, uint64_t 
 }
 
 /* Get member `i` of a set, or as the only one the plain group itself; NULL: there are no more. */
-static const struct group *running_part(const struct group *g, unsigned i)
+static const struct group *member_or_self_at(const struct group *g, unsigned i)
 {
     if (group_is_set(g))
         return i < g->member_count ? g->members[i] : NULL;
     return i == 0 ? g : NULL;
 }
 
-/* Get the longest streak of `g`, or of its members: a set that keeps failing is one matter. */
-static bool streak_find(const struct finder *f, const struct group *g, struct crash_loop *ret)
+/* Get the longest failure streak of `g` or its members: a set that keeps failing gets one item. */
+static bool find_longest_streak(const struct finder *f, const struct group *g,
+                                struct crash_loop *ret)
 {
     const struct group *one;
     struct crash_loop s;
 
     *ret = (struct crash_loop){0};
-    for (unsigned i = 0; (one = running_part(g, i)) != NULL; i++)
+    for (unsigned i = 0; (one = member_or_self_at(g, i)) != NULL; i++)
         if (crash_loop_of_group(&f->streaks, one, f->facts->now_ms, &s) && s.count > ret->count &&
-            !is_given_up(f, one, s.last_ms + CRASH_LOOP_QUIET_MS))
+            !stays_failed_until(f, one, s.last_ms + CRASH_LOOP_QUIET_MS))
             *ret = s;
     return ret->count > 0;
 }
 
-/* The item lasts through each failure and restart, or no alert would ever be due. */
+/* The attention item lasts through each failure and restart, or no alert would ever be due. */
 static bool keeps_failing(const struct finder *f, struct finding *found)
 {
     struct crash_loop streak;
 
-    if (found->group->set != NULL || !streak_find(f, found->group, &streak))
+    if (found->group->set != NULL || !find_longest_streak(f, found->group, &streak))
         return false;
     found->cause = CAUSE_FAILED;
     found->since_ms = streak.first_ms;
@@ -171,10 +174,10 @@ static void describe_failing(const struct finder *f, const struct fold *fold,
     const struct group *one;
     struct crash_loop s;
 
-    for (unsigned i = 0; (one = running_part(fold->oldest.group, i)) != NULL; i++)
+    for (unsigned i = 0; (one = member_or_self_at(fold->oldest.group, i)) != NULL; i++)
         if (crash_loop_is_outage(one, f->facts->now_ms))
             item->severity = SEVERITY_CRITICAL;
-    streak_find(f, fold->oldest.group, &s);
+    find_longest_streak(f, fold->oldest.group, &s);
     const struct resource *r = cluster_resource(f->facts->cluster, s.resource);
     const char *how = s.last != NULL ? failure_text(f, r, s.last->node, s.last->code, s.last->text)
                                      : arena_printf(f->a, "%s failed", r->name);
@@ -182,8 +185,8 @@ static void describe_failing(const struct finder *f, const struct fold *fold,
                                         s.count, text_duration(f->a, s.last_ms - s.first_ms),
                                         attention_time_since(f, s.last_ms), how);
 
-    item->detail = fold_with_names(f, fold, failures);
-    item->text = fold_is_one(fold)
+    item->detail = fold_prefix_names(f, fold, failures);
+    item->text = fold_has_one_group(fold)
                      ? arena_printf(f->a, "%s keeps failing: %s", fold_subject(f, fold), failures)
                      : arena_printf(f->a, "%s keep failing", fold_subject(f, fold));
     item->does = arena_printf(f->a,
@@ -192,13 +195,13 @@ static void describe_failing(const struct finder *f, const struct fold *fold,
                               text_duration(f->a, CRASH_LOOP_QUIET_MS));
     item->advice =
         arena_printf(f->a, "read `holdfast resource logs %s`", shell_operand(r->name).text);
-    item->resource = fold_is_one(fold) ? r->name : NULL;
+    item->resource = fold_has_one_group(fold) ? r->name : NULL;
 }
 
 const struct group_rule attention_failing_rule = {ATTENTION_GROUP_FAILING, BY_CAUSE, true,
                                                   keeps_failing, describe_failing};
 
-static bool has_no_failover(const struct finder *f, struct finding *found)
+static bool has_no_failover_left(const struct finder *f, struct finding *found)
 {
     found->since_ms = found->group->failovers_since_ms;
     return group_failovers_used_up(f->facts->cluster, found->group, &found->until_ms);
@@ -209,7 +212,7 @@ static void describe_no_failover(const struct finder *f, const struct fold *fold
 {
     const struct group *g = fold->oldest.group;
 
-    if (fold_is_one(fold))
+    if (fold_has_one_group(fold))
         item->text = arena_printf(f->a,
                                   "group %s has had %u failover%s within %s, as many as "
                                   "FailoverThreshold allows: if it fails again within %s and "
@@ -224,8 +227,8 @@ static void describe_no_failover(const struct finder *f, const struct fold *fold
                                   fold_subject(f, fold));
     item->advice = arena_printf(
         f->a, "%s; once the cause is fixed, `holdfast group online %s` resets the failover count",
-        fold_ask_why(f, fold), shell_operand(fold->names.first[0]).text);
+        fold_why_command(f, fold), shell_operand(fold->names.first[0]).text);
 }
 
 const struct group_rule attention_no_failover_rule = {ATTENTION_FAILOVERS_USED_UP, BY_OWNER, true,
-                                                      has_no_failover, describe_no_failover};
+                                                      has_no_failover_left, describe_no_failover};

@@ -1,7 +1,7 @@
-/* Makes few items of many groups. Groups with the same cause are folded into one item, and no text
+/* Keeps the attention list short. Groups with the same cause are folded into one item, and no text
  * is made for a group that gets none.
  *
- * Failures of two groups are usually two matters, however alike. Of such kinds the oldest few
+ * Failures of two groups are usually two problems, however alike. For such kinds the oldest few
  * groups get an item each, and only the rest is folded. A newer group never displaces an older one,
  * so a group's item does not clear because others fail. */
 #include <stdlib.h>
@@ -23,9 +23,9 @@ static const struct group_rule *const rules[] = {
 };
 enum { RULE_COUNT = sizeof rules / sizeof rules[0] };
 
-/* ------------------------------------------------------------------ words */
+/* ------------------------------------------------------------------ texts */
 
-bool fold_is_one(const struct fold *fold)
+bool fold_has_one_group(const struct fold *fold)
 {
     return fold->names.count == 1;
 }
@@ -36,22 +36,22 @@ const char *fold_subject(const struct finder *f, const struct fold *fold)
                         attention_names_text(f, &fold->names));
 }
 
-const char *fold_ask_why(const struct finder *f, const struct fold *fold)
+const char *fold_why_command(const struct finder *f, const struct fold *fold)
 {
     return arena_printf(f->a, "`holdfast why %s`", shell_operand(fold->names.first[0]).text);
 }
 
-const char *fold_with_names(const struct finder *f, const struct fold *fold, const char *text)
+const char *fold_prefix_names(const struct finder *f, const struct fold *fold, const char *text)
 {
-    return fold_is_one(fold) ? text
-                             : arena_printf(f->a, "%s. The first: %s",
-                                            attention_names_text(f, &fold->names), text);
+    return fold_has_one_group(fold) ? text
+                                    : arena_printf(f->a, "%s. The first: %s",
+                                                   attention_names_text(f, &fold->names), text);
 }
 
 /* ---------------------------------------------------------------- folding */
 
 /* All that one rule has found. */
-struct counters {
+struct findings {
     struct finding own[ATTENTION_OWN_MAX]; /* The oldest first. */
     unsigned own_count;
     struct fold *folds; /* Owned; one for each cause. */
@@ -72,7 +72,7 @@ static void fold_add(struct fold *fold, const struct finding *found)
     attention_names_add(&fold->names, found->group->name);
 }
 
-static void tally_fold(struct counters *t, const struct finding *found)
+static void fold_by_cause(struct findings *t, const struct finding *found)
 {
     unsigned i = 0;
 
@@ -86,7 +86,7 @@ static void tally_fold(struct counters *t, const struct finding *found)
 }
 
 /* Put `found` among the oldest. If there is no space, the newest is folded. */
-static void tally_rank(struct counters *t, struct finding found)
+static void keep_if_among_oldest(struct findings *t, struct finding found)
 {
     for (unsigned i = 0; i < t->own_count; i++) {
         if (is_older(&found, &t->own[i])) {
@@ -99,7 +99,7 @@ static void tally_rank(struct counters *t, struct finding found)
     if (t->own_count < ATTENTION_OWN_MAX)
         t->own[t->own_count++] = found;
     else
-        tally_fold(t, &found);
+        fold_by_cause(t, &found);
 }
 
 static void fill_item(const struct finder *f, const struct group_rule *rule,
@@ -111,8 +111,8 @@ static void fill_item(const struct finder *f, const struct group_rule *rule,
     rule->describe(f, fold, item);
 }
 
-static void add_items(const struct finder *f, const struct group_rule *rule,
-                      const struct counters *t)
+static void report_findings(const struct finder *f, const struct group_rule *rule,
+                            const struct findings *t)
 {
     for (unsigned i = 0; i < t->own_count; i++) {
         const struct group *g = t->own[i].group;
@@ -131,7 +131,7 @@ static void add_items(const struct finder *f, const struct group_rule *rule,
 }
 
 /* The resources that are in maintenance. */
-struct tended {
+struct maintained {
     struct attention_names names;
     uint64_t since_ms; /* The earliest beginning; 0: one of them is not known. */
 };
@@ -148,7 +148,8 @@ static uint64_t maintenance_since_ms(const struct cluster *c, const struct resou
     return 0;
 }
 
-static void tended_add(struct tended *t, const struct cluster *c, const struct resource *r)
+static void add_maintained_resource(struct maintained *t, const struct cluster *c,
+                                    const struct resource *r)
 {
     bool is_first = t->names.count == 0;
     uint64_t since_ms = is_first || t->since_ms != 0 ? maintenance_since_ms(c, r) : 0;
@@ -178,14 +179,14 @@ const char *attention_maintenance_notices(const struct finder *f)
     return text;
 }
 
-static void add_maintenance(const struct finder *f, const struct tended *tended)
+static void report_maintenance(const struct finder *f, const struct maintained *maintained)
 {
-    const struct attention_names *names = &tended->names;
+    const struct attention_names *names = &maintained->names;
     const char *notices = attention_maintenance_notices(f);
     struct attention_item *item = attention_add(f, ATTENTION_MAINTENANCE, NULL);
 
     item->names = *names;
-    item->since_ms = tended->since_ms;
+    item->since_ms = maintained->since_ms;
     item->text = arena_printf(f->a, "in maintenance, failures are not acted upon: %s%s",
                               attention_names_text(f, names), notices);
     item->detail = arena_printf(f->a, "Failures of %s are not acted upon%s",
@@ -194,18 +195,19 @@ static void add_maintenance(const struct finder *f, const struct tended *tended)
                                 names->count == 1 ? shell_operand(names->first[0]).text : "NAME");
 }
 
-static void tally_sets(const struct finder *f, const struct group_rule *rule,
-                       struct counters *tally)
+static void apply_rule_to_sets(const struct finder *f, const struct group_rule *rule,
+                               struct findings *tally)
 {
     for (const struct group *g = NULL; (g = cluster_next_set(f->facts->cluster, g)) != NULL;) {
         struct finding found = {.group = g};
 
         if (rule->applies(f, &found))
-            tally_rank(tally, found);
+            keep_if_among_oldest(tally, found);
     }
 }
 
-static void tally_group(const struct finder *f, const struct group *g, struct counters *tallies)
+static void apply_rules_to_group(const struct finder *f, const struct group *g,
+                                 struct findings *tallies)
 {
     for (unsigned i = 0; i < RULE_COUNT; i++) {
         const struct group_rule *rule = rules[i];
@@ -214,41 +216,41 @@ static void tally_group(const struct finder *f, const struct group *g, struct co
         if (!rule->applies(f, &found))
             continue;
         if (rule->own_items)
-            tally_rank(&tallies[i], found);
+            keep_if_among_oldest(&tallies[i], found);
         else
-            tally_fold(&tallies[i], &found);
+            fold_by_cause(&tallies[i], &found);
     }
 }
 
-static void attention_of_sets(const struct finder *f, const struct group_rule *rule)
+static void attention_check_sets(const struct finder *f, const struct group_rule *rule)
 {
-    struct counters tally = {0};
+    struct findings tally = {0};
 
-    tally_sets(f, rule, &tally);
-    add_items(f, rule, &tally);
+    apply_rule_to_sets(f, rule, &tally);
+    report_findings(f, rule, &tally);
     free(tally.folds);
 }
 
-void attention_of_groups(const struct finder *f)
+void attention_check_groups(const struct finder *f)
 {
-    struct counters *tallies = arena_alloc(f->a, RULE_COUNT * sizeof *tallies);
-    struct tended in_maintenance = {0};
+    struct findings *tallies = arena_alloc(f->a, RULE_COUNT * sizeof *tallies);
+    struct maintained in_maintenance = {0};
     const struct group *g = NULL;
 
     while ((g = cluster_next_group(f->facts->cluster, g)) != NULL) {
-        tally_group(f, g, tallies);
+        apply_rules_to_group(f, g, tallies);
         for (unsigned i = 0; i < g->resource_count; i++)
             if (g->resources[i]->maintenance && !g->resources[i]->with_cluster)
-                tended_add(&in_maintenance, f->facts->cluster, g->resources[i]);
+                add_maintained_resource(&in_maintenance, f->facts->cluster, g->resources[i]);
     }
     for (unsigned i = 0; i < RULE_COUNT; i++) {
         if (rules[i] == &attention_failing_rule)
-            tally_sets(f, rules[i], &tallies[i]);
-        add_items(f, rules[i], &tallies[i]);
+            apply_rule_to_sets(f, rules[i], &tallies[i]);
+        report_findings(f, rules[i], &tallies[i]);
         free(tallies[i].folds);
     }
-    attention_of_sets(f, &attention_copies_rule);
-    attention_of_sets(f, &attention_unwanted_rule);
+    attention_check_sets(f, &attention_copies_rule);
+    attention_check_sets(f, &attention_unwanted_rule);
     if (in_maintenance.names.count > 0)
-        add_maintenance(f, &in_maintenance);
+        report_maintenance(f, &in_maintenance);
 }

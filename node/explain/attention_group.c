@@ -1,5 +1,4 @@
-/* The rules for groups that wait, or do not run as desired, without a failure of their own.
- * attention_fold.c makes items by them. */
+/* The attention rules for groups that wait, or do not run as desired, but have not failed. */
 #include "base/format/shell_quote.h"
 #include "groupmgr/attributes.h"
 #include "groupmgr/promotion.h"
@@ -20,7 +19,7 @@ static bool may_still_run(const struct finder *f, const struct group *g)
     return view_group_may_still_run(&(struct view){.cluster = f->facts->cluster}, g);
 }
 
-static bool has_obstacle(const struct finder *f, struct finding *found)
+static bool has_blocked_stop(const struct finder *f, struct finding *found)
 {
     const struct resource *r = view_obstructed_resource(found->group);
 
@@ -31,13 +30,13 @@ static bool has_obstacle(const struct finder *f, struct finding *found)
     return true;
 }
 
-static void describe_obstacle(const struct finder *f, const struct fold *fold,
-                              struct attention_item *item)
+static void describe_blocked_stop(const struct finder *f, const struct fold *fold,
+                                  struct attention_item *item)
 {
     const struct resource *r = view_obstructed_resource(fold->oldest.group);
     const char *owner = owner_name(f, fold);
 
-    item->text = fold_is_one(fold)
+    item->text = fold_has_one_group(fold)
                      ? arena_printf(f->a, "resource %s of group %s is being stopped on %s, and %s",
                                     r->name, r->group->name, owner, r->obstacle)
                      : arena_printf(f->a, "resources of %s are stuck stopping on %s",
@@ -46,13 +45,13 @@ static void describe_obstacle(const struct finder *f, const struct fold *fold,
                                 "read `holdfast resource logs %s` and fix the cause on %s, which "
                                 "keeps trying; if nothing helps, reboot %s",
                                 shell_operand(r->name).text, owner, owner);
-    item->resource = fold_is_one(fold) ? r->name : NULL;
+    item->resource = fold_has_one_group(fold) ? r->name : NULL;
 }
 
 const struct group_rule attention_obstacle_rule = {ATTENTION_GROUP_OBSTACLE, BY_OWNER, true,
-                                                   has_obstacle, describe_obstacle};
+                                                   has_blocked_stop, describe_blocked_stop};
 
-static bool is_ending(const struct finder *f, struct finding *found)
+static bool awaits_terminate_budget(const struct finder *f, struct finding *found)
 {
     const struct group *g = found->group;
 
@@ -62,21 +61,21 @@ static bool is_ending(const struct finder *f, struct finding *found)
     return g->ending_ms != 0 && g->fencing_resource == 0;
 }
 
-static void describe_ending(const struct finder *f, const struct fold *fold,
-                            struct attention_item *item)
+static void describe_budget_wait(const struct finder *f, const struct fold *fold,
+                                 struct attention_item *item)
 {
     item->text = arena_printf(
         f->a,
         "%s may still run on %s, which is down, and %s nowhere else before "
         "%s TerminateBudget is over, in %s",
-        fold_subject(f, fold), owner_name(f, fold), fold_is_one(fold) ? "starts" : "start",
-        fold_is_one(fold) ? "its" : "their", attention_time_until(f, item->until_ms));
+        fold_subject(f, fold), owner_name(f, fold), fold_has_one_group(fold) ? "starts" : "start",
+        fold_has_one_group(fold) ? "its" : "their", attention_time_until(f, item->until_ms));
     item->does = "continues the failover after that wait";
-    item->advice = fold_ask_why(f, fold);
+    item->advice = fold_why_command(f, fold);
 }
 
-const struct group_rule attention_ending_rule = {ATTENTION_GROUP_ENDING, BY_OWNER, false, is_ending,
-                                                 describe_ending};
+const struct group_rule attention_ending_rule = {ATTENTION_GROUP_ENDING, BY_OWNER, false,
+                                                 awaits_terminate_budget, describe_budget_wait};
 
 static bool is_unfenced(const struct finder *f, struct finding *found)
 {
@@ -97,13 +96,13 @@ static void describe_unfenced(const struct finder *f, const struct fold *fold,
                               "%s may still run on %s, which is down, and %s nowhere else before "
                               "that node is known to be off",
                               fold_subject(f, fold), owner_name(f, fold),
-                              fold_is_one(fold) ? "starts" : "start");
+                              fold_has_one_group(fold) ? "starts" : "start");
     if (owner->fencing.state == FENCING_UNDER_WAY)
         item->does = arena_printf(f->a, "fences node %s", owner->name);
     const char *cause = disk_wait_cause(f->facts->cluster, fold->oldest.group, f->a);
     if (cause != NULL)
         item->text = arena_printf(f->a, "%s, because %s", item->text, cause);
-    item->advice = fold_ask_why(f, fold);
+    item->advice = fold_why_command(f, fold);
     if (cause != NULL && item->does == NULL)
         item->advice = arena_printf(f->a,
                                     "start %s again, or make sure that it is powered off and run "
@@ -114,14 +113,14 @@ static void describe_unfenced(const struct finder *f, const struct fold *fold,
 const struct group_rule attention_unfenced_rule = {ATTENTION_GROUP_UNFENCED, BY_OWNER, false,
                                                    is_unfenced, describe_unfenced};
 
-static bool is_offline(const struct finder *f, struct finding *found)
+static bool is_offline_but_should_run(const struct finder *f, struct finding *found)
 {
     const struct group *g = found->group;
 
     found->cause = g->why.cause;
     found->since_ms = g->since_ms;
     return g->state == GROUP_OFFLINE && group_should_run(g) && !member_stands_by(g) &&
-           !may_still_run(f, g) && !badge_is_stopped_by_parts(f->facts->cluster, g);
+           !may_still_run(f, g) && !badge_is_stopped_with_cluster(f->facts->cluster, g);
 }
 
 /* Get a node that was passed over for `g` because it is paused, and still is; NULL: none. */
@@ -137,8 +136,8 @@ static const struct node *paused_candidate(const struct finder *f, const struct 
     return NULL;
 }
 
-/* Name the way out if `g` waits for its last primary. Setting the score that a copy has already,
- * with the same lifetime, leaves nothing behind that could outlast the agent's next rating. */
+/* If `g` waits for its last primary, advise how to force a promotion. Setting a copy's present
+ * score again, with the same lifetime, leaves nothing that could outlast the agent's next score. */
 static void describe_awaited_primary(const struct finder *f, const struct fold *fold,
                                      struct attention_item *item)
 {
@@ -153,7 +152,7 @@ static void describe_awaited_primary(const struct finder *f, const struct fold *
 
     if (!promotion_score(last->original, node, &score) || score < 0)
         score = 1;
-    item->detail = fold_with_names(
+    item->detail = fold_prefix_names(
         f, fold,
         arena_printf(f->a, "%s waits for its last primary, %s: the other copies may lack writes",
                      fold->oldest.group->name, last->name));
@@ -176,28 +175,28 @@ static void describe_offline(const struct finder *f, const struct fold *fold,
     const struct why *why = g->nowhere.why.index != 0 ? &g->nowhere.why : &g->why;
     struct phrase phrase;
 
-    item->detail =
-        fold_with_names(f, fold,
-                        arena_printf(f->a, "%s is Offline on %s: %s", g->name, owner_name(f, fold),
-                                     g->operation.wait == CAUSE_WAITS_FOR_PROVIDER ||
-                                             g->operation.wait == CAUSE_WAITS_FOR_SCORE
-                                         ? view_wait_text(g, &g->operation, &phrase)
-                                         : view_group_cause(&v, g, why, "Offline", &phrase)));
-    item->text =
-        arena_printf(f->a, "%s %s %s and should be Online", fold_subject(f, fold),
-                     fold_is_one(fold) ? "has been Offline for" : "have been Offline for up to",
-                     attention_time_since(f, item->since_ms));
+    item->detail = fold_prefix_names(
+        f, fold,
+        arena_printf(f->a, "%s is Offline on %s: %s", g->name, owner_name(f, fold),
+                     g->operation.wait == CAUSE_WAITS_FOR_PROVIDER ||
+                             g->operation.wait == CAUSE_WAITS_FOR_SCORE
+                         ? view_wait_text(g, &g->operation, &phrase)
+                         : view_group_cause(&v, g, why, "Offline", &phrase)));
+    item->text = arena_printf(f->a, "%s %s %s and should be Online", fold_subject(f, fold),
+                              fold_has_one_group(fold) ? "has been Offline for"
+                                                       : "have been Offline for up to",
+                              attention_time_since(f, item->since_ms));
     if (view_group_recovers(&v, g))
         item->does = arena_printf(f->a, "starts group %s when its wait is over", g->name);
-    item->advice = fold_ask_why(f, fold);
+    item->advice = fold_why_command(f, fold);
 
     const char *unmet = group_unmet_requirement(g, cluster_node(v.cluster, g->owner));
     if (unmet != NULL && g->operation.wait == CAUSE_WAITS_FOR_NODE) {
-        item->detail =
-            fold_with_names(f, fold,
-                            arena_printf(f->a, "%s requires %s, which %s does not meet%s", g->name,
-                                         unmet, owner_name(f, fold),
-                                         g->set == NULL ? ", and no other node can take it" : ""));
+        item->detail = fold_prefix_names(
+            f, fold,
+            arena_printf(f->a, "%s requires %s, which %s does not meet%s", g->name, unmet,
+                         owner_name(f, fold),
+                         g->set == NULL ? ", and no other node can take it" : ""));
         item->advice = arena_printf(f->a, "check `holdfast node attributes`; %s", item->advice);
     }
 
@@ -210,12 +209,13 @@ static void describe_offline(const struct finder *f, const struct fold *fold,
 }
 
 const struct group_rule attention_offline_rule = {ATTENTION_GROUP_OFFLINE, BY_CAUSE, false,
-                                                  is_offline, describe_offline};
+                                                  is_offline_but_should_run, describe_offline};
 
-static bool is_incomplete(const struct finder *f, struct finding *found)
+static bool is_partly_online(const struct finder *f, struct finding *found)
 {
     const struct group *g = found->group;
-    const struct resource *r = g->state == GROUP_PARTIAL_ONLINE ? badge_culprit(g) : NULL;
+    const struct resource *r =
+        g->state == GROUP_PARTIAL_ONLINE ? badge_unhealthy_resource(g) : NULL;
 
     (void)f;
     if (r == NULL)
@@ -225,8 +225,8 @@ static bool is_incomplete(const struct finder *f, struct finding *found)
     return true;
 }
 
-/* Describe why `r`, of a group that runs in part, is not as desired. */
-static const char *lack_in_words(const struct finder *f, const struct resource *r)
+/* Describe why `r`, of a group that is partly online, is not as desired. */
+static const char *not_running_text(const struct finder *f, const struct resource *r)
 {
     const struct said said = {.object = OBJECT_RESOURCE,
                               .state = resource_state_name(r->state),
@@ -247,18 +247,18 @@ static const char *lack_in_words(const struct finder *f, const struct resource *
     return arena_printf(f->a, "%s of %s %s", r->name, r->group->name, what);
 }
 
-static void describe_incomplete(const struct finder *f, const struct fold *fold,
-                                struct attention_item *item)
+static void describe_partly_online(const struct finder *f, const struct fold *fold,
+                                   struct attention_item *item)
 {
-    const struct resource *r = badge_culprit(fold->oldest.group);
-    const char *lack = lack_in_words(f, r);
+    const struct resource *r = badge_unhealthy_resource(fold->oldest.group);
+    const char *problem = not_running_text(f, r);
 
-    item->detail = fold_with_names(f, fold, lack);
-    item->text = fold_is_one(fold)
-                     ? arena_printf(f->a, "resource %s", lack)
+    item->detail = fold_prefix_names(f, fold, problem);
+    item->text = fold_has_one_group(fold)
+                     ? arena_printf(f->a, "resource %s", problem)
                      : arena_printf(f->a, "%s are only partly online", fold_subject(f, fold));
     item->advice = r->state != RESOURCE_OFFLINE
-                       ? fold_ask_why(f, fold)
+                       ? fold_why_command(f, fold)
                        : arena_printf(f->a,
                                       "`holdfast resource online %s`; if it should not run, "
                                       "`holdfast resource offline %s`",
@@ -266,11 +266,11 @@ static void describe_incomplete(const struct finder *f, const struct fold *fold,
 }
 
 const struct group_rule attention_incomplete_rule = {ATTENTION_GROUP_INCOMPLETE, BY_CAUSE, true,
-                                                     is_incomplete, describe_incomplete};
+                                                     is_partly_online, describe_partly_online};
 
 static bool has_lost_state(const struct finder *f, struct finding *found)
 {
-    const struct resource *r = badge_lost_state(found->group);
+    const struct resource *r = badge_resource_with_lost_state(found->group);
 
     (void)f;
     if (r == NULL)
@@ -282,13 +282,13 @@ static bool has_lost_state(const struct finder *f, struct finding *found)
 static void describe_lost_state(const struct finder *f, const struct fold *fold,
                                 struct attention_item *item)
 {
-    const struct resource *r = badge_lost_state(fold->oldest.group);
+    const struct resource *r = badge_resource_with_lost_state(fold->oldest.group);
     const char *loss = arena_printf(f->a, "%s of %s was not resumed on %s: %s", r->name,
                                     r->group->name, owner_name(f, fold),
                                     r->status_text != NULL ? r->status_text : "its state is lost");
 
-    item->detail = fold_with_names(f, fold, loss);
-    item->text = fold_is_one(fold)
+    item->detail = fold_prefix_names(f, fold, loss);
+    item->text = fold_has_one_group(fold)
                      ? arena_printf(f->a, "resource %s", loss)
                      : arena_printf(f->a, "%s started without resuming their saved state",
                                     fold_subject(f, fold));
@@ -296,7 +296,7 @@ static void describe_lost_state(const struct finder *f, const struct fold *fold,
                                 "check the resource's data as after a power failure, then "
                                 "acknowledge the loss with `holdfast resource online %s`",
                                 shell_operand(r->name).text);
-    item->resource = fold_is_one(fold) ? r->name : NULL;
+    item->resource = fold_has_one_group(fold) ? r->name : NULL;
 }
 
 const struct group_rule attention_state_lost_rule = {ATTENTION_STATE_LOST, BY_OWNER, true,
@@ -318,11 +318,11 @@ static void describe_queued(const struct finder *f, const struct fold *fold,
     struct phrase phrase;
 
     item->text = arena_printf(f->a, "%s: %s operation is queued: %s", fold_subject(f, fold),
-                              fold_is_one(fold) ? "its" : "each one's",
-                              view_wait_text(fold_is_one(fold) ? fold->oldest.group : NULL,
+                              fold_has_one_group(fold) ? "its" : "each one's",
+                              view_wait_text(fold_has_one_group(fold) ? fold->oldest.group : NULL,
                                              &fold->oldest.group->operation, &phrase));
     item->does = "begins the queued operation as soon as it can";
-    item->advice = fold_ask_why(f, fold);
+    item->advice = fold_why_command(f, fold);
 }
 
 const struct group_rule attention_queued_rule = {ATTENTION_GROUP_QUEUED, BY_CAUSE, false, is_queued,

@@ -1,12 +1,11 @@
-/* The rules for a group that has been Pending for long. PendingTimeout may be an hour, as a
- * database needs it for its recovery: nobody must have to wait that long to hear that a service is
- * away. */
+/* The attention rules for a group that has been Pending for long. PendingTimeout may be an hour,
+ * for a database's recovery; operators must learn much sooner that a service is down. */
 #include "base/format/shell_quote.h"
 #include "node/explain/attention_private.h"
 #include "node/views/badge.h"
 #include "node/views/group_dependencies.h"
 
-static bool is_late(const struct finder *f, struct finding *found)
+static bool is_pending_too_long(const struct finder *f, struct finding *found)
 {
     found->since_ms = found->group->since_ms;
     return badge_is_late(found->group, f->facts->now_ms);
@@ -24,9 +23,9 @@ static bool is_pending_since(const struct group *g, uint64_t at_ms)
     return g->since_ms <= at_ms;
 }
 
-/* This is a kind of its own, since an alert is sent only when its key appears. A group that leaves
- * with instructions may serve all the while, as in a live migration. */
-static bool is_slow(const struct finder *f, struct finding *found)
+/* A slow start is a separate kind of item, since an alert is sent only for a new key. A group that
+ * moves with instructions is exempt: it may keep serving, as in a live migration. */
+static bool is_slow_to_start(const struct finder *f, struct finding *found)
 {
     enum { SLOW_MS = 10 * 1000 };
     const struct group *g = found->group;
@@ -34,7 +33,7 @@ static bool is_slow(const struct finder *f, struct finding *found)
     uint64_t now_ms = f->facts->now_ms;
 
     found->since_ms = g->since_ms;
-    return badge_is_under_way(g) && !badge_is_late(g, now_ms) &&
+    return badge_is_just_pending(g) && !badge_is_late(g, now_ms) &&
            badge_sign_when_late(g) == SIGN_CRITICAL &&
            (op->instructions_len == 0 || op->kind != OPERATION_MOVE || op->target == g->owner) &&
            now_ms >= SLOW_MS && is_pending_since(g, now_ms - SLOW_MS);
@@ -55,8 +54,8 @@ static const struct resource *slowest_resource(const struct group *g)
     return slowest;
 }
 
-static void describe_late(const struct finder *f, const struct fold *fold,
-                          struct attention_item *item)
+static void describe_long_pending(const struct finder *f, const struct fold *fold,
+                                  struct attention_item *item)
 {
     const struct group *g = fold->oldest.group;
     const struct resource *r = slowest_resource(g);
@@ -91,7 +90,7 @@ static void describe_late(const struct finder *f, const struct fold *fold,
     item->resource = r->name;
 }
 
-const struct group_rule attention_late_rule = {ATTENTION_GROUP_LATE, BY_OWNER, true, is_late,
-                                               describe_late};
-const struct group_rule attention_slow_rule = {ATTENTION_GROUP_SLOW, BY_OWNER, true, is_slow,
-                                               describe_late};
+const struct group_rule attention_late_rule = {ATTENTION_GROUP_LATE, BY_OWNER, true,
+                                               is_pending_too_long, describe_long_pending};
+const struct group_rule attention_slow_rule = {ATTENTION_GROUP_SLOW, BY_OWNER, true,
+                                               is_slow_to_start, describe_long_pending};

@@ -7,7 +7,7 @@
 enum { LOCK_OVERDUE_MS = 3600 * 1000, DRAIN_PATIENCE_MS = 10 * 60 * 1000 };
 
 /* Get the advice for the oldest lock of `r`. */
-static const char *remedy_of(const struct finder *f, const struct resource *r)
+static const char *lock_advice(const struct finder *f, const struct resource *r)
 {
     if (r->locks->holder == LOCK_BY_DRIVER)
         return arena_printf(f->a,
@@ -19,7 +19,7 @@ static const char *remedy_of(const struct finder *f, const struct resource *r)
 }
 
 /* Get the resource of `g` that has been locked for longest; NULL: none, or the time is unknown. */
-static const struct resource *longest_locked(const struct group *g)
+static const struct resource *longest_locked_resource(const struct group *g)
 {
     const struct resource *longest = NULL;
 
@@ -35,7 +35,7 @@ static const struct resource *longest_locked(const struct group *g)
 
 static bool has_overdue_lock(const struct finder *f, struct finding *found)
 {
-    const struct resource *r = longest_locked(found->group);
+    const struct resource *r = longest_locked_resource(found->group);
 
     if (r == NULL)
         return false;
@@ -46,21 +46,22 @@ static bool has_overdue_lock(const struct finder *f, struct finding *found)
 static void describe_overdue_lock(const struct finder *f, const struct fold *fold,
                                   struct attention_item *item)
 {
-    const struct resource *r = longest_locked(fold->oldest.group);
+    const struct resource *r = longest_locked_resource(fold->oldest.group);
     const char *lock = resource_lock_text(r, f->a), *time = attention_time_since(f, item->since_ms);
 
-    item->detail = fold_with_names(f, fold, lock);
-    item->text = arena_printf(
-        f->a, "%s %s %s: %s", fold_subject(f, fold),
-        fold_is_one(fold) ? "has been locked for" : "have been locked for up to", time, lock);
+    item->detail = fold_prefix_names(f, fold, lock);
+    item->text = arena_printf(f->a, "%s %s %s: %s", fold_subject(f, fold),
+                              fold_has_one_group(fold) ? "has been locked for"
+                                                       : "have been locked for up to",
+                              time, lock);
     item->does = "refuses stops and moves that do not have --ignore-locked";
-    item->advice = remedy_of(f, r);
+    item->advice = lock_advice(f, r);
 }
 
 const struct group_rule attention_lock_rule = {ATTENTION_LOCK_OVERDUE, BY_OWNER, true,
                                                has_overdue_lock, describe_overdue_lock};
 
-void attention_of_drain(const struct finder *f, const struct node *n)
+void attention_check_drain(const struct finder *f, const struct node *n)
 {
     const struct resource *r =
         n->drain == DRAIN_IN_PROGRESS ? drain_locked_by(f->facts->cluster, n) : NULL;
@@ -75,5 +76,5 @@ void attention_of_drain(const struct finder *f, const struct node *n)
     item->detail = resource_lock_text(r, f->a);
     item->text = arena_printf(f->a, "the drain of node %s waits: %s", n->name, item->detail);
     item->does = "continues the drain when the lock ends";
-    item->advice = remedy_of(f, r);
+    item->advice = lock_advice(f, r);
 }

@@ -1,6 +1,6 @@
-/* Networks that are to carry the cluster or a floating IP, and do not for some nodes. There is one
- * item of each kind for a network. The cluster's only one has none: a node that loses it is down.
- * And the rule for groups that run, while clients cannot reach their addresses. */
+/* Attention items for networks that should carry the cluster or a floating IP, and fail on some
+ * nodes: one item of each kind for a network. The cluster's only network gets none, since a node
+ * that loses it is down. Also the rule for running groups whose addresses clients cannot reach. */
 #include <string.h>
 
 #include "base/format/shell_quote.h"
@@ -9,7 +9,7 @@
 #include "node/explain/attention_private.h"
 #include "node/views/badge.h"
 
-static const char *fault_of(const struct finder *f, const struct net_interface *i)
+static const char *interface_fault_text(const struct finder *f, const struct net_interface *i)
 {
     const struct node *other = cluster_node(f->facts->cluster, i->facts.unreached);
 
@@ -22,8 +22,8 @@ static const char *fault_of(const struct finder *f, const struct net_interface *
     return arena_printf(f->a, "does not reach %s", other != NULL ? other->name : "all nodes");
 }
 
-/* Nodes need not reach each other in the clients' network, as long as they hear someone. */
-static bool is_lost(const struct cluster *c, const struct net_interface *i)
+/* Nodes need not reach each other in the clients' network, as long as they receive traffic. */
+static bool has_lost_network(const struct cluster *c, const struct net_interface *i)
 {
     if (i == NULL || i->state == INTERFACE_UP || i->state == INTERFACE_UNAVAILABLE)
         return false;
@@ -34,7 +34,7 @@ static bool is_lost(const struct cluster *c, const struct net_interface *i)
            !cluster_node(c, i->node)->witness && interface_serves_clients(c, i);
 }
 
-static void find_lost(const struct finder *f, const struct network *n)
+static void check_network_lost(const struct finder *f, const struct network *n)
 {
     const struct cluster *c = f->facts->cluster;
     const struct net_interface *first = NULL;
@@ -43,7 +43,7 @@ static void find_lost(const struct finder *f, const struct network *n)
     for (const struct node *node = NULL; (node = cluster_next_node(c, node)) != NULL;) {
         const struct net_interface *i = node_interface_in(node, n);
 
-        if (!is_lost(c, i))
+        if (!has_lost_network(c, i))
             continue;
         first = first != NULL ? first : i;
         attention_names_add(&names, node->name);
@@ -55,7 +55,7 @@ static void find_lost(const struct finder *f, const struct network *n)
     item->names = names;
     item->text = arena_printf(f->a, "network %s does not work for %s: %s of %s %s", n->name,
                               attention_names_text(f, &names), first->facts.adapter, names.first[0],
-                              fault_of(f, first));
+                              interface_fault_text(f, first));
     if (interface_carries_cluster(c, first))
         item->does = "sends its own traffic over the other networks; clients cannot do that";
     item->advice =
@@ -85,7 +85,8 @@ static bool has_lost_address(const struct node *n, const struct ip_address *subn
 }
 
 /* A witness often stands at another site, without the further networks. */
-static void find_missing(const struct finder *f, const struct ip_address *subnet, bool is_chosen)
+static void check_addresses_in_subnet(const struct finder *f, const struct ip_address *subnet,
+                                      bool is_chosen)
 {
     const struct ip_text name = ip_format_subnet(subnet);
     struct attention_names names = {0};
@@ -108,7 +109,7 @@ static void find_missing(const struct finder *f, const struct ip_address *subnet
                              : "put the node's configured address back on its adapter";
 }
 
-void attention_of_networks(const struct finder *f)
+void attention_check_networks(const struct finder *f)
 {
     const struct cluster *c = f->facts->cluster;
     const struct strings *chosen = &cluster_settings(c)->networks;
@@ -116,13 +117,13 @@ void attention_of_networks(const struct finder *f)
 
     for (size_t at = 0; at < chosen->len; at += strlen(chosen->text + at) + 1)
         if (ip_parse_subnet(chosen->text + at, &subnet))
-            find_missing(f, &subnet, true);
+            check_addresses_in_subnet(f, &subnet, true);
     for (unsigned i = 0; i < cluster_network_count(c); i++) {
         const struct network *n = cluster_network_at(c, i);
 
-        find_lost(f, n);
+        check_network_lost(f, n);
         if (chosen->len > 0 && network_carries_cluster(c, n) && !network_is_chosen(c, n))
-            find_missing(f, &n->subnet, false);
+            check_addresses_in_subnet(f, &n->subnet, false);
     }
 }
 
@@ -141,9 +142,9 @@ static void describe_unreachable(const struct finder *f, const struct fold *fold
     const struct resource *r = badge_unreachable_address(f->facts->cluster, g);
     const struct net_interface *i = resource_interface(r, owner);
 
-    item->text =
-        arena_printf(f->a, "clients in network %s cannot reach %s: %s of %s %s", i->network->name,
-                     fold_subject(f, fold), i->facts.adapter, owner->name, fault_of(f, i));
+    item->text = arena_printf(f->a, "clients in network %s cannot reach %s: %s of %s %s",
+                              i->network->name, fold_subject(f, fold), i->facts.adapter,
+                              owner->name, interface_fault_text(f, i));
     if (g->dead_port_at_ms != 0)
         item->does = arena_printf(f->a, "moves group %s to another node in %s", g->name,
                                   attention_time_until(f, g->dead_port_at_ms));

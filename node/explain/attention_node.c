@@ -11,8 +11,8 @@
     "witness --disk DEVICE --replace`"
 
 /* Add an item whose text is "node NAME" and then `rest`. */
-static struct attention_item *add(const struct finder *f, enum attention_kind kind,
-                                  const struct member_facts *m, const char *rest)
+static struct attention_item *add_item(const struct finder *f, enum attention_kind kind,
+                                       const struct member_facts *m, const char *rest)
 {
     struct attention_item *item = attention_add_for(f, kind, m->id, m->name);
 
@@ -24,16 +24,17 @@ static struct attention_item *add(const struct finder *f, enum attention_kind ki
 
 /* With a quorum, a node that refuses this one is at fault, and is reported as Down. That leaves the
  * nodes that have never been up. */
-static void find_refusal(const struct finder *f, const struct member_facts *m, const struct node *n)
+static void check_refusal(const struct finder *f, const struct member_facts *m,
+                          const struct node *n)
 {
     if (m->refuses == NULL || (f->facts->quorum && n != NULL))
         return;
     const char *rest = arena_printf(f->a, " refuses this node, saying \"%s\"", m->refuses);
-    add(f, ATTENTION_REFUSED_BY, m, rest)->advice =
+    add_item(f, ATTENTION_REFUSED_BY, m, rest)->advice =
         "fix the misconfigured node, and restart holdfastd there";
 }
 
-static void find_expiry(const struct finder *f, const struct member_facts *m)
+static void check_certificate_expiry(const struct finder *f, const struct member_facts *m)
 {
     const uint64_t day_ms = 86400 * UINT64_C(1000), now_ms = f->facts->now_ms;
     const uint64_t until_ms = m->certificate_until_ms;
@@ -52,21 +53,22 @@ static void find_expiry(const struct finder *f, const struct member_facts *m)
                    "down, restart its holdfastd";
 }
 
-static void find_data(const struct finder *f, const struct member_facts *m)
+static void check_data_directory(const struct finder *f, const struct member_facts *m)
 {
     if (m->deviant)
-        add(f, ATTENTION_NODE_DEVIANT, m,
-            " exited because its replica differed from the majority's")
+        add_item(f, ATTENTION_NODE_DEVIANT, m,
+                 " exited because its replica differed from the majority's")
             ->advice =
             "if the node does not rejoin automatically, run `holdfast node join --replace` there";
     if (m->refused != NULL)
-        add(f, ATTENTION_NODE_REFUSED, m,
+        add_item(
+            f, ATTENTION_NODE_REFUSED, m,
             arena_printf(f->a, ": its data directory was rejected at startup: %s", m->refused));
 }
 
-/* One item names all nodes on which services would go on if all of Holdfast were killed: usually
- * all nodes are concerned, for the same reason. */
-static void find_exposed(const struct finder *f)
+/* One item names all nodes on which services would keep running if all of Holdfast were killed:
+ * usually all nodes are concerned, for the same reason. */
+static void check_double_run_risk(const struct finder *f)
 {
     struct attention_names names = {0};
     const char *reason = NULL; /* Of the first node. */
@@ -91,9 +93,9 @@ static void find_exposed(const struct finder *f)
     item->advice = arena_printf(f->a, "on %s, %s", names.first[0], reason);
 }
 
-/* Only a notice: a cluster that has nothing but TCP is healthy. The disk witness grants no leases,
- * so its port needs no UDP. */
-static void find_udp_blocked(const struct finder *f)
+/* Blocked UDP is only a notice: a cluster that has only TCP is healthy. The disk witness grants no
+ * leases, so its port needs no UDP. */
+static void check_udp_blocked(const struct finder *f)
 {
     struct attention_names names = {0};
     const char *port = NULL;
@@ -124,8 +126,8 @@ static void find_udp_blocked(const struct finder *f)
         port[0] != '\0' ? arena_printf(f->a, "UDP port %s", port) : "each node's port for UDP");
 }
 
-/* One item names all nodes that miss another one, since one broken link concerns both its ends. */
-static void find_apart(const struct finder *f)
+/* One item names all nodes that cannot reach another one, since a broken link affects both ends. */
+static void check_node_connectivity(const struct finder *f)
 {
     const struct member_facts *first = NULL;
     struct attention_names names = {0};
@@ -152,10 +154,11 @@ static void find_apart(const struct finder *f)
 /* ----------------------------------------------------------------- by the state */
 
 /* The node has to rejoin, because its data is lost or from a former epoch. */
-static void find_vacant(const struct finder *f, const struct member_facts *m, const struct node *n)
+static void report_must_rejoin(const struct finder *f, const struct member_facts *m,
+                               const struct node *n)
 {
     struct attention_item *item =
-        add(f, ATTENTION_NODE_VACANT, m, " must rejoin with an empty data directory");
+        add_item(f, ATTENTION_NODE_VACANT, m, " must rejoin with an empty data directory");
 
     item->since_ms = n->since_ms;
     item->advice = arena_printf(f->a,
@@ -166,8 +169,8 @@ static void find_vacant(const struct finder *f, const struct member_facts *m, co
         item->advice = "once both nodes are up, run `holdfast cluster witness --disk DEVICE`";
 }
 
-static const char *why_down(const struct finder *f, const struct member_facts *m,
-                            const struct node *n)
+static const char *down_reason_text(const struct finder *f, const struct member_facts *m,
+                                    const struct node *n)
 {
     const char *how = "It was lost";
 
@@ -183,15 +186,16 @@ static const char *why_down(const struct finder *f, const struct member_facts *m
     return m->trouble != NULL ? arena_printf(f->a, "%s: %s", how, m->trouble) : how;
 }
 
-/* Nodes may differ in what they have heard of the reason, but each has this item. */
-static void find_down(const struct finder *f, const struct member_facts *m, const struct node *n)
+/* Every node reports this item, although not all of them may know why `n` is down. */
+static void report_node_down(const struct finder *f, const struct member_facts *m,
+                             const struct node *n)
 {
     const char *rest =
         arena_printf(f->a, " has been Down for %s", attention_time_since(f, n->since_ms));
-    struct attention_item *item = add(f, ATTENTION_NODE_DOWN, m, rest);
+    struct attention_item *item = add_item(f, ATTENTION_NODE_DOWN, m, rest);
 
     item->since_ms = n->since_ms;
-    item->detail = why_down(f, m, n);
+    item->detail = down_reason_text(f, m, n);
     if (n->fencing.state == FENCING_UNDER_WAY)
         item->does = "fences the node";
     /* A known reason comes with its own remedy, which the general advice would contradict. */
@@ -221,14 +225,15 @@ static bool was_only_paused(const struct cluster *c, const struct node *n)
     return n->drain != DRAIN_COMPLETED;
 }
 
-static void find_off(const struct finder *f, const struct member_facts *m, const struct node *n)
+static void report_off_for_maintenance(const struct finder *f, const struct member_facts *m,
+                                       const struct node *n)
 {
     const char *how = was_only_paused(f->facts->cluster, n) ? "paused" : "drained";
 
     if (n->asked != NULL && n->asked->command == COMMAND_NODE_PAUSE)
         how = arena_printf(f->a, "%s by %s", how, n->asked->name);
     struct attention_item *item =
-        add(f, ATTENTION_NODE_OFF, m, arena_printf(f->a, " is off for maintenance (%s)", how));
+        add_item(f, ATTENTION_NODE_OFF, m, arena_printf(f->a, " is off for maintenance (%s)", how));
     item->since_ms = n->since_ms;
     item->detail = arena_printf(f->a, "The node was %s, and then stopped gracefully", how);
     item->advice = "start holdfastd on the node";
@@ -236,7 +241,7 @@ static void find_off(const struct finder *f, const struct member_facts *m, const
         item->advice = arena_printf(
             f->a, "when the work is done, start holdfastd there, then `holdfast node resume %s`",
             shell_operand(n->name).text);
-    if (attention_has_reserve(f))
+    if (attention_has_spare_voter(f))
         return;
     item->severity = SEVERITY_WARNING;
     if (f->facts->quorum)
@@ -244,7 +249,8 @@ static void find_off(const struct finder *f, const struct member_facts *m, const
             arena_printf(f->a, "%s. Until the node is back, no other voter may fail", item->detail);
 }
 
-static void find_disk(const struct finder *f, const struct member_facts *m, const struct node *n)
+static void check_raft_log_disk(const struct finder *f, const struct member_facts *m,
+                                const struct node *n)
 {
     if (n->log == LOG_CURRENT && !n->disk_low)
         return;
@@ -254,7 +260,7 @@ static void find_disk(const struct finder *f, const struct member_facts *m, cons
         n->log != LOG_CURRENT
             ? ": its Raft log is stalled: running services continue, but no new ones start"
             : ": its disk has no space for the Raft log";
-    struct attention_item *item = add(f, ATTENTION_NODE_DISK, m, rest);
+    struct attention_item *item = add_item(f, ATTENTION_NODE_DISK, m, rest);
 
     item->advice = n->disk_low ? "free some space in the node's data directory"
                                : "check that the node and the leader reach each other by TCP, and "
@@ -265,31 +271,32 @@ static void find_disk(const struct finder *f, const struct member_facts *m, cons
         item->advice = WITNESS_ADVICE;
 }
 
-static void find_health(const struct finder *f, const struct member_facts *m, const struct node *n)
+static void check_node_health(const struct finder *f, const struct member_facts *m,
+                              const struct node *n)
 {
     bool is_down = n->state == NODE_DOWN;
     bool is_vacant = is_down && n->disk[0] == '\0';
-    /* The state alone chooses among these three kinds. Not every node hears of a failed start, and
-     * each would clear the alerts of the others for ever. */
+    /* The state alone chooses among these three kinds. Not every node learns of a failed start, and
+     * nodes that disagreed would keep clearing each other's alerts. */
     bool is_planned = badge_is_off_as_planned(n);
 
     if (is_vacant)
-        find_vacant(f, m, n);
+        report_must_rejoin(f, m, n);
     else if (is_planned)
-        find_off(f, m, n);
+        report_off_for_maintenance(f, m, n);
     else if (is_down)
-        find_down(f, m, n);
+        report_node_down(f, m, n);
     if (m->trouble == NULL)
-        find_disk(f, m, n);
+        check_raft_log_disk(f, m, n);
     else if (!is_down || is_vacant || is_planned)
-        add(f, ATTENTION_NODE_TROUBLE, m, arena_printf(f->a, ": %s", m->trouble))->advice =
+        add_item(f, ATTENTION_NODE_TROUBLE, m, arena_printf(f->a, ": %s", m->trouble))->advice =
             n == disk_witness_of(f->facts->cluster) ? WITNESS_ADVICE : NULL;
     if (m->aio != NULL)
-        add(f, ATTENTION_NODE_AIO, m, arena_printf(f->a, ": %s", m->aio));
+        add_item(f, ATTENTION_NODE_AIO, m, arena_printf(f->a, ": %s", m->aio));
 }
 
 /* Name the groups that a failed drain has left on `n`, each with its reason. */
-static const char *groups_left(const struct finder *f, const struct node *n)
+static const char *undrained_groups_text(const struct finder *f, const struct node *n)
 {
     const struct cluster *c = f->facts->cluster;
     const char *text = "";
@@ -304,13 +311,15 @@ static const char *groups_left(const struct finder *f, const struct node *n)
     return count > 0 ? text : "The groups that the drain could not move have since left the node";
 }
 
-static void find_pause(const struct finder *f, const struct member_facts *m, const struct node *n)
+static void check_pause_and_drain(const struct finder *f, const struct member_facts *m,
+                                  const struct node *n)
 {
     struct attention_item *item;
 
     if (n->drain == DRAIN_IN_PROGRESS) {
-        item = add(f, ATTENTION_NODE_DRAINING, m,
-                   n->leaving ? " is stopping, and hands its groups over" : " is being drained");
+        item =
+            add_item(f, ATTENTION_NODE_DRAINING, m,
+                     n->leaving ? " is stopping, and hands its groups over" : " is being drained");
         item->since_ms = n->drain_why.stamp_ms;
         item->does = "moves the node's groups to other nodes";
         if (!n->leaving)
@@ -319,7 +328,7 @@ static void find_pause(const struct finder *f, const struct member_facts *m, con
     } else if (n->state == NODE_PAUSED) {
         bool is_idle = badge_runs_nothing(f->facts->cluster, n);
 
-        item = add(f, ATTENTION_NODE_PAUSED, m, " is paused, and takes no groups");
+        item = add_item(f, ATTENTION_NODE_PAUSED, m, " is paused, and takes no groups");
         item->detail = is_idle ? "The node runs no groups, and receives none"
                                : "The node keeps its groups, but receives no new ones";
         if (n->drain == DRAIN_COMPLETED && is_idle)
@@ -328,23 +337,23 @@ static void find_pause(const struct finder *f, const struct member_facts *m, con
         item->advice = arena_printf(f->a, "`holdfast node resume %s`", shell_operand(n->name).text);
     }
     if (n->drain == DRAIN_FAILED) {
-        item = add(f, ATTENTION_DRAIN_FAILED, m, " could not be drained");
-        item->detail = groups_left(f, n);
+        item = add_item(f, ATTENTION_DRAIN_FAILED, m, " could not be drained");
+        item->detail = undrained_groups_text(f, n);
         item->since_ms = n->drain_why.stamp_ms;
         item->advice = arena_printf(f->a, "`holdfast why %s`", shell_operand(n->name).text);
     }
 }
 
-static void find_quarantine(const struct finder *f, const struct member_facts *m,
-                            const struct node *n)
+static void check_quarantine(const struct finder *f, const struct member_facts *m,
+                             const struct node *n)
 {
     uint32_t left = node_departures_left(f->facts->cluster, n);
     struct attention_item *item;
 
     if (n->quarantined_until_ms != 0) {
-        item = add(f, ATTENTION_NODE_QUARANTINED, m,
-                   arena_printf(f->a, " is in quarantine, which ends in %s",
-                                attention_time_until(f, n->quarantined_until_ms)));
+        item = add_item(f, ATTENTION_NODE_QUARANTINED, m,
+                        arena_printf(f->a, " is in quarantine, which ends in %s",
+                                     attention_time_until(f, n->quarantined_until_ms)));
         item->detail = arena_printf(f->a, "The node failed too often; the quarantine ends in %s",
                                     attention_time_until(f, n->quarantined_until_ms));
         item->until_ms = n->quarantined_until_ms;
@@ -352,12 +361,13 @@ static void find_quarantine(const struct finder *f, const struct member_facts *m
         item->advice = arena_printf(f->a, "`holdfast node resume %s` ends the quarantine now",
                                     shell_operand(n->name).text);
     } else if (n->departures > 0 && left <= 1) {
-        item = add(f, ATTENTION_NODE_UNSTEADY, m,
-                   arena_printf(f->a,
-                                " failed %u time%s within an hour: %s it will be quarantined, and "
-                                "receive no groups for a while",
-                                n->departures, plural_s(n->departures),
-                                left == 0 ? "when it comes up again" : "after the next failure"));
+        item = add_item(
+            f, ATTENTION_NODE_UNSTEADY, m,
+            arena_printf(f->a,
+                         " failed %u time%s within an hour: %s it will be quarantined, and "
+                         "receive no groups for a while",
+                         n->departures, plural_s(n->departures),
+                         left == 0 ? "when it comes up again" : "after the next failure"));
         item->since_ms = n->departures_since_ms;
         item->advice = "find the cause; to disable quarantine, run `holdfast cluster set "
                        "QuarantineThreshold=0`";
@@ -366,10 +376,10 @@ static void find_quarantine(const struct finder *f, const struct member_facts *m
 
 /* Append to `text` why the last fencing of `n` failed, as far as its events are kept: what the last
  * level of devices said, or else why none was used. */
-static const char *with_words_of_devices(const struct finder *f, const struct node *n,
-                                         const char *text)
+static const char *append_fencing_failure(const struct finder *f, const struct node *n,
+                                          const char *text)
 {
-    const char *words = NULL;
+    const char *failure = NULL;
 
     for (unsigned i = cluster_event_count(f->facts->cluster); i-- > 0;) {
         const struct event *e = cluster_event(f->facts->cluster, i);
@@ -377,15 +387,16 @@ static const char *with_words_of_devices(const struct finder *f, const struct no
         if (e->object != OBJECT_NODE || e->id != n->id)
             continue;
         if (e->cause == CAUSE_FENCING_LEVEL_FAILED ||
-            (e->cause == CAUSE_FENCING_FAILED && words == NULL))
-            words = e->text;
+            (e->cause == CAUSE_FENCING_FAILED && failure == NULL))
+            failure = e->text;
         if (e->cause == CAUSE_FENCING_LEVEL_FAILED || e->cause == CAUSE_FENCING_BEGUN)
             break;
     }
-    return words != NULL ? arena_printf(f->a, "%s. The cause: %s", text, words) : text;
+    return failure != NULL ? arena_printf(f->a, "%s. The cause: %s", text, failure) : text;
 }
 
-static void find_fencing(const struct finder *f, const struct member_facts *m, const struct node *n)
+static void check_fencing(const struct finder *f, const struct member_facts *m,
+                          const struct node *n)
 {
     const struct cluster *c = f->facts->cluster;
     bool failed = n->fencing.state == FENCING_FAILED, is_down = n->state == NODE_DOWN;
@@ -395,12 +406,12 @@ static void find_fencing(const struct finder *f, const struct member_facts *m, c
 
     /* Without a device or FencingRequired nothing has failed, and group-unfenced says all. */
     if (failed && (required || fenceable) && node_awaits_fencing(c, n) && badge_owns_groups(c, n)) {
-        item = add(
+        item = add_item(
             f, ATTENTION_FENCING_BLOCKS, m,
             required
                 ? " could not be fenced, and its groups wait for that"
                 : " could not be fenced, and groups whose disks have no other guard wait for that");
-        item->detail = with_words_of_devices(
+        item->detail = append_fencing_failure(
             f, n,
             required ? "The node's groups cannot fail over until it is confirmed off"
                      : "Groups whose disks have no other guard cannot fail over until the node is "
@@ -414,15 +425,15 @@ static void find_fencing(const struct finder *f, const struct member_facts *m, c
                 f->a, "fix the node's fence devices, then `holdfast fence node %s`; or %s",
                 shell_operand(n->name).text, item->advice);
     } else if (required && !fenceable && !n->witness) {
-        item = add(f, ATTENTION_NO_FENCE_DEVICE, m,
-                   " has no fence device, and must be fenced before its groups fail over");
+        item = add_item(f, ATTENTION_NO_FENCE_DEVICE, m,
+                        " has no fence device, and must be fenced before its groups fail over");
         item->advice =
             arena_printf(f->a, "`holdfast fence level %s 1 DEVICE`", shell_operand(n->name).text);
     } else if (failed && fenceable) {
-        item = add(f, ATTENTION_FENCING_FAILED, m,
-                   is_down ? " could not be fenced, and its groups do not wait for that"
-                           : " could not be fenced");
-        item->detail = with_words_of_devices(
+        item = add_item(f, ATTENTION_FENCING_FAILED, m,
+                        is_down ? " could not be fenced, and its groups do not wait for that"
+                                : " could not be fenced");
+        item->detail = append_fencing_failure(
             f, n,
             is_down ? "The node's fence devices have failed; its groups do not wait for them"
                     : "The node's fence devices failed when they were last used");
@@ -436,24 +447,24 @@ static void find_fencing(const struct finder *f, const struct member_facts *m, c
     }
 }
 
-void attention_of_nodes(const struct finder *f)
+void attention_check_nodes(const struct finder *f)
 {
     for (unsigned i = 0; i < f->facts->member_count; i++) {
         const struct member_facts *m = &f->facts->members[i];
         const struct node *n = cluster_node(f->facts->cluster, m->id);
 
-        find_refusal(f, m, n);
-        find_expiry(f, m);
+        check_refusal(f, m, n);
+        check_certificate_expiry(f, m);
         if (n == NULL)
             continue;
-        find_data(f, m);
-        find_health(f, m, n);
-        find_pause(f, m, n);
-        attention_of_drain(f, n);
-        find_quarantine(f, m, n);
-        find_fencing(f, m, n);
+        check_data_directory(f, m);
+        check_node_health(f, m, n);
+        check_pause_and_drain(f, m, n);
+        attention_check_drain(f, n);
+        check_quarantine(f, m, n);
+        check_fencing(f, m, n);
     }
-    find_apart(f);
-    find_udp_blocked(f);
-    find_exposed(f);
+    check_node_connectivity(f);
+    check_udp_blocked(f);
+    check_double_run_risk(f);
 }

@@ -33,20 +33,20 @@ const char *attention_time_until(const struct finder *f, uint64_t until_ms);
  * `detail`. A rule sets `detail`, without the full stop, only if `text` would repeat the title. */
 void attention_complete(const struct finder *f, struct attention_item *item);
 
-/* Return whether the cluster would go on after the loss of one more voter. */
-bool attention_has_reserve(const struct finder *f);
+/* Return whether the cluster would keep quorum after the loss of one more voter. */
+bool attention_has_spare_voter(const struct finder *f);
 
 /* Get the notices of resources in maintenance, to append to an item's text; "": there are none. */
 const char *attention_maintenance_notices(const struct finder *f);
 
-void attention_of_cluster(const struct finder *f);
-void attention_of_nodes(const struct finder *f);
+void attention_check_cluster(const struct finder *f);
+void attention_check_nodes(const struct finder *f);
 /* Report a lock that the drain of `n` waits for. */
-void attention_of_drain(const struct finder *f, const struct node *n);
-void attention_of_networks(const struct finder *f);
-void attention_of_groups(const struct finder *f);
-void attention_of_standbys(const struct finder *f);
-void attention_of_disks(const struct finder *f);
+void attention_check_drain(const struct finder *f, const struct node *n);
+void attention_check_networks(const struct finder *f);
+void attention_check_groups(const struct finder *f);
+void attention_check_standbys(const struct finder *f);
+void attention_check_disks(const struct finder *f);
 
 /* ----------------------------------------------------------------- groups */
 
@@ -57,20 +57,20 @@ struct finding {
     uint64_t since_ms, until_ms;
 };
 
-/* The groups of one item. */
+/* The groups that are folded into one attention item. */
 struct fold {
     struct finding oldest;
     uint64_t until_ms; /* The latest of all. */
     struct attention_names names;
 };
 
-bool fold_is_one(const struct fold *fold);
+bool fold_has_one_group(const struct fold *fold);
 /* Get "group web", or "groups a, b, c, d, e and 7 more". */
 const char *fold_subject(const struct finder *f, const struct fold *fold);
-/* Get the command that explains the first group. */
-const char *fold_ask_why(const struct finder *f, const struct fold *fold);
+/* Get the `holdfast why` command for the first group. */
+const char *fold_why_command(const struct finder *f, const struct fold *fold);
 /* Put the names of several groups before `text`, which speaks of the oldest. */
-const char *fold_with_names(const struct finder *f, const struct fold *fold, const char *text);
+const char *fold_prefix_names(const struct finder *f, const struct fold *fold, const char *text);
 
 struct group_rule {
     enum attention_kind kind;
@@ -81,7 +81,7 @@ struct group_rule {
     void (*describe)(const struct finder *f, const struct fold *fold, struct attention_item *item);
 };
 
-/* attention_set.c: for sets, as is attention_failing_rule. */
+/* attention_set.c. These two rules apply to group sets, as attention_failing_rule does. */
 extern const struct group_rule attention_copies_rule, attention_unwanted_rule;
 extern const struct group_rule attention_commits_rule, attention_behind_rule; /* Not for sets. */
 /* attention_group.c */

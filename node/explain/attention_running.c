@@ -1,11 +1,10 @@
-/* The rules for groups that run as desired, and still need attention. attention_fold.c makes items
- * by them. */
+/* The attention rules for groups that run as desired, but have a problem. */
 #include "base/format/shell_quote.h"
 #include "node/explain/attention_private.h"
 #include "node/explain/startable.h"
 #include "node/types/redact.h"
 
-static const struct resource *warned_resource(const struct group *g)
+static const struct resource *resource_with_warning(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (g->resources[i]->notice_warns)
@@ -16,27 +15,28 @@ static const struct resource *warned_resource(const struct group *g)
 static bool has_warning(const struct finder *f, struct finding *found)
 {
     (void)f;
-    return warned_resource(found->group) != NULL;
+    return resource_with_warning(found->group) != NULL;
 }
 
 static void describe_warning(const struct finder *f, const struct fold *fold,
                              struct attention_item *item)
 {
-    const struct resource *r = warned_resource(fold->oldest.group);
+    const struct resource *r = resource_with_warning(fold->oldest.group);
     const char *warning = arena_printf(f->a, "%s of %s: %s", r->name, r->group->name, r->notice);
 
-    item->detail = fold_with_names(f, fold, warning);
-    item->text = fold_is_one(fold)
+    item->detail = fold_prefix_names(f, fold, warning);
+    item->text = fold_has_one_group(fold)
                      ? arena_printf(f->a, "resource %s", warning)
                      : arena_printf(f->a, "%s run with warnings", fold_subject(f, fold));
-    item->advice = fold_ask_why(f, fold);
-    item->resource = fold_is_one(fold) ? r->name : NULL;
+    item->advice = fold_why_command(f, fold);
+    item->resource = fold_has_one_group(fold) ? r->name : NULL;
 }
 
 const struct group_rule attention_warning_rule = {ATTENTION_RESOURCE_WARNING, BY_OWNER, true,
                                                   has_warning, describe_warning};
 
-static const char *fault_of(const struct finder *f, const struct resource *r, struct arena *a)
+static const char *start_fault_text(const struct finder *f, const struct resource *r,
+                                    struct arena *a)
 {
     const struct type *t = secrets_type_of(f->facts->cluster, r, a);
 
@@ -54,7 +54,7 @@ static const struct resource *unstartable_resource(const struct finder *f, const
         if (r->state != RESOURCE_ONLINE ||
             (r->in_force_count == 0 && cluster_level(f->facts->cluster) >= IN_FORCE_LEVEL))
             continue;
-        bool is_ruled_out = fault_of(f, r, &a) != NULL;
+        bool is_ruled_out = start_fault_text(f, r, &a) != NULL;
         arena_release(&a);
         if (is_ruled_out)
             return r;
@@ -72,10 +72,10 @@ static void describe_unstartable(const struct finder *f, const struct fold *fold
 {
     const struct resource *r = unstartable_resource(f, fold->oldest.group);
     const char *fault = arena_printf(f->a, "%s of %s runs, but no node could start it again: %s",
-                                     r->name, r->group->name, fault_of(f, r, f->a));
+                                     r->name, r->group->name, start_fault_text(f, r, f->a));
 
-    item->detail = fold_with_names(f, fold, fault);
-    item->text = fold_is_one(fold)
+    item->detail = fold_prefix_names(f, fold, fault);
+    item->text = fold_has_one_group(fold)
                      ? arena_printf(f->a, "resource %s", fault)
                      : arena_printf(f->a, "no node could start %s again", fold_subject(f, fold));
     item->advice = arena_printf(

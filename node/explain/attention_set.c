@@ -17,7 +17,7 @@ static bool lacks_copies(const struct finder *f, struct finding *found)
     unsigned running = 0;
 
     if (!group_is_set(set) || !set->persistent_online || set->state == GROUP_PENDING ||
-        badge_is_stopped_by_parts(f->facts->cluster, set))
+        badge_is_stopped_with_cluster(f->facts->cluster, set))
         return false;
     for (unsigned i = 0; i < set->member_count; i++)
         running += set->members[i]->state == GROUP_ONLINE ||
@@ -27,30 +27,30 @@ static bool lacks_copies(const struct finder *f, struct finding *found)
     return running < set_census(set).expected;
 }
 
-static void describe_lack(const struct finder *f, const struct fold *fold,
-                          struct attention_item *item)
+static void describe_missing_copies(const struct finder *f, const struct fold *fold,
+                                    struct attention_item *item)
 {
     const struct group *set = fold->oldest.group;
     struct set_census census = set_census(set);
 
     if (set->state != GROUP_PARTIAL_ONLINE)
         item->severity = SEVERITY_CRITICAL;
-    if (!fold_is_one(fold))
+    if (!fold_has_one_group(fold))
         item->text = arena_printf(f->a, "%s run too few copies", fold_subject(f, fold));
     else if (set->state != GROUP_PARTIAL_ONLINE)
         item->text = arena_printf(f->a, "group %s should be Online, and no copy runs", set->name);
     else
         item->text = arena_printf(f->a, "group %s runs %u of %u copies", set->name, census.online,
                                   census.expected);
-    item->advice = fold_ask_why(f, fold);
+    item->advice = fold_why_command(f, fold);
 }
 
 const struct group_rule attention_copies_rule = {ATTENTION_COPIES_MISSING, BY_CAUSE, true,
-                                                 lacks_copies, describe_lack};
+                                                 lacks_copies, describe_missing_copies};
 
-/* No spare replaces a copy of such a set. A client may have started a single member. And below
- * SET_OPERATION_LEVEL, a refused offline leaves the set so. */
-static bool runs_unwanted(const struct finder *f, struct finding *found)
+/* A set may run although its desired state is Offline; no spare then replaces a lost copy. A client
+ * may have started a single member or, below SET_OPERATION_LEVEL, a stop was refused. */
+static bool runs_against_desired_state(const struct finder *f, struct finding *found)
 {
     const struct group *set = found->group;
 
@@ -64,14 +64,14 @@ static bool runs_unwanted(const struct finder *f, struct finding *found)
            (set->state == GROUP_ONLINE || set->state == GROUP_PARTIAL_ONLINE);
 }
 
-static void describe_unwanted(const struct finder *f, const struct fold *fold,
-                              struct attention_item *item)
+static void describe_undesired_copies(const struct finder *f, const struct fold *fold,
+                                      struct attention_item *item)
 {
     const char *name = fold->oldest.group->name;
 
-    item->text =
-        arena_printf(f->a, "%s %s desired state is Offline, so no spare would take over",
-                     fold_subject(f, fold), fold_is_one(fold) ? "runs, but its" : "run, but their");
+    item->text = arena_printf(f->a, "%s %s desired state is Offline, so no spare would take over",
+                              fold_subject(f, fold),
+                              fold_has_one_group(fold) ? "runs, but its" : "run, but their");
     item->advice = arena_printf(f->a,
                                 "`holdfast group online %s`; if it should not run, `holdfast "
                                 "group offline %s`",
@@ -79,16 +79,18 @@ static void describe_unwanted(const struct finder *f, const struct fold *fold,
 }
 
 const struct group_rule attention_unwanted_rule = {ATTENTION_COPIES_UNWANTED, BY_CAUSE, true,
-                                                   runs_unwanted, describe_unwanted};
+                                                   runs_against_desired_state,
+                                                   describe_undesired_copies};
 
-static void describe_copy(const struct finder *f, const struct fold *fold, const struct resource *r,
-                          const char *problem, struct attention_item *item)
+static void describe_copy_problem(const struct finder *f, const struct fold *fold,
+                                  const struct resource *r, const char *problem,
+                                  struct attention_item *item)
 {
     const char *state = replication_text(f->facts->cluster, r, f->a);
     const char *text = arena_printf(f->a, "copy %s %s (%s)", r->name, problem, state);
 
-    item->text = fold_with_names(f, fold, text);
-    item->advice = fold_ask_why(f, fold);
+    item->text = fold_prefix_names(f, fold, text);
+    item->advice = fold_why_command(f, fold);
 }
 
 static bool has_waiting_commits(const struct finder *f, struct finding *found)
@@ -96,15 +98,15 @@ static bool has_waiting_commits(const struct finder *f, struct finding *found)
     return group_waiting_primary(f->facts->cluster, found->group) != NULL;
 }
 
-static void describe_waiting(const struct finder *f, const struct fold *fold,
-                             struct attention_item *item)
+static void describe_waiting_commits(const struct finder *f, const struct fold *fold,
+                                     struct attention_item *item)
 {
-    describe_copy(f, fold, group_waiting_primary(f->facts->cluster, fold->oldest.group),
-                  "has too few standbys to confirm its commits", item);
+    describe_copy_problem(f, fold, group_waiting_primary(f->facts->cluster, fold->oldest.group),
+                          "has too few standbys to confirm its commits", item);
 }
 
 const struct group_rule attention_commits_rule = {ATTENTION_COMMITS_WAIT, BY_OWNER, true,
-                                                  has_waiting_commits, describe_waiting};
+                                                  has_waiting_commits, describe_waiting_commits};
 
 /* Return whether `copy` should have a score by now. Scores are missing for a moment after a start
  * or a promotion: an agent sets them in its next check, or in the one after if the standby had not
@@ -120,7 +122,8 @@ static bool is_score_due(const struct finder *f, const struct resource *copy)
            f->facts->now_ms >= copy->since_ms + grace_ms;
 }
 
-static const struct resource *standby_behind(const struct finder *f, const struct group *g)
+static const struct resource *find_standby_without_score(const struct finder *f,
+                                                         const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (copy_is_standby(g->resources[i]) && !copy_can_take_over(g->resources[i]) &&
@@ -129,16 +132,16 @@ static const struct resource *standby_behind(const struct finder *f, const struc
     return NULL;
 }
 
-static bool is_behind(const struct finder *f, struct finding *found)
+static bool has_standby_without_score(const struct finder *f, struct finding *found)
 {
-    return standby_behind(f, found->group) != NULL;
+    return find_standby_without_score(f, found->group) != NULL;
 }
 
 /* ocf:heartbeat:pgsql scores only its synchronous standby, and marks the other healthy ones. */
-static void describe_behind(const struct finder *f, const struct fold *fold,
-                            struct attention_item *item)
+static void describe_missing_score(const struct finder *f, const struct fold *fold,
+                                   struct attention_item *item)
 {
-    const struct resource *copy = standby_behind(f, fold->oldest.group);
+    const struct resource *copy = find_standby_without_score(f, fold->oldest.group);
     const char *status = cluster_attribute(f->facts->cluster, copy->group->owner,
                                            arena_printf(f->a, "%s-status", copy->original->name));
     bool is_last = copy_count_peers(copy) < 2;
@@ -147,10 +150,10 @@ static void describe_behind(const struct finder *f, const struct fold *fold,
         item->severity = SEVERITY_CRITICAL;
     else if (status != NULL && (!strcmp(status, "HS:potential") || !strcmp(status, "HS:async")))
         item->severity = SEVERITY_NOTICE;
-    describe_copy(f, fold, copy,
-                  is_last ? "has no valid score, nor has any other standby" : "has no valid score",
-                  item);
+    describe_copy_problem(
+        f, fold, copy,
+        is_last ? "has no valid score, nor has any other standby" : "has no valid score", item);
 }
 
-const struct group_rule attention_behind_rule = {ATTENTION_COPY_BEHIND, BY_OWNER, true, is_behind,
-                                                 describe_behind};
+const struct group_rule attention_behind_rule = {ATTENTION_COPY_BEHIND, BY_OWNER, true,
+                                                 has_standby_without_score, describe_missing_score};

@@ -1,4 +1,4 @@
-/* Nodes that could not take over a group: a standby check has found a lack there
+/* Nodes that could not take over a group: a standby check has found a missing prerequisite there
  * (node/inventory/standby.h), or a start was refused. There is one item for each node.
  * Also nodes whose clock, release or SameFiles have drifted from the others. */
 #include <ctype.h>
@@ -16,14 +16,15 @@
 #include "node/views/parts.h"
 #include "resources/os/file_hashes.h"
 
-/* A failed group has an item of its own. */
-static bool stands_by(const struct node *n, const struct resource *r)
+/* Return whether `n` may have to take over `r`. A failed group has an attention item of its own. */
+static bool is_failover_target(const struct node *n, const struct resource *r)
 {
     return r != NULL && r->group->owner != n->id && r->group->state != GROUP_FAILED &&
            resource_is_desired(r) && resource_possible_on(r, n->id) && !resource_is_unused_on(r, n);
 }
 
-static void find_unfit(const struct finder *f, const struct node *n, const struct lacks *lacks)
+static void check_failover_readiness(const struct finder *f, const struct node *n,
+                                     const struct lacks *lacks)
 {
     const struct resource *first = NULL;
     struct attention_names others = {0};
@@ -32,7 +33,7 @@ static void find_unfit(const struct finder *f, const struct node *n, const struc
         if (lacks->items[i].node != n->id)
             continue;
         const struct resource *r = cluster_resource(f->facts->cluster, lacks->items[i].resource);
-        if (!stands_by(n, r))
+        if (!is_failover_target(n, r))
             continue;
         if (first == NULL)
             first = r;
@@ -62,8 +63,8 @@ static bool is_up(const struct finder *f, uint32_t id)
 }
 
 /* Get the hash of a file that `n` has been able to read; NULL: there is none. */
-static const char *contents_on(const struct finder *f, const struct node *n,
-                               const struct resource *r, unsigned position)
+static const char *readable_file_hash(const struct finder *f, const struct node *n,
+                                      const struct resource *r, unsigned position)
 {
     const char *hash = same_files_hash(f->facts->hashes, n->id, r, position);
 
@@ -71,15 +72,15 @@ static const char *contents_on(const struct finder *f, const struct node *n,
 }
 
 /* Get a node with the contents that most nodes have. The group's owner wins a tie. */
-static const struct node *usual_node(const struct finder *f, const struct resource *r,
-                                     unsigned position)
+static const struct node *node_with_majority_hash(const struct finder *f, const struct resource *r,
+                                                  unsigned position)
 {
     const struct node *nodes[NODES_MAX], *best = NULL;
     const char *hashes[NODES_MAX + 1];
     unsigned count = 0, most = 0;
 
     for (const struct node *n = NULL; (n = cluster_next_node(f->facts->cluster, n)) != NULL;)
-        if ((hashes[count] = contents_on(f, n, r, position)) != NULL)
+        if ((hashes[count] = readable_file_hash(f, n, r, position)) != NULL)
             nodes[count++] = n;
     for (unsigned i = 0; i < count; i++) {
         unsigned votes = nodes[i]->id == r->group->owner;
@@ -93,10 +94,10 @@ static const struct node *usual_node(const struct finder *f, const struct resour
 }
 
 /* Add what is wrong with one of the SameFiles of `r` to the `faults` of each node. */
-static void judge_file(const struct finder *f, const struct resource *r, const char *path,
-                       unsigned position, struct attention_names faults[NODES_MAX])
+static void compare_file(const struct finder *f, const struct resource *r, const char *path,
+                         unsigned position, struct attention_names faults[NODES_MAX])
 {
-    const struct node *usual = usual_node(f, r, position), *n = NULL;
+    const struct node *usual = node_with_majority_hash(f, r, position), *n = NULL;
 
     for (unsigned i = 0; (n = cluster_next_node(f->facts->cluster, n)) != NULL; i++) {
         const char *hash = same_files_hash(f->facts->hashes, n->id, r, position), *fault;
@@ -105,10 +106,10 @@ static void judge_file(const struct finder *f, const struct resource *r, const c
             continue;
         if (hash[0] == FILE_HASH_MISSING)
             fault = "is missing";
-        else if (contents_on(f, n, r, position) == NULL)
+        else if (readable_file_hash(f, n, r, position) == NULL)
             fault =
                 arena_printf(f->a, "is no readable file of at most %d MiB", FILE_HASHED_MIB_MAX);
-        else if (memcmp(hash, contents_on(f, usual, r, position), FILE_HASH_CHARS) != 0)
+        else if (memcmp(hash, readable_file_hash(f, usual, r, position), FILE_HASH_CHARS) != 0)
             fault = arena_printf(f->a, "differs from the file on %s", usual->name);
         else
             continue;
@@ -117,19 +118,19 @@ static void judge_file(const struct finder *f, const struct resource *r, const c
     }
 }
 
-static void judge_files(const struct finder *f, const struct group *g,
-                        struct attention_names faults[NODES_MAX])
+static void compare_group_files(const struct finder *f, const struct group *g,
+                                struct attention_names faults[NODES_MAX])
 {
     for (unsigned i = 0; g->set == NULL && i < g->resource_count; i++) {
         const struct strings *paths = &g->resources[i]->same_files;
         unsigned position = 0;
 
         for (size_t at = 0; at < paths->len; at += strlen(paths->text + at) + 1)
-            judge_file(f, g->resources[i], paths->text + at, position++, faults);
+            compare_file(f, g->resources[i], paths->text + at, position++, faults);
     }
 }
 
-static void find_files(const struct finder *f)
+static void check_same_files(const struct finder *f)
 {
     const struct cluster *c = f->facts->cluster;
     struct attention_names faults[NODES_MAX] = {0}, *of = faults;
@@ -137,9 +138,9 @@ static void find_files(const struct finder *f)
     if (f->facts->hashes == NULL || f->facts->hashes->count == 0)
         return;
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        judge_files(f, g, faults);
+        compare_group_files(f, g, faults);
     for (const struct group *set = NULL; (set = cluster_next_set(c, set)) != NULL;)
-        judge_files(f, set, faults);
+        compare_group_files(f, set, faults);
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL; of++) {
         if (of->count == 0)
             continue;
@@ -149,7 +150,7 @@ static void find_files(const struct finder *f)
     }
 }
 
-static void find_clocks(const struct finder *f)
+static void check_clocks(const struct finder *f)
 {
     struct attention_item *item = NULL;
 
@@ -170,7 +171,7 @@ static void find_clocks(const struct finder *f)
     }
 }
 
-static void find_versions(const struct finder *f)
+static void check_versions(const struct finder *f)
 {
     const struct member_facts *all = f->facts->members, *newest = NULL;
     struct attention_names names = {0};
@@ -194,16 +195,16 @@ static void find_versions(const struct finder *f)
     item->advice = "install the same release on all nodes";
 }
 
-void attention_of_standbys(const struct finder *f)
+void attention_check_standbys(const struct finder *f)
 {
     const struct cluster *c = f->facts->cluster;
     struct lacks lacks = lacks_with_refusals(f->facts->lacks, c);
 
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
         if (n->state != NODE_DOWN)
-            find_unfit(f, n, &lacks);
+            check_failover_readiness(f, n, &lacks);
     lacks_release(&lacks);
-    find_files(f);
-    find_clocks(f);
-    find_versions(f);
+    check_same_files(f);
+    check_clocks(f);
+    check_versions(f);
 }

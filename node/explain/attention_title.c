@@ -1,5 +1,5 @@
-/* An item's words for a console, besides its text: a title, the text without what the title says,
- * and the calls that help. */
+/* What a console shows of an attention item besides its text: a title, the detail below it, and the
+ * actions that fix the problem. */
 #include <ctype.h>
 #include <string.h>
 
@@ -82,7 +82,7 @@ static const struct {
     [ATTENTION_LEVEL] = {"The upgrade is not finalized", NULL},
 };
 
-static const char *title_of(const struct finder *f, const struct attention_item *item)
+static const char *item_title(const struct finder *f, const struct attention_item *item)
 {
     const char *text = titles[item->kind].one, *subject = item->names.first[0];
     struct phrase phrase;
@@ -98,7 +98,7 @@ static const char *title_of(const struct finder *f, const struct attention_item 
 
 /* Make a sentence of the item's detail, or else of its text. A detail may begin with a name, whose
  * case must stay. */
-static const char *sentence_of(const struct finder *f, const struct attention_item *item)
+static const char *item_detail_sentence(const struct finder *f, const struct attention_item *item)
 {
     char *text = arena_printf(f->a, "%s.", item->detail != NULL ? item->detail : item->text);
 
@@ -109,8 +109,8 @@ static const char *sentence_of(const struct finder *f, const struct attention_it
 
 /* ---------------------------------------------------------------- actions */
 
-static struct attention_action *offer(struct attention_item *item, const char *label,
-                                      const char *method, const char *name)
+static struct attention_action *add_action(struct attention_item *item, const char *label,
+                                           const char *method, const char *name)
 {
     struct attention_action *action = &item->actions[item->action_count++];
 
@@ -118,8 +118,8 @@ static struct attention_action *offer(struct attention_item *item, const char *l
     return action;
 }
 
-static void offer_for_node(const struct finder *f, struct attention_item *item,
-                           const struct node *n)
+static void add_node_actions(const struct finder *f, struct attention_item *item,
+                             const struct node *n)
 {
     bool is_down = n->state == NODE_DOWN;
 
@@ -127,16 +127,17 @@ static void offer_for_node(const struct finder *f, struct attention_item *item,
     case ATTENTION_NODE_DOWN:
     case ATTENTION_NODE_VACANT:
         if (n->fencing.state != FENCING_UNDER_WAY && !badge_owns_groups(f->facts->cluster, n))
-            offer(item, "Permanently lost", "node.evict", n->name)->destructive = true;
+            add_action(item, "Permanently lost", "node.evict", n->name)->destructive = true;
         break;
     case ATTENTION_FENCING_BLOCKS:
     case ATTENTION_FENCING_FAILED:
         if (is_down && n->fence_levels.len > 0)
-            offer(item, "Fence it again", "fence.node", n->name)->destructive = true;
+            add_action(item, "Fence it again", "fence.node", n->name)->destructive = true;
         break;
     case ATTENTION_DRAIN_FAILED:
         if (!is_down) {
-            struct attention_action *again = offer(item, "Drain it again", "node.pause", n->name);
+            struct attention_action *again =
+                add_action(item, "Drain it again", "node.pause", n->name);
 
             again->option = "drain";
             again->option_value = true;
@@ -144,12 +145,12 @@ static void offer_for_node(const struct finder *f, struct attention_item *item,
         break;
     case ATTENTION_NODE_QUARANTINED:
         if (!is_down)
-            offer(item, "End the quarantine", "node.resume", n->name);
+            add_action(item, "End the quarantine", "node.resume", n->name);
         break;
     case ATTENTION_NODE_DRAINING:
     case ATTENTION_NODE_PAUSED:
         if (!is_down && !n->leaving)
-            offer(item, "Resume it", "node.resume", n->name);
+            add_action(item, "Resume it", "node.resume", n->name);
         break;
     default:
         break;
@@ -158,95 +159,96 @@ static void offer_for_node(const struct finder *f, struct attention_item *item,
 
 /* Return whether a start of `g` could change anything: its node is up, nobody works on it, and
  * nothing else is planned for it. */
-static bool start_helps(const struct finder *f, const struct group *g)
+static bool start_could_help(const struct finder *f, const struct group *g)
 {
     const struct view v = {.cluster = f->facts->cluster};
 
     return g->operation.kind == OPERATION_NONE && g->resource_count > 0 &&
-           !badge_has_failed_as_planned(g) &&
+           !badge_is_down_in_maintenance(g) &&
            cluster_node(v.cluster, g->owner)->state != NODE_DOWN && !view_group_recovers(&v, g);
 }
 
-static void offer_for_lack(const struct finder *f, struct attention_item *item,
-                           const struct resource *r)
+static void add_resource_start_action(const struct finder *f, struct attention_item *item,
+                                      const struct resource *r)
 {
     if (r->state == RESOURCE_OFFLINE)
-        offer(item, arena_printf(f->a, "Start %s", r->name), "resource.online", r->name);
+        add_action(item, arena_printf(f->a, "Start %s", r->name), "resource.online", r->name);
 }
 
-/* A start or stop is never interrupted by a cancel, but by a termination. */
-static void offer_termination(const struct finder *f, struct attention_item *item)
+/* Only a termination interrupts a running start or stop; a cancel does not. */
+static void add_terminate_action(const struct finder *f, struct attention_item *item)
 {
     struct attention_action *action =
-        offer(item, arena_printf(f->a, "Terminate %s", item->resource), "resource.offline",
-              item->resource);
+        add_action(item, arena_printf(f->a, "Terminate %s", item->resource), "resource.offline",
+                   item->resource);
 
     action->flags = RESOURCE_OFFLINE_FORCE_WITH_TERMINATION;
     action->destructive = true;
 }
 
-static void offer_end_of_maintenance(const struct finder *f, struct attention_item *item,
-                                     const char *resource)
+static void add_end_maintenance_action(const struct finder *f, struct attention_item *item,
+                                       const char *resource)
 {
     const char *label = item->names.count == 1
                             ? "End the maintenance"
                             : arena_printf(f->a, "End the maintenance of %s", resource);
 
-    offer(item, label, "resource.maintenance", resource)->option = "on";
+    add_action(item, label, "resource.maintenance", resource)->option = "on";
 }
 
-static void offer_for_group(const struct finder *f, struct attention_item *item,
-                            const struct group *g)
+static void add_group_actions(const struct finder *f, struct attention_item *item,
+                              const struct group *g)
 {
     bool alone = item->names.count == 1;
     const char *it = alone ? "it" : g->name;
 
     if (item->kind == ATTENTION_GROUP_QUEUED)
-        offer(item, alone ? "Cancel" : arena_printf(f->a, "Cancel for %s", it), "group.cancel",
-              g->name);
+        add_action(item, alone ? "Cancel" : arena_printf(f->a, "Cancel for %s", it), "group.cancel",
+                   g->name);
     else if (item->kind == ATTENTION_GROUP_LATE && item->resource != NULL)
-        offer_termination(f, item);
+        add_terminate_action(f, item);
     else if (item->kind == ATTENTION_MAINTENANCE_OVERDUE && !view_failed_resource(g)->with_cluster)
-        offer_end_of_maintenance(f, item, view_failed_resource(g)->name);
-    else if (!start_helps(f, g))
+        add_end_maintenance_action(f, item, view_failed_resource(g)->name);
+    else if (!start_could_help(f, g))
         return;
     else if (item->kind == ATTENTION_GROUP_FAILED)
-        offer(item, arena_printf(f->a, "Start %s again", it), "group.online", g->name);
+        add_action(item, arena_printf(f->a, "Start %s again", it), "group.online", g->name);
     else if (item->kind == ATTENTION_GROUP_OFFLINE)
-        offer(item, arena_printf(f->a, "Start %s", it), "group.online", g->name);
+        add_action(item, arena_printf(f->a, "Start %s", it), "group.online", g->name);
     else if (item->kind == ATTENTION_GROUP_INCOMPLETE)
-        offer_for_lack(f, item, badge_culprit(g));
+        add_resource_start_action(f, item, badge_unhealthy_resource(g));
     else if (item->kind == ATTENTION_STATE_LOST)
-        offer(item, alone ? "Acknowledge" : arena_printf(f->a, "Acknowledge for %s", it),
-              "resource.online", badge_lost_state(g)->name);
+        add_action(item, alone ? "Acknowledge" : arena_printf(f->a, "Acknowledge for %s", it),
+                   "resource.online", badge_resource_with_lost_state(g)->name);
     else if (item->kind == ATTENTION_FAILOVERS_USED_UP)
-        offer(item, arena_printf(f->a, "Reset failovers for %s", it), "group.online", g->name);
+        add_action(item, arena_printf(f->a, "Reset failovers for %s", it), "group.online", g->name);
 }
 
-static void offer_for(const struct finder *f, struct attention_item *item, const char *name)
+static void add_object_actions(const struct finder *f, struct attention_item *item,
+                               const char *name)
 {
     const struct cluster *c = f->facts->cluster;
     enum object_kind object = attention_kind_info(item->kind)->object;
 
     if (item->kind == ATTENTION_COPIES_UNWANTED) {
-        offer(item, arena_printf(f->a, "Keep %s online", name), "group.online", name);
+        add_action(item, arena_printf(f->a, "Keep %s online", name), "group.online", name);
     } else if (object == OBJECT_GROUP && !group_is_set(cluster_group_by_name(c, name))) {
-        offer_for_group(f, item, cluster_group_by_name(c, name));
+        add_group_actions(f, item, cluster_group_by_name(c, name));
     } else if (object == OBJECT_NODE && cluster_node_by_name(c, name) != NULL) {
-        offer_for_node(f, item, cluster_node_by_name(c, name));
+        add_node_actions(f, item, cluster_node_by_name(c, name));
     } else if (item->kind == ATTENTION_MAINTENANCE) {
-        offer_end_of_maintenance(f, item, name);
+        add_end_maintenance_action(f, item, name);
     }
 }
 
 void attention_complete(const struct finder *f, struct attention_item *item)
 {
     if (item->title == NULL)
-        item->title = title_of(f, item);
-    item->detail = sentence_of(f, item);
+        item->title = item_title(f, item);
+    item->detail = item_detail_sentence(f, item);
     /* Buttons for a few of many objects would look like a remedy for all. */
     if (!f->facts->quorum || f->facts->read_only != NULL || item->names.count > ATTENTION_NAMES_MAX)
         return;
     for (unsigned i = 0; i < item->names.count; i++)
-        offer_for(f, item, item->names.first[i]);
+        add_object_actions(f, item, item->names.first[i]);
 }

@@ -8,7 +8,7 @@
 #include "node/views/parts.h"
 
 /* A group that ran, was starting or had failed before the loss. */
-struct suspect {
+struct watched_group {
     uint64_t id;
     bool on_node; /* The lost node owned it. */
     bool failed;
@@ -19,8 +19,8 @@ struct suspect {
     uint64_t wait_ms;
 };
 
-struct suspects {
-    struct suspect *all; /* By id. */
+struct watched_groups {
+    struct watched_group *all; /* By id. */
     size_t count;
 };
 
@@ -29,7 +29,7 @@ static bool is_online(const struct group *g)
     return g->state == GROUP_ONLINE || g->state == GROUP_PARTIAL_ONLINE;
 }
 
-static bool is_suspect(const struct group *g)
+static bool could_be_affected(const struct group *g)
 {
     return is_online(g) || (g->persistent_online && g->state != GROUP_OFFLINE);
 }
@@ -40,14 +40,14 @@ bool forecast_is_needed(const struct cluster *c, const struct node *n)
         return false;
     for (const struct group *g = cluster_next_group(c, NULL); g != NULL;
          g = cluster_next_group(c, g))
-        if (g->owner == n->id && is_suspect(g))
+        if (g->owner == n->id && could_be_affected(g))
             return true;
     return false;
 }
 
-static struct suspects suspects_list(struct cluster *c, uint32_t node)
+static struct watched_groups list_watched_groups(struct cluster *c, uint32_t node)
 {
-    struct suspects s = {0};
+    struct watched_groups s = {0};
     const struct group *g;
     size_t count = 0;
 
@@ -55,19 +55,19 @@ static struct suspects suspects_list(struct cluster *c, uint32_t node)
         count++;
     s.all = xcalloc(count + 1, sizeof *s.all);
     for (g = cluster_next_group(c, NULL); g != NULL; g = cluster_next_group(c, g))
-        if (is_suspect(g))
-            s.all[s.count++] =
-                (struct suspect){.id = g->id,
-                                 .on_node = g->owner == node,
-                                 .failed = g->state == GROUP_FAILED,
-                                 .given_up = g->state == GROUP_FAILED &&
-                                             !view_group_recovers(&(struct view){.cluster = c}, g)};
+        if (could_be_affected(g))
+            s.all[s.count++] = (struct watched_group){
+                .id = g->id,
+                .on_node = g->owner == node,
+                .failed = g->state == GROUP_FAILED,
+                .given_up = g->state == GROUP_FAILED &&
+                            !view_group_recovers(&(struct view){.cluster = c}, g)};
     return s;
 }
 
 static int compare_id(const void *key, const void *item)
 {
-    uint64_t id = *(const uint64_t *)key, other = ((const struct suspect *)item)->id;
+    uint64_t id = *(const uint64_t *)key, other = ((const struct watched_group *)item)->id;
 
     return (id > other) - (id < other);
 }
@@ -75,22 +75,22 @@ static int compare_id(const void *key, const void *item)
 /* A preempted group may find capacity elsewhere, and then its state no longer shows the stop. */
 static void on_change(const struct event *e, uint64_t after_ms, void *data)
 {
-    const struct suspects *s = data;
+    const struct watched_groups *s = data;
 
     (void)after_ms;
     if (e->object != OBJECT_GROUP ||
         (e->cause != CAUSE_PREEMPTED && e->cause != CAUSE_PROVIDER_LOST &&
          e->cause != CAUSE_PROVIDER_STOPS))
         return;
-    struct suspect *victim = bsearch(&e->id, s->all, s->count, sizeof *s->all, compare_id);
+    struct watched_group *victim = bsearch(&e->id, s->all, s->count, sizeof *s->all, compare_id);
     if (victim != NULL)
         *(e->cause == CAUSE_PREEMPTED ? &victim->preempted : &victim->interrupted) = true;
 }
 
-/* Note the waits that the loss has just begun. A turn among thousands of groups is no such wait. */
-static void note_waits(const struct cluster *c, const struct suspects *all)
+/* Record the waits that the node's loss has just begun, other than queueing among many groups. */
+static void record_waits(const struct cluster *c, const struct watched_groups *all)
 {
-    for (struct suspect *s = all->all; s < all->all + all->count; s++) {
+    for (struct watched_group *s = all->all; s < all->all + all->count; s++) {
         const struct group *g = s->on_node ? cluster_group(c, s->id) : NULL;
 
         if (g == NULL || group_awaits_fencing(g))
@@ -116,7 +116,7 @@ static void add_fate(struct fated *f, struct arena *a, struct fated_group g)
     f->count++;
 }
 
-/* Get the fate of a group that does not run in the end. */
+/* Get the fate of a group that does not run after the simulation. */
 static enum fate fate_of_stopped(const struct group *g, const struct node *owner)
 {
     if (g->state == GROUP_FAILED && owner->state != NODE_DOWN)
@@ -126,8 +126,8 @@ static enum fate fate_of_stopped(const struct group *g, const struct node *owner
     return g->priority == 0 ? FATE_UNSTARTED : FATE_STRANDED;
 }
 
-static void judge(const struct cluster *c, const struct suspect *s, struct arena *a,
-                  struct forecast *f)
+static void decide_fate(const struct cluster *c, const struct watched_group *s, struct arena *a,
+                        struct forecast *f)
 {
     const struct group *g = cluster_group(c, s->id);
 
@@ -165,8 +165,8 @@ static void judge(const struct cluster *c, const struct suspect *s, struct arena
     }
 }
 
-static void note_held(const struct cluster *c, const struct node *n, struct arena *a,
-                      struct fated *held)
+static void record_groups_awaiting_fencing(const struct cluster *c, const struct node *n,
+                                           struct arena *a, struct fated *held)
 {
     if (n->fencing_required != 0 || cluster_settings(c)->fencing_required != 0)
         return;
@@ -179,10 +179,11 @@ void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id,
                    struct forecast *ret)
 {
     const struct node *n = cluster_node(copy, id);
-    struct suspects suspects = suspects_list(copy, id);
-    struct prediction p = {
-        .how = {.commands_max = REHEARSAL_COMMANDS_MAX, .changed = on_change, .data = &suspects},
-        .lacks = lacks_with_refusals(lacks, copy)};
+    struct watched_groups watched_groups = list_watched_groups(copy, id);
+    struct prediction p = {.how = {.commands_max = REHEARSAL_COMMANDS_MAX,
+                                   .changed = on_change,
+                                   .data = &watched_groups},
+                           .lacks = lacks_with_refusals(lacks, copy)};
     struct command cmd = prediction_node_down(n);
     struct reply reply;
 
@@ -191,17 +192,17 @@ void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id,
     ret->fencing = p.losses[0].step;
     ret->devices_fail = p.losses[0].devices_fail;
     if (ret->fencing == FENCING_STEP_BY_HAND) {
-        note_held(copy, n, a, &ret->held);
+        record_groups_awaiting_fencing(copy, n, a, &ret->held);
         if (ret->held.count > 0) /* The other groups do not wait for the confirmation. */
-            note_waits(copy, &suspects);
+            record_waits(copy, &watched_groups);
         cmd = (struct command){.kind = COMMAND_FENCE_CONFIRM, .name = n->name};
         prediction_play(&p, copy, &cmd, 1, &reply);
     }
-    note_waits(copy, &suspects);
+    record_waits(copy, &watched_groups);
     p.how.horizon_ms = REHEARSAL_HORIZON_MS;
     prediction_play(&p, copy, NULL, 0, NULL);
-    for (size_t i = 0; i < suspects.count; i++)
-        judge(copy, &suspects.all[i], a, ret);
+    for (size_t i = 0; i < watched_groups.count; i++)
+        decide_fate(copy, &watched_groups.all[i], a, ret);
     prediction_release(&p);
-    free(suspects.all);
+    free(watched_groups.all);
 }

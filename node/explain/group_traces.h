@@ -10,7 +10,7 @@ struct group_trace {
     uint32_t owner;         /* Before the dry run. */
     enum group_state state; /* Before the dry run. */
     uint64_t changes;       /* Of the group and its resources; 0: none. */
-    uint64_t changes_alone; /* The changes that come without any step. */
+    uint64_t changes_alone; /* The changes in a dry run without steps. */
     bool ends_maintenance;  /* A resource leaves its maintenance, and was not asked to. */
     bool needs_fencing;     /* The owner was lost, and the failover needs fencing. */
 };

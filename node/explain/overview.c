@@ -1,4 +1,5 @@
-/* The answer to cluster.overview: all that a console shows at a glance. docs/api/overview.md. */
+/* The answer to cluster.overview: all that a console shows at a glance, with a card for each node
+ * and a tile for each group. docs/api/overview.md. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,7 +31,7 @@ enum { STORIES_SHOWN = 10 };
 
 struct tile {
     const struct group *group;
-    struct badge standing;
+    struct badge badge;
     unsigned card; /* Position of its owner among the cards; card_count: none. */
     bool detailed;
 };
@@ -39,7 +40,7 @@ struct card {
     const char *name;
     uint32_t id;
     const struct node *node; /* NULL: a member that has never been up. */
-    struct badge standing;
+    struct badge badge;
 };
 
 struct overview {
@@ -57,7 +58,7 @@ struct overview {
 
 /* -------------------------------------------------------------- gathering */
 
-static struct badge standing_of_member(const struct overview *o, const struct card *card)
+static struct badge member_badge(const struct overview *o, const struct card *card)
 {
     const struct view *v = o->view;
     bool tls;
@@ -67,7 +68,7 @@ static struct badge standing_of_member(const struct overview *o, const struct ca
                                   : (struct badge){SIGN_WARNING, "has never been up"};
     if (v->peers == NULL)
         return (struct badge){SIGN_WARNING, "not known"};
-    /* Without a leader a node dials all others, so a connection shows who is there. */
+    /* Without a leader a node dials all others, so a connection shows that a node is running. */
     if (card->id == v->self)
         return (struct badge){SIGN_WARNING, "has no quorum"};
     if (peers_speak_tls(v->peers, card->id, &tls))
@@ -84,17 +85,17 @@ static void gather_cards(struct overview *o)
         struct card *card = &o->cards[i];
 
         *card = (struct card){m->name, m->id, cluster_node(o->view->cluster, m->id), {0}};
-        card->standing = standing_of_member(o, card);
+        card->badge = member_badge(o, card);
         if (o->facts.quorum)
             o->nodes_up += card->node != NULL && card->node->state != NODE_DOWN;
         else
-            o->nodes_up += o->view->peers != NULL && card->standing.sign != SIGN_CRITICAL;
+            o->nodes_up += o->view->peers != NULL && card->badge.sign != SIGN_CRITICAL;
     }
 }
 
 /* A node that is down runs nothing, but its groups stay on its card while they wait for it or for
  * their turn. Only a group that should run, and that no node can take, is unplaced. */
-static unsigned card_of(const struct overview *o, const struct group *g)
+static unsigned find_owner_card(const struct overview *o, const struct group *g)
 {
     unsigned i = 0;
 
@@ -135,7 +136,7 @@ static void sort_tiles(struct overview *o, const struct tile *found)
               sizeof *o->tiles, compare_tiles);
 }
 
-static void choose_details(struct overview *o)
+static void choose_detailed_tiles(struct overview *o)
 {
     enum sign end = o->tile_count <= DETAILED_GROUPS_MAX ? SIGN_COUNT : SIGN_OK;
     unsigned left = RESOURCES_SHOWN_MAX;
@@ -144,7 +145,7 @@ static void choose_details(struct overview *o)
         for (unsigned i = 0; o->signs[sign] > 0 && i < o->tile_count; i++) {
             struct tile *t = &o->tiles[i];
 
-            if (t->standing.sign == sign && t->group->resource_count <= left) {
+            if (t->badge.sign == sign && t->group->resource_count <= left) {
                 t->detailed = true;
                 left -= t->group->resource_count;
             }
@@ -158,39 +159,38 @@ static void gather_tiles(struct overview *o)
     const struct group *g = NULL;
 
     while ((g = cluster_next_group(o->view->cluster, g)) != NULL) {
-        struct badge standing = badge_of_group(o->view, g, o->facts.quorum, &o->arena);
+        struct badge badge = badge_of_group(o->view, g, o->facts.quorum, &o->arena);
         struct crash_loop streak;
 
-        if (standing.sign == SIGN_BUSY && badge_is_late(g, o->facts.now_ms))
-            standing.sign = badge_sign_when_late(g);
-        if (standing.sign == SIGN_OFF && badge_is_overdue(g, o->facts.now_ms))
-            standing.sign = SIGN_WARNING;
-        if (standing.sign == SIGN_OK &&
-            crash_loop_of_group(&streaks, g, o->facts.now_ms, &streak)) {
-            standing = (struct badge){SIGN_WARNING, "keeps failing"};
+        if (badge.sign == SIGN_BUSY && badge_is_late(g, o->facts.now_ms))
+            badge.sign = badge_sign_when_late(g);
+        if (badge.sign == SIGN_OFF && badge_maintenance_is_overdue(g, o->facts.now_ms))
+            badge.sign = SIGN_WARNING;
+        if (badge.sign == SIGN_OK && crash_loop_of_group(&streaks, g, o->facts.now_ms, &streak)) {
+            badge = (struct badge){SIGN_WARNING, "keeps failing"};
             o->failing++;
         }
-        if (standing.sign == SIGN_OK && badge_lost_state(g) != NULL)
-            standing = (struct badge){SIGN_WARNING, "has lost its state"};
-        found[o->tile_count++] = (struct tile){g, standing, card_of(o, g), false};
-        o->signs[standing.sign]++;
-        o->unconfirmed += standing.sign == SIGN_CRITICAL && g->state != GROUP_FAILED &&
+        if (badge.sign == SIGN_OK && badge_resource_with_lost_state(g) != NULL)
+            badge = (struct badge){SIGN_WARNING, "has lost its state"};
+        found[o->tile_count++] = (struct tile){g, badge, find_owner_card(o, g), false};
+        o->signs[badge.sign]++;
+        o->unconfirmed += badge.sign == SIGN_CRITICAL && g->state != GROUP_FAILED &&
                           view_group_may_still_run(o->view, g);
-        o->failed += standing.sign == SIGN_CRITICAL && g->state == GROUP_FAILED;
-        o->stalled += strcmp(standing.word, "commits wait") == 0;
-        o->unreachable += standing.sign == SIGN_CRITICAL &&
+        o->failed += badge.sign == SIGN_CRITICAL && g->state == GROUP_FAILED;
+        o->stalled += strcmp(badge.word, "commits wait") == 0;
+        o->unreachable += badge.sign == SIGN_CRITICAL &&
                           (g->state == GROUP_ONLINE || g->state == GROUP_PARTIAL_ONLINE) &&
                           badge_unreachable_address(o->view->cluster, g) != NULL;
     }
     sort_tiles(o, found);
     free(found);
-    choose_details(o);
+    choose_detailed_tiles(o);
 }
 
 /* ---------------------------------------------------------------- verdict */
 
-static struct badge of_groups(struct overview *o, enum sign sign, unsigned count, const char *one,
-                              const char *many)
+static struct badge group_count_badge(struct overview *o, enum sign sign, unsigned count,
+                                      const char *one, const char *many)
 {
     return (struct badge){sign, arena_printf(&o->arena, "%u group%s %s", count, plural_s(count),
                                              count == 1 ? one : many)};
@@ -220,29 +220,33 @@ static const struct attention_item *worst_item(const struct overview *o, enum se
     return NULL;
 }
 
-/* Rate all but the nodes that are down. */
-static struct badge worst_matter(struct overview *o)
+/* Get the badge of the worst problem, apart from nodes that are down. */
+static struct badge worst_problem(struct overview *o)
 {
     const unsigned *signs = o->signs;
     const struct attention_item *item;
 
     if (o->unconfirmed > 0)
-        return of_groups(o, SIGN_CRITICAL, o->unconfirmed, "waits for fencing", "wait for fencing");
+        return group_count_badge(o, SIGN_CRITICAL, o->unconfirmed, "waits for fencing",
+                                 "wait for fencing");
     if (signs[SIGN_CRITICAL] > o->failed + o->unreachable + o->stalled)
-        return of_groups(o, SIGN_CRITICAL, signs[SIGN_CRITICAL] - o->unreachable - o->stalled,
-                         "does not run", "do not run");
+        return group_count_badge(o, SIGN_CRITICAL,
+                                 signs[SIGN_CRITICAL] - o->unreachable - o->stalled, "does not run",
+                                 "do not run");
     if (o->failed > 0)
-        return of_groups(o, SIGN_CRITICAL, o->failed, "has failed", "have failed");
+        return group_count_badge(o, SIGN_CRITICAL, o->failed, "has failed", "have failed");
     if (o->unreachable > 0)
-        return of_groups(o, SIGN_CRITICAL, o->unreachable, "is unreachable", "are unreachable");
+        return group_count_badge(o, SIGN_CRITICAL, o->unreachable, "is unreachable",
+                                 "are unreachable");
     if ((item = worst_item(o, SEVERITY_CRITICAL)) != NULL)
         return (struct badge){SIGN_CRITICAL, item->title};
     if (signs[SIGN_WARNING] > o->failing)
-        return of_groups(o, SIGN_WARNING, signs[SIGN_WARNING], "needs attention", "need attention");
+        return group_count_badge(o, SIGN_WARNING, signs[SIGN_WARNING], "needs attention",
+                                 "need attention");
     if ((item = worst_item(o, SEVERITY_WARNING)) != NULL)
         return (struct badge){SIGN_WARNING, item->title};
     if (signs[SIGN_BUSY] > 0)
-        return of_groups(o, SIGN_BUSY, signs[SIGN_BUSY], "is pending", "are pending");
+        return group_count_badge(o, SIGN_BUSY, signs[SIGN_BUSY], "is pending", "are pending");
     /* A group can have a problem that its badge does not show, such as a resource's warning. */
     for (unsigned i = 0; i < o->attention.count; i++) {
         item = &o->attention.items[i];
@@ -259,7 +263,7 @@ static struct badge worst_matter(struct overview *o)
 }
 
 /* Get "n1 is down" or "2 nodes are down"; NULL: none is, unless for maintenance. */
-static const char *nodes_down(struct overview *o)
+static const char *nodes_down_text(struct overview *o)
 {
     const char *title = NULL;
     unsigned count = 0;
@@ -270,12 +274,12 @@ static const char *nodes_down(struct overview *o)
     return count > 1 ? arena_printf(&o->arena, "%u nodes are down", count) : title;
 }
 
-static struct badge verdict_of(struct overview *o)
+static struct badge cluster_verdict(struct overview *o)
 {
     if (!o->facts.quorum)
         return (struct badge){SIGN_CRITICAL, "This node has no quorum: no services may run on it"};
-    const struct badge worst = worst_matter(o);
-    const char *down = nodes_down(o);
+    const struct badge worst = worst_problem(o);
+    const char *down = nodes_down_text(o);
     if (down == NULL)
         return worst;
     if (worst.sign != SIGN_CRITICAL && worst.sign != SIGN_WARNING)
@@ -310,8 +314,8 @@ static void write_tile(struct overview *o, const struct tile *t, struct sink *s)
 
     sink_map_begin(s);
     sink_kv_str(s, "name", g->name);
-    sink_kv_str(s, "mark", sign_name(t->standing.sign));
-    sink_kv_str(s, "word", t->standing.word);
+    sink_kv_str(s, "mark", sign_name(t->badge.sign));
+    sink_kv_str(s, "word", t->badge.word);
     sink_kv_uint(s, "since_ms", g->since_ms);
     if (t->detailed) {
         sink_kv_array(s, "resources", g->resource_count);
@@ -335,7 +339,7 @@ static void write_sets(struct overview *o, struct sink *s)
     sink_kv_array_begin(s, "sets");
     while ((set = cluster_next_set(o->view->cluster, set)) != NULL) {
         const struct tile t = {.group = set,
-                               .standing = badge_of_set(o->view, set, o->facts.quorum, &o->arena)};
+                               .badge = badge_of_set(o->view, set, o->facts.quorum, &o->arena)};
 
         write_tile(o, &t, s);
     }
@@ -344,7 +348,7 @@ static void write_sets(struct overview *o, struct sink *s)
 
 /* Write the digest of a card's groups, and the groups unless the caller has them. Most changes
  * concern one card, and all others would have to be converted, sent and parsed for nothing. */
-static void write_holdings(struct overview *o, unsigned card, struct sink *s)
+static void write_card_groups(struct overview *o, unsigned card, struct sink *s)
 {
     struct bytes encoded = BYTES_INIT;
     struct msgpack_sink m;
@@ -370,26 +374,26 @@ static void write_cards(struct overview *o, uint32_t leader, struct sink *s)
 
         sink_map_begin(s);
         sink_kv_str(s, "name", card->name);
-        sink_kv_str(s, "mark", sign_name(card->standing.sign));
-        sink_kv_str(s, "word", card->standing.word);
+        sink_kv_str(s, "mark", sign_name(card->badge.sign));
+        sink_kv_str(s, "word", card->badge.word);
         sink_kv_uint(s, "since_ms", n != NULL && o->facts.quorum ? badge_node_since_ms(n) : 0);
         sink_kv_bool(s, "leader", card->id == leader);
         sink_kv_bool(s, "witness", n != NULL && n->witness);
         sink_kv_bool(s, "paused", n != NULL && n->paused);
         sink_kv_bool(s, "down", n != NULL && o->facts.quorum && n->state == NODE_DOWN);
-        write_holdings(o, i, s);
+        write_card_groups(o, i, s);
         sink_end(s);
     }
 }
 
-static void write_head(struct overview *o, uint32_t leader, struct sink *s)
+static void write_summary(struct overview *o, uint32_t leader, struct sink *s)
 {
     const struct view *v = o->view;
     const char *name = cluster_name(v->cluster), *node = view_node_name(v, v->self);
-    const struct badge verdict = verdict_of(o);
+    const struct badge verdict = cluster_verdict(o);
     struct cluster_stop stop;
     /* Consoles call these groups healthy. */
-    unsigned off_as_wanted = cluster_is_stopped(v->cluster, &stop) ? 0 : o->signs[SIGN_OFF];
+    unsigned off_as_desired = cluster_is_stopped(v->cluster, &stop) ? 0 : o->signs[SIGN_OFF];
 
     /* A node that was started without a majority has not read its state yet. */
     sink_kv_str(s, "name", name[0] == '\0' && v->config != NULL ? v->config->cluster : name);
@@ -405,7 +409,7 @@ static void write_head(struct overview *o, uint32_t leader, struct sink *s)
     sink_kv_str(s, "text", verdict.word);
     sink_kv_map(s, "counts", 4);
     sink_kv_uint(s, "groups", o->tile_count);
-    sink_kv_uint(s, "groups_as_wanted", o->signs[SIGN_OK] + off_as_wanted);
+    sink_kv_uint(s, "groups_as_wanted", o->signs[SIGN_OK] + off_as_desired);
     sink_kv_uint(s, "nodes", o->card_count);
     sink_kv_uint(s, "nodes_up", o->nodes_up);
 }
@@ -420,7 +424,7 @@ void view_overview(const struct view *v, uint64_t now_ms, const char *known, str
     gather_cards(&o);
     gather_tiles(&o);
     sink_map_begin(s);
-    write_head(&o, leader, s);
+    write_summary(&o, leader, s);
     sink_kv_array(s, "attention", o.attention.count);
     for (unsigned i = 0; i < o.attention.count; i++) {
         struct attention_item item = o.attention.items[i];

@@ -25,7 +25,7 @@ struct command prediction_node_down(const struct node *n)
     return cmd;
 }
 
-/* ---------------------------------------------------------------- playing */
+/* ------------------------------------------------------------- simulating */
 
 static void on_change(const struct event *e, uint64_t after_ms, void *data)
 {
@@ -51,7 +51,7 @@ static const char *fault_of_start(const struct resource *r, void *data)
     return settings_warning_of_start(r, &p->fault_arena);
 }
 
-static const char *lack_of_owner(const struct resource *r, void *data)
+static const char *missing_on_owner(const struct resource *r, void *data)
 {
     const struct prediction *p = data;
 
@@ -59,27 +59,28 @@ static const char *lack_of_owner(const struct resource *r, void *data)
 }
 
 /* Get the settings for a part of the dry run in which no time passes. */
-static struct rehearsal at_once(struct prediction *p)
+static struct rehearsal instant_dry_run(struct prediction *p)
 {
     return (struct rehearsal){.commands_max = p->how.commands_max,
                               .changed = on_change,
                               .fault = fault_of_start,
-                              .lack = lack_of_owner,
+                              .lack = missing_on_owner,
                               .data = p};
 }
 
-static struct rehearsal_result deduct(struct prediction *p, struct rehearsal_result result)
+static struct rehearsal_result deduct_commands(struct prediction *p, struct rehearsal_result result)
 {
     p->how.commands_max -=
         result.commands < p->how.commands_max ? result.commands : p->how.commands_max;
     return result;
 }
 
-static void play_as_leader(struct prediction *p, struct cluster *copy, const struct command *cmd)
+static void simulate_leader_command(struct prediction *p, struct cluster *copy,
+                                    const struct command *cmd)
 {
-    const struct rehearsal how = at_once(p);
+    const struct rehearsal how = instant_dry_run(p);
 
-    deduct(p, rehearse(copy, &how, cmd, 1, &(struct reply){0}));
+    deduct_commands(p, rehearse(copy, &how, cmd, 1, &(struct reply){0}));
 }
 
 /* ---------------------------------------------------------------- fencing */
@@ -93,7 +94,7 @@ const struct node_loss *prediction_loss(const struct prediction *p, uint32_t id)
 }
 
 /* Note a loss before it is applied, since a new fencing erases the failure of the last. */
-static void note_loss(struct prediction *p, const struct node *n)
+static void record_node_loss(struct prediction *p, const struct node *n)
 {
     if (n == NULL || n->state == NODE_DOWN || prediction_loss(p, n->id) != NULL)
         return;
@@ -102,8 +103,8 @@ static void note_loss(struct prediction *p, const struct node *n)
         .devices_fail = n->fence_levels.len > 0 && n->fencing.state == FENCING_FAILED};
 }
 
-static void play_devices(struct prediction *p, struct cluster *copy, const struct node *n,
-                         bool fail)
+static void simulate_fence_devices(struct prediction *p, struct cluster *copy, const struct node *n,
+                                   bool fail)
 {
     const struct node *by = cluster_next_node(copy, NULL);
 
@@ -111,13 +112,13 @@ static void play_devices(struct prediction *p, struct cluster *copy, const struc
         by = cluster_next_node(copy, by);
     if (by == NULL)
         return;
-    play_as_leader(p, copy,
-                   &(struct command){.kind = COMMAND_FENCE_ATTEMPT,
-                                     .fence_attempt = {.node = n->id,
-                                                       .incarnation = n->incarnation,
-                                                       .level = fence_level_next(n, 0),
-                                                       .by = by->id}});
-    play_as_leader(
+    simulate_leader_command(p, copy,
+                            &(struct command){.kind = COMMAND_FENCE_ATTEMPT,
+                                              .fence_attempt = {.node = n->id,
+                                                                .incarnation = n->incarnation,
+                                                                .level = fence_level_next(n, 0),
+                                                                .by = by->id}});
+    simulate_leader_command(
         p, copy,
         &(struct command){.kind = COMMAND_FENCE_RESULT,
                           .fence_result = {.node = n->id,
@@ -127,14 +128,14 @@ static void play_devices(struct prediction *p, struct cluster *copy, const struc
                                            .text = fail ? "its last fencing failed, too" : NULL}});
 }
 
-static void play_fencing(struct prediction *p, struct cluster *copy, struct node_loss *loss)
+static void simulate_fencing(struct prediction *p, struct cluster *copy, struct node_loss *loss)
 {
     const struct node *n = cluster_node(copy, loss->node);
 
     if (n == NULL || n->state != NODE_DOWN)
         return;
     if (n->fencing.state == FENCING_UNDER_WAY) {
-        play_devices(p, copy, n, loss->devices_fail);
+        simulate_fence_devices(p, copy, n, loss->devices_fail);
         loss->step = loss->devices_fail ? FENCING_STEP_NONE : FENCING_STEP_DEVICE;
     } else {
         loss->devices_fail = false; /* A later step has confirmed that the node is off. */
@@ -147,23 +148,23 @@ struct rehearsal_result prediction_play(struct prediction *p, struct cluster *co
                                         const struct command *commands, unsigned count,
                                         struct reply *ret_replies)
 {
-    struct rehearsal how = at_once(p);
+    struct rehearsal how = instant_dry_run(p);
     unsigned first_loss = p->loss_count;
 
     for (unsigned i = 0; i < count && !p->has_no_quorum; i++)
         if (commands[i].kind == COMMAND_NODE_DOWN)
-            note_loss(p, cluster_node(copy, commands[i].node_down.node));
+            record_node_loss(p, cluster_node(copy, commands[i].node_down.node));
     how.check = p->how.check;
     how.applied = on_applied;
     if (p->loss_count > first_loss) {
-        deduct(p, rehearse(copy, &how, commands, count, ret_replies));
+        deduct_commands(p, rehearse(copy, &how, commands, count, ret_replies));
         for (unsigned i = first_loss; i < p->loss_count; i++)
-            play_fencing(p, copy, &p->losses[i]);
-        how = at_once(p);
+            simulate_fencing(p, copy, &p->losses[i]);
+        how = instant_dry_run(p);
         count = 0;
     }
     how.horizon_ms = p->how.horizon_ms;
-    return deduct(p, rehearse(copy, &how, commands, count, ret_replies));
+    return deduct_commands(p, rehearse(copy, &how, commands, count, ret_replies));
 }
 
 const char *prediction_fencing_text(const struct cluster *c, const struct node_loss *loss,

@@ -37,8 +37,8 @@ struct prediction {
 
 /* Get the command by which a leader would declare `n` down if `n` fell silent now. */
 struct command prediction_node_down(const struct node *n);
-/* Do as rehearse() does. The nodes that `commands` take down are fenced before time passes. The
- * applied commands are deducted from `how.commands_max`. */
+/* Run `commands` on `copy`, as rehearse() does. The nodes that `commands` take down are fenced
+ * before time passes. The applied commands are deducted from `how.commands_max`. */
 struct rehearsal_result prediction_play(struct prediction *p, struct cluster *copy,
                                         const struct command *commands, unsigned count,
                                         struct reply *ret_replies);

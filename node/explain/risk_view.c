@@ -27,8 +27,8 @@ enum danger {
 
 struct node_risk {
     const struct node *node;
-    bool stands;                     /* The node is up, and the cluster has a majority. */
-    enum danger danger;              /* DANGER_NONE unless it stands. */
+    bool can_be_lost;                /* The node is up, and the cluster has quorum. */
+    enum danger danger;              /* DANGER_NONE unless `can_be_lost`. */
     const struct forecast *forecast; /* Never NULL; empty if there is nothing to report. */
     bool moves_witness;
     const char *unguarded; /* A resource that would fail over while the node may still write. */
@@ -60,7 +60,7 @@ static enum danger danger_of(const struct forecast *f)
     return f->is_late ? DANGER_LATE : DANGER_NONE;
 }
 
-static void gather(const struct view *v, const struct forecasts *f, struct risks *ret)
+static void gather_node_risks(const struct view *v, const struct forecasts *f, struct risks *ret)
 {
     ret->quorum = quorum_stands(v);
     for (const struct node *n = cluster_next_node(v->cluster, NULL); n != NULL;
@@ -74,7 +74,7 @@ static void gather(const struct view *v, const struct forecasts *f, struct risks
                                 &no_forecast,
                                 quorum_needs_takeover(v, UINT64_C(1) << (r - ret->of)),
                                 NULL};
-        if (!r->stands)
+        if (!r->can_be_lost)
             continue;
         if (consensus_role_of(v->consensus, n->id, &role) && role == CONSENSUS_VOTER &&
             !quorum_outlives(v, UINT64_C(1) << (r - ret->of))) {
@@ -87,7 +87,7 @@ static void gather(const struct view *v, const struct forecasts *f, struct risks
     }
 }
 
-static void note_verdict(struct risks *all, const struct disk_verdict *d)
+static void apply_disk_verdict(struct risks *all, const struct disk_verdict *d)
 {
     bool waits = d->loss == LOSS_WAITS && d->guard == DISK_GUARD_WAIT && !d->required &&
                  d->node->state != NODE_DOWN;
@@ -106,7 +106,7 @@ static void note_verdict(struct risks *all, const struct disk_verdict *d)
 }
 
 /* A forecast shows where a group goes, but not whether its data is safe. */
-static void gather_disks(const struct view *v, const struct group *g, struct risks *all)
+static void gather_disk_risks(const struct view *v, const struct group *g, struct risks *all)
 {
     struct disk_hosts hosts;
     bool has_hosts = false;
@@ -120,13 +120,13 @@ static void gather_disks(const struct view *v, const struct group *g, struct ris
         for (unsigned k = 0; k < hosts.count; k++) {
             const struct disk_verdict d = disk_verdict_on(&hosts, g->resources[i], k);
 
-            note_verdict(all, &d);
+            apply_disk_verdict(all, &d);
         }
     }
 }
 
 /* A forecast assumes that starts succeed, which says nothing about a group that fails already. */
-static void gather_unhealthy(const struct view *v, struct risks *all)
+static void gather_unhealthy_groups(const struct view *v, struct risks *all)
 {
     const struct crash_loops loops = crash_loops_find(v->cluster, &all->arena);
     struct fated *found = &all->unhealthy;
@@ -145,7 +145,7 @@ static void gather_unhealthy(const struct view *v, struct risks *all)
     }
 }
 
-static const char *danger_mark(enum danger danger)
+static const char *danger_sign_name(enum danger danger)
 {
     return danger == DANGER_NONE ? "ok" : danger == DANGER_UNKNOWN ? "busy" : "warning";
 }
@@ -153,8 +153,8 @@ static const char *danger_mark(enum danger danger)
 /* ------------------------------------------------------------------ texts */
 
 /* Get "a", "a and b", "a, b and c", "a, b, c and 4 more". `names` has NAMED_MAX, or `count`. */
-static const char *listed(struct arena *a, const char *const names[], unsigned count,
-                          const char *conjunction)
+static const char *join_names(struct arena *a, const char *const names[], unsigned count,
+                              const char *conjunction)
 {
     const char *text = names[0];
 
@@ -167,44 +167,46 @@ static const char *listed(struct arena *a, const char *const names[], unsigned c
 }
 
 /* Get the groups of `f`, of which there is at least one, followed by the verb that fits. */
-static const char *clause(struct arena *a, const struct fated *f, const char *one, const char *many)
+static const char *groups_clause(struct arena *a, const struct fated *f, const char *one,
+                                 const char *many)
 {
     const char *names[NAMED_MAX];
 
     for (unsigned i = 0; i < NAMED_MAX; i++)
         names[i] = f->first[i].name;
-    return arena_printf(a, "%s %s", listed(a, names, f->count, "and"), f->count == 1 ? one : many);
+    return arena_printf(a, "%s %s", join_names(a, names, f->count, "and"),
+                        f->count == 1 ? one : many);
 }
 
 static const char *stranded_clause(struct arena *a, const struct forecast *f)
 {
     if (f->in_maintenance)
-        return clause(a, &f->fates[FATE_STRANDED], "does not fail over in maintenance",
-                      "do not fail over in maintenance");
-    return clause(a, &f->fates[FATE_STRANDED], "has nowhere to go", "have nowhere to go");
+        return groups_clause(a, &f->fates[FATE_STRANDED], "does not fail over in maintenance",
+                             "do not fail over in maintenance");
+    return groups_clause(a, &f->fates[FATE_STRANDED], "has nowhere to go", "have nowhere to go");
 }
 
 static const char *fails_clause(struct arena *a, const struct forecast *f)
 {
-    return clause(a, &f->fates[FATE_FAILS], "cannot start again", "cannot start again");
+    return groups_clause(a, &f->fates[FATE_FAILS], "cannot start again", "cannot start again");
 }
 
 static const char *preempted_clause(struct arena *a, const struct forecast *f)
 {
-    return clause(a, &f->fates[FATE_PREEMPTED], "is stopped for a higher priority",
-                  "are stopped for a higher priority");
+    return groups_clause(a, &f->fates[FATE_PREEMPTED], "is stopped for a higher priority",
+                         "are stopped for a higher priority");
 }
 
 static const char *unstarted_clause(struct arena *a, const struct forecast *f)
 {
-    return clause(a, &f->fates[FATE_UNSTARTED], "stays offline (Priority 0)",
-                  "stay offline (Priority 0)");
+    return groups_clause(a, &f->fates[FATE_UNSTARTED], "stays offline (Priority 0)",
+                         "stay offline (Priority 0)");
 }
 
 static const char *unwanted_clause(struct arena *a, const struct forecast *f)
 {
-    return clause(a, &f->fates[FATE_UNWANTED], "is not started again (desired Offline)",
-                  "are not started again (desired Offline)");
+    return groups_clause(a, &f->fates[FATE_UNWANTED], "is not started again (desired Offline)",
+                         "are not started again (desired Offline)");
 }
 
 static const char *wait_name(const struct fated_group *g)
@@ -217,7 +219,7 @@ static const char *waits_clause(struct arena *a, const struct fated *f)
     const struct fated_group *g = &f->first[0];
 
     if (f->count > 1)
-        return clause(a, f, "", "wait first");
+        return groups_clause(a, f, "", "wait first");
     return arena_printf(a, "%s waits %s first (%s)", g->name, text_duration(a, g->wait_ms),
                         wait_name(g));
 }
@@ -234,10 +236,10 @@ static const char *moves_clause(struct arena *a, const struct fated *f)
     return text;
 }
 
-static const char *held_clause(struct arena *a, const struct forecast *f)
+static const char *manual_fencing_clause(struct arena *a, const struct forecast *f)
 {
     return arena_printf(a, "%s until you confirm that the node is off",
-                        clause(a, &f->held, "waits", "wait"));
+                        groups_clause(a, &f->held, "waits", "wait"));
 }
 
 static const char *fencing_prefix(const struct forecast *f)
@@ -259,7 +261,7 @@ static const char *forecast_text(struct arena *a, const struct forecast *f)
     if (f->devices_fail)
         text = arena_printf(a, "its last fencing failed; %s", text);
     if (f->held.count > 0)
-        clauses[count++] = held_clause(a, f);
+        clauses[count++] = manual_fencing_clause(a, f);
     if (fates[FATE_FAILS].count > 0)
         clauses[count++] = fails_clause(a, f);
     if (fates[FATE_STRANDED].count > 0)
@@ -269,8 +271,8 @@ static const char *forecast_text(struct arena *a, const struct forecast *f)
     if (fates[FATE_PREEMPTED].count > 0)
         clauses[count++] = preempted_clause(a, f);
     if (fates[FATE_INTERRUPTED].count > 0)
-        clauses[count++] = clause(a, &fates[FATE_INTERRUPTED], "restarts with its provider",
-                                  "restart with their providers");
+        clauses[count++] = groups_clause(a, &fates[FATE_INTERRUPTED], "restarts with its provider",
+                                         "restart with their providers");
     if (fates[FATE_WAITS].count > 0)
         clauses[count++] = waits_clause(a, &fates[FATE_WAITS]);
     if (fates[FATE_UNSTARTED].count > 0)
@@ -278,16 +280,16 @@ static const char *forecast_text(struct arena *a, const struct forecast *f)
     if (fates[FATE_UNWANTED].count > 0)
         clauses[count++] = unwanted_clause(a, f);
     if (fates[FATE_RETRIED].count > 0)
-        clauses[count++] = clause(a, &fates[FATE_RETRIED], "(Failed) is tried elsewhere",
-                                  "(Failed) are tried elsewhere");
+        clauses[count++] = groups_clause(a, &fates[FATE_RETRIED], "(Failed) is tried elsewhere",
+                                         "(Failed) are tried elsewhere");
     for (unsigned i = 0; i < count; i++)
         text = arena_printf(a, "%s%s%s", text, i > 0 ? "; " : "", clauses[i]);
     return count > 0 ? text : "no group is affected";
 }
 
-static const char *node_text(struct risks *all, const struct node_risk *r)
+static const char *node_risk_text(struct risks *all, const struct node_risk *r)
 {
-    if (!r->stands)
+    if (!r->can_be_lost)
         return all->quorum ? "the node is down already" : "there is no quorum";
     if (r->danger == DANGER_STOPS_ALL)
         return "everything stops";
@@ -308,10 +310,10 @@ static const char *node_text(struct risks *all, const struct node_risk *r)
 static const char *harmless_summary(struct risks *all)
 {
     if (all->unhealthy.count > 0)
-        return arena_printf(&all->arena,
-                            "Only the healthy groups would survive the loss of a node: %s",
-                            clause(&all->arena, &all->unhealthy, "is down or failing already",
-                                   "are down or failing already"));
+        return arena_printf(
+            &all->arena, "Only the healthy groups would survive the loss of a node: %s",
+            groups_clause(&all->arena, &all->unhealthy, "is down or failing already",
+                          "are down or failing already"));
     if (all->later.resource == NULL)
         return "Any single node can fail safely";
     return arena_printf(&all->arena, "Any single node can fail now, but a later failover of %s %s",
@@ -321,7 +323,7 @@ static const char *harmless_summary(struct risks *all)
 
 /* Get what `worst` means. `f` is the forecast of the only node that has it, or of one of several.
  */
-static const char *effect_text(struct arena *a, enum danger worst, const struct forecast *f,
+static const char *danger_text(struct arena *a, enum danger worst, const struct forecast *f,
                                bool is_only)
 {
     switch (worst) {
@@ -337,7 +339,8 @@ static const char *effect_text(struct arena *a, enum danger worst, const struct 
     case DANGER_BY_HAND:
         if (f->held.count == 0)
             return "its groups wait until you confirm that it is off";
-        return is_only ? held_clause(a, f) : "some groups wait until you confirm that it is off";
+        return is_only ? manual_fencing_clause(a, f)
+                       : "some groups wait until you confirm that it is off";
     case DANGER_UNSTARTED:
         if (!is_only)
             return "some groups are not started again";
@@ -353,7 +356,7 @@ static const char *effect_text(struct arena *a, enum danger worst, const struct 
 }
 
 /* Get the sentence, without its full stop, about the nodes whose loss means `worst`. */
-static const char *summary(struct risks *all, enum danger worst)
+static const char *summary_text(struct risks *all, enum danger worst)
 {
     struct arena *a = &all->arena;
     const struct forecast *f = &no_forecast;
@@ -370,13 +373,13 @@ static const char *summary(struct risks *all, enum danger worst)
         names[count++] = all->of[i].node->name;
         f = all->of[i].forecast;
     }
-    return arena_printf(a, "If %s fails now, %s", listed(a, names, count, "or"),
-                        effect_text(a, worst, f, count == 1));
+    return arena_printf(a, "If %s fails now, %s", join_names(a, names, count, "or"),
+                        danger_text(a, worst, f, count == 1));
 }
 
 /* ----------------------------------------------------------------- answer */
 
-static void write_fated(enum fate fate, const struct fated *f, struct sink *s)
+static void write_groups_with_fate(enum fate fate, const struct fated *f, struct sink *s)
 {
     static const char *const keys[FATE_COUNT][2] = {
         [FATE_STRANDED] = {"stranded", "stranded_count"},
@@ -413,12 +416,12 @@ static void write_node(struct risks *all, const struct node_risk *r, struct sink
 {
     sink_map_begin(s);
     sink_kv_str(s, "name", r->node->name);
-    sink_kv_str(s, "mark", r->stands ? danger_mark(r->danger) : "off");
-    sink_kv_str(s, "text", node_text(all, r));
+    sink_kv_str(s, "mark", r->can_be_lost ? danger_sign_name(r->danger) : "off");
+    sink_kv_str(s, "text", node_risk_text(all, r));
     sink_kv_bool(s, "stops_all", r->danger == DANGER_STOPS_ALL);
     sink_kv_str(s, "fencing", fencing_step_name(r->forecast->fencing));
     for (enum fate fate = 0; fate < FATE_COUNT; fate++)
-        write_fated(fate, &r->forecast->fates[fate], s);
+        write_groups_with_fate(fate, &r->forecast->fates[fate], s);
     sink_end(s);
 }
 
@@ -430,19 +433,19 @@ void view_risk(const struct view *v, const struct forecasts *f, bool current, st
     const char *text = "Without quorum this node cannot forecast the effect of a failure.",
                *age = "";
 
-    gather(v, f, &all);
+    gather_node_risks(v, f, &all);
     for (const struct group *g = NULL; (g = cluster_next_group(v->cluster, g)) != NULL;)
-        gather_disks(v, g, &all);
-    gather_unhealthy(v, &all);
+        gather_disk_risks(v, g, &all);
+    gather_unhealthy_groups(v, &all);
     for (unsigned i = 0; i < all.count; i++)
         worst = all.of[i].danger > worst ? all.of[i].danger : worst;
     if (!current && worst != DANGER_STOPS_ALL && worst != DANGER_UNKNOWN && now_ms > f->stamp_ms)
         age = arena_printf(&all.arena, " (as of %s ago)",
                            text_duration(&all.arena, now_ms - f->stamp_ms));
     if (all.quorum)
-        text = arena_printf(&all.arena, "%s%s.", summary(&all, worst), age);
+        text = arena_printf(&all.arena, "%s%s.", summary_text(&all, worst), age);
     const char *mark =
-        worst == DANGER_NONE && all.unhealthy.count > 0 ? "warning" : danger_mark(worst);
+        worst == DANGER_NONE && all.unhealthy.count > 0 ? "warning" : danger_sign_name(worst);
     sink_map(s, 6);
     sink_kv_uint(s, "index", all.quorum ? f->index : cluster_index(v->cluster));
     sink_kv_bool(s, "current", current);

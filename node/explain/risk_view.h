@@ -14,7 +14,7 @@ struct forecasts {
     struct arena arena;
 };
 
-/* `current`: nothing that matters has changed between the forecasts and the call. */
+/* Write the answer. `current`: nothing relevant has changed since the forecasts were made. */
 void view_risk(const struct view *v, const struct forecasts *f, bool current, struct sink *s);
 
 #endif

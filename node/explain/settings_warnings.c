@@ -17,22 +17,22 @@
 #include "resources/schema/types.h"
 #include "resources/types/systemd/given.h"
 
-/* ------------------------------------------------------------------- rivals */
+/* ---------------------------------------------------------------- conflicts */
 
 /* Get the claim of a resource of `type` that has `p`, which may be NULL, as its claim_property().
  */
-static struct claim claim_by(const char *type, const struct property *p)
+static struct claim claim_from_property(const char *type, const struct property *p)
 {
     return claim_of(type, p != NULL && p->type == PROPERTY_SZ && p->text_len > 0 ? p->text : "");
 }
 
-static bool claims_too(const struct resource *r, const struct claim *claim)
+static bool has_same_claim(const struct resource *r, const struct claim *claim)
 {
     const char *property = claim_property(r->type);
 
     for (unsigned i = 0; property != NULL && i < r->property_count; i++) {
         if (name_equal(r->properties[i].name, property)) {
-            const struct claim own = claim_by(r->type, &r->properties[i]);
+            const struct claim own = claim_from_property(r->type, &r->properties[i]);
 
             return claim_compare(&own, claim) == 0;
         }
@@ -57,20 +57,20 @@ static bool is_on_other_link(const struct cluster *c, const struct command *cmd,
 }
 
 /* Warn of a resource of another group than `own` that names the same disk, address, guest or unit.
- * The two groups may be on two nodes, and a node finds only what runs on itself. This is no
- * refusal: each group may be bound to a node with a disk or a unit of its own. */
-static const char *rival(const struct cluster *c, const struct command *cmd, const char *type,
-                         const struct group *own, struct arena *a)
+ * The two groups may be on two nodes, and a node finds only what runs on itself. This is only a
+ * warning: each group may be bound to a node with a disk or a unit of its own. */
+static const char *shared_claim_warning(const struct cluster *c, const struct command *cmd,
+                                        const char *type, const struct group *own, struct arena *a)
 {
     const char *property = claim_property(type);
     const struct claim claim =
-        claim_by(type, property != NULL ? settings_property(cmd, property) : NULL);
+        claim_from_property(type, property != NULL ? settings_property(cmd, property) : NULL);
     const struct group *g = NULL;
 
     while (claim.len > 0 && (g = cluster_next_group(c, g)) != NULL)
         for (unsigned i = 0; g != own && (own == NULL || g->set != own) && i < g->resource_count;
              i++)
-            if (claims_too(g->resources[i], &claim) &&
+            if (has_same_claim(g->resources[i], &claim) &&
                 !is_on_other_link(c, cmd, &claim, g->resources[i]))
                 return claim_warning(a, &claim, g->resources[i]->name, g->name);
     return NULL;
@@ -80,8 +80,8 @@ static const char *rival(const struct cluster *c, const struct command *cmd, con
 
 /* Report a fault that the resource was stored with; startable.h refuses new ones. A resource may
  * get its required properties one by one, so their lack counts only if the resource runs. */
-static const char *wrong_value(const struct command *cmd, const struct type *t,
-                               const struct resource *r, struct arena *a)
+static const char *unstartable_warning(const struct command *cmd, const struct type *t,
+                                       const struct resource *r, struct arena *a)
 {
     char lack[NAME_BYTES_MAX];
 
@@ -97,8 +97,9 @@ static const char *wrong_value(const struct command *cmd, const struct type *t,
     return fault != NULL ? arena_printf(a, "the resource cannot come online: %s", fault) : NULL;
 }
 
-/* Warn of a promotion whose agent does not rate copies by their data. */
-static const char *blind_scores(const struct cluster *c, const struct command *cmd, struct arena *a)
+/* Warn of a promotion whose agent does not score copies by their data. */
+static const char *unsafe_scores_warning(const struct cluster *c, const struct command *cmd,
+                                         struct arena *a)
 {
     const struct property *of = settings_property(cmd, PROMOTION_OF);
     const struct resource *original = of != NULL && of->type == PROPERTY_SZ && of->text_len > 0
@@ -117,7 +118,7 @@ static const char *blind_scores(const struct cluster *c, const struct command *c
 
 /* The agent computes SQL Server's write lease from CRM_meta_interval, which is always the type's.
  */
-static const char *short_write_lease(const struct command *cmd, const char *type, struct arena *a)
+static const char *write_lease_warning(const struct command *cmd, const char *type, struct arena *a)
 {
     const struct property *p = settings_property(cmd, "LooksAlivePollInterval");
 
@@ -134,8 +135,8 @@ static const char *short_write_lease(const struct command *cmd, const char *type
 
 /* Warn if LeaseLossAction=continue will have no effect in `set` after `cmd`, which creates a
  * resource there or sets `r`: node/executor/suspension.h. */
-static const char *partial_continue(const struct command *cmd, const struct group *set,
-                                    const struct resource *r, struct arena *a)
+static const char *partial_continue_warning(const struct command *cmd, const struct group *set,
+                                            const struct resource *r, struct arena *a)
 {
     const struct property *given = settings_property(cmd, "LeaseLossAction");
     bool any = given != NULL && given->dword == LEASE_LOSS_CONTINUE, all = any;
@@ -173,9 +174,9 @@ const char *settings_warning_of_settings(const struct cluster *c, const struct c
             "same data, do not start it until that node is off",
             lost->name, cluster_node(c, lost->group->owner)->name, cmd->name);
     const char *type = is_new ? cmd->settings.type : r->type;
-    const char *wrong = wrong_value(cmd, type_find(type), r, a);
+    const char *wrong = unstartable_warning(cmd, type_find(type), r, a);
     if (wrong == NULL)
-        wrong = short_write_lease(cmd, type, a);
+        wrong = write_lease_warning(cmd, type, a);
     if (wrong != NULL)
         return wrong;
     if (is_new && name_equal(type, "ocf:heartbeat:pgsqlms"))
@@ -183,10 +184,10 @@ const char *settings_warning_of_settings(const struct cluster *c, const struct c
                "and a former primary may need a rebuild by hand. The type `postgresql` loses no "
                "acknowledged commit, and repairs its copies";
     if (name_equal(type, PROMOTION_TYPE))
-        return blind_scores(c, cmd, a);
+        return unsafe_scores_warning(c, cmd, a);
     const struct group *g = is_new ? cluster_group_by_name(c, cmd->settings.group) : r->group;
-    const char *claimed = rival(c, cmd, type, g, a);
-    return claimed != NULL ? claimed : partial_continue(cmd, g, r, a);
+    const char *claimed = shared_claim_warning(c, cmd, type, g, a);
+    return claimed != NULL ? claimed : partial_continue_warning(cmd, g, r, a);
 }
 
 const char *settings_warning_of_start(const struct resource *r, struct arena *a)

@@ -1,14 +1,14 @@
-/* Objections to the settings of a resource, although the cluster takes them. Calls and dry runs
- * warn of them. Pure; any thread. Texts are in `a`; NULL: there is nothing to say. */
+/* Warnings about resource settings that the cluster accepts. Calls and dry runs show them. Pure;
+ * any thread. Texts are in `a`; NULL: there is nothing to say. */
 #ifndef HOLDFAST_NODE_EXPLAIN_SETTINGS_WARNINGS_H
 #define HOLDFAST_NODE_EXPLAIN_SETTINGS_WARNINGS_H
 
 #include "base/value.h"
 #include "groupmgr/groupmgr.h"
 
-/* Get the warning for `cmd`, which creates or sets a resource: it names what a resource of another
- * group has, or a value with which the resource cannot start. `c` is the state just before or just
- * after `cmd`. */
+/* Get the warning for `cmd`, which creates or sets a resource: it names a disk, address, guest or
+ * unit of another group, or a value with which the resource cannot start. `c` is the state just
+ * before or just after `cmd`. */
 const char *settings_warning_of_settings(const struct cluster *c, const struct command *cmd,
                                          struct arena *a);
 

@@ -12,7 +12,8 @@
 #include "resources/schema/types.h"
 #include "resources/types/ocf/given_agents.h"
 
-static const struct property *find(const struct property *list, unsigned count, const char *name)
+static const struct property *find_property(const struct property *list, unsigned count,
+                                            const char *name)
 {
     for (unsigned i = 0; i < count; i++)
         if (name_equal(list[i].name, name))
@@ -20,21 +21,23 @@ static const struct property *find(const struct property *list, unsigned count, 
     return NULL;
 }
 
-/* Get the common number `name` after the changes. The state machine refuses a text that is none. */
-static uint32_t number_after(const struct property_list *changes, const char *name, uint32_t before)
+/* Get the numeric property `name` after the changes. The state machine refuses other values. */
+static uint32_t changed_number(const struct property_list *changes, const char *name,
+                               uint32_t before)
 {
-    const struct property *p = changes != NULL ? find(changes->items, changes->count, name) : NULL;
+    const struct property *p =
+        changes != NULL ? find_property(changes->items, changes->count, name) : NULL;
 
     if (p == NULL)
         return before;
     return p->text_len > 0 ? (uint32_t)strtoul(p->text, NULL, 10) : p->dword;
 }
 
-static const char *budget_fault(const struct resource *r, const struct property_list *changes,
-                                struct arena *a)
+static const char *terminate_budget_fault(const struct resource *r,
+                                          const struct property_list *changes, struct arena *a)
 {
-    if (number_after(changes, "SelfFencing", r != NULL ? r->self_fencing : 0) != 1 ||
-        number_after(changes, "TerminateBudget", r != NULL ? r->terminate_budget_ms : 0) >=
+    if (changed_number(changes, "SelfFencing", r != NULL ? r->self_fencing : 0) != 1 ||
+        changed_number(changes, "TerminateBudget", r != NULL ? r->terminate_budget_ms : 0) >=
             SELF_FENCING_BUDGET_MS_MIN)
         return NULL;
     return arena_printf(a, "SelfFencing needs a TerminateBudget of %d ms at least",
@@ -46,12 +49,12 @@ const char *startable_fault(const struct type *t, const struct resource *r, stru
     const struct value properties = properties_map(NULL, r, a);
     const char *fault = type_start_fault(t, &properties, a);
 
-    return fault != NULL ? fault : budget_fault(r, NULL, a);
+    return fault != NULL ? fault : terminate_budget_fault(r, NULL, a);
 }
 
 /* ---------------------------------------------------------------- new faults */
 
-static bool needs_to_start(const struct resource *r)
+static bool may_need_to_start(const struct resource *r)
 {
     return (r->state != RESOURCE_OFFLINE && r->state != RESOURCE_FAILED) ||
            (r->persistent < 0 ? r->group->persistent_online : r->persistent > 0);
@@ -68,10 +71,11 @@ static const char *new_value_fault(const struct type *t, const struct resource *
                                    const struct property *p, struct arena *a)
 {
     const struct type_property *known = type_find_property(t, p->name);
-    const struct property *old = r != NULL ? find(r->properties, r->property_count, p->name) : NULL;
+    const struct property *old =
+        r != NULL ? find_property(r->properties, r->property_count, p->name) : NULL;
     bool removes = old != NULL && p->type != PROPERTY_DWORD && p->text_len == 0;
 
-    if (removes && known != NULL && known->required && needs_to_start(r))
+    if (removes && known != NULL && known->required && may_need_to_start(r))
         return arena_printf(a,
                             "property %s is required: without it the resource cannot start again "
                             "after a failover. Keep it, or take the resource offline first",
@@ -82,8 +86,8 @@ static const char *new_value_fault(const struct type *t, const struct resource *
 }
 
 /* Get why the values do not fit together. */
-static const char *joint_fault(const struct type *t, const struct resource *r,
-                               const struct property_list *changes, struct arena *a)
+static const char *combination_fault(const struct type *t, const struct resource *r,
+                                     const struct property_list *changes, struct arena *a)
 {
     char lack[NAME_BYTES_MAX];
 
@@ -93,26 +97,27 @@ static const char *joint_fault(const struct type *t, const struct resource *r,
     return type_check_required(t, &all, lack, sizeof lack) == 0 ? t->fault(t, &all, a) : NULL;
 }
 
-static const char *new_fault(const struct type *t, const struct resource *r,
-                             const struct property_list *changes, struct arena *a)
+static const char *newly_introduced_fault(const struct type *t, const struct resource *r,
+                                          const struct property_list *changes, struct arena *a)
 {
     const char *fault = NULL;
 
     for (unsigned i = 0; fault == NULL && i < changes->count; i++)
         fault = new_value_fault(t, r, &changes->items[i], a);
-    if (fault == NULL && (r == NULL || joint_fault(t, r, NULL, a) == NULL))
-        fault = joint_fault(t, r, changes, a);
-    if (fault == NULL && budget_fault(r, NULL, a) == NULL)
-        fault = budget_fault(r, changes, a);
+    if (fault == NULL && (r == NULL || combination_fault(t, r, NULL, a) == NULL))
+        fault = combination_fault(t, r, changes, a);
+    if (fault == NULL && terminate_budget_fault(r, NULL, a) == NULL)
+        fault = terminate_budget_fault(r, changes, a);
     return fault;
 }
 
 /* A cluster on loopback is for trying programs out. They may define addresses in its network,
  * although none can start there; the call only warns. */
-static bool is_trial_address(const struct cluster *c, const struct command *cmd, const char *type)
+static bool is_loopback_demo_address(const struct cluster *c, const struct command *cmd,
+                                     const char *type)
 {
     const struct property_list *changes = &cmd->settings.properties;
-    const struct property *p = find(changes->items, changes->count, "Address");
+    const struct property *p = find_property(changes->items, changes->count, "Address");
     struct ip_address address;
 
     return strcmp(type, ADDRESS_TYPE) == 0 && p != NULL && p->text_len > 0 &&
@@ -120,7 +125,7 @@ static bool is_trial_address(const struct cluster *c, const struct command *cmd,
            cluster_network_of(c, &address) != NULL;
 }
 
-static uint32_t refuse(struct reply *reply, uint32_t code, const char *fault)
+static uint32_t set_refusal(struct reply *reply, uint32_t code, const char *fault)
 {
     snprintf(reply->detail, sizeof reply->detail, "%s", fault);
     for (size_t len = strlen(reply->detail); !utf8_is_valid(reply->detail, len);)
@@ -141,19 +146,20 @@ uint32_t startable_check(const struct cluster *c, const struct command *cmd, str
     if (cmd->client != 0 && cluster_knows_call(c, cmd->client, cmd->seq))
         return 0;
     const char *name = r != NULL ? r->type : cmd->settings.type;
-    if (is_trial_address(c, cmd, name))
+    if (is_loopback_demo_address(c, cmd, name))
         return 0;
     const struct type *member = member_kept(c, name, &a);
     const struct type *t = member != NULL ? member : type_find(name);
-    const char *fault = t != NULL ? new_fault(t, r, &cmd->settings.properties, &a) : NULL;
+    const char *fault =
+        t != NULL ? newly_introduced_fault(t, r, &cmd->settings.properties, &a) : NULL;
     const char *obstacle = r == NULL ? given_agent_obstacle(name) : NULL;
     uint32_t code = 0;
 
     if (obstacle != NULL)
-        code = refuse(ret, ERROR_NOT_SUPPORTED,
-                      arena_printf(&a, "%s does not work under Holdfast: %s", name, obstacle));
+        code = set_refusal(ret, ERROR_NOT_SUPPORTED,
+                           arena_printf(&a, "%s does not work under Holdfast: %s", name, obstacle));
     else if (fault != NULL)
-        code = refuse(ret, ERROR_INVALID_PARAMETER, fault);
+        code = set_refusal(ret, ERROR_INVALID_PARAMETER, fault);
     arena_release(&a);
     return code;
 }

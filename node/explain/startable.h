@@ -14,11 +14,10 @@ struct type;
  *
  * Only a new fault is refused, so a resource that was stored with faults can be corrected step by
  * step. A resource may also get its required properties one by one. It may not lose one while it
- * runs or is wanted online. */
+ * runs or should be online. */
 uint32_t startable_check(const struct cluster *c, const struct command *cmd, struct reply *ret);
 
-/* Get why no node can start `r`, which has type `t`. The text is in `a`; NULL: its settings may do.
- */
+/* Get why no node can start `r` of type `t`, in `a`; NULL: its settings allow a start. */
 const char *startable_fault(const struct type *t, const struct resource *r, struct arena *a);
 
 #endif

@@ -9,30 +9,30 @@
 
 enum { BRIEF_EFFECTS = 8 };
 
-/* An effect, and how its group stands. */
-struct line {
+/* A story's effect on a group, and that group's badge. */
+struct effect_line {
     const struct effect *effect;
-    struct badge standing; /* Has a word only if the effect is open. */
+    struct badge badge; /* Has a word only if the effect is open. */
 };
 
 /* An open effect has the badge that its group has now, so nothing stays red after it was fixed. */
-static struct line line_of(const struct view *v, const struct effect *effect, bool quorum,
-                           struct arena *a)
+static struct effect_line make_effect_line(const struct view *v, const struct effect *effect,
+                                           bool quorum, struct arena *a)
 {
     const struct group *g = effect->open ? cluster_group(v->cluster, effect->group) : NULL;
 
     if (g != NULL)
-        return (struct line){effect, badge_of_group(v, g, quorum, a)};
-    return (struct line){effect, {story_text_sign_of_effect(effect), "deleted"}};
+        return (struct effect_line){effect, badge_of_group(v, g, quorum, a)};
+    return (struct effect_line){effect, {story_text_sign_of_effect(effect), "deleted"}};
 }
 
-/* The worst comes first, then the longest absence. */
+/* Sort the worst effect first, then the longest downtime. */
 static int compare_lines(const void *first, const void *second)
 {
-    const struct line *a = first, *b = second;
+    const struct effect_line *a = first, *b = second;
 
-    if (a->standing.sign != b->standing.sign)
-        return a->standing.sign < b->standing.sign ? -1 : 1;
+    if (a->badge.sign != b->badge.sign)
+        return a->badge.sign < b->badge.sign ? -1 : 1;
     if (a->effect->away_ms != b->effect->away_ms)
         return a->effect->away_ms > b->effect->away_ms ? -1 : 1;
     if (a->effect->group != b->effect->group)
@@ -40,35 +40,35 @@ static int compare_lines(const void *first, const void *second)
     return a->effect->index < b->effect->index ? -1 : a->effect->index > b->effect->index;
 }
 
-/* Put the worst `room` effects into `lines`, in order. */
-static void rank(const struct view *v, const struct story *story, bool quorum, struct line *lines,
-                 unsigned room, struct arena *a)
+/* Put the worst `capacity` effects into `lines`, in order. */
+static void select_worst_effects(const struct view *v, const struct story *story, bool quorum,
+                                 struct effect_line *lines, unsigned capacity, struct arena *a)
 {
-    for (unsigned i = 0; i < room; i++)
-        lines[i] = line_of(v, story->effects[i], quorum, a);
-    qsort(lines, room, sizeof *lines, compare_lines);
-    for (unsigned i = room; i < story->effect_count; i++) {
-        const struct line line = line_of(v, story->effects[i], quorum, a);
-        unsigned at = room;
+    for (unsigned i = 0; i < capacity; i++)
+        lines[i] = make_effect_line(v, story->effects[i], quorum, a);
+    qsort(lines, capacity, sizeof *lines, compare_lines);
+    for (unsigned i = capacity; i < story->effect_count; i++) {
+        const struct effect_line line = make_effect_line(v, story->effects[i], quorum, a);
+        unsigned at = capacity;
 
         for (; at > 0 && compare_lines(&line, &lines[at - 1]) < 0; at--)
-            if (at < room)
+            if (at < capacity)
                 lines[at] = lines[at - 1];
-        if (at < room)
+        if (at < capacity)
             lines[at] = line;
     }
 }
 
-static void write_line(const struct line *line, struct arena *a, struct sink *s)
+static void write_effect_line(const struct effect_line *line, struct arena *a, struct sink *s)
 {
     const struct effect *effect = line->effect;
 
     sink_map(s, 7);
     sink_kv_str(s, "group", effect->name);
-    sink_kv_str(s, "mark", sign_name(line->standing.sign));
+    sink_kv_str(s, "mark", sign_name(line->badge.sign));
     sink_kv_str(s, "from", effect->from);
     sink_kv_str(s, "to", effect->to);
-    sink_kv_str(s, "text", story_text_of_effect(effect, line->standing.word, a));
+    sink_kv_str(s, "text", story_text_of_effect(effect, line->badge.word, a));
     sink_kv_str(s, "away_text", story_text_of_absence(effect, a));
     sink_str(s, "away_ms");
     if (effect->open || effect->unknown)
@@ -82,13 +82,13 @@ static void write_story(const struct view *v, const struct story *story, bool qu
 {
     unsigned count = story->effect_count;
     unsigned shown = whole || count < BRIEF_EFFECTS ? count : BRIEF_EFFECTS;
-    struct line *lines = xmalloc((shown + 1) * sizeof *lines);
+    struct effect_line *lines = xmalloc((shown + 1) * sizeof *lines);
     struct arena a = {0};
     struct story_text t = story_text_of(story, &a);
 
-    rank(v, story, quorum, lines, shown, &a);
-    if (shown > 0 && lines[0].standing.sign < t.sign && !sign_is_as_wanted(lines[0].standing.sign))
-        t.sign = lines[0].standing.sign;
+    select_worst_effects(v, story, quorum, lines, shown, &a);
+    if (shown > 0 && lines[0].badge.sign < t.sign && !sign_is_as_wanted(lines[0].badge.sign))
+        t.sign = lines[0].badge.sign;
     sink_map_begin(s);
     sink_kv_uint(s, "id", story->id);
     sink_kv_uint(s, "index", story->index);
@@ -106,7 +106,7 @@ static void write_story(const struct view *v, const struct story *story, bool qu
     sink_kv_uint(s, "count", count);
     sink_kv_array(s, "effects", shown);
     for (unsigned i = 0; i < shown; i++)
-        write_line(&lines[i], &a, s);
+        write_effect_line(&lines[i], &a, s);
     if (whole) {
         sink_kv_bool(s, "more_events", story->has_more_events);
         sink_kv_array(s, "events", story->event_count);

@@ -7,7 +7,7 @@
 #include "base/file.h"
 #include "base/log/log.h"
 
-enum { LOOK_MS = 600000, WARN_PERCENT = 90 };
+enum { CHECK_MS = 600000, WARN_PERCENT = 90 };
 
 static bool read_number(const char *dir, const char *name, uint64_t *ret)
 {
@@ -17,7 +17,7 @@ static bool read_number(const char *dir, const char *name, uint64_t *ret)
     return file_read_number(path, ret);
 }
 
-void aio_limit_look(struct aio_limit *r, const char *dir)
+void aio_limit_check(struct aio_limit *r, const char *dir)
 {
     bool had_warned = r->text[0] != '\0';
     uint64_t used, most;
@@ -39,7 +39,7 @@ void aio_limit_look(struct aio_limit *r, const char *dir)
 
 static void on_timer(uv_timer_t *timer)
 {
-    aio_limit_look(timer->data, "/proc/sys/fs");
+    aio_limit_check(timer->data, "/proc/sys/fs");
 }
 
 void aio_limit_open(struct aio_limit *r, uv_loop_t *loop)
@@ -47,7 +47,7 @@ void aio_limit_open(struct aio_limit *r, uv_loop_t *loop)
     *r = (struct aio_limit){0};
     uv_timer_init(loop, &r->timer);
     r->timer.data = r;
-    uv_timer_start(&r->timer, on_timer, LOOK_MS, LOOK_MS);
+    uv_timer_start(&r->timer, on_timer, CHECK_MS, CHECK_MS);
     on_timer(&r->timer);
 }
 

@@ -20,6 +20,6 @@ void aio_limit_close(struct aio_limit *r);
 const char *aio_limit_warning(const struct aio_limit *r);
 
 /* Read `aio-nr` and `aio-max-nr` in `dir`. Log when the warning begins, and when it ends. */
-void aio_limit_look(struct aio_limit *r, const char *dir);
+void aio_limit_check(struct aio_limit *r, const char *dir);
 
 #endif

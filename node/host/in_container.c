@@ -7,9 +7,9 @@
 #include "base/file.h"
 #include "base/os/process.h"
 
-/* Return whether the program is an init that is started for one child, and ends with it.
+/* Return whether the program is an init that is started for one child, and exits with it.
  * docker-init is tini, too. */
-static bool is_init_for_one(const char *name)
+static bool is_single_child_init(const char *name)
 {
     static const char *const names[] = {"tini", "tini-static", "docker-init", "dumb-init",
                                         "catatonit"};
@@ -29,7 +29,7 @@ bool container_ends_with(const char *proc, pid_t process)
         snprintf(path, sizeof path, "%s/%d/stat", proc, (int)process);
         process = process_stat_file(path, &stat) ? stat.parent : 0;
         snprintf(path, sizeof path, "%s/%d/comm", proc, (int)process);
-        if (!file_read_line(path, name, sizeof name) || !is_init_for_one(name))
+        if (!file_read_line(path, name, sizeof name) || !is_single_child_init(name))
             return false;
     }
     return process == 1;

@@ -17,7 +17,7 @@ static uint64_t min_u64(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-static struct thread_use read_use(const struct loop_latency *g)
+static struct thread_use read_thread_use(const struct loop_latency *g)
 {
     struct thread_use use = {0};
     struct timespec t;
@@ -32,7 +32,7 @@ static struct thread_use read_use(const struct loop_latency *g)
     return use;
 }
 
-static void end_work(struct loop_latency *g, uint64_t now)
+static void finish_noted_work(struct loop_latency *g, uint64_t now)
 {
     if (g->work != NULL && now - g->noted_ns > g->longest_work.ns)
         g->longest_work = (struct gap){.ns = now - g->noted_ns, .work = g->work};
@@ -45,13 +45,13 @@ void loop_latency_note(struct loop_latency *g, const char *work)
         return; /* The same work goes on. */
     uint64_t now = uv_hrtime();
 
-    end_work(g, now);
+    finish_noted_work(g, now);
     g->noted_ns = now;
     g->work = work;
 }
 
-/* Go on to `slot`, and empty the slots in which no loop iteration finished. */
-static void turn_to(struct loop_latency *g, uint64_t slot)
+/* Advance to `slot`, and empty the slots in which no loop iteration finished. */
+static void advance_to_slot(struct loop_latency *g, uint64_t slot)
 {
     if (slot - g->slot >= GAP_SLOTS)
         memset(g->slots, 0, sizeof g->slots);
@@ -62,9 +62,9 @@ static void turn_to(struct loop_latency *g, uint64_t slot)
 }
 
 /* Measure the stretch of `ns` that ends now. */
-static struct gap measure(struct loop_latency *g, uint64_t ns)
+static struct gap measure_stretch(struct loop_latency *g, uint64_t ns)
 {
-    struct thread_use use = read_use(g);
+    struct thread_use use = read_thread_use(g);
     struct gap gap = {.ns = ns, .work = g->longest_work.work};
 
     gap.cpu_ns = min_u64(use.cpu_ns - g->use.cpu_ns, ns);
@@ -82,18 +82,18 @@ static void keep_longer(struct gap *longest, struct gap gap)
 
 /* Runs just before the loop polls again. The loop was busy since the previous call, except for the
  * time that it waited in the poll. */
-static void on_turn(uv_prepare_t *turn)
+static void on_prepare(uv_prepare_t *prepare)
 {
-    struct loop_latency *g = turn->data;
-    uint64_t now = uv_hrtime(), idle = uv_metrics_idle_time(turn->loop);
+    struct loop_latency *g = prepare->data;
+    uint64_t now = uv_hrtime(), idle = uv_metrics_idle_time(prepare->loop);
     uint64_t passed = now - g->polled_ns, slept = idle - g->idle_ns;
     uint64_t stretch = passed > slept ? passed - slept : 0;
 
-    end_work(g, now);
-    turn_to(g, now / slot_ns);
+    finish_noted_work(g, now);
+    advance_to_slot(g, now / slot_ns);
     g->busy_ns += stretch;
     if (g->busy_ns >= MEASURED_NS) {
-        struct gap gap = measure(g, stretch);
+        struct gap gap = measure_stretch(g, stretch);
 
         if (g->polled_ns != 0) { /* Skip the stretch before the first poll: no call was waiting. */
             keep_longer(&g->longest, gap);
@@ -110,15 +110,15 @@ void loop_latency_open(struct loop_latency *g, uv_loop_t *loop)
     *g = (struct loop_latency){0};
     g->schedstat = open("/proc/thread-self/schedstat", O_RDONLY | O_CLOEXEC);
     uv_loop_configure(loop, UV_METRICS_IDLE_TIME);
-    uv_prepare_init(loop, &g->turn);
-    g->turn.data = g;
-    uv_prepare_start(&g->turn, on_turn);
-    uv_unref((uv_handle_t *)&g->turn);
+    uv_prepare_init(loop, &g->prepare);
+    g->prepare.data = g;
+    uv_prepare_start(&g->prepare, on_prepare);
+    uv_unref((uv_handle_t *)&g->prepare);
 }
 
 void loop_latency_close(struct loop_latency *g)
 {
-    uv_close((uv_handle_t *)&g->turn, NULL);
+    uv_close((uv_handle_t *)&g->prepare, NULL);
     if (g->schedstat >= 0)
         close(g->schedstat);
     g->schedstat = -1;

@@ -10,7 +10,7 @@
 #ifndef HOLDFAST_NODE_HOST_LOOP_PRIORITY_H
 #define HOLDFAST_NODE_HOST_LOOP_PRIORITY_H
 
-/* Take the priority, for this thread. */
+/* Raise the priority of the calling thread. */
 void loop_priority_take(void);
 
 #endif

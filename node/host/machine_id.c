@@ -44,7 +44,7 @@ static uint64_t digest_text(const char *text)
 }
 
 /* Get a random number, which equals no other id. */
-static uint64_t unknown(void)
+static uint64_t random_id(void)
 {
     uint64_t id = 0;
 
@@ -123,7 +123,7 @@ static uint64_t dir_digest(const char *data_dir)
     }
     if (fd >= 0)
         close(fd);
-    return digest != 0 ? digest : unknown();
+    return digest != 0 ? digest : random_id();
 }
 
 void machine_id_read_below(const char *root, const char *data_dir, struct life_facts *ret)
@@ -134,7 +134,7 @@ void machine_id_read_below(const char *root, const char *data_dir, struct life_f
     if (read_line(root, "/proc/sys/kernel/random/boot_id", boot))
         ret->boot = digest_text(boot);
     if (ret->boot == 0)
-        ret->boot = unknown();
+        ret->boot = random_id();
 }
 
 void machine_id_read(const char *data_dir, struct life_facts *ret)

@@ -17,12 +17,12 @@ enum { LOOK_UP_MS = 2000 };
 struct search {
     struct config *config;
     bool all_here; /* Another node is on this machine, and is reached through the loopback. */
-    bool unknown;  /* A node could not be looked up, or there is no way to it. */
+    bool unknown;  /* A node could not be looked up, or there is no route to it. */
 };
 
 /* Find the address from which this machine sends to the node at `other`. Returns true if it was
  * found. */
-static bool look_at(struct search *s, const char *other)
+static bool find_source_towards(struct search *s, const char *other)
 {
     struct address to, own;
 
@@ -41,39 +41,39 @@ static bool look_at(struct search *s, const char *other)
     return true;
 }
 
-static bool look_at_peers(struct search *s)
+static bool try_configured_peers(struct search *s)
 {
     const struct config *c = s->config;
     const struct config_peer *self = config_self(c);
     bool found = false;
 
     for (unsigned i = 0; !found && i < c->peer_count; i++)
-        found = &c->peers[i] != self && look_at(s, c->peers[i].address);
+        found = &c->peers[i] != self && find_source_towards(s, c->peers[i].address);
     return found;
 }
 
 /* Check the members that the data directory lists. A node that joined has that list once it is a
  * member, and the addresses in its configuration file may be out of date. */
-static bool look_at_members(struct search *s)
+static bool try_known_members(struct search *s)
 {
     struct peers_file_entry *members = xcalloc(NODES_MAX, sizeof *members);
     unsigned count = peers_file_read(s->config->data_dir, members);
     bool found = false;
 
     for (unsigned i = 0; !found && i < count; i++)
-        found = look_at(s, members[i].address);
+        found = find_source_towards(s, members[i].address);
     free(members);
     return found;
 }
 
-static bool look_at_seeds(struct search *s)
+static bool try_join_addresses(struct search *s)
 {
     char *copy = xstrdup(s->config->join != NULL ? s->config->join : "");
     char *rest = copy, *word;
     bool found = false;
 
     while (!found && (word = strsep(&rest, " \t,")) != NULL)
-        found = word[0] != '\0' && look_at(s, word);
+        found = word[0] != '\0' && find_source_towards(s, word);
     free(copy);
     return found;
 }
@@ -85,7 +85,7 @@ uint32_t advertise_address_look(struct config *c, char **ret_why)
     c->reached = (struct address){.is_unix = false};
     if (!source_address_is_own_name(&c->listen, LOOK_UP_MS))
         return 0;
-    if (look_at_peers(&s) || look_at_members(&s) || look_at_seeds(&s)) {
+    if (try_configured_peers(&s) || try_known_members(&s) || try_join_addresses(&s)) {
         log_info("api",
                  "%s resolves to loopback here (/etc/hosts): other nodes reach this node at %s",
                  c->listen.host, c->reached.host);

@@ -11,7 +11,7 @@
 #include "node/config/config.h"
 
 /* Fill c->reached; its host is "" if c->listen is enough. Returns 0, or ERROR_HOST_UNREACHABLE with
- * *ret_why (to free) while there is no way to any other node. May block for two seconds for each
+ * *ret_why (to free) while there is no route to any other node. May block for two seconds for each
  * node that cannot be looked up. */
 uint32_t advertise_address_look(struct config *c, char **ret_why);
 

@@ -28,17 +28,17 @@ enum {
     PAUSE_EXISTS_MS = 5000, /* While the name is taken: only an operator can help. */
 };
 
-struct asking {
+struct join_attempt {
     const struct config *config;
     const char *disk;
     struct keyring *keyring;
     struct credential credential;
-    char why[400]; /* The last words of a member, or of the network. */
+    char why[400]; /* The last refusal of a member, or network error. */
 };
 
 /* Get what only this node can find wrong with its [tls] (to free), or NULL. The member decides
  * whether that matters: an open cluster refuses no certificate. */
-static char *tls_misfit(const struct asking *k, const struct tls_peer *member)
+static char *certificate_problem(const struct join_attempt *k, const struct tls_peer *member)
 {
     char *own = tls_own_fault(keyring_own(k->keyring)), *text = NULL;
 
@@ -52,21 +52,22 @@ static char *tls_misfit(const struct asking *k, const struct tls_peer *member)
 }
 
 /* `member` is the other end of a client's connection; NULL on a plain one. */
-static void write_request(const struct asking *k, const struct tls_peer *member, struct sink *s)
+static void write_request(const struct join_attempt *k, const struct tls_peer *member,
+                          struct sink *s)
 {
     const struct config *c = k->config;
     const struct config_peer *self = config_self(c);
-    char *unfit = member != NULL ? tls_misfit(k, member) : NULL;
+    char *unfit = member != NULL ? certificate_problem(k, member) : NULL;
 
     if (unfit != NULL)
         sink_kv_str(s, "unfit", unfit);
     free(unfit);
     if (member != NULL) {
-        char *mark = small_file_read(c->data_dir, "rejoin");
+        char *marker = small_file_read(c->data_dir, "rejoin");
 
         proof_sink_pairs(&k->credential, member, s);
-        sink_kv_bool(s, "replace", mark != NULL);
-        free(mark);
+        sink_kv_bool(s, "replace", marker != NULL);
+        free(marker);
     }
     sink_kv_str(s, "cluster", c->cluster_given);
     sink_kv_str(s, "name", c->node);
@@ -99,8 +100,8 @@ static bool read_answer(const struct value *v, struct joined *ret)
 }
 
 /* Returns 0, or a code with the reason in `why`. */
-static uint32_t take_answer(struct asking *k, const char *seed, const struct value *answer,
-                            struct joined *ret)
+static uint32_t handle_answer(struct join_attempt *k, const char *seed, const struct value *answer,
+                              struct joined *ret)
 {
     uint32_t code = read_answer(answer, ret) ? 0 : ERROR_INVALID_DATA;
     char *text = NULL;
@@ -115,7 +116,7 @@ static uint32_t take_answer(struct asking *k, const char *seed, const struct val
 }
 
 /* Ask one member. Returns 0, or a code with the reason in `why`. */
-static uint32_t ask(struct asking *k, const char *seed, struct joined *ret)
+static uint32_t ask_member(struct join_attempt *k, const char *seed, struct joined *ret)
 {
     bool enrolls = k->credential.kind != PROOF_NONE;
     struct arena a = {0};
@@ -138,7 +139,7 @@ static uint32_t ask(struct asking *k, const char *seed, struct joined *ret)
         message_release(&m);
     }
     if (code == 0)
-        code = take_answer(k, seed, result, ret);
+        code = handle_answer(k, seed, result, ret);
     else if (enrolls && text != NULL)
         snprintf(k->why, sizeof k->why, "%s", text);
     else
@@ -152,7 +153,7 @@ static uint32_t ask(struct asking *k, const char *seed, struct joined *ret)
 
 /* If no member admits this node, keep the reason of one that has refused it: a member that is down
  * explains nothing. */
-static uint32_t ask_all(struct asking *k, struct joined *ret)
+static uint32_t ask_all_members(struct join_attempt *k, struct joined *ret)
 {
     char *copy = xstrdup(k->config->join);
     char *rest = copy;
@@ -162,7 +163,7 @@ static uint32_t ask_all(struct asking *k, struct joined *ret)
 
     while (code != 0 && (word = strsep(&rest, " \t,")) != NULL) {
         if (word[0] != '\0')
-            code = ask(k, word, ret);
+            code = ask_member(k, word, ret);
         if (code == ERROR_ACCESS_DENIED || code == ERROR_CLUSTER_NODE_EXISTS) {
             refusal = code;
             memcpy(refused, k->why, sizeof refused);
@@ -175,7 +176,7 @@ static uint32_t ask_all(struct asking *k, struct joined *ret)
     return refusal;
 }
 
-/* A secured cluster does not tell a caller without a token whether its name is a member's. */
+/* A secured cluster does not reveal to a caller without a token whether its name is a member's. */
 static void advise_replacing(const struct config *c)
 {
     bool is_usual = c->path == NULL || strcmp(c->path, CONFIG_DEFAULT) == 0;
@@ -191,21 +192,21 @@ static void advise_replacing(const struct config *c)
 void own_join(const struct config *config, const char *disk, const struct own_keys *keys,
               struct joined *ret)
 {
-    struct asking k = {.config = config, .disk = disk, .keyring = keys->keyring};
-    char told[sizeof k.why] = "";
+    struct join_attempt k = {.config = config, .disk = disk, .keyring = keys->keyring};
+    char logged[sizeof k.why] = "";
 
     log_info("join", "asking %s to let this node join cluster %s", config->join, config->cluster);
     for (;;) {
         /* `holdfast node join` may bring a token, or a new one, while this daemon asks. */
         k.credential = credential_to_join(config, keys->credential);
-        uint32_t code = ask_all(&k, ret);
+        uint32_t code = ask_all_members(&k, ret);
         if (code == 0)
             break;
         unsigned ms = code == ERROR_CLUSTER_NODE_EXISTS ? PAUSE_EXISTS_MS
                       : code == ERROR_ACCESS_DENIED     ? PAUSE_DENIED_MS
                                                         : PAUSE_MS;
         struct timespec pause = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000L};
-        if (strcmp(k.why, told) != 0) {
+        if (strcmp(k.why, logged) != 0) {
             char status[sizeof k.why + 32];
             snprintf(status, sizeof status, "STATUS=not a member yet: %s", k.why);
             log_warn("join", FORMAT_JOIN_WAITS, k.why);
@@ -214,7 +215,7 @@ void own_join(const struct config *config, const char *disk, const struct own_ke
             notify_state("READY=1"); /* The boot of this machine must not wait for the others. */
             notify_state(status);
         }
-        memcpy(told, k.why, sizeof told);
+        memcpy(logged, k.why, sizeof logged);
         nanosleep(&pause, NULL);
     }
     log_info("join", "this node has id %" PRIu32 " in cluster %s", ret->id, config->cluster);

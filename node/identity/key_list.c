@@ -21,7 +21,7 @@ bool key_version_is_newer(struct key_version a, struct key_version than)
 
 /* -------------------------------------------------------------------- entries */
 
-static uint64_t bit_of(uint32_t node)
+static uint64_t node_bit(uint32_t node)
 {
     return node >= 1 && node <= FOUNDER_ID_MAX ? UINT64_C(1) << (node - 1) : 0;
 }
@@ -51,7 +51,7 @@ uint32_t key_list_node_of(const struct key_list *l, const struct key_id *key)
 /* After a recovery all nodes but one have joined, so no initial member is awaited any more. */
 bool key_list_is_unclaimed(const struct key_list *l, uint32_t node)
 {
-    return l->version.epoch <= 1 && (bit_of(node) & ~l->retired) != 0 &&
+    return l->version.epoch <= 1 && (node_bit(node) & ~l->retired) != 0 &&
            key_list_find(l, node) == NULL;
 }
 
@@ -71,7 +71,7 @@ void key_list_retire(struct key_list *l, uint32_t node)
         if (l->entries[i].node != node)
             l->entries[kept++] = l->entries[i];
     l->count = kept;
-    l->retired |= bit_of(node);
+    l->retired |= node_bit(node);
 }
 
 /* ------------------------------------------------------------ the next list */
@@ -94,7 +94,7 @@ void key_list_from_state(const struct key_list *old, const struct cluster *c, st
     *ret = (struct key_list){.version = key_version_of(c), .secured = cluster_is_secured(c)};
     for (uint32_t node = 1; node <= FOUNDER_ID_MAX; node++)
         if (key_holder_has_left(c, node))
-            ret->retired |= bit_of(node);
+            ret->retired |= node_bit(node);
     for (const struct node_keys *n = cluster_next_node_keys(c, NULL); n != NULL;
          n = cluster_next_node_keys(c, n))
         key_list_add(ret, &(struct key_entry){n->node, KEY_MEMBER, {n->keys[0], n->keys[1]}});

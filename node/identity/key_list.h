@@ -1,4 +1,4 @@
-/* A copy of what the state says about the keys of nodes, and its text.
+/* A local copy of the node keys in the replicated state, and its text format.
  *
  *   version EPOCH INDEX
  *   secured yes|no
@@ -30,7 +30,7 @@ enum key_standing {
 struct key_entry {
     uint32_t node;
     enum key_standing standing;
-    struct key_id keys[NODE_KEYS_MAX]; /* keys[0] is the one that the node shows. */
+    struct key_id keys[NODE_KEYS_MAX]; /* keys[0] is the one that the node presents. */
 };
 
 /* The age of a list. A recovery may take the index back, so the epoch counts first. */

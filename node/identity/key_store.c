@@ -18,7 +18,7 @@
 
 enum { FILE_BYTES_MAX = 2 * KEY_LIST_BYTES_MAX + 65536 };
 
-static const char MARK[] = "secured";
+static const char SECURED_MARKER[] = "secured";
 
 void key_record_copy(struct key_record *to, const struct key_record *from)
 {
@@ -35,7 +35,8 @@ void key_record_release(struct key_record *r)
 
 /* ----------------------------------------------------------------------- keys */
 
-static struct tls_files files_of(const struct key_store *s, const char *prefix, struct arena *a)
+static struct tls_files key_file_paths(const struct key_store *s, const char *prefix,
+                                       struct arena *a)
 {
     return (struct tls_files){.key = arena_printf(a, "%s/keys/%skey.pem", s->data_dir, prefix),
                               .certificate =
@@ -46,7 +47,7 @@ static uint32_t key_load(const struct key_store *s, const char *prefix, struct t
                          char **ret_why)
 {
     struct arena a = {0};
-    struct tls_files files = files_of(s, prefix, &a);
+    struct tls_files files = key_file_paths(s, prefix, &a);
     uint32_t code = tls_key_load(&files, ret, ret_why);
 
     arena_release(&a);
@@ -57,7 +58,7 @@ static uint32_t key_save(const struct key_store *s, const char *prefix, const st
                          char **ret_why)
 {
     struct arena a = {0};
-    struct tls_files files = files_of(s, prefix, &a);
+    struct tls_files files = key_file_paths(s, prefix, &a);
     uint32_t code = tls_key_save(key, &files, ret_why);
 
     arena_release(&a);
@@ -66,7 +67,7 @@ static uint32_t key_save(const struct key_store *s, const char *prefix, const st
 
 /* Load the key that the list names; without a list, that of key.pem. Returns NULL, or what is
  * wrong (to free). */
-static char *read_own(struct key_store *s, struct tls_key **ret, uint32_t *ret_code)
+static char *read_own_key(struct key_store *s, struct tls_key **ret, uint32_t *ret_code)
 {
     struct tls_key *key = NULL;
     char *why = NULL, *ignored = NULL;
@@ -162,22 +163,22 @@ static char *read_list(struct key_store *s, struct key_record *ret, bool *ret_mi
 uint32_t key_store_read(struct key_store *s, const char *data_dir, struct key_record *ret,
                         char **ret_why)
 {
-    char *mark = small_file_read(data_dir, MARK);
+    char *marker = small_file_read(data_dir, SECURED_MARKER);
     uint32_t code = 0, key_code;
     bool is_new;
 
-    *s = (struct key_store){.data_dir = data_dir, .marked = mark != NULL};
+    *s = (struct key_store){.data_dir = data_dir, .has_marker = marker != NULL};
     *ret = (struct key_record){0};
     char *list_fault = read_list(s, ret, &is_new);
-    char *key_fault = read_own(s, &ret->own, &key_code);
+    char *key_fault = read_own_key(s, &ret->own, &key_code);
     const char *fault = list_fault != NULL ? list_fault : key_fault;
 
     if (key_fault != NULL && key_code == ERROR_IO_DEVICE) {
-        /* The disk may come back with the key: the node is neither lost nor in need of another. */
+        /* The disk may come back with the key: the node is not lost, and needs no new key. */
         code = key_code;
         *ret_why = xasprintf("%s: %s", key_fault, error_text(code));
         key_record_release(ret);
-    } else if (fault != NULL && (s->marked || ret->list.secured)) {
+    } else if (fault != NULL && (s->has_marker || ret->list.secured)) {
         code = ERROR_FILE_CORRUPT;
         *ret_why = xasprintf("%s. The cluster is secured, and this node cannot take part without "
                              "its keys: restore %s/keys from a backup, or replace the node",
@@ -191,13 +192,14 @@ uint32_t key_store_read(struct key_store *s, const char *data_dir, struct key_re
         bytes_release(&ret->vouchers);
     free(key_fault);
     free(list_fault);
-    free(mark);
+    free(marker);
     return code;
 }
 
 /* -------------------------------------------------------------------- writing */
 
-static uint32_t blame(uint32_t code, const char *dir, const char *name, char **ret_why)
+static uint32_t describe_write_error(uint32_t code, const char *dir, const char *name,
+                                     char **ret_why)
 {
     if (code != 0)
         *ret_why = xasprintf("cannot write %s/%s: %s", dir, name, error_text(code));
@@ -207,13 +209,13 @@ static uint32_t blame(uint32_t code, const char *dir, const char *name, char **r
 static uint32_t make_dir(const struct key_store *s, const char *dir, char **ret_why)
 {
     if (mkdir(dir, 0700) != 0 && errno != EEXIST)
-        return blame(error_from_errno(errno), dir, "", ret_why);
-    return blame(small_file_sync(s->data_dir), s->data_dir, "keys", ret_why);
+        return describe_write_error(error_from_errno(errno), dir, "", ret_why);
+    return describe_write_error(small_file_sync(s->data_dir), s->data_dir, "keys", ret_why);
 }
 
 /* Write the key that `list` names over key.pem. */
-static uint32_t promote(struct key_store *s, const char *dir, const struct tls_key *key,
-                        char **ret_why)
+static uint32_t install_key(struct key_store *s, const char *dir, const struct tls_key *key,
+                            char **ret_why)
 {
     s->saved = (struct key_id){0};
     uint32_t code = key_save(s, "", key, ret_why);
@@ -227,7 +229,7 @@ static uint32_t promote(struct key_store *s, const char *dir, const struct tls_k
 }
 
 /* Before next-*.pem is written again, move the key that only those files have. */
-static uint32_t finish_promotion(struct key_store *s, const char *dir, char **ret_why)
+static uint32_t finish_key_install(struct key_store *s, const char *dir, char **ret_why)
 {
     struct tls_key *key = NULL;
     char *ignored = NULL;
@@ -235,7 +237,7 @@ static uint32_t finish_promotion(struct key_store *s, const char *dir, char **re
 
     if (!key_id_equal(&s->saved, &s->named) && key_load(s, "next-", &key, &ignored) == 0 &&
         key_id_equal(tls_key_id(key), &s->named))
-        code = promote(s, dir, key, ret_why);
+        code = install_key(s, dir, key, ret_why);
     tls_key_drop(key);
     free(ignored);
     return code;
@@ -248,19 +250,19 @@ static uint32_t write_keys(struct key_store *s, const char *dir, const struct ke
     uint32_t code = make_dir(s, dir, ret_why);
 
     if (code == 0)
-        code = finish_promotion(s, dir, ret_why);
+        code = finish_key_install(s, dir, ret_why);
     if (code == 0 && !key_id_equal(own, &s->saved))
         code = key_save(s, "next-", r->own, ret_why);
     if (code != 0)
         return code;
     char *text = list_text(r);
-    code = blame(small_file_write(dir, "list", text), dir, "list", ret_why);
+    code = describe_write_error(small_file_write(dir, "list", text), dir, "list", ret_why);
     free(text);
     if (code != 0)
         return code;
     s->named = *own;
     s->listed = r->list.count;
-    return key_id_equal(own, &s->saved) ? 0 : promote(s, dir, r->own, ret_why);
+    return key_id_equal(own, &s->saved) ? 0 : install_key(s, dir, r->own, ret_why);
 }
 
 static bool has_vanished(const struct key_store *s, const char *name)
@@ -276,15 +278,15 @@ static bool has_vanished(const struct key_store *s, const char *name)
     return vanished;
 }
 
-void key_store_notice_losses(struct key_store *s)
+void key_store_detect_lost_files(struct key_store *s)
 {
     if (!key_id_is_none(&s->saved) &&
         (has_vanished(s, "keys/key.pem") || has_vanished(s, "keys/cert.pem")))
         s->saved = (struct key_id){0};
     if (s->listed > 0 && has_vanished(s, "keys/list"))
         s->listed = 0;
-    if (s->marked && has_vanished(s, MARK))
-        s->marked = false;
+    if (s->has_marker && has_vanished(s, SECURED_MARKER))
+        s->has_marker = false;
 }
 
 uint32_t key_store_write(struct key_store *s, const struct key_record *r, char **ret_why)
@@ -292,21 +294,22 @@ uint32_t key_store_write(struct key_store *s, const struct key_record *r, char *
     char *dir = xasprintf("%s/keys", s->data_dir);
     uint32_t code = 0;
 
-    if (s->marked && !r->list.secured) {
-        code = blame(small_file_remove(s->data_dir, MARK), s->data_dir, MARK, ret_why);
-        s->marked = code != 0;
+    if (s->has_marker && !r->list.secured) {
+        code = describe_write_error(small_file_remove(s->data_dir, SECURED_MARKER), s->data_dir,
+                                    SECURED_MARKER, ret_why);
+        s->has_marker = code != 0;
     }
     if (code == 0)
         code = write_keys(s, dir, r, ret_why);
     /* An empty file fits on a disk that has no space for the list. With a list that lacks nodes, it
      * would lock this node out. */
-    if (r->list.secured && !s->marked &&
+    if (r->list.secured && !s->has_marker &&
         (code == 0 || (s->listed > 0 && s->listed >= r->list.count))) {
-        uint32_t mark_code = small_file_write(s->data_dir, MARK, "");
+        uint32_t marker_code = small_file_write(s->data_dir, SECURED_MARKER, "");
 
-        s->marked = mark_code == 0;
+        s->has_marker = marker_code == 0;
         if (code == 0)
-            code = blame(mark_code, s->data_dir, MARK, ret_why);
+            code = describe_write_error(marker_code, s->data_dir, SECURED_MARKER, ret_why);
     }
     free(dir);
     return code;

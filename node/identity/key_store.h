@@ -39,18 +39,17 @@ struct key_store {
     struct key_id saved;  /* The key in key.pem; none: that file is missing or of no use. */
     struct key_id named;  /* The key that `list` names. */
     unsigned listed;      /* Entries in `list`. */
-    bool marked;          /* DATA/secured is there. */
+    bool has_marker;      /* DATA/secured is there. */
 };
 
 /* Read the files, and change none. In an open cluster, what is lost or damaged is left out of *ret,
  * since the node can make a new key. In a secured one it gives ERROR_FILE_CORRUPT, with *ret_why
- * (to free). `s->marked` may be true although `ret->list` is of an open cluster: the disk was full
- * when the cluster was secured. */
+ * (to free). `s->has_marker` may be true although `ret->list` is of an open cluster: the disk was
+ * full when the cluster was secured. */
 uint32_t key_store_read(struct key_store *s, const char *data_dir, struct key_record *ret,
                         char **ret_why);
-/* Notice which files have vanished, so that the next key_store_write() writes them, and log that.
- */
-void key_store_notice_losses(struct key_store *s);
+/* Detect and log which files have vanished, so that the next key_store_write() writes them. */
+void key_store_detect_lost_files(struct key_store *s);
 /* Make `r` durable. Returns 0, or a code with *ret_why (to free); the files then hold `r` or what
  * they held before. */
 uint32_t key_store_write(struct key_store *s, const struct key_record *r, char **ret_why);

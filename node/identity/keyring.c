@@ -1,4 +1,4 @@
-/* The keyring's copy of the list: where it comes from, and its way to the disk. */
+/* Updates the keyring's key list from the state and from other nodes, and writes it to disk. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,12 +16,12 @@ struct writing {
     struct keyring *keyring;
     struct key_record record;
     bool rekeys;
-    bool has_losses;
+    bool has_lost_files;
     uint32_t code;
     char *why;
 };
 
-static void note_result(struct keyring *k, uint32_t code, const char *why)
+static void record_write_result(struct keyring *k, uint32_t code, const char *why)
 {
     if (code != 0 && !k->write_failed)
         log_warn("keys", "%s; trying again", why);
@@ -40,16 +40,16 @@ static uint32_t write_now(struct keyring *k, char **ret_why)
     return code;
 }
 
-static void write_aside(uv_work_t *work)
+static void write_in_thread(uv_work_t *work)
 {
     struct writing *w = (struct writing *)work;
 
-    if (w->has_losses)
-        key_store_notice_losses(&w->keyring->store);
+    if (w->has_lost_files)
+        key_store_detect_lost_files(&w->keyring->store);
     w->code = key_store_write(&w->keyring->store, &w->record, &w->why);
 }
 
-static void written(uv_work_t *work, int status)
+static void on_written(uv_work_t *work, int status)
 {
     struct writing *w = (struct writing *)work;
     struct keyring *k = w->keyring;
@@ -58,9 +58,9 @@ static void written(uv_work_t *work, int status)
 
     (void)status;
     k->writing = false;
-    note_result(k, w->code, w->why);
+    record_write_result(k, w->code, w->why);
     if (w->rekeys)
-        rekey_end(k, named ? 0 : w->code, w->why);
+        rekey_finish(k, named ? 0 : w->code, w->why);
     if (w->code == 0 || k->rekey != NULL)
         keyring_flush(k);
     key_record_release(&w->record);
@@ -76,7 +76,7 @@ void keyring_flush(struct keyring *k)
         char *why = NULL;
         uint32_t code = write_now(k, &why);
 
-        note_result(k, code, why);
+        record_write_result(k, code, why);
         free(why);
         return;
     }
@@ -84,11 +84,11 @@ void keyring_flush(struct keyring *k)
     w->keyring = k;
     key_record_copy(&w->record, &k->now);
     w->rekeys = rekey_prepare(k, &w->record);
-    w->has_losses = k->has_losses;
-    k->has_losses = false;
+    w->has_lost_files = k->has_lost_files;
+    k->has_lost_files = false;
     k->dirty = false;
     k->writing = true;
-    if (uv_queue_work(k->loop, &w->work, write_aside, written) != 0)
+    if (uv_queue_work(k->loop, &w->work, write_in_thread, on_written) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
@@ -100,9 +100,9 @@ void keyring_stop(struct keyring *k)
 void keyring_restore(struct keyring *k)
 {
     if (k->loop == NULL)
-        key_store_notice_losses(&k->store);
+        key_store_detect_lost_files(&k->store);
     else
-        k->has_losses = true;
+        k->has_lost_files = true;
     k->dirty = true;
     keyring_flush(k);
 }
@@ -111,7 +111,7 @@ void keyring_changed(struct keyring *k)
 {
     k->dirty = true;
     k->changes++;
-    keyring_review_vouched(k);
+    keyring_recheck_endorsed(k);
     keyring_flush(k);
     if (k->changed != NULL)
         k->changed(k->data);
@@ -119,27 +119,27 @@ void keyring_changed(struct keyring *k)
 
 /* ------------------------------------------------------------------- the copy */
 
-static void replace(struct keyring *k, const struct key_list *list)
+static void replace_list(struct keyring *k, const struct key_list *list)
 {
     if (list->secured && !k->now.list.secured)
         log_info("keys", "the cluster is secured: only clients with an authorized key are served");
     if (!list->secured && k->now.list.secured)
         log_warn("keys", "the cluster is open: anyone who can reach a node's port can control it");
     k->now.list = *list;
-    k->only_marked = false;
+    k->only_marker_is_secured = false;
     keyring_changed(k);
 }
 
 /* A recovery may lose the command that secured the cluster. So a list of a later epoch does not
- * open this node: key_announcer.c secures the cluster again. */
-static bool may_take(const struct keyring *k, struct key_version version, bool secured)
+ * turn this node's authentication off: key_announcer.c secures the cluster again. */
+static bool may_accept_list(const struct keyring *k, struct key_version version, bool secured)
 {
     const struct key_list *l = &k->now.list;
 
     if (!key_version_is_newer(version, l->version))
         return false;
     return secured || !l->secured || l->version.index == 0 ||
-           (version.epoch == l->version.epoch && !k->only_marked);
+           (version.epoch == l->version.epoch && !k->only_marker_is_secured);
 }
 
 void keyring_yield(struct keyring *k, const struct cluster *c)
@@ -147,13 +147,13 @@ void keyring_yield(struct keyring *k, const struct cluster *c)
     struct key_list *next = xmalloc(sizeof *next);
 
     key_list_from_state(&k->now.list, c, next);
-    replace(k, next);
+    replace_list(k, next);
     free(next);
 }
 
 void keyring_follow(struct keyring *k, const struct cluster *c)
 {
-    if (may_take(k, key_version_of(c), cluster_is_secured(c)))
+    if (may_accept_list(k, key_version_of(c), cluster_is_secured(c)))
         keyring_yield(k, c);
 }
 
@@ -163,7 +163,7 @@ void keyring_dismiss(struct keyring *k, uint32_t id)
     keyring_changed(k);
 }
 
-static void sink_list(const struct keyring *k, struct sink *s)
+static void write_list_text(const struct keyring *k, struct sink *s)
 {
     struct bytes text = BYTES_INIT;
 
@@ -174,7 +174,7 @@ static void sink_list(const struct keyring *k, struct sink *s)
 }
 
 /* Read a list that another node has sent. Returns NULL if it is none; else the caller frees it. */
-static struct key_list *list_of(const struct value *text)
+static struct key_list *parse_received_list(const struct value *text)
 {
     if (text == NULL || text->type != VALUE_STR || text->len > KEY_LIST_BYTES_MAX)
         return NULL;
@@ -188,21 +188,21 @@ static struct key_list *list_of(const struct value *text)
 void keyring_write_list(const struct keyring *k, const struct tls_peer *peer, struct sink *s)
 {
     if (peer != NULL && keyring_node_of(k, &peer->key) != 0)
-        sink_list(k, s);
+        write_list_text(k, s);
     else
         sink_nil(s);
 }
 
 void keyring_take_list(struct keyring *k, const struct tls_peer *peer, const struct value *list)
 {
-    struct key_list *told =
-        peer != NULL && keyring_node_of(k, &peer->key) != 0 ? list_of(list) : NULL;
+    struct key_list *received =
+        peer != NULL && keyring_node_of(k, &peer->key) != 0 ? parse_received_list(list) : NULL;
 
-    if (told != NULL && may_take(k, told->version, told->secured)) {
-        key_list_keep_founders(told, &k->now.list);
-        replace(k, told);
+    if (received != NULL && may_accept_list(k, received->version, received->secured)) {
+        key_list_keep_founders(received, &k->now.list);
+        replace_list(k, received);
     }
-    free(told);
+    free(received);
 }
 
 void keyring_hear_leader(struct keyring *k, const struct tls_peer *peer, const struct value *list)
@@ -210,17 +210,17 @@ void keyring_hear_leader(struct keyring *k, const struct tls_peer *peer, const s
     const struct key_list *l = &k->now.list;
 
     keyring_take_list(k, peer, list);
-    struct key_list *told =
-        peer != NULL && keyring_node_of(k, &peer->key) != 0 ? list_of(list) : NULL;
-    if (told == NULL || key_version_is_newer(l->version, told->version)) {
-        free(told);
+    struct key_list *received =
+        peer != NULL && keyring_node_of(k, &peer->key) != 0 ? parse_received_list(list) : NULL;
+    if (received == NULL || key_version_is_newer(l->version, received->version)) {
+        free(received);
         return;
     }
     for (unsigned i = l->count; i-- > 0;)
         if (l->entries[i].standing == KEY_DEPARTING &&
-            key_list_find(told, l->entries[i].node) == NULL)
+            key_list_find(received, l->entries[i].node) == NULL)
             keyring_dismiss(k, l->entries[i].node);
-    free(told);
+    free(received);
 }
 
 bool keyring_is_secured(const struct keyring *k)
@@ -236,7 +236,7 @@ bool keyring_is_ahead(const struct keyring *k, const struct cluster *c)
 
 /* ---------------------------------------------------------- becoming a member */
 
-uint32_t keyring_found_secured(struct keyring *k)
+uint32_t keyring_bootstrap_secured(struct keyring *k)
 {
     char *why = NULL;
 
@@ -283,14 +283,14 @@ void keyring_write_welcome(const struct keyring *k, uint32_t id, const struct ke
         bytes_clear(&chain);
     sink_map(s, 2);
     sink_str(s, "list");
-    sink_list(k, s);
+    write_list_text(k, s);
     sink_kv_bin(s, "vouchers", chain.len > 0 ? (const void *)chain.data : "", chain.len);
     bytes_release(&chain);
 }
 
 uint32_t keyring_take_welcome(struct keyring *k, const struct value *welcome, char **ret_why)
 {
-    struct key_list *list = list_of(value_get(welcome, "list"));
+    struct key_list *list = parse_received_list(value_get(welcome, "list"));
     const uint8_t *chain;
     size_t len;
 
@@ -319,8 +319,8 @@ static uint32_t keyring_read(const struct config *config, struct keyring **ret, 
         return code;
     }
     k->config = config;
-    k->only_marked = k->store.marked && !k->now.list.secured;
-    k->now.list.secured |= k->store.marked;
+    k->only_marker_is_secured = k->store.has_marker && !k->now.list.secured;
+    k->now.list.secured |= k->store.has_marker;
     *ret = k;
     return 0;
 }
@@ -337,11 +337,11 @@ uint32_t keyring_open(const struct config *config, struct keyring **ret, char **
         keyring_free(k);
         return code;
     }
-    keyring_warn_of_own(k);
+    keyring_warn_of_certificate(k);
     const struct key_id *own = tls_key_id(k->now.own);
     k->own_is_durable = key_id_equal(own, &k->store.named);
     k->dirty = !k->own_is_durable || !key_id_equal(own, &k->store.saved) ||
-               k->now.list.secured != k->store.marked;
+               k->now.list.secured != k->store.has_marker;
     keyring_flush(k); /* Go on if this fails: a full disk must not keep the node away. */
     *ret = k;
     return 0;
@@ -378,7 +378,7 @@ void keyring_free(struct keyring *k)
         return;
     assert(!k->writing && k->rekey == NULL);
     for (unsigned i = 0; i < NODES_MAX; i++)
-        bytes_release(&k->vouched[i].chain);
+        bytes_release(&k->endorsed[i].chain);
     key_record_release(&k->now);
     free(k);
 }

@@ -33,9 +33,9 @@ uint32_t keyring_open(const struct config *config, struct keyring **ret, char **
 struct keyring *keyring_peek(const struct config *config);
 /* From now on write the files in a thread of `loop`. Until this call, each change blocks. */
 void keyring_start(struct keyring *k, uv_loop_t *loop);
-/* The loop has run: each change blocks again. */
+/* Call this once the loop has stopped: each change blocks again. */
 void keyring_stop(struct keyring *k);
-/* Have the files written again, since some have vanished. */
+/* Write the files again, since some have vanished. */
 void keyring_restore(struct keyring *k);
 void keyring_free(struct keyring *k); /* Once the loop has run. NULL is fine. */
 
@@ -56,12 +56,12 @@ uint32_t keyring_node_of(const struct keyring *k, const struct key_id *key);
 
 /* Get the key to dial node `id` with; NULL: dial plain. */
 struct tls_key *keyring_key_for(const struct keyring *k, uint32_t id);
-/* Get the encoded vouchers that lead to the own key, for the first call on a connection and for its
- * answer. Borrowed until the next change. */
+/* Get the encoded chain of signed vouchers that leads to the own key, for the first call on a
+ * connection and for its answer. Borrowed until the next change. */
 const struct bytes *keyring_vouchers(const struct keyring *k);
-/* Get why the other end of a connection, dialled or accepted, is not taken as node `id`; NULL: it
- * is. `peer` is NULL for a plain connection. `vouchers` are those that the peer sent, or NULL. The
- * sentence has its remedy, and is borrowed until the next call. A connection that was taken is
+/* Get why the other end of a connection, dialled or accepted, is not accepted as node `id`; NULL:
+ * it is. `peer` is NULL for a plain connection. `vouchers` are those that the peer sent, or NULL.
+ * The sentence has its remedy, and is borrowed until the next call. An accepted connection is
  * checked again, without vouchers, after each change. */
 const char *keyring_refuse(struct keyring *k, uint32_t id, const struct tls_peer *peer,
                            const struct value *vouchers);
@@ -69,7 +69,7 @@ const char *keyring_refuse(struct keyring *k, uint32_t id, const struct tls_peer
  * with the present keys at both ends. If not, its dialler replaces it while it still works. */
 bool keyring_is_fresh(const struct keyring *k, uint32_t id, const struct tls_peer *peer);
 /* Return whether the cluster is secured and node `id` was evicted, but may still be needed for a
- * majority. Such a node is taken for the log and for marks, and for nothing else. */
+ * majority. Such a node is accepted only for the Raft log and for rollback detection. */
 bool keyring_is_departing(const struct keyring *k, uint32_t id);
 /* Set whether node `id` is dialled with TLS although the copy lacks a key: that node has said that
  * the cluster is secured. */
@@ -79,7 +79,7 @@ void keyring_try_tls(struct keyring *k, uint32_t id, bool on);
  * key list. */
 void keyring_write_claim(const struct keyring *k, struct sink *s);
 /* Return whether a caller that keyring_refuse() has refused, and that sent `claim`, has a key that
- * was taken from node `id`. The caller's data directory is then older than a change of key. */
+ * node `id` has replaced since. The caller's data directory is then older than a change of key. */
 bool keyring_is_superseded(const struct keyring *k, uint32_t id, const struct tls_peer *peer,
                            const struct value *claim);
 /* Write the copy as a text, if `peer` has shown the key of a node; otherwise write nil. */
@@ -92,17 +92,17 @@ void keyring_hear_leader(struct keyring *k, const struct tls_peer *peer, const s
 
 /* ---------------------------------------------------------- changing the key */
 
-/* Make a new key, or read the files of [tls] again. The old key vouches for the new one, which is
- * shown as soon as it is durable; node/membership/key_announcer.h then brings it into the state.
- * `done` is called once, later, with 0 or with a code and a sentence. Returns false, and does
- * nothing, while an earlier call is under way. */
+/* Make a new key, or read the files of [tls] again. The old key signs the new one, which is
+ * presented as soon as it is durable; node/membership/key_announcer.h then brings it into the
+ * state. `done` is called once, later, with 0 or with a code and a sentence. Returns false, and
+ * does nothing, while an earlier call is under way. */
 typedef void (*keyring_rekeyed)(uint32_t code, const char *why, void *data);
 bool keyring_rekey(struct keyring *k, keyring_rekeyed done, void *data);
 
 /* ------------------------------------------------------- becoming a member */
 
-/* Begin secured, as an initial member with an empty directory; blocks. Returns 0 or a code. */
-uint32_t keyring_found_secured(struct keyring *k);
+/* Bootstrap a secured cluster from an empty directory; blocks. Returns 0 or a code. */
+uint32_t keyring_bootstrap_secured(struct keyring *k);
 /* Return whether the cluster is secured, and `id` has no key and may still claim one. */
 bool keyring_awaits_founder(const struct keyring *k, uint32_t id);
 /* Note that initial member `id` has `key`: it has proved the cluster secret. Returns NULL, or why

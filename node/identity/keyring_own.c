@@ -1,8 +1,8 @@
 /* The node's own key: where it comes from, and how another one takes its place.
  *
- * Invariant: a key is shown only with vouchers that lead to it from the key that the state lists,
- * and is announced only when it is durable. So the others accept the node after a crash at any
- * step of a change. */
+ * Invariant: a key is presented only with vouchers that lead to it from the key that the state
+ * lists, and is announced only when it is durable. So the others accept the node after a crash at
+ * any step of a change. */
 #include <stdlib.h>
 
 #include "base/error.h"
@@ -36,7 +36,7 @@ const struct bytes *keyring_vouchers(const struct keyring *k)
 }
 
 /* Read the key of [tls], or make one. Blocks. */
-static uint32_t obtain(const struct config *c, struct tls_key **ret, char **ret_why)
+static uint32_t load_or_make_key(const struct config *c, struct tls_key **ret, char **ret_why)
 {
     struct tls_files files = {c->tls.key, c->tls.certificate, c->tls.authority};
 
@@ -48,7 +48,7 @@ static uint32_t obtain(const struct config *c, struct tls_key **ret, char **ret_
     return code;
 }
 
-static void warn_of_exposure(const struct config *c)
+static void warn_of_key_permissions(const struct config *c)
 {
     char *exposure = c->tls.key != NULL ? tls_own_exposure(c->tls.key) : NULL;
 
@@ -59,7 +59,7 @@ static void warn_of_exposure(const struct config *c)
 
 /* The node starts in spite of a fault: its clock may be wrong for a while, and a daemon that runs
  * can be asked why it is alone. */
-void keyring_warn_of_own(const struct keyring *k)
+void keyring_warn_of_certificate(const struct keyring *k)
 {
     char *fault = tls_own_fault(k->now.own);
 
@@ -69,13 +69,13 @@ void keyring_warn_of_own(const struct keyring *k)
                   "the files in [tls], test them with `holdfastd --check`, and restart holdfastd",
                   k->config->tls.certificate, fault);
     free(fault);
-    warn_of_exposure(k->config);
+    warn_of_key_permissions(k->config);
 }
 
-/* Let the present key vouch for `next`. No command has listed `next` yet, so the voucher has the
+/* Sign `next` with the current key. No command has listed `next` yet, so the voucher has the
  * highest index: it holds for as long as its reader lists the present key. */
-static uint32_t vouch(const struct keyring *k, const struct tls_key *next, uint32_t self,
-                      struct bytes *chain, char **ret_why)
+static uint32_t sign_next_key(const struct keyring *k, const struct tls_key *next, uint32_t self,
+                              struct bytes *chain, char **ret_why)
 {
     struct voucher v = {.key = *tls_key_id(next), .node = self, .index = UINT64_MAX};
     uint32_t code = voucher_append(chain, &v, k->now.own);
@@ -89,7 +89,7 @@ static uint32_t vouch(const struct keyring *k, const struct tls_key *next, uint3
 #define FORMER_KEY "reuses an old key of this node, so the key that replaced it would stay valid"
 
 /* The directory keeps a copy of the key of [tls]. If the files have another key at the next start,
- * the copy vouches for that one. */
+ * the copy signs that one. */
 uint32_t keyring_find_own(struct keyring *k, char **ret_why)
 {
     struct tls_key *key = NULL;
@@ -97,13 +97,13 @@ uint32_t keyring_find_own(struct keyring *k, char **ret_why)
 
     if (k->now.own != NULL && k->config->tls.key == NULL)
         return 0;
-    uint32_t code = obtain(k->config, &key, ret_why);
+    uint32_t code = load_or_make_key(k->config, &key, ret_why);
     if (code == 0 && k->now.own != NULL && !key_id_equal(tls_key_id(key), tls_key_id(k->now.own)) &&
         own_id_recall(k->config->data_dir, &member) && member.id != 0) {
         if (voucher_has_signer(&k->now.vouchers, tls_key_id(key)))
             log_error("keys", "%s " FORMER_KEY ": renew the certificate with a new key",
                       k->config->tls.key);
-        code = vouch(k, key, member.id, &k->now.vouchers, ret_why);
+        code = sign_next_key(k, key, member.id, &k->now.vouchers, ret_why);
     }
     if (code != 0) {
         tls_key_drop(key);
@@ -116,7 +116,7 @@ uint32_t keyring_find_own(struct keyring *k, char **ret_why)
 
 /* ------------------------------------------------------------------- rekeying */
 
-void rekey_end(struct keyring *k, uint32_t code, const char *why)
+void rekey_finish(struct keyring *k, uint32_t code, const char *why)
 {
     struct rekey *r = k->rekey;
 
@@ -150,11 +150,11 @@ bool rekey_prepare(const struct keyring *k, struct key_record *record)
     return true;
 }
 
-static void obtain_aside(uv_work_t *work)
+static void obtain_key_in_thread(uv_work_t *work)
 {
     struct rekey *r = (struct rekey *)work;
 
-    r->code = obtain(r->keyring->config, &r->key, &r->why);
+    r->code = load_or_make_key(r->keyring->config, &r->key, &r->why);
     /* With a certificate that the others refuse, the node would lose its lease. */
     char *fault = r->code == 0 ? tls_own_fault(r->key) : NULL;
     if (fault != NULL) {
@@ -164,12 +164,12 @@ static void obtain_aside(uv_work_t *work)
                       r->keyring->config->tls.certificate, fault);
     }
     free(fault);
-    warn_of_exposure(r->keyring->config);
+    warn_of_key_permissions(r->keyring->config);
 }
 
-/* Let the present key vouch for that of `r`. A chain has space for few vouchers: changes that the
- * state has not listed would push out the one that the other nodes can follow. */
-static uint32_t rekey_vouch(const struct keyring *k, struct rekey *r)
+/* Sign the new key of `r` with the current one. A chain has space for few vouchers: changes that
+ * the state has not listed would push out the one that the other nodes can follow. */
+static uint32_t rekey_sign(const struct keyring *k, struct rekey *r)
 {
     uint32_t self = config_self(k->config)->id;
     const struct key_entry *e = key_list_find(&k->now.list, self);
@@ -180,13 +180,13 @@ static uint32_t rekey_vouch(const struct keyring *k, struct rekey *r)
         return ERROR_INVALID_DATA;
     }
     if (e == NULL || key_id_equal(&e->keys[0], tls_key_id(k->now.own)))
-        return vouch(k, r->key, self, &r->vouchers, &r->why);
+        return sign_next_key(k, r->key, self, &r->vouchers, &r->why);
     r->why = xstrdup("the cluster has not registered this node's last key change yet: try again "
                      "when the node has a quorum");
     return ERROR_BUSY;
 }
 
-static void obtained(uv_work_t *work, int status)
+static void on_key_obtained(uv_work_t *work, int status)
 {
     struct rekey *r = (struct rekey *)work;
     struct keyring *k = r->keyring;
@@ -194,9 +194,9 @@ static void obtained(uv_work_t *work, int status)
     (void)status;
     bytes_append(&r->vouchers, k->now.vouchers.data, k->now.vouchers.len);
     if (r->code == 0 && !key_id_equal(tls_key_id(r->key), tls_key_id(k->now.own)))
-        r->code = rekey_vouch(k, r);
+        r->code = rekey_sign(k, r);
     if (r->code != 0) {
-        rekey_end(k, r->code, r->why);
+        rekey_finish(k, r->code, r->why);
         return;
     }
     r->ready = true;
@@ -210,7 +210,7 @@ bool keyring_rekey(struct keyring *k, keyring_rekeyed done, void *data)
         return false;
     k->rekey = xcalloc(1, sizeof *k->rekey);
     *k->rekey = (struct rekey){.keyring = k, .done = done, .data = data};
-    if (uv_queue_work(k->loop, &k->rekey->work, obtain_aside, obtained) != 0)
+    if (uv_queue_work(k->loop, &k->rekey->work, obtain_key_in_thread, on_key_obtained) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
     return true;
 }

@@ -7,8 +7,8 @@
 #include "node/identity/key_store.h"
 #include "node/identity/keyring.h"
 
-/* A key that the copy lacks, and that vouchers lead to. */
-struct vouched {
+/* A key that is not in the local key list, but is endorsed by a chain of signed vouchers. */
+struct endorsed {
     struct voucher voucher; /* voucher.node is 0 if this place is free. */
     struct bytes chain;     /* Checked again whenever the copy changes. */
 };
@@ -21,14 +21,14 @@ struct keyring {
     bool dirty;             /* `now` has changed since the last write began, or that failed. */
     uint64_t changes;       /* Calls of keyring_changed(). */
     bool writing;
-    bool has_losses; /* Files have vanished since the last write began. */
+    bool has_lost_files; /* Files have vanished since the last write began. */
     bool own_is_durable;
     bool write_failed; /* The last write has failed, and the log says so. */
     /* DATA/secured is newer than the list on the disk. So a list of an open cluster may be from
      * before it was secured, although it is newer than the copy. */
-    bool only_marked;
+    bool only_marker_is_secured;
     struct rekey *rekey; /* A change of key that waits for the disk; or NULL. */
-    struct vouched vouched[NODES_MAX];
+    struct endorsed endorsed[NODES_MAX];
     uint32_t tls_tried[NODES_MAX]; /* See keyring_try_tls(); 0: a free place. */
     void (*changed)(void *data);
     void *data;
@@ -41,7 +41,7 @@ struct keyring {
 void keyring_changed(struct keyring *k);
 
 /* keyring_verify.c: forget the keys that vouchers no longer lead to. */
-void keyring_review_vouched(struct keyring *k);
+void keyring_recheck_endorsed(struct keyring *k);
 
 /* keyring_own.c */
 
@@ -49,11 +49,11 @@ void keyring_review_vouched(struct keyring *k);
  * 0, or a code with *ret_why (to free). */
 uint32_t keyring_find_own(struct keyring *k, char **ret_why);
 /* Log what is wrong with the files of [tls]. Blocks. */
-void keyring_warn_of_own(const struct keyring *k);
+void keyring_warn_of_certificate(const struct keyring *k);
 /* Put the new key of the rekey into `r`, which is about to be written. Returns false if there is
  * none yet. */
 bool rekey_prepare(const struct keyring *k, struct key_record *r);
-/* Finish the rekey. If `code` is 0, its key is durable, and is shown from now on. */
-void rekey_end(struct keyring *k, uint32_t code, const char *why);
+/* Finish the rekey. If `code` is 0, its key is durable, and is presented from now on. */
+void rekey_finish(struct keyring *k, uint32_t code, const char *why);
 
 #endif

@@ -1,4 +1,4 @@
-/* How the keyring dials other nodes, and which connections it takes as theirs. */
+/* How the keyring dials other nodes, and which connections it accepts as theirs. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,12 +16,12 @@ static bool is_listed(const struct key_id *key, void *data)
     return key_list_node_of(data, key) != 0;
 }
 
-static bool is_of_entry(const struct key_id *key, void *data)
+static bool is_key_of_entry(const struct key_id *key, void *data)
 {
     return key_entry_has(data, key);
 }
 
-/* A departing node vouches for nobody but itself. It may have changed its key around its eviction,
+/* A departing node can endorse only its own keys. It may have changed its key around its eviction,
  * and the state lists no new key for it any more; yet the others may need its vote. */
 static bool chain_leads_to(struct keyring *k, const void *chain, size_t len, uint32_t id,
                            const struct key_id *key, struct voucher *ret)
@@ -30,26 +30,26 @@ static bool chain_leads_to(struct keyring *k, const void *chain, size_t len, uin
     struct voucher_reader reader = {k->now.list.version.index, is_listed, &k->now.list};
 
     if (e != NULL && e->standing == KEY_DEPARTING) {
-        reader.knows = is_of_entry;
+        reader.knows = is_key_of_entry;
         reader.data = (void *)e;
     }
     return voucher_leads_to(chain, len, &reader, key, ret) && ret->node == id;
 }
 
 /* Get the node for which vouchers have led to `key`, even a departing one; 0: none. */
-static uint32_t vouched_node_of(const struct keyring *k, const struct key_id *key)
+static uint32_t endorsed_node_of(const struct keyring *k, const struct key_id *key)
 {
     uint32_t id = 0;
 
     for (unsigned i = 0; id == 0 && i < NODES_MAX; i++)
-        if (key_id_equal(&k->vouched[i].voucher.key, key))
-            id = k->vouched[i].voucher.node;
+        if (key_id_equal(&k->endorsed[i].voucher.key, key))
+            id = k->endorsed[i].voucher.node;
     return id;
 }
 
-void keyring_review_vouched(struct keyring *k)
+void keyring_recheck_endorsed(struct keyring *k)
 {
-    for (struct vouched *v = k->vouched; v < k->vouched + NODES_MAX; v++) {
+    for (struct endorsed *v = k->endorsed; v < k->endorsed + NODES_MAX; v++) {
         struct voucher again;
 
         if (v->voucher.node != 0 &&
@@ -61,20 +61,20 @@ void keyring_review_vouched(struct keyring *k)
 }
 
 /* Remember `key` as that of node `id`, if `vouchers` lead to it. */
-static bool take_vouchers(struct keyring *k, uint32_t id, const struct key_id *key,
-                          const struct value *vouchers)
+static bool accept_vouchers(struct keyring *k, uint32_t id, const struct key_id *key,
+                            const struct value *vouchers)
 {
-    struct vouched *place = k->vouched;
+    struct endorsed *place = k->endorsed;
     struct voucher v;
 
     if (vouchers == NULL || vouchers->type != VALUE_BIN ||
         !chain_leads_to(k, vouchers->bin, vouchers->len, id, key, &v))
         return false;
-    for (struct vouched *old = k->vouched; old < k->vouched + NODES_MAX; old++)
+    for (struct endorsed *old = k->endorsed; old < k->endorsed + NODES_MAX; old++)
         if (key_id_equal(&old->voucher.key, key) ||
             (old->voucher.node == id && keyring_is_departing(k, id))) /* One place is enough. */
             old->voucher.node = 0;
-    while (place < k->vouched + NODES_MAX - 1 && place->voucher.node != 0)
+    while (place < k->endorsed + NODES_MAX - 1 && place->voucher.node != 0)
         place++;
     place->voucher = v;
     bytes_clear(&place->chain);
@@ -86,7 +86,7 @@ static bool take_vouchers(struct keyring *k, uint32_t id, const struct key_id *k
  * may keep the key of [tls]. */
 uint32_t keyring_node_of(const struct keyring *k, const struct key_id *key)
 {
-    uint32_t id = vouched_node_of(k, key);
+    uint32_t id = endorsed_node_of(k, key);
 
     return id != 0 && !keyring_is_departing(k, id) ? id : key_list_node_of(&k->now.list, key);
 }
@@ -158,8 +158,8 @@ bool keyring_is_departing(const struct keyring *k, uint32_t id)
     return k->now.list.secured && e != NULL && e->standing == KEY_DEPARTING;
 }
 
-/* Take an initial member without a listed key on the word of the company's authority. */
-static bool admit_founder(struct keyring *k, uint32_t id, const struct tls_peer *peer)
+/* Accept an initial member without a listed key if the configured CA signed its certificate. */
+static bool admit_initial_member(struct keyring *k, uint32_t id, const struct tls_peer *peer)
 {
     const struct config *c = k->config;
 
@@ -175,9 +175,9 @@ static bool admit_founder(struct keyring *k, uint32_t id, const struct tls_peer 
     return false;
 }
 
-static const char *say(struct keyring *k, const char *format, ...)
+static const char *format_refusal(struct keyring *k, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-static const char *say(struct keyring *k, const char *format, ...)
+static const char *format_refusal(struct keyring *k, const char *format, ...)
 {
     va_list args;
 
@@ -199,28 +199,32 @@ const char *keyring_refuse(struct keyring *k, uint32_t id, const struct tls_peer
             "the other node presents no key. An initial member needs `[cluster] secret` or [tls] "
             "in its file; any other node needs a token from `holdfast node invite`";
     if (peer->distrust != NULL)
-        return say(k,
-                   "the CA in [tls] does not validate the certificate of node %u: %.300s. Fix the "
-                   "files in [tls] there, and restart its holdfastd",
-                   id, peer->distrust);
+        return format_refusal(
+            k,
+            "the CA in [tls] does not validate the certificate of node %u: %.300s. Fix the "
+            "files in [tls] there, and restart its holdfastd",
+            id, peer->distrust);
     uint32_t holder = keyring_node_of(k, &peer->key);
     if ((e != NULL && key_entry_has(e, &peer->key)) ||
-        (id != 0 && vouched_node_of(k, &peer->key) == id) ||
-        take_vouchers(k, id, &peer->key, vouchers))
+        (id != 0 && endorsed_node_of(k, &peer->key) == id) ||
+        accept_vouchers(k, id, &peer->key, vouchers))
         return NULL;
     if (holder != 0)
-        return say(k, "the key %s belongs to node %u, not node %u: check the node addresses",
-                   key_id_brief(&peer->key).text, holder, id);
-    if (admit_founder(k, id, peer))
+        return format_refusal(
+            k, "the key %s belongs to node %u, not node %u: check the node addresses",
+            key_id_brief(&peer->key).text, holder, id);
+    if (admit_initial_member(k, id, peer))
         return NULL;
     if (k->config->secret != NULL && keyring_awaits_founder(k, id))
-        return say(k,
-                   FORMAT_KEY_REQUIRED
-                   "node %u has not authenticated with the founders' secret: all initial members "
-                   "need the same `[cluster] secret` from their first start",
-                   id);
-    return say(k,
-               "the key %s is not registered for node %u. If that node was evicted or has lost its "
-               "data directory, it needs a token from `holdfast node invite`",
-               key_id_brief(&peer->key).text, id);
+        return format_refusal(
+            k,
+            FORMAT_KEY_REQUIRED
+            "node %u has not authenticated with the founders' secret: all initial members "
+            "need the same `[cluster] secret` from their first start",
+            id);
+    return format_refusal(
+        k,
+        "the key %s is not registered for node %u. If that node was evicted or has lost its "
+        "data directory, it needs a token from `holdfast node invite`",
+        key_id_brief(&peer->key).text, id);
 }

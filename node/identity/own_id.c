@@ -156,7 +156,7 @@ static uint32_t found_secured(const struct config *c, const struct own_keys *key
     /* Only the whole text of `--open` makes an open cluster: a power cut may have cut it off. */
     bool wanted = keys->credential->kind != PROOF_NONE ||
                   (mark != NULL && strcmp(mark, "a cluster is to begin here") != 0);
-    uint32_t code = wanted ? keyring_found_secured(keys->keyring) : 0;
+    uint32_t code = wanted ? keyring_bootstrap_secured(keys->keyring) : 0;
 
     free(mark);
     if (code != 0)

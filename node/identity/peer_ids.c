@@ -15,7 +15,7 @@ struct known {
     unsigned count;
 };
 
-static bool has_begun(const struct config *c)
+static bool raft_has_started(const struct config *c)
 {
     char *raft = xasprintf("%s/raft", c->data_dir);
     bool begun = disk_has_begun(raft);
@@ -24,7 +24,7 @@ static bool has_begun(const struct config *c)
     return begun;
 }
 
-static bool is_named(const struct config *c, const char *name)
+static bool config_has_peer(const struct config *c, const char *name)
 {
     for (unsigned i = 0; i < c->peer_count; i++)
         if (name_equal(c->peers[i].name, name))
@@ -35,15 +35,15 @@ static bool is_named(const struct config *c, const char *name)
 /* Get the id of a peer, by its name, or else by its address: a node that has a new name in this
  * file keeps its address. Ignore the address if the file also has the node's old name: the peer
  * with the old name is then that node. */
-static uint32_t id_of(const struct config *c, const struct known *known,
-                      const struct config_peer *p)
+static uint32_t find_peer_id(const struct config *c, const struct known *known,
+                             const struct config_peer *p)
 {
     for (unsigned i = 0; i < known->count; i++)
         if (name_equal(known->entries[i].name, p->name))
             return known->entries[i].id;
     for (unsigned i = 0; i < known->count; i++)
         if (strcmp(known->entries[i].address, p->address) == 0 &&
-            !is_named(c, known->entries[i].name))
+            !config_has_peer(c, known->entries[i].name))
             return known->entries[i].id;
     return 0;
 }
@@ -57,7 +57,7 @@ uint32_t peer_ids_recall(struct config *config, char **ret_why)
     if (config->join != NULL || !own_id_recall(config->data_dir, &member) || member.id == 0)
         return 0;
     known.count = peers_file_read(config->data_dir, known.entries);
-    if (member.count == 0 && known.count == 0 && !has_begun(config)) {
+    if (member.count == 0 && known.count == 0 && !raft_has_started(config)) {
         uint32_t code = small_file_remove(config->data_dir, "member");
         if (code != 0)
             *ret_why = xasprintf("cannot remove %s/member: %s", config->data_dir, error_text(code));
@@ -72,7 +72,7 @@ uint32_t peer_ids_recall(struct config *config, char **ret_why)
         if (p == self)
             continue;
         p->founder_id = names_founders ? p->id : 0;
-        p->id = id_of(config, &known, p);
+        p->id = find_peer_id(config, &known, p);
     }
     return 0;
 }

@@ -6,7 +6,7 @@
 /* Return whether the adapter is one that container engines and hypervisors make for their own
  * guests. Each machine has the same private subnet there, which joins it to no other. The kernel
  * cannot tell these bridges from an administrator's, so go by the names that their makers use. */
-static bool is_plumbing(const struct adapter *adapter)
+static bool is_guest_bridge(const struct adapter *adapter)
 {
     static const char *const patterns[] = {
         "docker[0-9_]*",   "br-????????????", "podman[0-9]*",  "cni[0-9-]*",
@@ -28,7 +28,7 @@ static bool is_link_local(const struct ip_address *a)
 
 /* A secondary IPv4 address counts: the primary one may be that of a resource. If it is not, it is
  * listed earlier, and is the one that is chosen. */
-static bool leads_to_a_subnet(const struct adapter_address *a)
+static bool defines_a_subnet(const struct adapter_address *a)
 {
     bool is_temporary = a->is_secondary && a->address.len == 16;
 
@@ -67,8 +67,8 @@ static struct interface_facts facts_of(const struct adapter *adapter, const stru
 
 /* Add the interface that has the cluster address `own`. The loopback adapter has all addresses of
  * its subnet, such as 127.0.0.2. */
-static void choose_own(const struct adapter_survey *s, const struct ip_address *own,
-                       struct interface_choice *choice)
+static void add_cluster_address(const struct adapter_survey *s, const struct ip_address *own,
+                                struct interface_choice *choice)
 {
     for (size_t i = 0; i < s->address_count; i++) {
         const struct adapter_address *a = &s->addresses[i];
@@ -83,15 +83,15 @@ static void choose_own(const struct adapter_survey *s, const struct ip_address *
     }
 }
 
-static void choose_family(const struct adapter_survey *s, uint8_t len,
-                          struct interface_choice *choice)
+static void add_addresses_of_family(const struct adapter_survey *s, uint8_t len,
+                                    struct interface_choice *choice)
 {
     for (size_t i = 0; i < s->address_count && !choice->is_cut; i++) {
         const struct adapter_address *a = &s->addresses[i];
         const struct adapter *adapter =
-            a->address.len == len && leads_to_a_subnet(a) ? adapter_of(s, a) : NULL;
+            a->address.len == len && defines_a_subnet(a) ? adapter_of(s, a) : NULL;
 
-        if (adapter == NULL || adapter->is_loopback || is_plumbing(adapter))
+        if (adapter == NULL || adapter->is_loopback || is_guest_bridge(adapter))
             continue;
         struct interface_facts f = facts_of(adapter, &a->address);
         choice_add(choice, &f);
@@ -102,13 +102,13 @@ void adapters_choose(const struct adapter_survey *survey, struct interface_choic
 {
     memset(ret, 0, sizeof *ret);
     for (size_t i = 0; i < survey->own_count; i++)
-        choose_own(survey, &survey->own[i], ret);
-    choose_family(survey, 4, ret);
-    choose_family(survey, 16, ret);
+        add_cluster_address(survey, &survey->own[i], ret);
+    add_addresses_of_family(survey, 4, ret);
+    add_addresses_of_family(survey, 16, ret);
 }
 
-void adapters_keep_failed(const struct adapter_survey *survey, const struct node *n,
-                          struct interface_choice *choice)
+void adapters_add_failed_interfaces(const struct adapter_survey *survey, const struct node *n,
+                                    struct interface_choice *choice)
 {
     const struct interface_list found = {choice->items, choice->count};
 
@@ -124,7 +124,7 @@ void adapters_keep_failed(const struct adapter_survey *survey, const struct node
     }
 }
 
-bool interface_choice_is_known(const struct interface_choice *choice, const struct node *n)
+bool interface_choice_matches_state(const struct interface_choice *choice, const struct node *n)
 {
     const struct interface_list list = {choice->items, choice->count};
 

@@ -33,7 +33,7 @@ struct adapter_survey {
 struct interface_choice {
     struct interface_facts items[NODE_INTERFACES_MAX];
     unsigned count;
-    bool is_cut; /* There were more. */
+    bool is_cut; /* The list was truncated. */
 };
 
 /* Choose one address for each adapter and subnet: those that carry the cluster first, then IPv4,
@@ -42,9 +42,9 @@ void adapters_choose(const struct adapter_survey *survey, struct interface_choic
 /* Add the interfaces that the state has for `n`, and whose adapter has lost both its link and its
  * address. Network managers remove addresses when the carrier goes, and such an interface has
  * failed: it is not gone. */
-void adapters_keep_failed(const struct adapter_survey *survey, const struct node *n,
-                          struct interface_choice *choice);
+void adapters_add_failed_interfaces(const struct adapter_survey *survey, const struct node *n,
+                                    struct interface_choice *choice);
 /* Return whether the state has exactly these interfaces for `n`. */
-bool interface_choice_is_known(const struct interface_choice *choice, const struct node *n);
+bool interface_choice_matches_state(const struct interface_choice *choice, const struct node *n);
 
 #endif

@@ -24,14 +24,14 @@ enum {
     FLAG_LOWER_UP = 0x10000, /* IFF_LOWER_UP, whose header conflicts with <net/if.h>. */
 };
 
-/* One scan. The worker thread has it until on_looked(). */
-struct look {
+/* One scan. The worker thread has it until on_scanned(). */
+struct scan {
     uv_work_t work;
     struct address host;
     struct ip_address own[OWN_MAX];
     size_t own_count;
     struct bytes adapters, addresses;
-    struct adapter_news news;
+    struct adapter_scan_result result;
     int error;
 };
 
@@ -41,16 +41,16 @@ struct adapters {
     int fd; /* Readable when something has changed; -1: there is none. */
     uv_poll_t poll;
     uv_timer_t timer;
-    struct look *last;
-    uint64_t looked_ms; /* When the last scan began. */
-    bool awaits_name, looking, changed, closing, warned;
-    void (*looked)(void *data);
+    struct scan *last;
+    uint64_t scanned_ms; /* When the last scan began. */
+    bool awaits_name, scanning, changed, closing, warned;
+    void (*scanned)(void *data);
     void *data;
 };
 
-/* ---------------------------------------------------------------- looking */
+/* --------------------------------------------------------------- scanning */
 
-static void take_link(const struct nlmsghdr *m, void *data)
+static void parse_link(const struct nlmsghdr *m, void *data)
 {
     const struct ifinfomsg *link = NLMSG_DATA(m);
     const unsigned linked = IFF_UP | FLAG_LOWER_UP;
@@ -82,7 +82,7 @@ static bool address_is_brief(const struct nlmsghdr *m)
     return times != NULL && times->ifa_valid <= LIFETIME_S_MAX;
 }
 
-static void take_address(const struct nlmsghdr *m, void *data)
+static void parse_address(const struct nlmsghdr *m, void *data)
 {
     const struct ifaddrmsg *fixed = NLMSG_DATA(m);
     struct adapter_address one = {.adapter = fixed->ifa_index,
@@ -102,19 +102,19 @@ static void take_address(const struct nlmsghdr *m, void *data)
     bytes_append(data, &one, sizeof one);
 }
 
-static int dump(uint16_t type, size_t fixed_len, void (*take)(const struct nlmsghdr *, void *),
-                struct bytes *out)
+static int netlink_dump_into(uint16_t type, size_t fixed_len,
+                             void (*parse)(const struct nlmsghdr *, void *), struct bytes *out)
 {
     const struct ifinfomsg zeros = {0}; /* As long as any fixed part. */
     struct netlink_request request;
 
     netlink_init(&request, type, NLM_F_DUMP, &zeros, fixed_len);
-    return netlink_ask(&request, take, out);
+    return netlink_ask(&request, parse, out);
 }
 
 /* Find the addresses of the node's own host. Debian gives the name of a machine the address
  * 127.0.1.1 on that machine alone, which is not where the others reach it. */
-static void resolve_own(struct look *l)
+static void resolve_own_host(struct scan *l)
 {
     struct addrinfo *found = name_cache_get(l->host.host, 0);
 
@@ -133,26 +133,27 @@ static void resolve_own(struct look *l)
     freeaddrinfo(found);
 }
 
-static void look(uv_work_t *work)
+static void scan_adapters(uv_work_t *work)
 {
-    struct look *l = (struct look *)work;
+    struct scan *l = (struct scan *)work;
 
     if (l->own_count == 0)
-        resolve_own(l);
-    l->error = dump(RTM_GETLINK, sizeof(struct ifinfomsg), take_link, &l->adapters);
+        resolve_own_host(l);
+    l->error = netlink_dump_into(RTM_GETLINK, sizeof(struct ifinfomsg), parse_link, &l->adapters);
     if (l->error == 0)
-        l->error = dump(RTM_GETADDR, sizeof(struct ifaddrmsg), take_address, &l->addresses);
-    l->news.survey =
+        l->error =
+            netlink_dump_into(RTM_GETADDR, sizeof(struct ifaddrmsg), parse_address, &l->addresses);
+    l->result.survey =
         (struct adapter_survey){.adapters = (const void *)l->adapters.data,
                                 .adapter_count = l->adapters.len / sizeof(struct adapter),
                                 .addresses = (const void *)l->addresses.data,
                                 .address_count = l->addresses.len / sizeof(struct adapter_address),
                                 .own = l->own,
                                 .own_count = l->own_count};
-    adapters_choose(&l->news.survey, &l->news.choice);
+    adapters_choose(&l->result.survey, &l->result.choice);
 }
 
-static void look_free(struct look *l)
+static void scan_free(struct scan *l)
 {
     if (l == NULL)
         return;
@@ -161,42 +162,42 @@ static void look_free(struct look *l)
     free(l);
 }
 
-/* --------------------------------------------------------------- planning */
+/* ------------------------------------------------------------- scheduling */
 
 static void on_timer(uv_timer_t *timer);
 
-static void plan_soon(struct adapters *a)
+static void schedule_scan(struct adapters *a)
 {
-    uint64_t since_ms = uv_now(a->loop) - a->looked_ms;
+    uint64_t since_ms = uv_now(a->loop) - a->scanned_ms;
 
     uv_timer_start(&a->timer, on_timer,
                    since_ms + SETTLE_MS < APART_MS ? APART_MS - since_ms : SETTLE_MS, 0);
 }
 
-static void on_looked(uv_work_t *work, int status)
+static void on_scanned(uv_work_t *work, int status)
 {
-    struct look *l = (struct look *)work;
+    struct scan *l = (struct scan *)work;
     struct adapters *a = work->data;
 
-    a->looking = false;
+    a->scanning = false;
     if (a->closing || status != 0) {
-        look_free(l);
+        scan_free(l);
         return;
     }
     if (a->changed || l->error == EINTR) /* EINTR: something changed during the dump. */
-        plan_soon(a);
+        schedule_scan(a);
     else if (l->error != 0 || l->own_count == 0 || a->fd < 0)
         uv_timer_start(&a->timer, on_timer, AGAIN_MS, 0);
     if (l->error != 0) {
         if (l->error != EINTR && !a->warned)
             log_warn("networks", "cannot list the network adapters: %s", strerror(l->error));
         a->warned |= l->error != EINTR;
-        look_free(l);
+        scan_free(l);
         return;
     }
-    look_free(a->last);
+    scan_free(a->last);
     a->last = l;
-    a->looked(a->data);
+    a->scanned(a->data);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -210,7 +211,7 @@ static void on_timer(uv_timer_t *timer)
         uv_timer_start(timer, on_timer, NAME_CACHE_POLL_MS, 0);
         return;
     }
-    struct look *l = xcalloc(1, sizeof *l);
+    struct scan *l = xcalloc(1, sizeof *l);
     l->work.data = a;
     l->host = a->host;
     if (a->last != NULL) { /* Resolve the name only once. */
@@ -218,15 +219,15 @@ static void on_timer(uv_timer_t *timer)
         l->own_count = a->last->own_count;
     }
     a->changed = false;
-    a->looked_ms = uv_now(a->loop);
-    a->looking = uv_queue_work(a->loop, &l->work, look, on_looked) == 0;
-    if (!a->looking)
-        look_free(l);
+    a->scanned_ms = uv_now(a->loop);
+    a->scanning = uv_queue_work(a->loop, &l->work, scan_adapters, on_scanned) == 0;
+    if (!a->scanning)
+        scan_free(l);
 }
 
-/* Read some notices. Returns whether one calls for a scan. Each address resource renews its address
- * every second, which changes no interface. */
-static bool notices_matter(int fd)
+/* Read some netlink notifications. Returns whether one calls for a scan. Each address resource
+ * renews its address every second, which changes no interface. */
+static bool read_notices(int fd)
 {
     union {
         struct nlmsghdr header;
@@ -248,7 +249,7 @@ static bool notices_matter(int fd)
 static void on_notice(uv_poll_t *poll, int status, int events)
 {
     struct adapters *a = poll->data;
-    bool matter = notices_matter(a->fd);
+    bool matter = read_notices(a->fd);
 
     (void)events;
     if (status != 0) /* libuv stops polling at an overflow, which is an error of the socket. */
@@ -256,8 +257,8 @@ static void on_notice(uv_poll_t *poll, int status, int events)
     if (!matter || a->changed)
         return;
     a->changed = true;
-    if (!a->looking)
-        plan_soon(a);
+    if (!a->scanning)
+        schedule_scan(a);
 }
 
 static int notices_open(void)
@@ -273,12 +274,12 @@ static int notices_open(void)
     return -1;
 }
 
-struct adapters *adapters_open(uv_loop_t *loop, const char *own_address, void (*looked)(void *data),
-                               void *data)
+struct adapters *adapters_open(uv_loop_t *loop, const char *own_address,
+                               void (*scanned)(void *data), void *data)
 {
     struct adapters *a = xcalloc(1, sizeof *a);
 
-    *a = (struct adapters){.loop = loop, .fd = notices_open(), .looked = looked, .data = data};
+    *a = (struct adapters){.loop = loop, .fd = notices_open(), .scanned = scanned, .data = data};
     address_parse(own_address, 0, &a->host); /* The configuration has checked it. */
     if (a->fd >= 0 && uv_poll_init(loop, &a->poll, a->fd) != 0) {
         close(a->fd);
@@ -305,11 +306,11 @@ void adapters_free(struct adapters *a)
 {
     if (a->fd >= 0)
         close(a->fd);
-    look_free(a->last);
+    scan_free(a->last);
     free(a);
 }
 
-const struct adapter_news *adapters_news(const struct adapters *a)
+const struct adapter_scan_result *adapters_last_scan(const struct adapters *a)
 {
-    return a->last != NULL ? &a->last->news : NULL;
+    return a->last != NULL ? &a->last->result : NULL;
 }

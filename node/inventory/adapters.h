@@ -13,17 +13,17 @@
 struct adapters;
 
 /* The result of the last scan. */
-struct adapter_news {
+struct adapter_scan_result {
     struct adapter_survey survey;
     struct interface_choice choice; /* adapters_choose() of the survey. */
 };
 
-/* `own_address` is the node's cluster address, HOST:PORT. `looked` is called after each scan. */
-struct adapters *adapters_open(uv_loop_t *loop, const char *own_address, void (*looked)(void *data),
-                               void *data);
+/* `own_address` is the node's cluster address, HOST:PORT. `scanned` is called after each scan. */
+struct adapters *adapters_open(uv_loop_t *loop, const char *own_address,
+                               void (*scanned)(void *data), void *data);
 void adapters_close(struct adapters *a);
 void adapters_free(struct adapters *a); /* Once the loop has run. */
-/* Get the news, borrowed until the next `looked`; NULL before the first scan. */
-const struct adapter_news *adapters_news(const struct adapters *a);
+/* Get the last scan's result, borrowed until the next `scanned`; NULL before the first scan. */
+const struct adapter_scan_result *adapters_last_scan(const struct adapters *a);
 
 #endif

@@ -11,7 +11,7 @@ enum { OUTPUT, ERRORS, STREAMS };
 enum { OUTPUT_BYTES_MAX = NODE_TYPES_MAX * (NAME_BYTES_MAX + 1) };
 
 struct driver_query {
-    struct subprocess *errand;
+    struct subprocess *process;
     struct bytes printed[STREAMS];
     char why[300]; /* "": no fault so far. */
     int status;
@@ -20,7 +20,7 @@ struct driver_query {
 };
 
 /* Make the driver's last line on standard error the reason, if it has printed one. */
-static void take_last_words(struct driver_query *q)
+static void use_last_error_line(struct driver_query *q)
 {
     const struct bytes *b = &q->printed[ERRORS];
     size_t end = b->len, begin, len = 0;
@@ -35,7 +35,7 @@ static void take_last_words(struct driver_query *q)
         q->why[len] = '\0';
 }
 
-static void note_fault(struct driver_query *q, const char *why)
+static void set_first_fault(struct driver_query *q, const char *why)
 {
     if (q->why[0] == '\0')
         snprintf(q->why, sizeof q->why, "%s", why);
@@ -47,11 +47,11 @@ static void on_done(int end, void *data)
 
     q->status = end;
     if (end == SUBPROCESS_TIMED_OUT)
-        note_fault(q, "the type's driver did not answer in time");
+        set_first_fault(q, "the type's driver did not answer in time");
     else if (end != 0)
-        note_fault(q, "the type's driver has failed");
+        set_first_fault(q, "the type's driver has failed");
     if (q->why[0] != '\0')
-        take_last_words(q);
+        use_last_error_line(q);
     q->done(&q->printed[OUTPUT], q->why[0] != '\0' ? q->why : NULL, q->data);
     for (unsigned i = 0; i < STREAMS; i++)
         bytes_release(&q->printed[i]);
@@ -66,8 +66,8 @@ static void on_printed(bool is_error, const char *text, size_t len, void *data)
     bytes_append(printed, text, len);
     if (printed->len <= OUTPUT_BYTES_MAX)
         return;
-    note_fault(q, "the output of the type's driver is too long");
-    subprocess_kill(q->errand);
+    set_first_fault(q, "the output of the type's driver is too long");
+    subprocess_kill(q->process);
 }
 
 struct driver_query *driver_query_start(uv_loop_t *loop, const char *program, const char *verb,
@@ -84,7 +84,7 @@ struct driver_query *driver_query_start(uv_loop_t *loop, const char *program, co
 
     q->done = done;
     q->data = data;
-    int rc = subprocess_start(loop, &plan, &q->errand);
+    int rc = subprocess_start(loop, &plan, &q->process);
     if (rc != 0)
         snprintf(q->why, sizeof q->why, "the type's driver cannot be run: %s", uv_strerror(rc));
     return q;
@@ -97,6 +97,6 @@ int driver_query_status(const struct driver_query *q)
 
 void driver_query_abort(struct driver_query *q)
 {
-    note_fault(q, "the node is stopping");
-    subprocess_kill(q->errand);
+    set_first_fault(q, "the node is stopping");
+    subprocess_kill(q->process);
 }

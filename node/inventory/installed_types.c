@@ -16,7 +16,7 @@
 #include "resources/schema/types.h"
 
 enum {
-    LOOK_EVERY_MS = 3000,
+    SCAN_EVERY_MS = 3000,
     LIST_MS = 10000,
     LIST_AGAIN_MS = 30000, /* After a list that failed, although no file has changed. */
     PROBE_MS = 10000,
@@ -48,13 +48,13 @@ struct findings {
     struct type_set set;
 };
 
-struct wish {
+struct description_request {
     struct installed *installed;
     char *name;
-    struct driver_query *query; /* NULL: it waits for its turn, or for an equal wish. */
+    struct driver_query *query; /* NULL: queued, or waits for an equal request. */
     driver_answer done;
     void *data;
-    struct wish *prev, *next;
+    struct description_request *prev, *next;
 };
 
 struct installed {
@@ -65,11 +65,11 @@ struct installed {
     struct probe *probes;       /* One for each type. */
     unsigned position;          /* Of the type that the scan has come to. */
     struct driver_query *query; /* The probe or list under way, or NULL. */
-    uint64_t looks, looks_wanted;
+    uint64_t scans, scans_requested;
     uint64_t failed_stamp, failed_ms;
-    bool looking, closing;
-    struct wish *wishes;
-    void (*looked)(void *data);
+    bool scanning, closing;
+    struct description_request *requests;
+    void (*scanned)(void *data);
     void *data;
 };
 
@@ -111,7 +111,7 @@ static uint64_t file_stamp(const char *path)
     return digest_bytes(facts, sizeof facts);
 }
 
-static void find_files(uv_work_t *work)
+static void stat_driver_files(uv_work_t *work)
 {
     struct findings *f = &((struct installed *)work->data)->next;
     /* Package managers run ldconfig whenever they install or remove a library. */
@@ -130,11 +130,11 @@ static void find_files(uv_work_t *work)
     }
 }
 
-/* ---------------------------------------------------------------------- looking */
+/* --------------------------------------------------------------------- scanning */
 
-static void look_begin(struct installed *i);
-static void probe_next(struct installed *i);
-static void list_next(struct installed *i);
+static void scan_begin(struct installed *i);
+static void probe_next_driver(struct installed *i);
+static void list_next_family(struct installed *i);
 
 static void findings_release(struct findings *f)
 {
@@ -142,16 +142,16 @@ static void findings_release(struct findings *f)
     *f = (struct findings){0};
 }
 
-static void look_end(struct installed *i)
+static void scan_finish(struct installed *i)
 {
     findings_release(&i->next);
-    i->looking = false;
-    i->looks++;
+    i->scanning = false;
+    i->scans++;
     if (i->closing)
         return;
-    if (i->looks < i->looks_wanted)
-        look_begin(i);
-    i->looked(i->data);
+    if (i->scans < i->scans_requested)
+        scan_begin(i);
+    i->scanned(i->data);
 }
 
 static void add_name(struct findings *f, const char *name)
@@ -160,17 +160,17 @@ static void add_name(struct findings *f, const char *name)
         f->names[f->set.count++] = name;
 }
 
-static int by_name(const void *a, const void *b)
+static int compare_names(const void *a, const void *b)
 {
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-static void take_findings(struct installed *i)
+static void publish_findings(struct installed *i)
 {
     struct findings *f = &i->next;
     unsigned count = 0;
 
-    qsort(f->names, f->set.count, sizeof *f->names, by_name);
+    qsort(f->names, f->set.count, sizeof *f->names, compare_names);
     for (unsigned k = 0; k < f->set.count; k++)
         if (count == 0 || strcmp(f->names[count - 1], f->names[k]) != 0)
             f->names[count++] = f->names[k];
@@ -196,7 +196,7 @@ static void on_listed(const struct bytes *output, const char *why, void *data)
                      why);
         i->failed_stamp = i->next.stamp;
         i->failed_ms = clock_boot_ms();
-        look_end(i);
+        scan_finish(i);
         return;
     }
     char *text = arena_strndup(&i->next.arena, output->len > 0 ? (const char *)output->data : "",
@@ -204,10 +204,10 @@ static void on_listed(const struct bytes *output, const char *why, void *data)
     for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest))
         if (type_name_after(t->family, line) != NULL)
             add_name(&i->next, line);
-    list_next(i);
+    list_next_family(i);
 }
 
-static void list_next(struct installed *i)
+static void list_next_family(struct installed *i)
 {
     for (; i->position < type_count(); i->position++) {
         const struct type *t = type_at(i->position);
@@ -221,8 +221,8 @@ static void list_next(struct installed *i)
             return;
         }
     }
-    take_findings(i);
-    look_end(i);
+    publish_findings(i);
+    scan_finish(i);
 }
 
 static void list_if_changed(struct installed *i)
@@ -234,12 +234,12 @@ static void list_if_changed(struct installed *i)
     }
     if (i->next.stamp == i->known.stamp ||
         (i->next.stamp == i->failed_stamp && clock_boot_ms() < i->failed_ms + LIST_AGAIN_MS)) {
-        look_end(i);
+        scan_finish(i);
         return;
     }
     i->next.names = arena_alloc(&i->next.arena, NODE_TYPES_MAX * sizeof *i->next.names);
     i->position = 0;
-    list_next(i);
+    list_next_family(i);
 }
 
 /* A probe that timed out or could not be started changes nothing: load must not cost a node its
@@ -254,7 +254,7 @@ static void on_probed(const struct bytes *output, const char *why, void *data)
     (void)output;
     i->query = NULL;
     if (i->closing) {
-        look_end(i);
+        scan_finish(i);
         return;
     }
     if (status == 0) {
@@ -272,10 +272,10 @@ static void on_probed(const struct bytes *output, const char *why, void *data)
         p->pause_ms = MIN(MAX(2 * p->pause_ms, PROBE_AGAIN_MS), PROBE_AGAIN_MS_MAX);
         p->again_ms = clock_boot_ms() + p->pause_ms;
     }
-    probe_next(i);
+    probe_next_driver(i);
 }
 
-static void probe_next(struct installed *i)
+static void probe_next_driver(struct installed *i)
 {
     for (; i->position < type_count(); i->position++) {
         const char *program = i->next.programs[i->position];
@@ -297,34 +297,34 @@ static void on_files_found(uv_work_t *work, int status)
     struct installed *i = work->data;
 
     if (status != 0 || i->closing) {
-        look_end(i);
+        scan_finish(i);
         return;
     }
     i->position = 0;
-    probe_next(i);
+    probe_next_driver(i);
 }
 
-static void look_begin(struct installed *i)
+static void scan_begin(struct installed *i)
 {
-    if (!i->looking && !i->closing)
-        i->looking = uv_queue_work(i->loop, &i->work, find_files, on_files_found) == 0;
+    if (!i->scanning && !i->closing)
+        i->scanning = uv_queue_work(i->loop, &i->work, stat_driver_files, on_files_found) == 0;
 }
 
 static void on_timer(uv_timer_t *timer)
 {
-    look_begin(timer->data);
+    scan_begin(timer->data);
 }
 
-uint64_t installed_look(struct installed *i)
+uint64_t installed_request_scan(struct installed *i)
 {
-    i->looks_wanted = i->looks + (i->looking ? 2 : 1);
-    look_begin(i);
-    return i->looks_wanted;
+    i->scans_requested = i->scans + (i->scanning ? 2 : 1);
+    scan_begin(i);
+    return i->scans_requested;
 }
 
-uint64_t installed_looks(const struct installed *i)
+uint64_t installed_scan_count(const struct installed *i)
 {
-    return i->looks;
+    return i->scans;
 }
 
 const struct type_set *installed_types(const struct installed *i)
@@ -336,17 +336,17 @@ const struct type_set *installed_types(const struct installed *i)
 
 static void describe_next(struct installed *i);
 
-/* Answer `w`, and all wishes for the same name. */
+/* Answer `w`, and all requests for the same name. */
 static void on_described(const struct bytes *output, const char *why, void *data)
 {
-    struct wish *w = data, *each, *next, *answered = NULL;
+    struct description_request *w = data, *each, *next, *answered = NULL;
     struct installed *i = w->installed;
 
-    DL_FOREACH_SAFE(i->wishes, each, next)
+    DL_FOREACH_SAFE(i->requests, each, next)
     {
         if (strcmp(each->name, w->name) != 0)
             continue;
-        DL_DELETE(i->wishes, each);
+        DL_DELETE(i->requests, each);
         DL_APPEND(answered, each);
     }
     DL_FOREACH_SAFE(answered, each, next)
@@ -358,16 +358,17 @@ static void on_described(const struct bytes *output, const char *why, void *data
     describe_next(i);
 }
 
-/* Get the first wish whose driver may be started now; NULL: there is none. */
-static struct wish *next_wish(const struct installed *i)
+/* Get the first request whose driver may be started now; NULL: there is none. */
+static struct description_request *next_request(const struct installed *i)
 {
     const char *running[DESCRIBING_MAX];
     unsigned count = 0;
 
-    for (const struct wish *w = i->wishes; w != NULL; w = w->next)
+    for (const struct description_request *w = i->requests; w != NULL; w = w->next)
         if (w->query != NULL)
             running[count++] = w->name;
-    for (struct wish *w = i->wishes; w != NULL && count < DESCRIBING_MAX; w = w->next) {
+    for (struct description_request *w = i->requests; w != NULL && count < DESCRIBING_MAX;
+         w = w->next) {
         unsigned k = 0;
 
         while (k < count && strcmp(running[k], w->name) != 0)
@@ -378,7 +379,7 @@ static struct wish *next_wish(const struct installed *i)
     return NULL;
 }
 
-static const char *program_of(const struct installed *i, const char *name)
+static const char *family_driver(const struct installed *i, const char *name)
 {
     for (unsigned k = 0; i->known.programs != NULL && k < type_count(); k++)
         if (type_name_after(type_at(k)->family, name) != NULL)
@@ -388,8 +389,8 @@ static const char *program_of(const struct installed *i, const char *name)
 
 static void describe_next(struct installed *i)
 {
-    struct wish *w = next_wish(i);
-    const char *program = w != NULL ? program_of(i, w->name) : NULL;
+    struct description_request *w = next_request(i);
+    const char *program = w != NULL ? family_driver(i, w->name) : NULL;
 
     if (w == NULL)
         return;
@@ -403,27 +404,28 @@ static void describe_next(struct installed *i)
 
 void installed_describe(struct installed *i, const char *name, driver_answer done, void *data)
 {
-    struct wish *w = xcalloc(1, sizeof *w);
+    struct description_request *w = xcalloc(1, sizeof *w);
 
-    *w = (struct wish){.installed = i, .name = xstrdup(name), .done = done, .data = data};
-    DL_APPEND(i->wishes, w);
+    *w = (struct description_request){
+        .installed = i, .name = xstrdup(name), .done = done, .data = data};
+    DL_APPEND(i->requests, w);
     describe_next(i);
 }
 
 /* ---------------------------------------------------------- opening and closing */
 
-struct installed *installed_open(uv_loop_t *loop, void (*looked)(void *data), void *data)
+struct installed *installed_open(uv_loop_t *loop, void (*scanned)(void *data), void *data)
 {
     struct installed *i = xcalloc(1, sizeof *i);
 
     i->loop = loop;
     i->probes = xcalloc(type_count(), sizeof *i->probes);
-    i->looked = looked;
+    i->scanned = scanned;
     i->data = data;
     i->work.data = i;
     uv_timer_init(loop, &i->timer);
     i->timer.data = i;
-    uv_timer_start(&i->timer, on_timer, 0, LOOK_EVERY_MS);
+    uv_timer_start(&i->timer, on_timer, 0, SCAN_EVERY_MS);
     return i;
 }
 
@@ -433,7 +435,7 @@ void installed_close(struct installed *i)
     uv_close((uv_handle_t *)&i->timer, NULL);
     if (i->query != NULL)
         driver_query_abort(i->query);
-    for (const struct wish *w = i->wishes; w != NULL; w = w->next)
+    for (const struct description_request *w = i->requests; w != NULL; w = w->next)
         if (w->query != NULL)
             driver_query_abort(w->query);
 }

@@ -15,19 +15,19 @@
 
 struct installed;
 
-/* Begin to scan. `looked` is called after each scan, never from inside these functions. */
-struct installed *installed_open(uv_loop_t *loop, void (*looked)(void *data), void *data);
+/* Begin to scan. `scanned` is called after each scan, never from inside these functions. */
+struct installed *installed_open(uv_loop_t *loop, void (*scanned)(void *data), void *data);
 void installed_close(struct installed *i);
 void installed_free(struct installed *i); /* Once the loop has run. */
 
 /* Get the types, borrowed until the next scan finishes; NULL: they are not known. */
 const struct type_set *installed_types(const struct installed *i);
-/* Scan as soon as possible. Returns the number that installed_looks() has once a scan has finished
- * that began after this call. */
-uint64_t installed_look(struct installed *i);
-uint64_t installed_looks(const struct installed *i);
+/* Scan as soon as possible. Returns the number that installed_scan_count() has once a scan has
+ * finished that began after this call. */
+uint64_t installed_request_scan(struct installed *i);
+uint64_t installed_scan_count(const struct installed *i);
 
-/* Have the member `name` of a family described by its driver (type_write()). `done` is called
+/* Ask the family's driver to describe its member type `name` (type_write()). `done` is called
  * exactly once, maybe before this returns. */
 void installed_describe(struct installed *i, const char *name, driver_answer done, void *data);
 

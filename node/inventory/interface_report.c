@@ -14,7 +14,7 @@
 #include "node/replica/replica.h"
 
 enum {
-    TELL_MS = 2000,
+    REPORT_TIMEOUT_MS = 2000,
     AGAIN_MS = 1000, /* Pause after a command that was not applied, or was refused. */
     BURST = 10,      /* Reports without a pause, */
     PACE_MS = 30000, /* of which one is earned back in this time. */
@@ -27,24 +27,24 @@ struct interface_report {
     struct neighbour_watch *neighbours;
     const struct paths *paths; /* NULL: there never were several networks. */
     struct reach_findings reach;
-    bool reach_is_news; /* The findings may differ from the state. */
+    bool reach_has_changed; /* The findings may differ from the state. */
     uint32_t self;
     uint64_t incarnation;
-    bool telling, closing;
-    bool was_cut, was_held; /* Already logged; each is logged only once. */
-    uint64_t told_index;    /* Index of the last command; this copy may not have it yet. */
+    bool reporting, closing;
+    bool was_cut, was_limited; /* Already logged; each is logged only once. */
+    uint64_t reported_index;   /* Index of the last command; this replica may not have it yet. */
     uint64_t again_ms;      /* Earliest time for the next command. */
     uint64_t earned_ms;     /* When all reports so far are earned back. */
 };
 
-static void on_told(uint32_t code, const struct reply *reply, void *data)
+static void on_reported(uint32_t code, const struct reply *reply, void *data)
 {
     struct interface_report *r = data;
     uint64_t now_ms = clock_boot_ms();
 
-    r->telling = false;
+    r->reporting = false;
     if (code == 0)
-        r->told_index = reply->index;
+        r->reported_index = reply->index;
     if (code != 0 || reply->code != 0)
         r->again_ms = now_ms + AGAIN_MS;
     else
@@ -63,67 +63,68 @@ static bool ends_isolation(const struct interface_list *list, const struct node 
     return false;
 }
 
-/* The end of an isolation is not paced, or groups would leave a port that works again. Each such
- * report follows one that was paced. */
-static bool must_wait(struct interface_report *r, bool is_paced)
+/* The end of an isolation is exempt from the rate limit, or groups would leave a port that works
+ * again. Each such report follows one that was limited. */
+static bool is_rate_limited(struct interface_report *r, bool is_paced)
 {
     uint64_t now_ms = clock_boot_ms();
-    bool held = is_paced && r->earned_ms > now_ms + (uint64_t)(BURST - 1) * PACE_MS;
+    bool limited = is_paced && r->earned_ms > now_ms + (uint64_t)(BURST - 1) * PACE_MS;
 
-    if (held && !r->was_held)
+    if (limited && !r->was_limited)
         log_warn("networks",
                  "the interfaces of this node keep changing: reporting them only every %d s",
                  PACE_MS / 1000);
-    r->was_held = held || (r->was_held && r->earned_ms > now_ms);
-    return held || now_ms < r->again_ms;
+    r->was_limited = limited || (r->was_limited && r->earned_ms > now_ms);
+    return limited || now_ms < r->again_ms;
 }
 
 /* Notify the cluster if that is due. The daemon calls this all the time: no wait needs a timer. */
-static void keep_up(struct interface_report *r)
+static void report_if_due(struct interface_report *r)
 {
     const struct cluster *state = replica_cluster(r->replica);
     const struct node *self = cluster_node(state, r->self);
-    const struct adapter_news *news = adapters_news(r->adapters);
+    const struct adapter_scan_result *scan = adapters_last_scan(r->adapters);
 
     neighbour_watch_wake(r->neighbours);
-    if (r->closing || r->telling || news == NULL || cluster_level(state) < NETWORKS_LEVEL ||
+    if (r->closing || r->reporting || scan == NULL || cluster_level(state) < NETWORKS_LEVEL ||
         self == NULL || self->state == NODE_DOWN || self->incarnation != r->incarnation ||
-        cluster_index(state) < r->told_index ||
-        (!r->reach_is_news && interface_choice_is_known(&news->choice, self)))
+        cluster_index(state) < r->reported_index ||
+        (!r->reach_has_changed && interface_choice_matches_state(&scan->choice, self)))
         return;
-    struct interface_choice choice = news->choice;
-    adapters_keep_failed(&news->survey, self, &choice);
+    struct interface_choice choice = scan->choice;
+    adapters_add_failed_interfaces(&scan->survey, self, &choice);
     for (unsigned i = 0; i < choice.count; i++) {
         struct interface_facts *facts = &choice.items[i];
         bool is_probed = cluster_settings(state)->networks.len > 0 ||
-                         neighbour_watch_asks_peers(r->neighbours, facts);
+                         neighbour_watch_probes_peers(r->neighbours, facts);
 
         reach_complete(&r->reach, self, is_probed, facts);
-        neighbour_watch_complete(r->neighbours, facts);
+        neighbour_watch_fill_facts(r->neighbours, facts);
     }
-    r->reach_is_news = false;
+    r->reach_has_changed = false;
     const struct interface_list list = {choice.items, choice.count};
-    if (interface_choice_is_known(&choice, self) || must_wait(r, !ends_isolation(&list, self)))
+    if (interface_choice_matches_state(&choice, self) ||
+        is_rate_limited(r, !ends_isolation(&list, self)))
         return;
     struct command cmd = {
         .kind = COMMAND_NODE_INTERFACES,
         .node_interfaces = {.node = r->self, .incarnation = r->incarnation, .list = list}};
-    r->telling = relay_change(r->relay, &cmd, TELL_MS, on_told, r);
+    r->reporting = relay_change(r->relay, &cmd, REPORT_TIMEOUT_MS, on_reported, r);
 }
 
-static void on_looked(void *data)
+static void on_scanned(void *data)
 {
     struct interface_report *r = data;
-    bool is_cut = adapters_news(r->adapters)->choice.is_cut;
+    bool is_cut = adapters_last_scan(r->adapters)->choice.is_cut;
 
     if (is_cut && !r->was_cut)
         log_warn("networks", "this node has more than %d interfaces: the others are not shown",
                  NODE_INTERFACES_MAX);
     r->was_cut |= is_cut;
-    keep_up(r);
+    report_if_due(r);
 }
 
-static enum path_verdict verdict_of(const struct net_interface *to, const void *data)
+static enum path_verdict path_verdict_to(const struct net_interface *to, const void *data)
 {
     const struct interface_report *r = data;
     enum path_verdict verdict = r->paths != NULL ? paths_verdict(r->paths, to) : PATH_UNUSED;
@@ -139,9 +140,9 @@ static void on_probed(void *data)
 
     if (self == NULL || r->incarnation == 0)
         return;
-    reach_look(&r->reach, state, self, clock_boot_ms(), verdict_of, r);
-    r->reach_is_news = true;
-    keep_up(r);
+    reach_look(&r->reach, state, self, clock_boot_ms(), path_verdict_to, r);
+    r->reach_has_changed = true;
+    report_if_due(r);
 }
 
 void interface_report_on_paths(struct interface_report *r, const struct paths *paths)
@@ -162,7 +163,7 @@ bool interface_report_is_owed(const struct interface_report *r)
         bool is_known = facts.hearing == HEARING_NOTHING;
 
         reach_complete(&r->reach, self, true, &facts);
-        neighbour_watch_complete(r->neighbours, &facts);
+        neighbour_watch_fill_facts(r->neighbours, &facts);
         if (!facts.is_isolated || facts.hearing != HEARING_NOTHING || is_known)
             continue;
         for (const struct group *g = NULL; (g = cluster_next_group(state, g)) != NULL;)
@@ -182,9 +183,9 @@ struct neighbour_watch *interface_report_neighbours(const struct interface_repor
 void interface_report_on_state(struct interface_report *r, uint64_t incarnation)
 {
     if (incarnation != r->incarnation) /* A recovery may have set the index back. */
-        r->told_index = 0;
+        r->reported_index = 0;
     r->incarnation = incarnation;
-    keep_up(r);
+    report_if_due(r);
 }
 
 struct interface_report *interface_report_open(uv_loop_t *loop, struct replica *replica,
@@ -194,7 +195,7 @@ struct interface_report *interface_report_open(uv_loop_t *loop, struct replica *
     struct interface_report *r = xcalloc(1, sizeof *r);
 
     *r = (struct interface_report){.replica = replica, .relay = relay, .self = self};
-    r->adapters = adapters_open(loop, own_address, on_looked, r);
+    r->adapters = adapters_open(loop, own_address, on_scanned, r);
     r->neighbours = neighbour_watch_open(&(struct neighbour_watch_config){
         loop, replica, r->adapters, &r->reach, self, on_probed, r});
     return r;

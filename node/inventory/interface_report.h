@@ -1,6 +1,6 @@
-/* Reports which interfaces this node has (COMMAND_NODE_INTERFACES), whenever the state
- * says otherwise than node/inventory/adapters.h. So a restart adds nothing to the log, and a
- * command that was lost or overtaken is made good.
+/* Reports which interfaces this node has (COMMAND_NODE_INTERFACES), whenever the state differs from
+ * node/inventory/adapters.h. So a restart adds nothing to the log, and a command that was lost or
+ * overtaken is repeated.
  *
  * A link that flaps must fill neither the log nor the kept events: after ten reports in a row, the
  * node makes one every 30 s. Loop thread. */
@@ -27,8 +27,8 @@ void interface_report_free(struct interface_report *r); /* Once the loop has run
 void interface_report_on_state(struct interface_report *r, uint64_t incarnation);
 /* Call this once a second while there are several networks. */
 void interface_report_on_paths(struct interface_report *r, const struct paths *paths);
-/* Return whether a floating IP runs here on an interface that hears no machine, and the state does
- * not say so yet. Only this node can know that: see node/lease/hearing.h. */
+/* Return whether a floating IP runs here on an interface that receives no traffic, and the state
+ * does not say so yet. Only this node can know that: see node/lease/hearing.h. */
 bool interface_report_is_owed(const struct interface_report *r);
 struct neighbour_watch *
 interface_report_neighbours(const struct interface_report *r); /* Borrowed. */

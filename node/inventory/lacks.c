@@ -15,9 +15,9 @@ static uint64_t digest_of(const struct lack *lack)
 
 struct lack *lacks_add(struct lacks *l, uint32_t node, uint64_t resource, const char *text)
 {
-    if (l->count == l->room) {
-        l->room = 2 * l->room + 8;
-        l->items = xrealloc(l->items, l->room * sizeof *l->items);
+    if (l->count == l->capacity) {
+        l->capacity = 2 * l->capacity + 8;
+        l->items = xrealloc(l->items, l->capacity * sizeof *l->items);
     }
     l->items[l->count] = (struct lack){.node = node, .resource = resource, .text = xstrdup(text)};
     l->digest += digest_of(&l->items[l->count]);

@@ -1,4 +1,5 @@
-/* A list of what nodes lack to start resources (node/inventory/standby.h). Pure; any thread. */
+/* A list of "lacks": prerequisites that a node is missing to start a resource
+ * (node/inventory/standby.h). Pure; any thread. */
 #ifndef HOLDFAST_NODE_INVENTORY_LACKS_H
 #define HOLDFAST_NODE_INVENTORY_LACKS_H
 
@@ -6,8 +7,8 @@
 
 #include "base/disk_guard.h"
 
-/* The guard that a start would get. A list of predictions has the driver's reason as `text` or,
- * with DISK_GUARD_UNKNOWN, what the node lacks. */
+/* The disk guard that a start would get. A list of predictions has the driver's reason as `text`
+ * or, with DISK_GUARD_UNKNOWN, what the node lacks. */
 struct guard_prediction {
     enum disk_fencing setting; /* The prediction holds only for this DiskFencing. */
     enum disk_guard guard;
@@ -24,7 +25,7 @@ struct lack {
 /* A zeroed struct is an empty list. */
 struct lacks {
     struct lack *items;
-    unsigned count, room;
+    unsigned count, capacity;
     uint64_t digest; /* Equal for lists that have the same pairs of node and resource. */
 };
 

@@ -46,7 +46,7 @@ static bool read_address(const struct table *t, const void *bytes, struct ip_add
     return true;
 }
 
-static void take_link(const struct nlmsghdr *m, void *data)
+static void parse_link(const struct nlmsghdr *m, void *data)
 {
     const struct ifinfomsg *fixed = NLMSG_DATA(m);
     struct table *t = data;
@@ -57,7 +57,7 @@ static void take_link(const struct nlmsghdr *m, void *data)
 
 /* Take the widest route, and the main table's among equals. The kernel lists others before the
  * default route, and their routers may differ from node to node, or be gone. */
-static void take_route(const struct nlmsghdr *m, void *data)
+static void parse_route(const struct nlmsghdr *m, void *data)
 {
     const struct rtmsg *fixed = NLMSG_DATA(m);
     const int *adapter = netlink_find(m, sizeof *fixed, RTA_OIF, sizeof *adapter);
@@ -71,7 +71,7 @@ static void take_route(const struct nlmsghdr *m, void *data)
         t->gateway_order = order;
 }
 
-static void take_neighbour(const struct nlmsghdr *m, void *data)
+static void parse_neighbour(const struct nlmsghdr *m, void *data)
 {
     const struct ndmsg *fixed = NLMSG_DATA(m);
     const struct nda_cacheinfo *ages = netlink_find(m, sizeof *fixed, NDA_CACHEINFO, sizeof *ages);
@@ -99,17 +99,17 @@ static bool table_read(struct table *t, bool with_gateway)
     struct netlink_request r;
 
     netlink_init(&r, RTM_GETLINK, 0, &link, sizeof link);
-    if (netlink_ask(&r, take_link, t) != 0)
+    if (netlink_ask(&r, parse_link, t) != 0)
         return false;
     netlink_init(&r, RTM_GETROUTE, NLM_F_DUMP, &routes, sizeof routes);
     if (with_gateway)
-        (void)netlink_ask(&r, take_route, t); /* The gateway is then a neighbour like the others. */
+        (void)netlink_ask(&r, parse_route, t); /* If it fails, the gateway is a plain neighbour. */
     netlink_init(&r, RTM_GETNEIGH, NLM_F_DUMP, &neighbours, sizeof neighbours);
-    int error = netlink_ask(&r, take_neighbour, t);
+    int error = netlink_ask(&r, parse_neighbour, t);
     return error == 0 || error == EINTR;
 }
 
-static bool is_same(const struct ip_address *a, const struct ip_address *b)
+static bool addresses_equal(const struct ip_address *a, const struct ip_address *b)
 {
     return memcmp(a->bytes, b->bytes, sizeof a->bytes) == 0;
 }
@@ -120,16 +120,17 @@ static struct neighbour table_find(const struct table *t, const struct ip_addres
     const struct neighbour *all = (const void *)t->neighbours.data;
 
     for (size_t i = 0; i < t->neighbours.len / sizeof *all; i++)
-        if (is_same(&all[i].address, address))
+        if (addresses_equal(&all[i].address, address))
             return all[i];
     return (struct neighbour){
         .address = *address, .state = t->is_tunnel ? NUD_NOARP : 0, .silent_ms = UINT64_MAX};
 }
 
-/* ------------------------------------------------------------------- asking */
+/* ------------------------------------------------------------------ probing */
 
 /* A resolved entry stays usable while it is probed, so no traffic is held up. */
-static void ask(struct neighbour_probe *p, const struct table *t, const struct neighbour *n)
+static void probe_neighbour(struct neighbour_probe *p, const struct table *t,
+                            const struct neighbour *n)
 {
     const struct ndmsg fixed = {.ndm_family = t->family,
                                 .ndm_ifindex = t->adapter,
@@ -146,22 +147,22 @@ static void ask(struct neighbour_probe *p, const struct table *t, const struct n
 }
 
 /* A floating IP on another node has that node's hardware address. */
-static bool is_outsider(const struct neighbour_probe *p, const struct neighbour *n)
+static bool is_outside_cluster(const struct neighbour_probe *p, const struct neighbour *n)
 {
     for (unsigned i = 0; i < p->member_count; i++)
-        if (is_same(&p->members[i].address, &n->address) ||
+        if (addresses_equal(&p->members[i].address, &n->address) ||
             (n->hardware[0] != '\0' && strcmp(p->members[i].hardware, n->hardware) == 0))
             return false;
     return (n->state & STATES_FIXED) == 0;
 }
 
-static void ask_outsider(struct neighbour_probe *p, const struct table *t,
-                         const struct neighbour *n, enum interface_hearing if_heard)
+static void probe_outsider(struct neighbour_probe *p, const struct table *t,
+                           const struct neighbour *n, enum interface_hearing if_heard)
 {
     p->knows_outsider = true;
     if (n->silent_ms < p->outside_ms && p->heard < if_heard)
         p->heard = if_heard;
-    ask(p, t, n);
+    probe_neighbour(p, t, n);
 }
 
 static int compare_silence(const void *first, const void *second)
@@ -173,20 +174,20 @@ static int compare_silence(const void *first, const void *second)
 
 /* Ask the gateway, and the neighbours that have answered last. A ping to all machines would find
  * more of them, but a switch may answer that itself, on a port that forwards nothing. */
-static void ask_outside(struct neighbour_probe *p, struct table *t)
+static void probe_outside_cluster(struct neighbour_probe *p, struct table *t)
 {
     const struct neighbour gateway = table_find(t, &t->gateway);
     struct neighbour *all = (void *)t->neighbours.data;
     size_t count = t->neighbours.len / sizeof *all;
 
-    if (t->gateway.len != 0 && is_outsider(p, &gateway))
-        ask_outsider(p, t, &gateway, HEARING_GATEWAY);
+    if (t->gateway.len != 0 && is_outside_cluster(p, &gateway))
+        probe_outsider(p, t, &gateway, HEARING_GATEWAY);
     if (count > 1)
         qsort(all, count, sizeof *all, compare_silence);
     for (size_t i = 0, asked = 0; i < count && asked < OUTSIDERS_MAX; i++) {
-        if (!ip_contains(&p->own.address, &all[i].address) || !is_outsider(p, &all[i]))
+        if (!ip_contains(&p->own.address, &all[i].address) || !is_outside_cluster(p, &all[i]))
             continue;
-        ask_outsider(p, t, &all[i], HEARING_NEIGHBOUR);
+        probe_outsider(p, t, &all[i], HEARING_NEIGHBOUR);
         asked += all[i].silent_ms < FRESH_MS ? OUTSIDERS_MAX : 1;
     }
 }
@@ -203,9 +204,9 @@ void neighbour_probe_run(struct neighbour_probe *p)
         const struct neighbour peer = table_find(&t, &p->members[i].address);
 
         p->peer_answers[i] = (peer.state & STATES_FIXED) != 0 || peer.silent_ms < PROBE_ANSWER_MS;
-        ask(p, &t, &peer);
+        probe_neighbour(p, &t, &peer);
     }
     if (!p->has_failed && p->outside_ms != 0)
-        ask_outside(p, &t);
+        probe_outside_cluster(p, &t);
     bytes_release(&t.neighbours);
 }

@@ -1,6 +1,6 @@
-/* Asks the machines beside one interface whether they are there. The kernel does that, by ARP or
- * neighbour discovery, for the entries of its neighbour table and for the gateway. No address is
- * guessed. Needs root; may block, so not for the loop thread. */
+/* Probes the neighbours of one interface. The kernel does that, by ARP or neighbour discovery, for
+ * the entries of its neighbour table and for the gateway. No address is guessed. Needs root; may
+ * block, so not for the loop thread. */
 #ifndef HOLDFAST_NODE_INVENTORY_NEIGHBOUR_PROBE_H
 #define HOLDFAST_NODE_INVENTORY_NEIGHBOUR_PROBE_H
 

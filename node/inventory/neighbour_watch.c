@@ -16,22 +16,22 @@ enum {
     SILENCE_MS = 2000, /* Probing for so long without an answer proves silence. */
     HEARD_MS = 4000,   /* An answer or a packet counts for so long. */
     CONTEST_MS = 3000, /* After neighbour_watch_rank(). */
-    RANK_STEPS = NEIGHBOUR_RANK_MAX / HEARING_GATEWAY, /* For each kind of hearing. */
+    RANK_STEPS = NEIGHBOUR_RANK_MAX / HEARING_GATEWAY, /* For each enum interface_hearing. */
 };
 
 /* One interface, at its position in the adapters' choice. */
-struct ear {
+struct watched_interface {
     struct interface_facts facts;
     struct neighbour_probe *probe; /* Owned; the worker has it during a round. */
     bool has_address;              /* A floating IP is on it, or may come. */
     bool is_alone;                 /* The other nodes of its network are down or have no link. */
-    bool reports;                  /* The state is to know what it hears. */
+    bool reports;                  /* Its probe results are reported to the cluster. */
 
     uint64_t peers_since_ms, outside_since_ms; /* 0: they are not being asked. */
     struct ip_address peers[PROBE_PEERS_MAX];
     enum path_verdict verdicts[PROBE_PEERS_MAX];
     uint64_t packets;
-    uint64_t traffic_ms[2]; /* The last two rounds that found new packets. One could be a stray. */
+    uint64_t traffic_ms[2]; /* The last two rounds that found new packets. One could be chance. */
     enum interface_hearing heard; /* HEARING_UNKNOWN: not yet. */
     bool knows_outsider;
 };
@@ -42,16 +42,16 @@ struct neighbour_watch {
     uv_work_t work;
     bool is_due, closing; /* `is_due`: a round is planned or runs. */
     uint64_t contested_until_ms;
-    bool lacks_interface; /* While contested: a floating IP has no ear. */
-    struct ear ears[NODE_INTERFACES_MAX];
+    bool lacks_interface; /* While contested: a floating IP has no interface here. */
+    struct watched_interface interfaces[NODE_INTERFACES_MAX];
 };
 
-static const struct node *self_of(const struct neighbour_watch *h)
+static const struct node *own_node(const struct neighbour_watch *h)
 {
     return cluster_node(replica_cluster(h->config.replica), h->config.self);
 }
 
-static bool is_same(const struct interface_facts *a, const struct interface_facts *b)
+static bool is_same_interface(const struct interface_facts *a, const struct interface_facts *b)
 {
     return interface_list_find(&(struct interface_list){a, 1}, b) != NULL;
 }
@@ -60,15 +60,15 @@ static bool is_same(const struct interface_facts *a, const struct interface_fact
 static const struct net_interface *own_interface(const struct neighbour_watch *h,
                                                  const struct interface_facts *facts)
 {
-    const struct node *self = self_of(h);
+    const struct node *self = own_node(h);
 
     for (unsigned k = 0; self != NULL && k < self->interface_count; k++)
-        if (is_same(&self->interfaces[k]->facts, facts))
+        if (is_same_interface(&self->interfaces[k]->facts, facts))
             return self->interfaces[k];
     return NULL;
 }
 
-static bool is_alone(const struct net_interface *own)
+static bool is_alone_in_network(const struct net_interface *own)
 {
     bool has_others = false;
 
@@ -87,11 +87,11 @@ static bool reaches_no_node(const struct neighbour_watch *h, const struct net_in
     for (unsigned k = 0; k < NODE_INTERFACES_MAX; k++)
         if (h->config.reach->items[k].interface == own->id && h->config.reach->items[k].is_isolated)
             return true;
-    return own->facts.is_isolated || is_alone(own);
+    return own->facts.is_isolated || is_alone_in_network(own);
 }
 
 /* Return whether `own` needs probes if it has a floating IP. */
-static bool is_in_doubt(const struct neighbour_watch *h, const struct net_interface *own)
+static bool needs_probes(const struct neighbour_watch *h, const struct net_interface *own)
 {
     const struct cluster *c = replica_cluster(h->config.replica);
 
@@ -100,16 +100,17 @@ static bool is_in_doubt(const struct neighbour_watch *h, const struct net_interf
            (!interface_carries_cluster(c, own) || reaches_no_node(h, own));
 }
 
-/* Return whether `r` is an address that has an interface on some node, but no ear here. */
-static bool lacks_ear(const struct neighbour_watch *h, const struct resource *r)
+/* Return whether the address `r` has an interface on some node, but no watched one here. */
+static bool is_unwatched_address(const struct neighbour_watch *h, const struct resource *r)
 {
     const struct cluster *c = replica_cluster(h->config.replica);
-    const struct net_interface *own = resource_interface(r, self_of(h));
+    const struct net_interface *own = resource_interface(r, own_node(h));
 
-    if (resource_is_unused_on(r, self_of(h)) && group_is_allowed_on(r->group, self_of(h)))
+    if (resource_is_unused_on(r, own_node(h)) && group_is_allowed_on(r->group, own_node(h)))
         return false;
-    for (const struct ear *e = h->ears; own != NULL && e < h->ears + NODE_INTERFACES_MAX; e++)
-        if (is_same(&e->facts, &own->facts))
+    for (const struct watched_interface *e = h->interfaces;
+         own != NULL && e < h->interfaces + NODE_INTERFACES_MAX; e++)
+        if (is_same_interface(&e->facts, &own->facts))
             return false;
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
         if (resource_interface(r, n) != NULL)
@@ -126,7 +127,7 @@ static bool lacks_interface(const struct neighbour_watch *h)
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         for (unsigned i = 0; i < g->resource_count; i++)
             if ((g->persistent_online || g->state != GROUP_OFFLINE) &&
-                lacks_ear(h, g->resources[i]))
+                is_unwatched_address(h, g->resources[i]))
                 return true;
     return false;
 }
@@ -144,16 +145,17 @@ static void list_members(struct neighbour_probe *p, const struct net_interface *
     }
 }
 
-static void ear_prepare(const struct neighbour_watch *h, struct ear *e, bool asks_outside)
+static void prepare_probe(const struct neighbour_watch *h, struct watched_interface *e,
+                          bool asks_outside)
 {
     const struct net_interface *own = own_interface(h, &e->facts);
-    bool is_needed = e->facts.has_link && e->has_address && is_in_doubt(h, own);
+    bool is_needed = e->facts.has_link && e->has_address && needs_probes(h, own);
     bool asks_peers =
         is_needed && !interface_carries_cluster(replica_cluster(h->config.replica), own);
     uint64_t now_ms = clock_boot_ms();
 
     e->reports = is_needed && reaches_no_node(h, own);
-    e->is_alone = e->reports && is_alone(own);
+    e->is_alone = e->reports && is_alone_in_network(own);
     asks_outside = e->reports || (asks_outside && e->facts.has_link);
     if (!asks_peers || e->peers_since_ms == 0) {
         e->peers_since_ms = asks_peers ? now_ms : 0;
@@ -177,7 +179,8 @@ static void ear_prepare(const struct neighbour_watch *h, struct ear *e, bool ask
     list_members(p, own, false);
 }
 
-static void ear_note(struct ear *e, const struct neighbour_probe *p, uint64_t now_ms)
+static void record_probe_result(struct watched_interface *e, const struct neighbour_probe *p,
+                                uint64_t now_ms)
 {
     enum path_verdict silent = now_ms - e->peers_since_ms >= SILENCE_MS ? PATH_FAILS : PATH_UNKNOWN;
 
@@ -209,17 +212,18 @@ static void probe_all(uv_work_t *work)
     const struct neighbour_watch *h = work->data;
 
     for (unsigned k = 0; k < NODE_INTERFACES_MAX; k++)
-        if (h->ears[k].probe != NULL)
-            neighbour_probe_run(h->ears[k].probe);
+        if (h->interfaces[k].probe != NULL)
+            neighbour_probe_run(h->interfaces[k].probe);
 }
 
 static void on_probed(uv_work_t *work, int status)
 {
     struct neighbour_watch *h = work->data;
 
-    for (struct ear *e = h->ears; e < h->ears + NODE_INTERFACES_MAX; e++) {
+    for (struct watched_interface *e = h->interfaces; e < h->interfaces + NODE_INTERFACES_MAX;
+         e++) {
         if (e->probe != NULL && status == 0)
-            ear_note(e, e->probe, clock_boot_ms());
+            record_probe_result(e, e->probe, clock_boot_ms());
         free(e->probe);
         e->probe = NULL;
     }
@@ -239,45 +243,45 @@ static bool is_contested(const struct neighbour_watch *h)
 static void on_timer(uv_timer_t *timer)
 {
     struct neighbour_watch *h = timer->data;
-    const struct adapter_news *news = adapters_news(h->config.adapters);
+    const struct adapter_scan_result *news = adapters_last_scan(h->config.adapters);
     struct interface_choice choice = news->choice;
-    bool any_address = false, has_news = false;
+    bool any_address = false, has_work = false;
 
-    if (self_of(h) != NULL) /* Or else a node without a cable is rated by its other networks. */
-        adapters_keep_failed(&news->survey, self_of(h), &choice);
+    if (own_node(h) != NULL) /* Or else a node without a cable is rated by its other networks. */
+        adapters_add_failed_interfaces(&news->survey, own_node(h), &choice);
     for (unsigned k = 0; k < NODE_INTERFACES_MAX; k++) {
-        struct ear *e = &h->ears[k];
+        struct watched_interface *e = &h->interfaces[k];
 
-        has_news |= e->peers_since_ms != 0 || e->outside_since_ms != 0;
-        if (k >= choice.count || !is_same(&e->facts, &choice.items[k]))
-            *e = (struct ear){0};
+        has_work |= e->peers_since_ms != 0 || e->outside_since_ms != 0;
+        if (k >= choice.count || !is_same_interface(&e->facts, &choice.items[k]))
+            *e = (struct watched_interface){0};
         if (k >= choice.count)
             continue;
         e->facts = choice.items[k];
         const struct net_interface *own = own_interface(h, &e->facts);
-        e->has_address = own != NULL && (is_contested(h) || is_in_doubt(h, own)) &&
+        e->has_address = own != NULL && (is_contested(h) || needs_probes(h, own)) &&
                          interface_serves_clients(replica_cluster(h->config.replica), own);
         any_address |= e->has_address;
     }
-    h->lacks_interface = is_contested(h) && self_of(h) != NULL && lacks_interface(h);
-    for (struct ear *e = h->ears; e < h->ears + choice.count; e++) {
-        ear_prepare(h, e, is_contested(h) && (e->has_address || !any_address));
-        has_news |= e->probe != NULL;
+    h->lacks_interface = is_contested(h) && own_node(h) != NULL && lacks_interface(h);
+    for (struct watched_interface *e = h->interfaces; e < h->interfaces + choice.count; e++) {
+        prepare_probe(h, e, is_contested(h) && (e->has_address || !any_address));
+        has_work |= e->probe != NULL;
     }
-    h->is_due = has_news && uv_queue_work(h->config.loop, &h->work, probe_all, on_probed) == 0;
+    h->is_due = has_work && uv_queue_work(h->config.loop, &h->work, probe_all, on_probed) == 0;
 }
 
 void neighbour_watch_wake(struct neighbour_watch *h)
 {
-    const struct node *self = self_of(h);
+    const struct node *self = own_node(h);
     bool has_work = is_contested(h);
 
-    if (h->is_due || h->closing || adapters_news(h->config.adapters) == NULL)
+    if (h->is_due || h->closing || adapters_last_scan(h->config.adapters) == NULL)
         return;
     for (unsigned k = 0; self != NULL && k < self->interface_count; k++)
-        has_work = has_work || is_in_doubt(h, self->interfaces[k]);
+        has_work = has_work || needs_probes(h, self->interfaces[k]);
     for (unsigned k = 0; k < NODE_INTERFACES_MAX; k++)
-        has_work |= h->ears[k].peers_since_ms != 0 || h->ears[k].outside_since_ms != 0;
+        has_work |= h->interfaces[k].peers_since_ms != 0 || h->interfaces[k].outside_since_ms != 0;
     h->is_due = has_work;
     if (has_work)
         housekeeping_schedule(&h->timer, on_timer, ROUND_MS);
@@ -285,10 +289,12 @@ void neighbour_watch_wake(struct neighbour_watch *h)
 
 /* ----------------------------------------------------------------- results */
 
-bool neighbour_watch_asks_peers(const struct neighbour_watch *h, const struct interface_facts *own)
+bool neighbour_watch_probes_peers(const struct neighbour_watch *h,
+                                  const struct interface_facts *own)
 {
-    for (const struct ear *e = h->ears; e < h->ears + NODE_INTERFACES_MAX; e++)
-        if (e->peers_since_ms != 0 && is_same(&e->facts, own))
+    for (const struct watched_interface *e = h->interfaces; e < h->interfaces + NODE_INTERFACES_MAX;
+         e++)
+        if (e->peers_since_ms != 0 && is_same_interface(&e->facts, own))
             return true;
     return false;
 }
@@ -296,7 +302,8 @@ bool neighbour_watch_asks_peers(const struct neighbour_watch *h, const struct in
 enum path_verdict neighbour_watch_verdict(const struct neighbour_watch *h,
                                           const struct net_interface *to)
 {
-    for (const struct ear *e = h->ears; e < h->ears + NODE_INTERFACES_MAX; e++)
+    for (const struct watched_interface *e = h->interfaces; e < h->interfaces + NODE_INTERFACES_MAX;
+         e++)
         for (unsigned i = 0; e->peers_since_ms != 0 && i < PROBE_PEERS_MAX; i++)
             if (memcmp(&e->peers[i], &to->facts.address, sizeof e->peers[i]) == 0)
                 return e->verdicts[i];
@@ -304,11 +311,12 @@ enum path_verdict neighbour_watch_verdict(const struct neighbour_watch *h,
 }
 
 /* Silence proves nothing for an interface that is alone, and has never had a neighbour. */
-void neighbour_watch_complete(const struct neighbour_watch *h, struct interface_facts *facts)
+void neighbour_watch_fill_facts(const struct neighbour_watch *h, struct interface_facts *facts)
 {
     facts->hearing = HEARING_UNKNOWN;
-    for (const struct ear *e = h->ears; e < h->ears + NODE_INTERFACES_MAX; e++)
-        if (e->reports && facts->has_link && is_same(&e->facts, facts) &&
+    for (const struct watched_interface *e = h->interfaces; e < h->interfaces + NODE_INTERFACES_MAX;
+         e++)
+        if (e->reports && facts->has_link && is_same_interface(&e->facts, facts) &&
             (facts->is_isolated ||
              (e->is_alone && e->knows_outsider && e->heard == HEARING_NOTHING)))
             facts->hearing = e->heard;
@@ -320,7 +328,7 @@ void neighbour_watch_complete(const struct neighbour_watch *h, struct interface_
  * Without floating IPs nothing says where the clients are, and the best interface counts. A daemon
  * that has started without quorum does not know the groups, and traffic in its storage network must
  * not beat a host whose clients are quiet. So its worst interface counts, and it only beats a host
- * that hears nothing. */
+ * that receives nothing. */
 unsigned neighbour_watch_rank(struct neighbour_watch *h)
 {
     unsigned sum = 0, count = h->lacks_interface, best = 0, worst = HEARING_TRAFFIC;
@@ -328,7 +336,8 @@ unsigned neighbour_watch_rank(struct neighbour_watch *h)
 
     h->contested_until_ms = clock_boot_ms() + CONTEST_MS;
     neighbour_watch_wake(h);
-    for (const struct ear *e = h->ears; e < h->ears + NODE_INTERFACES_MAX; e++) {
+    for (const struct watched_interface *e = h->interfaces; e < h->interfaces + NODE_INTERFACES_MAX;
+         e++) {
         unsigned rank = e->facts.has_link ? MAX((unsigned)e->heard, HEARING_NOTHING) : 0;
 
         count += e->has_address;

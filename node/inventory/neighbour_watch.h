@@ -1,10 +1,10 @@
-/* Finds out whom this node's interfaces hear, where the cluster's own traffic cannot show it
- * (docs/reference/networks.md). It probes (neighbour_probe.h) twice a second:
+/* Finds out which machines this node's interfaces reach, where the cluster's own traffic cannot
+ * show it (docs/reference/networks.md). It probes (neighbour_probe.h) twice a second:
  *
  * - the other nodes, in a network that has a floating IP and does not carry the cluster;
  * - machines outside the cluster, while an interface with a floating IP reaches no other node, and
- *   while the witness disk is contested. Two nodes that miss each other have no other way to tell
- *   whose port is dead.
+ *   while the witness disk is contested. Two nodes that cannot reach each other have no other way
+ *   to find out whose port is dead.
  *
  * Otherwise nothing runs here. No result bears on safety. Loop thread. */
 #ifndef HOLDFAST_NODE_INVENTORY_NEIGHBOUR_WATCH_H
@@ -13,7 +13,7 @@
 #include "node/inventory/adapters.h"
 #include "node/paths/reach.h"
 
-enum { NEIGHBOUR_RANK_MAX = 12 }; /* The witness's key has room for 15. */
+enum { NEIGHBOUR_RANK_MAX = 12 }; /* The witness's key can hold 15. */
 
 struct neighbour_watch;
 struct replica;
@@ -35,12 +35,13 @@ void neighbour_watch_free(struct neighbour_watch *h); /* Once the loop has run. 
 void neighbour_watch_wake(struct neighbour_watch *h);
 
 /* Return whether the other nodes are probed over this interface. */
-bool neighbour_watch_asks_peers(const struct neighbour_watch *h, const struct interface_facts *own);
+bool neighbour_watch_probes_peers(const struct neighbour_watch *h,
+                                  const struct interface_facts *own);
 /* Get whether an interface of another node answers; PATH_UNUSED if it is not probed here. */
 enum path_verdict neighbour_watch_verdict(const struct neighbour_watch *h,
                                           const struct net_interface *to);
 /* Set `hearing` in the facts that this node is to report, after reach_complete(). */
-void neighbour_watch_complete(const struct neighbour_watch *h, struct interface_facts *facts);
+void neighbour_watch_fill_facts(const struct neighbour_watch *h, struct interface_facts *facts);
 /* Rate how well clients can reach this node; 0: it has no link. The probes for that begin with the
  * first call, and end some seconds after the last one. */
 unsigned neighbour_watch_rank(struct neighbour_watch *h);

@@ -26,7 +26,7 @@ enum {
 struct same_files_run {
     struct subprocess *process;
     struct bytes paths;
-    struct lacks hashes; /* The program's output replaces the blanks in their texts. */
+    struct lacks hashes; /* The program's output replaces the spaces in their texts. */
     unsigned finished;
     size_t filled; /* Characters of output in the next text. */
     same_files_done done;

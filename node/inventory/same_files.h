@@ -1,7 +1,8 @@
 /* Hashes the SameFiles of the resources that this node may own. Loop thread.
  *
- * The results are a list of lacks, by the ids of originals and plain resources. Guesses at a secret
- * can be tested against its hash, so hashes go only to other nodes, and into no view or log. */
+ * The results are a struct lacks with hashes as texts, by the ids of originals and plain resources.
+ * Guesses at a secret can be tested against its hash, so hashes go only to other nodes, and into no
+ * view or log. */
 #ifndef HOLDFAST_NODE_INVENTORY_SAME_FILES_H
 #define HOLDFAST_NODE_INVENTORY_SAME_FILES_H
 
@@ -18,7 +19,7 @@ void same_files_kill(struct same_files_run *run);
 
 /* Write the pair `files` with the hashes of `node`, and return their number. */
 unsigned same_files_write(const struct lacks *hashes, uint32_t node, struct sink *s);
-/* Add what `node` has so written to `map`, which may be anything. */
+/* Add the hashes that `node` has sent in `map`, which is untrusted. */
 void same_files_read(struct lacks *hashes, uint32_t node, const struct value *map);
 /* Get the FILE_HASH_CHARS characters for the file at `position` of `r` on `node`; NULL: unknown. */
 const char *same_files_hash(const struct lacks *hashes, uint32_t node, const struct resource *r,

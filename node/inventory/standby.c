@@ -26,25 +26,25 @@ enum {
     FAILED_MS = 1000,
     HASHES_MS = 10000, /* The pause after SameFiles were hashed. */
     STARTABLE_TIMEOUT_MS = 10000,
-    RECALLS_MAX = 2,
+    EARLY_RETRIES_MAX = 2,
 };
 
-/* Many resources in one lane do not hold up those of another. */
+/* Checks have three lanes, so that many resources in one lane do not delay those of another. */
 enum lane { LANE_ROUTINE, LANE_LACKING, LANE_FAILED, LANE_COUNT };
 
 /* A resource that this node may have to start. */
-struct subject {
+struct checked_resource {
     uint64_t id;
     struct standby *standby;
     uint64_t pass;       /* The last one that has visited it. */
     uint64_t settings;   /* The group's `changed_index` at the last visit. */
     uint64_t failure;    /* The last operation that has failed, or has followed a refusal. */
     uint64_t checked_ms; /* When its last check began; 0: one is due. */
-    unsigned recalls;    /* Reports that may move the group, since it was last Online. */
+    unsigned early_retries; /* Reports that may move the group, since it was last Online. */
     char *lack;          /* NULL: none. */
     struct standby_check *check; /* NULL: none runs. */
     bool needed;                 /* false: it is checked only for its prediction. */
-    bool has_guarded;            /* A check has run while standby_guards() was true. */
+    bool has_blocked_start;      /* A check has run while standby_blocks_manual_start() was true. */
     struct disk_order disk;      /* The terms of its last check. */
     struct guard_prediction prediction;
     char *reason; /* Of `prediction`; NULL: there is no prediction. */
@@ -87,29 +87,29 @@ static void report_startable(const struct standby *s, const struct resource *r)
     relay_change(s->config.relay, &cmd, STARTABLE_TIMEOUT_MS, on_reported, NULL);
 }
 
-/* A lack may be caused by another resource of the group, and pass whenever the group leaves. If
- * each node then called the group back, its healthy resources would be moved forever. */
-static bool may_report(struct subject *j, const struct resource *r)
+/* Another resource of the group may cause a check to fail, until the group leaves. If each node
+ * then called the group back, its healthy resources would be moved forever. */
+static bool may_request_retry(struct checked_resource *j, const struct resource *r)
 {
     const struct group *g = r->group;
     bool stays_here = g->owner == j->standby->config.self && g->operation.kind == OPERATION_NONE;
 
-    return stays_here || g->resource_count == 1 || j->recalls++ < RECALLS_MAX;
+    return stays_here || g->resource_count == 1 || j->early_retries++ < EARLY_RETRIES_MAX;
 }
 
 /* Return whether a passed check disproves this node's refusal of `r`: a path to a disk can be back
  * before any check has missed it. Only while `r` runs elsewhere, so that no retry follows which the
  * next refusal would repeat. */
-static bool may_outdate_refusal(const struct standby *s, const struct resource *r)
+static bool could_disprove_refusal(const struct standby *s, const struct resource *r)
 {
     return resource_has_disk(r) && r->state == RESOURCE_ONLINE && is_refused_here(s, r) &&
            r->group->state != GROUP_FAILED;
 }
 
 /* `lack` is "" if there is none. */
-static void note_result(struct subject *j, const struct resource *r, const char *lack)
+static void record_result(struct checked_resource *j, const struct resource *r, const char *lack)
 {
-    if (lack[0] == '\0' && j->lack == NULL && may_outdate_refusal(j->standby, r))
+    if (lack[0] == '\0' && j->lack == NULL && could_disprove_refusal(j->standby, r))
         report_startable(j->standby, r);
     if (strcmp(lack, j->lack != NULL ? j->lack : "") == 0)
         return;
@@ -122,7 +122,7 @@ static void note_result(struct subject *j, const struct resource *r, const char 
         return;
     }
     log_info("standby", "readiness check: %s can start on this node again", r->name);
-    if (may_report(j, r))
+    if (may_request_retry(j, r))
         report_startable(j->standby, r);
     else
         log_info(
@@ -131,7 +131,7 @@ static void note_result(struct subject *j, const struct resource *r, const char 
             r->name);
 }
 
-static void note_prediction(struct subject *j, const struct disk_report *disk)
+static void record_prediction(struct checked_resource *j, const struct disk_report *disk)
 {
     const struct guard_prediction next = {j->disk.fencing, disk->guard, disk->flags};
 
@@ -144,7 +144,7 @@ static void note_prediction(struct subject *j, const struct disk_report *disk)
 
 static void on_checked(const char *lack, const struct disk_report *disk, void *data)
 {
-    struct subject *j = data;
+    struct checked_resource *j = data;
     struct standby *s = j->standby;
 
     j->check = NULL;
@@ -155,57 +155,57 @@ static void on_checked(const char *lack, const struct disk_report *disk, void *d
     if (r == NULL || runs_here(s, r))
         return;
     if (j->disk.fencing != DISK_FENCING_NONE)
-        note_prediction(j, disk);
+        record_prediction(j, disk);
     if (j->needed)
-        note_result(j, r, lack);
+        record_result(j, r, lack);
 }
 
-static void publish(struct standby *s)
+static void publish_results(struct standby *s)
 {
     unsigned count = 0;
 
     lacks_drop_node(&s->lacks, s->config.self);
-    for (const struct subject *j = s->subjects; j != NULL; j = j->hh.next)
+    for (const struct checked_resource *j = s->resources; j != NULL; j = j->hh.next)
         if (j->lack != NULL && count++ < LACKS_PER_NODE_MAX)
             lacks_add(&s->lacks, s->config.self, j->id, j->lack);
     lacks_sort(&s->lacks);
     count = 0;
     lacks_drop_node(&s->predictions, s->config.self);
-    for (const struct subject *j = s->subjects; j != NULL; j = j->hh.next)
+    for (const struct checked_resource *j = s->resources; j != NULL; j = j->hh.next)
         if (j->reason != NULL && count++ < PREDICTIONS_PER_NODE_MAX)
             lacks_add(&s->predictions, s->config.self, j->id, j->reason)->prediction =
                 j->prediction;
     lacks_sort(&s->predictions);
 }
 
-/* ------------------------------------------------------------------- subjects */
+/* ------------------------------------------------------------------ resources */
 
-static struct subject *subject_get(struct standby *s, uint64_t id)
+static struct checked_resource *checked_resource_get(struct standby *s, uint64_t id)
 {
-    struct subject *j;
+    struct checked_resource *j;
 
-    HASH_FIND(hh, s->subjects, &id, sizeof id, j);
+    HASH_FIND(hh, s->resources, &id, sizeof id, j);
     if (j == NULL) {
         j = xcalloc(1, sizeof *j);
         j->id = id;
         j->standby = s;
-        HASH_ADD(hh, s->subjects, id, sizeof j->id, j);
+        HASH_ADD(hh, s->resources, id, sizeof j->id, j);
     }
     return j;
 }
 
-/* Forget the subjects that the pass has not visited, and begin the next pass. */
-static void end_pass(struct standby *s)
+/* Forget the resources that the pass has not visited, and begin the next pass. */
+static void finish_pass(struct standby *s)
 {
-    struct subject *j, *next;
+    struct checked_resource *j, *next;
 
-    HASH_ITER(hh, s->subjects, j, next)
+    HASH_ITER(hh, s->resources, j, next)
     {
         if (j->pass == s->pass || j->check != NULL)
             continue;
         s->changed |= j->lack != NULL || j->reason != NULL;
         /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it does not follow uthash's links. */
-        HASH_DEL(s->subjects, j);
+        HASH_DEL(s->resources, j);
         free(j->lack);
         free(j->reason);
         free(j);
@@ -215,14 +215,14 @@ static void end_pass(struct standby *s)
 
 static bool may_have_to_start(const struct standby *s, const struct resource *r)
 {
-    bool is_wanted = r->persistent < 0 ? r->group->persistent_online : r->persistent > 0;
+    bool is_desired = r->persistent < 0 ? r->group->persistent_online : r->persistent > 0;
 
-    return is_wanted && standby_check_applies(r) &&
+    return is_desired && standby_check_applies(r) &&
            !(r->state == RESOURCE_ONLINE && runs_here(s, r));
 }
 
-/* A disk remains a subject while it is offline or runs here, so that its guard is always known. */
-static void follow_disk(struct subject *j, const struct resource *r)
+/* A disk is still tracked while it is offline or runs here, so that its guard is always known. */
+static void update_disk_prediction(struct checked_resource *j, const struct resource *r)
 {
     struct standby *s = j->standby;
     bool needed = may_have_to_start(s, r);
@@ -236,29 +236,30 @@ static void follow_disk(struct subject *j, const struct resource *r)
     }
     if (r->state == RESOURCE_ONLINE && runs_here(s, r) && r->disk.guard != DISK_GUARD_UNKNOWN) {
         j->disk.fencing = r->disk.fencing;
-        note_prediction(j, &(struct disk_report){r->disk.guard, r->disk.flags,
-                                                 r->disk.reason != NULL ? r->disk.reason : ""});
+        record_prediction(j, &(struct disk_report){r->disk.guard, r->disk.flags,
+                                                   r->disk.reason != NULL ? r->disk.reason : ""});
     }
 }
 
 /* Put `r` into its lane of `chosen`, if it is due and has waited longest. */
-static void visit(struct standby *s, const struct resource *r, struct subject *chosen[LANE_COUNT])
+static void visit_resource(struct standby *s, const struct resource *r,
+                           struct checked_resource *chosen[LANE_COUNT])
 {
-    struct subject *j = subject_get(s, r->id);
+    struct checked_resource *j = checked_resource_get(s, r->id);
     bool has_failed = r->state == RESOURCE_FAILED || is_refused_here(s, r);
     enum lane lane = has_failed ? LANE_FAILED : j->lack != NULL ? LANE_LACKING : LANE_ROUTINE;
     uint64_t pause_ms = j->lack == NULL ? ROUTINE_MS : has_failed ? FAILED_MS : LACKING_MS;
 
-    if (j->lack == NULL && may_outdate_refusal(s, r))
+    if (j->lack == NULL && could_disprove_refusal(s, r))
         pause_ms = LACKING_MS;
     j->pass = s->pass;
     if (resource_has_disk(r))
-        follow_disk(j, r);
+        update_disk_prediction(j, r);
     j->needed = may_have_to_start(s, r);
     if (r->state == RESOURCE_ONLINE)
-        j->recalls = 0;
+        j->early_retries = 0;
     if (j->settings != r->group->changed_index || (has_failed && j->failure != r->operation) ||
-        (!j->has_guarded && standby_guards(r, s->config.self)))
+        (!j->has_blocked_start && standby_blocks_manual_start(r, s->config.self)))
         j->checked_ms = 0;
     j->settings = r->group->changed_index;
     if (has_failed)
@@ -271,7 +272,7 @@ static void visit(struct standby *s, const struct resource *r, struct subject *c
 }
 
 static void visit_group(struct standby *s, const struct group *g,
-                        struct subject *chosen[LANE_COUNT])
+                        struct checked_resource *chosen[LANE_COUNT])
 {
     const struct cluster *c = replica_cluster(s->config.replica);
     const struct node *self = cluster_node(c, s->config.self);
@@ -281,16 +282,16 @@ static void visit_group(struct standby *s, const struct group *g,
     for (unsigned i = 0; i < g->resource_count; i++)
         if ((may_have_to_start(s, g->resources[i]) || disk_needs_prediction(c, g->resources[i])) &&
             !resource_is_unused_on(g->resources[i], self))
-            visit(s, g->resources[i], chosen);
+            visit_resource(s, g->resources[i], chosen);
 }
 
-static void check(struct subject *j, const struct cluster *c)
+static void start_check(struct checked_resource *j, const struct cluster *c)
 {
     struct standby *s = j->standby;
     const struct resource *r = cluster_resource(c, j->id);
 
     j->checked_ms = uv_now(s->config.loop);
-    j->has_guarded |= standby_guards(r, s->config.self);
+    j->has_blocked_start |= standby_blocks_manual_start(r, s->config.self);
     j->disk = disk_next_order(c, r);
     struct arena a = {0};
     const char *lack = standby_check_settings(&s->config, r, &a);
@@ -298,16 +299,16 @@ static void check(struct subject *j, const struct cluster *c)
         s->running++;
         j->check = standby_check_start(&s->config, r, STANDBY_REGULAR, on_checked, j);
     } else if (j->needed) {
-        note_result(j, r, lack);
+        record_result(j, r, lack);
     }
     arena_release(&a);
 }
 
-/* Go on with the pass over the groups. If its next group was deleted, begin at the first. */
-static void go_on(struct standby *s, const struct cluster *c)
+/* Continue the pass over the groups. If its next group was deleted, begin at the first. */
+static void continue_pass(struct standby *s, const struct cluster *c)
 {
     const struct group *g = cluster_group(c, s->next_group);
-    struct subject *chosen[LANE_COUNT] = {0};
+    struct checked_resource *chosen[LANE_COUNT] = {0};
 
     g = g != NULL ? g : cluster_next_group(c, NULL);
     for (unsigned visits = 0; g != NULL && visits < VISITS_PER_TICK; g = cluster_next_group(c, g)) {
@@ -317,9 +318,9 @@ static void go_on(struct standby *s, const struct cluster *c)
     s->next_group = g != NULL ? g->id : 0;
     for (unsigned lane = LANE_COUNT; lane-- > 0;)
         if (chosen[lane] != NULL && s->running < RUNNING_MAX)
-            check(chosen[lane], c);
+            start_check(chosen[lane], c);
     if (g == NULL)
-        end_pass(s);
+        finish_pass(s);
 }
 
 static void on_hashed(const struct lacks *hashes, bool is_whole, void *data)
@@ -353,14 +354,14 @@ static void on_tick(uv_timer_t *timer)
     housekeeping_schedule(timer, on_tick, TICK_MS);
     if (self == NULL || cluster_level(c) < EARLY_RETRY_LEVEL)
         return;
-    /* An old snapshot may be from before a release, and would bring the drop-ins back. */
+    /* A snapshot from before `cluster release` would make checks restore the systemd drop-ins. */
     if (self->state != NODE_DOWN && !self->witness && !self->leaving &&
         replica_is_live(s->config.replica))
-        go_on(s, c);
+        continue_pass(s, c);
     hash_files(s);
     standby_compare_clock(s);
     if (s->changed)
-        publish(s);
+        publish_results(s);
     standby_exchange(s, s->changed);
     s->changed = false;
 }
@@ -369,14 +370,14 @@ static void on_tick(uv_timer_t *timer)
 
 void standby_expect(struct standby *s, uint64_t resource, bool lacks)
 {
-    struct subject *j;
+    struct checked_resource *j;
 
-    HASH_FIND(hh, s->subjects, &resource, sizeof resource, j);
+    HASH_FIND(hh, s->resources, &resource, sizeof resource, j);
     if (j != NULL && (j->lack != NULL) != lacks)
         j->checked_ms = 0;
 }
 
-static void on_requested(const char *lack, const struct disk_report *disk, void *data)
+static void on_requested_check_done(const char *lack, const struct disk_report *disk, void *data)
 {
     struct requested *q = data;
 
@@ -393,8 +394,9 @@ void standby_predict(struct standby *s, const struct value *question, standby_pr
         struct requested *q = &s->requested[i];
 
         if (q->check == NULL) {
-            *q = (struct requested){standby_check_ask(&s->config, question, on_requested, q), done,
-                                    data};
+            *q = (struct requested){
+                standby_check_start_with_input(&s->config, question, on_requested_check_done, q),
+                done, data};
             return;
         }
     }
@@ -420,7 +422,7 @@ void standby_close(struct standby *s)
     uv_close((uv_handle_t *)&s->timer, NULL);
     if (s->hashing != NULL)
         same_files_kill(s->hashing);
-    for (const struct subject *j = s->subjects; j != NULL; j = j->hh.next)
+    for (const struct checked_resource *j = s->resources; j != NULL; j = j->hh.next)
         if (j->check != NULL)
             standby_check_kill(j->check);
     for (unsigned i = 0; i < REQUESTS_MAX; i++)
@@ -431,7 +433,7 @@ void standby_close(struct standby *s)
 void standby_free(struct standby *s)
 {
     s->pass++;
-    end_pass(s);
+    finish_pass(s);
     lacks_release(&s->lacks);
     lacks_release(&s->predictions);
     lacks_release(&s->hashes);

@@ -7,7 +7,7 @@
  *               notification to each other node; replaces the last
  *
  * A check can be wrong, so no placement depends on it, and the results are not in the state. They
- * serve cluster.attention and cluster.risk. Only the end of a lack is replicated
+ * serve cluster.attention and cluster.risk. Only the repair of a missing prerequisite is replicated
  * (REPORT_STARTABLE), so that a failed start is retried at once. Nothing is checked or sent below
  * EARLY_RETRY_LEVEL. Loop thread. */
 #ifndef HOLDFAST_NODE_INVENTORY_STANDBY_H
@@ -45,8 +45,8 @@ const struct lacks *standby_hashes(const struct standby *s);
 /* Node `id` has sent peer.lacks. `s` may be NULL. */
 void standby_on_lacks(struct standby *s, uint32_t id, const struct value *params);
 
-/* Another check has found that `resource` `lacks` something here, or not. If the last regular check
- * says otherwise, repeat it soon. */
+/* Pass on whether another check has found that this node `lacks` a prerequisite of `resource`. If
+ * the last regular check disagrees, it is repeated soon. */
 void standby_expect(struct standby *s, uint64_t resource, bool lacks);
 
 struct standby_clock {
@@ -55,9 +55,9 @@ struct standby_clock {
 };
 /* Get the result of the last regular comparison on `node`. `s` may be NULL. */
 struct standby_clock standby_clock_of(const struct standby *s, uint32_t node);
-void standby_hurry_clock(struct standby *s); /* Make the next comparison within a second. */
+void standby_hurry_clock(struct standby *s); /* Compare within a second. */
 
-/* Write the part of the question about `r` that is the same for all nodes. `r` may be a draft. */
+/* Write the node-independent part of the input for a check of `r`, which may be a draft. */
 void standby_write_question(const struct cluster *c, const struct resource *r, struct sink *s);
 /* Check `question` now. `done` is called once: at once if too many such checks are running. Its
  * arguments are as in a list of predictions, but without the setting. */

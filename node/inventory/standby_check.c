@@ -1,8 +1,8 @@
 /* One standby check: writes the question (resources/driver/standby_question.h), and runs the
  * program that answers it. That is the type's driver, or the monitor's program for a process.
  *
- * The answer depends only on settings, not on what runs where. Otherwise a failover could look
- * like the end of a lack, and bring about the next one. */
+ * The answer depends only on settings, not on what runs where. Otherwise a failover could look like
+ * a repair, and cause the next one. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -34,7 +34,7 @@ enum { PROVIDERS_SEEN_MAX = 200, SECRET_FILES_MAX = 64, OUTPUT_BYTES_MAX = 2048 
 enum { PROBE_MS_MAX = 120000 }; /* A probe may run an agent's monitor and validate-all. */
 
 struct standby_check {
-    struct subprocess *errand;
+    struct subprocess *process;
     struct bytes question;
     char output[OUTPUT_BYTES_MAX + 1];
     size_t len;
@@ -66,21 +66,21 @@ static void write_mounts(const struct resource *r, struct sink *s)
     sink_end(s);
 }
 
-static bool is_maker(const struct resource *r)
+static bool may_create_prerequisites(const struct resource *r)
 {
     return mount_point(r) == NULL && !name_equal(r->type, "IP Address") &&
            !name_equal(r->type, "ocf:heartbeat:IPaddr2") && !name_equal(r->type, "Dummy") &&
            !name_equal(r->type, "Physical Disk") && !name_equal(r->type, "Network Name");
 }
 
-/* Return whether `r` depends on a maker, directly or not. Too many providers count as one. */
+/* Return whether `r` depends on a program, directly or not, or has too many providers to check. */
 bool standby_has_maker(const struct resource *r)
 {
     const struct resource *seen[PROVIDERS_SEEN_MAX] = {r};
 
     for (unsigned next = 0, count = 1; next < count; next++) {
         for (unsigned i = 0; i < seen[next]->provider_count; i++) {
-            if (count == PROVIDERS_SEEN_MAX || is_maker(seen[next]->providers[i]))
+            if (count == PROVIDERS_SEEN_MAX || may_create_prerequisites(seen[next]->providers[i]))
                 return true;
             seen[count++] = seen[next]->providers[i];
         }
@@ -158,7 +158,8 @@ static bool group_has_type(const struct group *g, const char *type, const char *
     return false;
 }
 
-static void write_thorough(const struct resource *r, uint32_t self, struct arena *a, struct sink *s)
+static void write_thorough_fields(const struct resource *r, uint32_t self, struct arena *a,
+                                  struct sink *s)
 {
     struct copy_terms copy = {0};
 
@@ -197,13 +198,14 @@ static void write_question(const struct cluster *c, const struct resource *r,
     sink_kv_uint(s, "id", r->id);
     sink_kv_bool(s, "has_maker", depth != STANDBY_WITHOUT_MAKERS && standby_has_maker(r));
     sink_kv_bool(s, "guards",
-                 depth == STANDBY_REGULAR && standby_guards(r, self) && !cluster_is_released(c));
+                 depth == STANDBY_REGULAR && standby_blocks_manual_start(r, self) &&
+                     !cluster_is_released(c));
     disk_order_write(&disk, s);
     write_mounts(r, s);
     write_disks(r, s);
     write_properties(c, r, is_thorough && strncmp(r->type, "ocf:", 4) == 0, &a, s);
     if (is_thorough)
-        write_thorough(r, self, &a, s);
+        write_thorough_fields(r, self, &a, s);
     sink_end(s);
     arena_release(&a);
 }
@@ -213,7 +215,8 @@ void standby_write_question(const struct cluster *c, const struct resource *r, s
     write_question(c, r, STANDBY_REGULAR, 0, s);
 }
 
-static void write_for_node(const struct config *file, const struct value *question, struct sink *s)
+static void write_node_question(const struct config *file, const struct value *question,
+                                struct sink *s)
 {
     sink_map_begin(s);
     sink_kv_str(s, "node", file->node);
@@ -256,7 +259,7 @@ static void on_done(int end, void *data)
 
     if (end == 0)
         copy_line(lack, standby_parse_guard(k->output, &disk));
-    if (lack[0] != '\0' && lack[strcspn(lack, " =")] != '=') /* A doubt leaves the guard. */
+    if (lack[0] != '\0' && lack[strcspn(lack, " =")] != '=') /* A warning keeps the guard. */
         disk.guard = DISK_GUARD_UNKNOWN;
     copy_line(why, disk.guard != DISK_GUARD_UNKNOWN ? disk.why : lack);
     disk.why = why;
@@ -275,7 +278,7 @@ bool standby_runs_on(const struct resource *r, uint32_t node)
     return r->group->owner == node && r->state != RESOURCE_FAILED && r->state != RESOURCE_OFFLINE;
 }
 
-bool standby_guards(const struct resource *r, uint32_t node)
+bool standby_blocks_manual_start(const struct resource *r, uint32_t node)
 {
     return r->state == RESOURCE_ONLINE && node != 0 && r->group->owner != node &&
            type_find(r->type) == type_find("systemd");
@@ -305,15 +308,15 @@ struct standby_check *standby_check_start(const struct standby_config *config,
     write_question(replica_cluster(config->replica), r, depth, config->self, message_begin(&m));
     const struct value *question = message_to_value(&m, &a);
     struct standby_check *k =
-        standby_check_ask(config, question != NULL ? question : &empty, done, data);
+        standby_check_start_with_input(config, question != NULL ? question : &empty, done, data);
 
     arena_release(&a);
     return k;
 }
 
-struct standby_check *standby_check_ask(const struct standby_config *config,
-                                        const struct value *question, standby_check_done done,
-                                        void *data)
+struct standby_check *standby_check_start_with_input(const struct standby_config *config,
+                                                     const struct value *question,
+                                                     standby_check_done done, void *data)
 {
     const char *type = "";
 
@@ -335,13 +338,13 @@ struct standby_check *standby_check_ask(const struct standby_config *config,
     k->done = done;
     k->data = data;
     msgpack_sink_init(&m, &k->question);
-    write_for_node(config->file, question, &m.sink);
-    subprocess_start(config->loop, &plan, &k->errand);
+    write_node_question(config->file, question, &m.sink);
+    subprocess_start(config->loop, &plan, &k->process);
     arena_release(&a);
     return k;
 }
 
 void standby_check_kill(struct standby_check *k)
 {
-    subprocess_kill(k->errand);
+    subprocess_kill(k->process);
 }

@@ -5,15 +5,15 @@
 #include "node/inventory/standby.h"
 
 struct standby_check;
-/* `lack` is "" if the resource could start, and NULL if the check has failed. With a lack,
- * `disk` has an unknown guard, and the lack as its reason. */
+/* `lack` is "" if the resource could start, and NULL if the check has failed. Otherwise it names
+ * what is missing, and is also the reason of `disk`, whose guard is unknown. */
 typedef void (*standby_check_done)(const char *lack, const struct disk_report *disk, void *data);
 /* Return whether the type of `r` may lack anything on a node that has the type. */
 bool standby_check_applies(const struct resource *r);
 /* Return whether `r` is online or pending on `node`. */
 bool standby_runs_on(const struct resource *r, uint32_t node);
 /* Return whether a regular check on `node` also keeps `r` from being started there manually. */
-bool standby_guards(const struct resource *r, uint32_t node);
+bool standby_blocks_manual_start(const struct resource *r, uint32_t node);
 /* Get what this node lacks for `r` by its types and configuration, in `a`; NULL: nothing. */
 const char *standby_check_settings(const struct standby_config *config, const struct resource *r,
                                    struct arena *a);
@@ -22,10 +22,10 @@ bool standby_has_maker(const struct resource *r);
 
 enum standby_depth {
     STANDBY_REGULAR,
-    /* The lack may be a doubt (resources/driver/standby_question.h), and is only for callers with
-     * full access. */
+    /* The result may be a mere warning (resources/driver/standby_question.h), and is only for
+     * callers with full access. */
     STANDBY_THOROUGH,
-    STANDBY_WITHOUT_MAKERS, /* A regular check that excuses nothing for standby_has_maker(). */
+    STANDBY_WITHOUT_MAKERS, /* A regular check that makes no allowance for standby_has_maker(). */
     STANDBY_PROBE, /* A thorough question for the driver's probe(), not for could_start(). */
 };
 /* Start a check of `r`. `done` is called once, later. */
@@ -33,9 +33,9 @@ struct standby_check *standby_check_start(const struct standby_config *config,
                                           const struct resource *r, enum standby_depth depth,
                                           standby_check_done done, void *data);
 /* Like standby_check_start(), for a map that standby_write_question() has written. */
-struct standby_check *standby_check_ask(const struct standby_config *config,
-                                        const struct value *question, standby_check_done done,
-                                        void *data);
+struct standby_check *standby_check_start_with_input(const struct standby_config *config,
+                                                     const struct value *question,
+                                                     standby_check_done done, void *data);
 void standby_check_kill(struct standby_check *k);
 
 #endif

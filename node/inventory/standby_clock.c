@@ -10,7 +10,7 @@
 
 enum { ROUTINE_MS = 60000, DIFFERING_MS = 2000, ANSWER_MS = 2000 };
 
-static void note(struct standby *s, struct standby_clock clock)
+static void set_clock_result(struct standby *s, struct standby_clock clock)
 {
     s->changed |= clock.against != s->clock.against;
     s->clock = clock;
@@ -25,8 +25,8 @@ static void on_answer(uint32_t code, const char *message, const struct value *re
         struct clock_offset offset = clock_offset_read(result, s->clock_asked_ms);
         bool differs = clock_offsets_differ(offset, (struct clock_offset){0});
 
-        note(s, (struct standby_clock){differs ? s->clock_asked : 0,
-                                       (uint64_t)llabs(offset.ahead_ms)});
+        set_clock_result(s, (struct standby_clock){differs ? s->clock_asked : 0,
+                                                   (uint64_t)llabs(offset.ahead_ms)});
     }
     s->clock_asked = 0;
 }
@@ -42,7 +42,7 @@ void standby_compare_clock(struct standby *s)
     while (first != NULL && first->state == NODE_DOWN)
         first = cluster_next_node(c, first);
     if (first == NULL || first->id == s->config.self) {
-        note(s, (struct standby_clock){0});
+        set_clock_result(s, (struct standby_clock){0});
         return;
     }
     struct rpc_conn *conn = peers_get(s->config.peers, first->id);

@@ -1,5 +1,5 @@
-/* The exchange of lacks. A node repeats its list while that is not empty, and the others forget a
- * list that is not repeated. So lost messages and restarts need no handling. */
+/* Exchanges the results of standby checks. A node repeats its list unless it is empty, and the
+ * others forget a list that is not repeated. So lost messages and restarts need no handling. */
 #include "net/message.h"
 #include "net/rpc/rpc.h"
 #include "node/inventory/standby_private.h"
@@ -30,8 +30,8 @@ struct standby_clock standby_clock_of(const struct standby *s, uint32_t node)
     if (s != NULL && node == s->config.self)
         return s->clock;
     for (unsigned i = 0; s != NULL && i < NODES_MAX; i++)
-        if (s->heard[i].node == node)
-            return s->heard[i].clock;
+        if (s->received[i].node == node)
+            return s->received[i].clock;
     return (struct standby_clock){0};
 }
 
@@ -73,7 +73,7 @@ static unsigned write_own_predictions(const struct standby *s, struct sink *out)
 }
 
 /* Returns the number of this node's lacks, predictions, hashes and clock differences. */
-static unsigned write_own(const struct standby *s, struct sink *out)
+static unsigned write_own_results(const struct standby *s, struct sink *out)
 {
     unsigned count = 0;
 
@@ -95,12 +95,12 @@ static unsigned write_own(const struct standby *s, struct sink *out)
     return count + (s->clock.against != 0) + write_own_predictions(s, out);
 }
 
-static void notify_all(struct standby *s, uint64_t now_ms)
+static void notify_other_nodes(struct standby *s, uint64_t now_ms)
 {
     const struct cluster *c = replica_cluster(s->config.replica);
     struct message m;
 
-    s->send_at_ms = write_own(s, message_begin(&m)) > 0 ? now_ms + REPEAT_MS : 0;
+    s->send_at_ms = write_own_results(s, message_begin(&m)) > 0 ? now_ms + REPEAT_MS : 0;
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
         struct rpc_conn *conn = n->id != s->config.self ? peers_get(s->config.peers, n->id) : NULL;
 
@@ -115,23 +115,23 @@ void standby_exchange(struct standby *s, bool changed)
     uint64_t now_ms = uv_now(s->config.loop);
 
     if (changed || (s->send_at_ms != 0 && now_ms >= s->send_at_ms))
-        notify_all(s, now_ms);
-    for (struct heard *h = s->heard; h < s->heard + NODES_MAX; h++) {
+        notify_other_nodes(s, now_ms);
+    for (struct received *h = s->received; h < s->received + NODES_MAX; h++) {
         if (h->node == 0 || now_ms < h->at_ms + FORGET_MS)
             continue;
         lacks_drop_node(&s->lacks, h->node);
         lacks_drop_node(&s->predictions, h->node);
         lacks_drop_node(&s->hashes, h->node);
-        *h = (struct heard){0};
+        *h = (struct received){0};
     }
 }
 
 /* Get the entry of node `id`; else a free one, or the oldest. */
-static struct heard *entry_for(struct standby *s, uint32_t id)
+static struct received *find_peer_entry(struct standby *s, uint32_t id)
 {
-    struct heard *oldest = s->heard;
+    struct received *oldest = s->received;
 
-    for (struct heard *h = s->heard; h < s->heard + NODES_MAX; h++) {
+    for (struct received *h = s->received; h < s->received + NODES_MAX; h++) {
         if (h->node == id)
             return h;
         oldest = h->at_ms < oldest->at_ms ? h : oldest;
@@ -146,12 +146,12 @@ void standby_on_lacks(struct standby *s, uint32_t id, const struct value *params
 
     if (s == NULL || list == NULL || id == 0 || id == s->config.self)
         return;
-    struct heard *h = entry_for(s, id);
+    struct received *h = find_peer_entry(s, id);
     lacks_drop_node(&s->lacks, h->node);
     lacks_drop_node(&s->predictions, h->node);
     lacks_drop_node(&s->hashes, h->node);
     same_files_read(&s->hashes, id, params);
-    *h = (struct heard){.node = id, .at_ms = uv_now(s->config.loop)};
+    *h = (struct received){.node = id, .at_ms = uv_now(s->config.loop)};
     value_get_u32(value_get(params, "clock"), "against", &h->clock.against);
     value_get_uint(value_get(params, "clock"), "apart_ms", &h->clock.apart_ms);
     for (uint32_t i = 0; i < list->len && i < LACKS_PER_NODE_MAX; i++)

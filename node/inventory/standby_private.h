@@ -18,11 +18,11 @@ struct standby {
     struct standby_config config;
     uv_timer_t timer;
     bool closing;
-    struct subject *subjects; /* By id. */
-    uint64_t next_group;      /* Where the pass over the groups goes on; 0: it begins again. */
+    struct checked_resource *resources; /* By id. */
+    uint64_t next_group; /* Where the pass over the groups continues; 0: at the first. */
     uint64_t pass;
     unsigned running;
-    bool changed; /* The subjects have other lacks than `lacks` says. */
+    bool changed; /* The checks' results differ from `lacks`. */
     struct lacks lacks, predictions, hashes;
     struct same_files_run *hashing; /* NULL: none runs. */
     uint64_t hash_at_ms;
@@ -35,11 +35,11 @@ struct standby {
     struct standby_clock clock;
     uint32_t clock_asked; /* The node whose time is awaited; 0: none. */
     uint64_t clock_asked_ms;
-    struct heard {
+    struct received {
         uint32_t node; /* 0: this entry is free. */
         uint64_t at_ms;
         struct standby_clock clock;
-    } heard[NODES_MAX];
+    } received[NODES_MAX];
 };
 
 /* standby_clock.c */
@@ -49,8 +49,8 @@ void standby_compare_clock(struct standby *s);
 
 /* standby_peers.c */
 
-/* Send this node's lacks if they have `changed`, or are due to be repeated. Forget those that
- * their node has ceased to repeat. */
+/* Send this node's check results if they have `changed`, or are due to be repeated. Forget those
+ * that their node has ceased to repeat. */
 void standby_exchange(struct standby *s, bool changed);
 
 #endif

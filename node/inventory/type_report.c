@@ -12,13 +12,13 @@
 #include "resources/schema/types.h"
 
 enum {
-    TELL_MS = 2000,
+    REPORT_TIMEOUT_MS = 2000,
     AGAIN_MS = 1000,  /* Pause after a command that was not applied, or was refused. */
-    FOLLOW_MS = 1000, /* Longest wait for another node to say its types first. */
+    FOLLOW_MS = 1000, /* Longest wait for another node to report its types first. */
 };
 
 struct waiter {
-    uint64_t look;
+    uint64_t scan;
     void (*done)(void *data);
     void *data;
     struct waiter *prev, *next;
@@ -30,8 +30,8 @@ struct type_report {
     struct installed *installed;
     uint32_t self;
     uint64_t incarnation;
-    bool telling, closing;
-    uint64_t told_index; /* Index of the last command; this copy may not have it yet. */
+    bool reporting, closing;
+    uint64_t reported_index; /* Index of the last command; this replica may not have it yet. */
     uint64_t again_ms;   /* Earliest time for the next command. */
     uint64_t follows_ms; /* When the wait for another node began; 0: it has not. */
     struct waiter *waiters;
@@ -39,21 +39,22 @@ struct type_report {
     bool has_old_monitor;
 };
 
-static void step(struct type_report *c);
+static void report_and_answer_waiters(struct type_report *c);
 
-static void on_told(uint32_t code, const struct reply *reply, void *data)
+static void on_reported(uint32_t code, const struct reply *reply, void *data)
 {
     struct type_report *c = data;
 
-    c->telling = false;
+    c->reporting = false;
     if (code == 0)
-        c->told_index = reply->index;
+        c->reported_index = reply->index;
     if (code != 0 || reply->code != 0)
         c->again_ms = clock_boot_ms() + AGAIN_MS;
-    step(c);
+    report_and_answer_waiters(c);
 }
 
-static void tell(struct type_report *c, const struct cluster *state, const struct type_set *own)
+static void report_types(struct type_report *c, const struct cluster *state,
+                         const struct type_set *own)
 {
     struct command cmd = {.kind = COMMAND_NODE_TYPES,
                           .node_types = {.node = c->self,
@@ -67,12 +68,12 @@ static void tell(struct type_report *c, const struct cluster *state, const struc
         cmd.node_types.names = (struct name_list){0};
         cmd.node_types.same_as = own->digest;
     }
-    c->telling = relay_change(c->relay, &cmd, TELL_MS, on_told, c);
+    c->reporting = relay_change(c->relay, &cmd, REPORT_TIMEOUT_MS, on_reported, c);
 }
 
-/* Return whether to let another node speak first. When all nodes of a cluster come up at once, one
+/* Return whether to let another node report first. When all nodes of a cluster come up at once, one
  * of them then puts the names into the log, and the others only refer to them. */
-static bool follows_another(struct type_report *c, const struct cluster *state)
+static bool waits_for_other_node(struct type_report *c, const struct cluster *state)
 {
     const struct type_set *sets[NODES_MAX];
     const struct node *first = cluster_next_node(state, NULL);
@@ -93,7 +94,7 @@ static const struct type_set *own_types(const struct type_report *c)
 }
 
 /* Notify the cluster if that is due. Returns whether the cluster is being notified. */
-static bool keep_up(struct type_report *c)
+static bool report_if_due(struct type_report *c)
 {
     const struct cluster *state = replica_cluster(c->replica);
     const struct node *self = cluster_node(state, c->self);
@@ -102,21 +103,21 @@ static bool keep_up(struct type_report *c)
     if (c->closing || own == NULL || cluster_level(state) < TYPES_LEVEL || self == NULL ||
         self->witness || self->state == NODE_DOWN || self->incarnation != c->incarnation)
         return false;
-    if (c->telling || cluster_index(state) < c->told_index)
+    if (c->reporting || cluster_index(state) < c->reported_index)
         return true;
     if ((self->types != NULL && self->types->digest == own->digest) ||
-        clock_boot_ms() < c->again_ms || follows_another(c, state))
+        clock_boot_ms() < c->again_ms || waits_for_other_node(c, state))
         return false;
-    tell(c, state, own);
-    return c->telling;
+    report_types(c, state, own);
+    return c->reporting;
 }
 
-static void step(struct type_report *c)
+static void report_and_answer_waiters(struct type_report *c)
 {
-    if (keep_up(c))
+    if (report_if_due(c))
         return;
     while (c->waiters != NULL &&
-           (c->closing || c->waiters->look <= installed_looks(c->installed))) {
+           (c->closing || c->waiters->scan <= installed_scan_count(c->installed))) {
         struct waiter *w = c->waiters;
 
         DL_DELETE(c->waiters, w);
@@ -125,23 +126,23 @@ static void step(struct type_report *c)
     }
 }
 
-static void on_looked(void *data)
+static void on_scanned(void *data)
 {
-    step(data);
+    report_and_answer_waiters(data);
 }
 
 void type_report_on_state(struct type_report *c, uint64_t incarnation)
 {
     if (incarnation != c->incarnation) /* A recovery may have set the index back. */
-        c->told_index = 0;
+        c->reported_index = 0;
     c->incarnation = incarnation;
-    step(c);
+    report_and_answer_waiters(c);
 }
 
 void type_report_on_monitor(struct type_report *c, bool runs_drivers)
 {
     c->has_old_monitor = !runs_drivers;
-    step(c);
+    report_and_answer_waiters(c);
 }
 
 void type_report_refresh(struct type_report *c, void (*done)(void *data), void *data)
@@ -153,7 +154,7 @@ void type_report_refresh(struct type_report *c, void (*done)(void *data), void *
         return;
     }
     w = xcalloc(1, sizeof *w);
-    *w = (struct waiter){.look = installed_look(c->installed), .done = done, .data = data};
+    *w = (struct waiter){.scan = installed_request_scan(c->installed), .done = done, .data = data};
     DL_APPEND(c->waiters, w);
 }
 
@@ -162,7 +163,7 @@ struct installed *type_report_installed(const struct type_report *c)
     return c->installed;
 }
 
-static int by_name(const void *a, const void *b)
+static int compare_names(const void *a, const void *b)
 {
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
@@ -176,7 +177,7 @@ static struct type_set driverless_types(void)
     for (unsigned i = 0; i < type_count(); i++)
         if (type_at(i)->driver == NULL)
             names[count++] = type_at(i)->name;
-    qsort(names, count, sizeof *names, by_name);
+    qsort(names, count, sizeof *names, compare_names);
     return (struct type_set){type_names_digest(&(struct name_list){names, count}), names, count};
 }
 
@@ -187,7 +188,7 @@ struct type_report *type_report_open(uv_loop_t *loop, struct replica *replica, s
 
     *c = (struct type_report){.replica = replica, .relay = relay, .self = self};
     c->driverless = driverless_types();
-    c->installed = installed_open(loop, on_looked, c);
+    c->installed = installed_open(loop, on_scanned, c);
     return c;
 }
 
@@ -195,7 +196,7 @@ void type_report_close(struct type_report *c)
 {
     c->closing = true;
     installed_close(c->installed);
-    step(c);
+    report_and_answer_waiters(c);
 }
 
 void type_report_free(struct type_report *c)

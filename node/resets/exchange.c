@@ -27,10 +27,10 @@ static size_t write_piece(struct sink *out, const char *key, const struct list *
 
 /* ------------------------------------------------------------------ the owner */
 
-static void end_transfer(struct holder *h)
+static void finish_transfer(struct holder *h)
 {
-    list_put(&h->wanted, NULL);
-    list_put(&h->changes, NULL);
+    list_replace(&h->target, NULL);
+    list_replace(&h->changes, NULL);
     bytes_release(&h->received);
     h->ip->transfers--;
 }
@@ -38,13 +38,13 @@ static void end_transfer(struct holder *h)
 static void on_answer(uint32_t code, const char *message, const struct value *result, void *data);
 
 /* Send the next piece of the changes; without changes, ask for the next piece of the list. */
-static void call(struct holder *h)
+static void call_for_next_piece(struct holder *h)
 {
     struct rpc_conn *conn = peers_get(h->ip->resets->config.peers, h->node);
     struct message m;
 
     if (conn == NULL) {
-        end_transfer(h);
+        finish_transfer(h);
         return;
     }
     struct sink *out = message_begin_map(&m);
@@ -53,27 +53,27 @@ static void call(struct holder *h)
     sink_kv_uint(out, "offset", h->changes != NULL ? h->sent : h->received.len);
     if (h->changes != NULL) {
         write_piece(out, "changes", h->changes, h->sent);
-        sink_kv_uint(out, "digest", h->wanted->digest);
+        sink_kv_uint(out, "digest", h->target->digest);
     }
     message_call(conn, "peer.connections", &m, CALL_MS, on_answer, h);
 }
 
-/* This and on_read() return whether another call follows. */
-static bool on_sent(struct holder *h, const struct value *result)
+/* Handle the answer to a piece. Like on_piece_read(), returns whether another call follows. */
+static bool on_piece_sent(struct holder *h, const struct value *result)
 {
     h->sent += PIECE_BYTES;
     if (h->sent <= h->changes->count * sizeof(struct listed))
         return true;
-    list_put(&h->changes, NULL);
-    if (value_number(result, "digest") != h->wanted->digest)
+    list_replace(&h->changes, NULL);
+    if (value_number(result, "digest") != h->target->digest)
         return true;
-    list_put(&h->has, list_hold(h->wanted));
+    list_replace(&h->has, list_ref(h->target));
     /* An empty list cannot be lost, and the next change reveals an older one. */
     h->due_ms = h->has->count > 0 ? uv_now(h->ip->resets->config.loop) + COMPARE_MS : UINT64_MAX;
     return false;
 }
 
-static bool on_read(struct holder *h, const struct value *result)
+static bool on_piece_read(struct holder *h, const struct value *result)
 {
     const uint8_t *piece;
     size_t len;
@@ -87,8 +87,8 @@ static bool on_read(struct holder *h, const struct value *result)
     struct list *list = list_read(h->received.data, h->received.len, LISTED_MAX);
     if (list == NULL)
         return false;
-    list_put(&h->has, list); /* If it has changed between the pieces, it is read once more. */
-    if (floating_ip_adopt(h->ip, list))
+    list_replace(&h->has, list); /* If it has changed between the pieces, it is read once more. */
+    if (floating_ip_merge_list(h->ip, list))
         resets_wake(h->ip->resets);
     return false;
 }
@@ -98,22 +98,22 @@ static void on_answer(uint32_t code, const char *message, const struct value *re
     struct holder *h = data;
 
     (void)message;
-    if (code == 0 && (h->changes != NULL ? on_sent(h, result) : on_read(h, result)))
-        call(h);
+    if (code == 0 && (h->changes != NULL ? on_piece_sent(h, result) : on_piece_read(h, result)))
+        call_for_next_piece(h);
     else
-        end_transfer(h);
+        finish_transfer(h);
 }
 
 /* Get the entry of `node`, or one that no member has; NULL if all are in use. */
-static struct holder *holder_of(struct floating_ip *ip, const struct cluster *c, uint32_t node)
+static struct holder *find_holder(struct floating_ip *ip, const struct cluster *c, uint32_t node)
 {
     for (struct holder *h = ip->holders; h < ip->holders + NODES_MAX; h++)
         if (h->node == node)
             return h;
     for (struct holder *h = ip->holders; h < ip->holders + NODES_MAX; h++) {
-        if (h->wanted != NULL || (h->node != 0 && cluster_node(c, h->node) != NULL))
+        if (h->target != NULL || (h->node != 0 && cluster_node(c, h->node) != NULL))
             continue;
-        list_put(&h->has, NULL);
+        list_replace(&h->has, NULL);
         *h = (struct holder){.ip = ip, .node = node};
         return h;
     }
@@ -128,20 +128,20 @@ void exchange_lists(struct floating_ip *ip)
 
     for (const struct node *n = NULL; r != NULL && (n = cluster_next_node(c, n)) != NULL;) {
         bool may_own = n->id != config->self && !n->witness && resource_possible_on(r, n->id);
-        struct holder *h = may_own ? holder_of(ip, c, n->id) : NULL;
+        struct holder *h = may_own ? find_holder(ip, c, n->id) : NULL;
 
-        if (h == NULL || h->wanted != NULL)
+        if (h == NULL || h->target != NULL)
             continue;
         if (h->has == NULL) /* The former owner has sent the same list to all. */
-            h->has = list_hold(ip->list);
+            h->has = list_ref(ip->list);
         if (n->state == NODE_DOWN || peers_get(config->peers, n->id) == NULL) {
             h->due_ms = 0;
         } else if (h->has->digest != ip->list->digest || uv_now(config->loop) >= h->due_ms) {
-            h->wanted = list_hold(ip->list);
+            h->target = list_ref(ip->list);
             h->changes = list_combine(h->has, LIST_CHANGES, ip->list, CHANGES_MAX);
             h->sent = h->due_ms = 0;
             ip->transfers++;
-            call(h);
+            call_for_next_piece(h);
         }
     }
 }
@@ -149,8 +149,8 @@ void exchange_lists(struct floating_ip *ip)
 /* -------------------------------------------------------------- the other nodes */
 
 /* The digest reveals any change that was lost, repeated or reordered on the way. */
-static void take_changes(struct floating_ip *ip, const struct value *params, const uint8_t *piece,
-                         size_t len)
+static void receive_changes(struct floating_ip *ip, const struct value *params,
+                            const uint8_t *piece, size_t len)
 {
     if (value_number(params, "offset") == 0)
         bytes_clear(&ip->incoming);
@@ -160,10 +160,10 @@ static void take_changes(struct floating_ip *ip, const struct value *params, con
         return;
     struct list *l = list_read(ip->incoming.data, ip->incoming.len, CHANGES_MAX);
     if (l != NULL)
-        list_put(&l, list_combine(ip->list, LIST_CHANGES, l, LISTED_MAX));
+        list_replace(&l, list_combine(ip->list, LIST_CHANGES, l, LISTED_MAX));
     if (l != NULL && l->digest == value_number(params, "digest"))
-        floating_ip_set_list(ip, list_hold(l));
-    list_put(&l, NULL);
+        floating_ip_set_list(ip, list_ref(l));
+    list_replace(&l, NULL);
     bytes_release(&ip->incoming);
 }
 
@@ -182,7 +182,7 @@ void resets_serve(struct resets *s, struct rpc_request *rpc, const struct value 
     struct sink *out = message_begin_map(&m);
 
     if (value_get_bin(params, "changes", &piece, &len)) {
-        take_changes(ip, params, piece, len);
+        receive_changes(ip, params, piece, len);
         sink_kv_uint(out, "digest", ip->list->digest);
     } else {
         write_piece(out, "list", ip->list, value_number(params, "offset"));

@@ -5,8 +5,8 @@
 #include "base/memory.h"
 #include "node/resets/private.h"
 
-/* The rounds outlast lost packets, a late ARP update and a client's rate limit. A round counts only
- * if packets have arrived since the one before, so they also outlast a dead port. */
+/* Tickle ACKs are repeated to outlast lost packets, a late ARP update and a client's rate limit. A
+ * round counts only if packets have arrived since the last, so the rounds outlast a dead port. */
 enum { ROUNDS = 7, FIRST_PAUSE_MS = 250, DOUBLINGS_MAX = 5 };
 enum { SILENCE_MS = 2500 }; /* Some network drivers update their counters only every 2 s. */
 
@@ -38,9 +38,9 @@ void floating_ip_remove(struct floating_ip *ip)
     ip->resets->is_unstored |= ip->list->count > 0;
     HASH_DEL(ip->resets->ips, ip);
     for (struct holder *h = ip->holders; h < ip->holders + NODES_MAX; h++)
-        list_put(&h->has, NULL);
-    list_put(&ip->list, NULL);
-    list_put(&ip->stale, NULL);
+        list_replace(&h->has, NULL);
+    list_replace(&ip->list, NULL);
+    list_replace(&ip->stale, NULL);
     bytes_release(&ip->incoming);
     free(ip);
 }
@@ -48,7 +48,7 @@ void floating_ip_remove(struct floating_ip *ip)
 void floating_ip_set_list(struct floating_ip *ip, struct list *list)
 {
     ip->resets->is_unstored |= list->digest != ip->list->digest;
-    list_put(&ip->list, list);
+    list_replace(&ip->list, list);
 }
 
 static void restart_rounds(struct floating_ip *ip)
@@ -56,10 +56,10 @@ static void restart_rounds(struct floating_ip *ip)
     ip->round = 0;
     ip->rounds_left = ROUNDS;
     ip->round_ms = 0;
-    ip->has_heard = false;
+    ip->has_received = false;
 }
 
-void floating_ip_follow(struct floating_ip *ip, bool is_here, uint64_t run)
+void floating_ip_set_location(struct floating_ip *ip, bool is_here, uint64_t run)
 {
     if (is_here == ip->is_here && run == ip->run)
         return;
@@ -67,30 +67,30 @@ void floating_ip_follow(struct floating_ip *ip, bool is_here, uint64_t run)
     ip->run = run;
     ip->owes_sample = true;
     ip->was_present = false;
-    list_put(&ip->stale, list_hold(ip->list));
+    list_replace(&ip->stale, list_ref(ip->list));
     restart_rounds(ip);
     for (struct holder *h = ip->holders; h < ip->holders + NODES_MAX; h++) {
         h->due_ms = 0;
-        if (h->wanted == NULL)
-            list_put(&h->has, NULL);
+        if (h->target == NULL)
+            list_replace(&h->has, NULL);
     }
 }
 
-bool floating_ip_adopt(struct floating_ip *ip, const struct list *other)
+bool floating_ip_merge_list(struct floating_ip *ip, const struct list *other)
 {
     struct list *news = list_combine(other, LIST_MINUS, ip->list, CONNECTIONS_MAX);
     bool has_news = news->count > 0;
 
     if (has_news) {
-        list_put(&ip->stale, list_combine(ip->stale, LIST_UNION, news, CONNECTIONS_MAX));
+        list_replace(&ip->stale, list_combine(ip->stale, LIST_UNION, news, CONNECTIONS_MAX));
         floating_ip_set_list(ip, list_combine(ip->list, LIST_UNION, news, LISTED_MAX));
         restart_rounds(ip);
     }
-    list_put(&news, NULL);
+    list_replace(&news, NULL);
     return has_news;
 }
 
-uint64_t floating_ip_round_ms(const struct floating_ip *ip)
+uint64_t floating_ip_next_round_ms(const struct floating_ip *ip)
 {
     return ip->was_present && ip->stale->count > 0 ? ip->round_ms : UINT64_MAX;
 }
@@ -100,7 +100,7 @@ void floating_ip_begin_sample(struct floating_ip *ip, uint64_t now_ms)
     bool is_due = ip->run != 0 && ip->stale->count > 0 && now_ms >= ip->round_ms;
 
     ip->sample = (struct sample){.address = ip->address,
-                                 .to_tickle = is_due ? list_hold(ip->stale) : NULL,
+                                 .to_tickle = is_due ? list_ref(ip->stale) : NULL,
                                  .round = ip->round,
                                  .resets_unused = ip->awaits_dependents};
     ip->sampled_run = ip->run;
@@ -108,20 +108,20 @@ void floating_ip_begin_sample(struct floating_ip *ip, uint64_t now_ms)
     ip->owes_sample = false;
 }
 
-static void end_round(struct floating_ip *ip, uint64_t now_ms)
+static void finish_round(struct floating_ip *ip, uint64_t now_ms)
 {
-    if (ip->has_heard && --ip->rounds_left == 0) {
-        list_put(&ip->stale, list_empty());
+    if (ip->has_received && --ip->rounds_left == 0) {
+        list_replace(&ip->stale, list_empty());
         restart_rounds(ip);
         return;
     }
-    ip->has_heard = false;
+    ip->has_received = false;
     ip->round_ms = now_ms + ((uint64_t)FIRST_PAUSE_MS << MIN(ip->round, DOUBLINGS_MAX));
     ip->round++;
 }
 
-/* A closing connection that is stale stays so: the kernel may give up its FIN without a word. */
-void floating_ip_end_sample(struct floating_ip *ip, uint64_t now_ms)
+/* A stale connection stays stale while it closes: the kernel may silently give up its FIN. */
+void floating_ip_finish_sample(struct floating_ip *ip, uint64_t now_ms)
 {
     struct sample *s = &ip->sample;
     bool is_present = s->interface != 0 && ip->run != 0 && ip->run == ip->sampled_run;
@@ -129,28 +129,28 @@ void floating_ip_end_sample(struct floating_ip *ip, uint64_t now_ms)
     bool was_silent = ip->is_silent; /* New packets may have come after a connection's end. */
 
     if (has_stayed && (!s->has_counter || s->packets != ip->packets)) {
-        ip->has_heard = true;
-        ip->heard_ms = now_ms;
+        ip->has_received = true;
+        ip->received_ms = now_ms;
     }
-    ip->is_silent = !has_stayed || now_ms - ip->heard_ms >= SILENCE_MS;
+    ip->is_silent = !has_stayed || now_ms - ip->received_ms >= SILENCE_MS;
     bool may_forget = !was_silent && !ip->is_silent && !s->has_failed;
     struct list *stale =
         list_combine(may_forget ? ip->stale : ip->list, LIST_MINUS, s->open, CONNECTIONS_MAX);
 
     if (stale->count > ip->stale->count)
         ip->rounds_left = ROUNDS;
-    list_put(&ip->stale, stale);
+    list_replace(&ip->stale, stale);
     if (!is_present || stale->count == 0)
         restart_rounds(ip);
     else if (s->to_tickle != NULL && s->round == ip->round)
-        end_round(ip, now_ms);
+        finish_round(ip, now_ms);
     ip->was_present = is_present;
     ip->packets = s->packets;
 
-    list_put(&s->open, list_combine(s->open, LIST_UNION, s->closing, CONNECTIONS_MAX));
+    list_replace(&s->open, list_combine(s->open, LIST_UNION, s->closing, CONNECTIONS_MAX));
     floating_ip_set_list(ip, list_combine(ip->stale, LIST_UNION, s->open, LISTED_MAX));
-    list_put(&s->open, NULL);
-    list_put(&s->closing, NULL);
-    list_put(&s->to_tickle, NULL);
+    list_replace(&s->open, NULL);
+    list_replace(&s->closing, NULL);
+    list_replace(&s->to_tickle, NULL);
     ip->is_sampled = false;
 }

@@ -8,12 +8,12 @@
 
 enum { ONLY_IN_A = 1, ONLY_IN_B = 2, IN_BOTH = 4 };
 
-static int compare(const void *a, const void *b)
+static int compare_connections(const void *a, const void *b)
 {
     return memcmp(a, b, sizeof(struct listed));
 }
 
-static struct list *begin(size_t capacity)
+static struct list *list_alloc(size_t capacity)
 {
     struct list *l = xmalloc(sizeof *l + capacity * sizeof *l->items);
 
@@ -21,7 +21,7 @@ static struct list *begin(size_t capacity)
     return l;
 }
 
-static struct list *finish(struct list *l)
+static struct list *list_seal(struct list *l)
 {
     l->digest = digest_bytes(l->items, l->count * sizeof *l->items);
     return xrealloc(l, sizeof *l + l->count * sizeof *l->items);
@@ -29,7 +29,7 @@ static struct list *finish(struct list *l)
 
 struct list *list_empty(void)
 {
-    return finish(begin(0));
+    return list_seal(list_alloc(0));
 }
 
 /* The kernel may name a socket twice if its table changes during the walk. */
@@ -37,15 +37,15 @@ struct list *list_sort(struct bytes *items)
 {
     struct listed *all = (void *)items->data;
     size_t count = items->len / sizeof *all;
-    struct list *l = begin(count);
+    struct list *l = list_alloc(count);
 
     if (count > 1)
-        qsort(all, count, sizeof *all, compare);
+        qsort(all, count, sizeof *all, compare_connections);
     for (size_t i = 0; i < count; i++)
-        if (i == 0 || compare(&all[i - 1], &all[i]) != 0)
+        if (i == 0 || compare_connections(&all[i - 1], &all[i]) != 0)
             l->items[l->count++] = all[i];
     bytes_release(items);
-    return finish(l);
+    return list_seal(l);
 }
 
 struct list *list_read(const void *data, size_t len, size_t count_max)
@@ -56,25 +56,25 @@ struct list *list_read(const void *data, size_t len, size_t count_max)
     if (len % size != 0 || len / size > count_max)
         return NULL;
     for (size_t at = size; at < len; at += size)
-        if (compare(bytes + at - size, bytes + at) >= 0)
+        if (compare_connections(bytes + at - size, bytes + at) >= 0)
             return NULL;
-    struct list *l = begin(len / size);
+    struct list *l = list_alloc(len / size);
     l->count = len / size;
     if (len > 0)
         memcpy(l->items, data, len);
-    return finish(l);
+    return list_seal(l);
 }
 
 struct list *list_combine(const struct list *a, unsigned how, const struct list *b,
                           size_t count_max)
 {
-    struct list *l = begin(MIN(a->count + b->count, count_max));
+    struct list *l = list_alloc(MIN(a->count + b->count, count_max));
 
     for (size_t i = 0, k = 0; (i < a->count || k < b->count) && l->count < count_max;) {
         int order = i == a->count ? 1 : -1;
 
         if (i < a->count && k < b->count)
-            order = compare(&a->items[i], &b->items[k]);
+            order = compare_connections(&a->items[i], &b->items[k]);
         if (order < 0 && (how & ONLY_IN_A) != 0)
             l->items[l->count++] = a->items[i];
         else if (order >= 0 && (how & (order > 0 ? ONLY_IN_B : IN_BOTH)) != 0)
@@ -82,16 +82,16 @@ struct list *list_combine(const struct list *a, unsigned how, const struct list 
         i += order <= 0;
         k += order >= 0;
     }
-    return finish(l);
+    return list_seal(l);
 }
 
-struct list *list_hold(struct list *l)
+struct list *list_ref(struct list *l)
 {
     l->references++;
     return l;
 }
 
-void list_put(struct list **place, struct list *l)
+void list_replace(struct list **place, struct list *l)
 {
     if (*place != NULL && --(*place)->references == 0)
         free(*place);

@@ -35,8 +35,8 @@ struct list *list_read(const void *data, size_t len, size_t count_max);
  * them, so it also applies such changes. */
 struct list *list_combine(const struct list *a, unsigned how, const struct list *b,
                           size_t count_max);
-struct list *list_hold(struct list *l);
+struct list *list_ref(struct list *l);
 /* Drop the reference in `*place`, and put `l` there. Either may be NULL. */
-void list_put(struct list **place, struct list *l);
+void list_replace(struct list **place, struct list *l);
 
 #endif

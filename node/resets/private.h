@@ -9,15 +9,15 @@
 #include "node/resets/resets.h"
 #include "node/resets/sample.h"
 
-/* Another node, as the owner of an address sees it. */
+/* Another node that keeps a copy of an address's connection list, as the owner sees it. */
 struct holder {
     struct floating_ip *ip;
     uint32_t node;
     struct list *has; /* The list that the node had last, or probably has. */
     uint64_t due_ms;  /* Of the next call, if nothing changes. */
 
-    /* A transfer is under way while `wanted` is not NULL. */
-    struct list *wanted, *changes;
+    /* A transfer is under way while `target` is not NULL. */
+    struct list *target, *changes;
     size_t sent;
     struct bytes received;
 };
@@ -40,9 +40,9 @@ struct floating_ip {
 
     bool was_present;  /* At the last sample of this run, */
     uint32_t packets;  /* and the counter then. */
-    uint64_t heard_ms; /* When it last changed. */
+    uint64_t received_ms; /* When it last changed. */
     bool is_silent;    /* At the last sample, clients may have been unable to reach the address. */
-    bool has_heard;    /* Packets have arrived since the last round of tickles. */
+    bool has_received; /* Packets have arrived since the last round of tickles. */
     unsigned round, rounds_left;
     uint64_t round_ms; /* When the next round is due. */
 
@@ -77,14 +77,14 @@ struct floating_ip *floating_ip_add(struct resets *s, uint64_t resource,
                                     const struct in6_addr *address);
 void floating_ip_remove(struct floating_ip *ip);
 void floating_ip_set_list(struct floating_ip *ip, struct list *list); /* Takes the reference. */
-/* Note where the address is, by the state. */
-void floating_ip_follow(struct floating_ip *ip, bool is_here, uint64_t run);
-/* Take what only `other` has as stale. Returns whether there is any such entry. */
-bool floating_ip_adopt(struct floating_ip *ip, const struct list *other);
-/* Get when the next round of tickles is due; UINT64_MAX: there is none. */
-uint64_t floating_ip_round_ms(const struct floating_ip *ip);
+/* Record whether the address is on this node, according to the state. */
+void floating_ip_set_location(struct floating_ip *ip, bool is_here, uint64_t run);
+/* Add the entries that only `other` has as stale. Returns whether there are any. */
+bool floating_ip_merge_list(struct floating_ip *ip, const struct list *other);
+/* Get when the next round of tickle ACKs is due; UINT64_MAX: there is none. */
+uint64_t floating_ip_next_round_ms(const struct floating_ip *ip);
 void floating_ip_begin_sample(struct floating_ip *ip, uint64_t now_ms);
-void floating_ip_end_sample(struct floating_ip *ip, uint64_t now_ms);
+void floating_ip_finish_sample(struct floating_ip *ip, uint64_t now_ms);
 
 /* exchange.c: bring the copies of the other possible owners up to date. */
 void exchange_lists(struct floating_ip *ip);

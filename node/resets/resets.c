@@ -59,7 +59,7 @@ static bool has_stopping_dependent(const struct resource *r)
     return resource_stops_for_operation(r);
 }
 
-static void review_resource(struct resets *s, const struct resource *r)
+static void sync_resource(struct resets *s, const struct resource *r)
 {
     struct in6_addr address;
 
@@ -72,12 +72,13 @@ static void review_resource(struct resets *s, const struct resource *r)
     if (ip == NULL)
         ip = floating_ip_add(s, r->id, &address);
     ip->is_defined = IN6_ARE_ADDR_EQUAL(&ip->address, &address);
-    floating_ip_follow(ip, is_here, is_here && r->state == RESOURCE_ONLINE ? r->operation : 0);
+    floating_ip_set_location(ip, is_here,
+                             is_here && r->state == RESOURCE_ONLINE ? r->operation : 0);
     ip->awaits_dependents = ip->run != 0 && has_stopping_dependent(r);
 }
 
 /* Make the floating IPs agree with the state. Returns false while that says nothing about them. */
-static bool review(struct resets *s)
+static bool sync_with_state(struct resets *s)
 {
     const struct cluster *c = replica_cluster(s->config.replica);
     struct floating_ip *ip, *next;
@@ -88,12 +89,12 @@ static bool review(struct resets *s)
         ip->is_defined = ip->awaits_dependents = false;
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         for (unsigned i = 0; i < g->resource_count; i++)
-            review_resource(s, g->resources[i]);
+            sync_resource(s, g->resources[i]);
     for (ip = s->ips; ip != NULL; ip = next) {
         next = ip->hh.next;
         if (ip->is_defined)
             continue;
-        floating_ip_follow(ip, false, 0);
+        floating_ip_set_location(ip, false, 0);
         executor_set_notice(s->config.executor, ip->resource, NULL);
         if (!ip->is_sampled && ip->transfers == 0)
             floating_ip_remove(ip);
@@ -103,27 +104,27 @@ static bool review(struct resets *s)
 
 static void on_timer(uv_timer_t *timer);
 
-static void schedule(struct resets *s)
+static void schedule_timer(struct resets *s)
 {
     uint64_t now_ms = uv_now(s->config.loop);
     uint64_t at_ms = now_ms - now_ms % PERIOD_MS + PERIOD_MS; /* See net/housekeeping.h. */
 
     for (const struct floating_ip *ip = s->ips; ip != NULL; ip = ip->hh.next) {
         if (ip->is_defined)
-            at_ms = MIN(at_ms, ip->owes_sample ? 0 : floating_ip_round_ms(ip));
+            at_ms = MIN(at_ms, ip->owes_sample ? 0 : floating_ip_next_round_ms(ip));
         if (ip->awaits_dependents)
             at_ms = MIN(at_ms, now_ms + STOP_PERIOD_MS);
     }
     uv_timer_start(&s->timer, on_timer, at_ms > now_ms ? at_ms - now_ms : 0, 0);
 }
 
-static void spread_lists(struct resets *s)
+static void replicate_and_store_lists(struct resets *s)
 {
     for (struct floating_ip *ip = s->ips; ip != NULL; ip = ip->hh.next)
         if (ip->was_present)
             exchange_lists(ip);
     store_write(s);
-    schedule(s);
+    schedule_timer(s);
 }
 
 static void take_samples(uv_work_t *work)
@@ -142,8 +143,9 @@ static void on_sampled(uv_work_t *work, int status)
     (void)status;
     s->samples = NULL;
     s->sampled_ms = now_ms;
+    /* A stop that began meanwhile may have reset connections without reaching the clients. */
     if (!s->closing)
-        review(s); /* A stop that has begun meanwhile may have reset connections unheard. */
+        sync_with_state(s);
     for (struct floating_ip *ip = s->ips; ip != NULL; ip = ip->hh.next) {
         if (!ip->is_sampled)
             continue;
@@ -151,14 +153,14 @@ static void on_sampled(uv_work_t *work, int status)
         if (resumptions != s->resumptions ||
             executor_is_suspended(s->config.executor, ip->resource))
             ip->was_present = false;
-        floating_ip_end_sample(ip, now_ms);
+        floating_ip_finish_sample(ip, now_ms);
         if (!s->closing)
             executor_set_notice(s->config.executor, ip->resource,
                                 ip->run != 0 ? ip->sample.notice : NULL);
     }
     s->resumptions = resumptions;
     if (!s->closing)
-        spread_lists(s);
+        replicate_and_store_lists(s);
 }
 
 static bool is_sample_due(const struct resets *s, uint64_t now_ms)
@@ -166,7 +168,7 @@ static bool is_sample_due(const struct resets *s, uint64_t now_ms)
     for (const struct floating_ip *ip = s->ips; ip != NULL; ip = ip->hh.next) {
         uint64_t rest_ms = s->cpu_ms * (ip->awaits_dependents ? STOP_REST_FACTOR : REST_FACTOR);
 
-        if (ip->is_defined && (ip->owes_sample || now_ms >= floating_ip_round_ms(ip) ||
+        if (ip->is_defined && (ip->owes_sample || now_ms >= floating_ip_next_round_ms(ip) ||
                                (ip->is_here && now_ms >= s->sampled_ms + rest_ms)))
             return true;
     }
@@ -178,8 +180,8 @@ static void on_timer(uv_timer_t *timer)
     struct resets *s = timer->data;
     uint64_t now_ms = uv_now(s->config.loop);
 
-    if (!review(s) || !is_sample_due(s, now_ms)) {
-        spread_lists(s);
+    if (!sync_with_state(s) || !is_sample_due(s, now_ms)) {
+        replicate_and_store_lists(s);
         return;
     }
     for (struct floating_ip *ip = s->ips; ip != NULL; ip = ip->hh.next) {
@@ -221,7 +223,7 @@ struct resets *resets_open(const struct resets_config *config)
     uv_timer_init(config->loop, &s->timer);
     s->timer.data = s->sampling.data = s->storing.data = s;
     store_read(s);
-    schedule(s);
+    schedule_timer(s);
     return s;
 }
 

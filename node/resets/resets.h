@@ -1,12 +1,12 @@
-/* Tells the waiting clients of a floating IP that their TCP connections are gone.
+/* Notifies the waiting clients of a floating IP that their TCP connections are gone.
  *
  * The owner samples the address's connections, and keeps a copy of that list on each other possible
  * owner. A node that gets the address sends each listed client a "tickle" (tickle.c). The client
  * answers, and the kernel, which does not know the connection, resets it.
  *
- * A tickle does not harm a living connection, so a list may have too many entries. It must not have
+ * A tickle does not harm a live connection, so a list may have too many entries. It must not have
  * too few. Invariant: short of the limit, an entry leaves a list only after an owner that clients
- * could reach has seen its connection end, or has tickled it. That holds because:
+ * could reach has seen its connection close, or has tickled it. That holds because:
  *
  * - an owner forgets an entry only if it had the address and received packets since its last
  *   sample. Otherwise the entry becomes stale, and stays listed until it was tickled often enough;

@@ -19,7 +19,7 @@
     "the former TCP connections of the address cannot be reset: allow holdfastd to open raw " \
     "sockets (CAP_NET_RAW)"
 
-static void take_socket(const struct tcp_socket *socket, void *first)
+static void add_socket(const struct tcp_socket *socket, void *first)
 {
     const struct listed item = {socket->peer, socket->kernel.id.idiag_dport,
                                 socket->kernel.id.idiag_sport};
@@ -35,7 +35,7 @@ static void take_socket(const struct tcp_socket *socket, void *first)
     }
 }
 
-static bool has_address(const struct ifaddrs *one, const struct in6_addr *wanted)
+static bool has_address(const struct ifaddrs *one, const struct in6_addr *sought)
 {
     const struct sockaddr_in *v4 = (const void *)one->ifa_addr;
     const struct sockaddr_in6 *v6 = (const void *)one->ifa_addr;
@@ -44,7 +44,7 @@ static bool has_address(const struct ifaddrs *one, const struct in6_addr *wanted
         return false;
     const struct in6_addr address =
         v4->sin_family == AF_INET ? tcp_address(&v4->sin_addr, 4) : v6->sin6_addr;
-    return IN6_ARE_ADDR_EQUAL(&address, wanted);
+    return IN6_ARE_ADDR_EQUAL(&address, sought);
 }
 
 /* A dead switch port may still send its own multicasts. */
@@ -79,8 +79,8 @@ uint64_t samples_take(struct sample *first)
 
     for (const struct sample *s = first; s != NULL; s = s->next)
         if (s->resets_unused)
-            unused_reset(&s->address);
-    bool has_failed = tcp_sockets_walk(false, take_socket, first) != 0;
+            reset_unused_connections(&s->address);
+    bool has_failed = tcp_sockets_walk(false, add_socket, first) != 0;
     struct ifaddrs *all = NULL;
 
     /* After the walk: an address that is still there cannot have lost sockets by its removal. */
@@ -100,9 +100,9 @@ uint64_t samples_take(struct sample *first)
         if (s->to_tickle == NULL || s->interface == 0)
             continue;
         struct list *clients = list_combine(s->to_tickle, LIST_MINUS, s->open, CONNECTIONS_MAX);
-        if (clients->count > 0 && !tickle(s, clients))
+        if (clients->count > 0 && !send_tickles(s, clients))
             s->notice = UNSENT_NOTICE;
-        list_put(&clients, NULL);
+        list_replace(&clients, NULL);
     }
     return cpu_ms;
 }

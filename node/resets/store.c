@@ -37,8 +37,8 @@ void store_read(struct resets *s)
         struct list *l = list_read(items.data, got, LISTED_MAX);
 
         if (l != NULL && l->digest == h.digest && floating_ip_find(s, h.resource) == NULL)
-            list_put(&floating_ip_add(s, h.resource, &h.address)->list, list_hold(l));
-        list_put(&l, NULL);
+            list_replace(&floating_ip_add(s, h.resource, &h.address)->list, list_ref(l));
+        list_replace(&l, NULL);
         if (got < len)
             break;
     }

@@ -3,7 +3,8 @@
  *
  * Invariant: no request, answer or session is cut short here. So a connection is reset only if it
  * has never carried a byte, and nothing listens on its port any more. Idleness would not do: TCP
- * cannot tell an idle client from an open transaction, or from an answer that is being computed. */
+ * cannot distinguish an idle client from an open transaction, or from an answer that is being
+ * computed. */
 #include "base/clock.h"
 #include "node/resets/sample.h"
 #include "resources/os/tcp_sockets.h"
@@ -16,7 +17,7 @@ struct search {
     struct bytes found;           /* Each a struct tcp_socket. */
 };
 
-static void take_socket(const struct tcp_socket *s, void *data)
+static void classify_socket(const struct tcp_socket *s, void *data)
 {
     struct search *search = data;
     const struct in6_addr any_v4 = tcp_address(&(uint32_t){0}, 4);
@@ -29,10 +30,10 @@ static void take_socket(const struct tcp_socket *s, void *data)
         bytes_append(&search->found, s, sizeof *s);
 }
 
-void unused_reset(const struct in6_addr *address)
+void reset_unused_connections(const struct in6_addr *address)
 {
     struct search search = {.address = address};
-    int error = tcp_sockets_walk(true, take_socket, &search);
+    int error = tcp_sockets_walk(true, classify_socket, &search);
     struct tcp_socket *all = (void *)search.found.data;
     size_t count = 0;
 

@@ -4,37 +4,37 @@
 #include "base/memory.h"
 #include "node/stories/fold.h"
 
-static struct track *track_find(const struct story_log *ch, uint64_t group)
+static struct track *track_find(const struct story_log *stories, uint64_t group)
 {
     struct track *t;
 
-    HASH_FIND(hh, ch->tracks, &group, sizeof group, t);
+    HASH_FIND(hh, stories->tracks, &group, sizeof group, t);
     return t;
 }
 
-struct track *track_of(struct story_log *ch, uint64_t group)
+struct track *track_get(struct story_log *stories, uint64_t group)
 {
-    struct track *t = track_find(ch, group);
+    struct track *t = track_find(stories, group);
 
     if (t == NULL) {
         t = xcalloc(1, sizeof *t);
         t->group = group;
-        HASH_ADD(hh, ch->tracks, group, sizeof t->group, t);
+        HASH_ADD(hh, stories->tracks, group, sizeof t->group, t);
     }
     return t;
 }
 
-void track_delete(struct story_log *ch, struct track *t)
+void track_delete(struct story_log *stories, struct track *t)
 {
-    HASH_DEL(ch->tracks, t);
+    HASH_DEL(stories->tracks, t);
     free(t);
 }
 
-void tracks_release(struct story_log *ch)
+void tracks_release(struct story_log *stories)
 {
-    struct track *t = ch->tracks;
+    struct track *t = stories->tracks;
 
-    HASH_CLEAR(hh, ch->tracks);
+    HASH_CLEAR(hh, stories->tracks);
     while (t != NULL) {
         struct track *next = t->hh.next;
 
@@ -43,7 +43,7 @@ void tracks_release(struct story_log *ch)
     }
 }
 
-struct effect *open_effect(const struct track *t)
+struct effect *track_open_effect(const struct track *t)
 {
     return t->last != NULL && t->last->open ? t->last : NULL;
 }
@@ -57,7 +57,7 @@ static struct effect *effect_add(const struct folding *f, struct story *s, uint6
 
     *effect = (struct effect){.story = s,
                               .group = group,
-                              .name = text_keep(&s->arena, name),
+                              .name = arena_copy_text(&s->arena, name),
                               .from = story_node_name(f, s, owner),
                               .index = f->event->index,
                               .state = GROUP_PENDING,
@@ -85,7 +85,7 @@ struct effect *effect_begin(const struct folding *f, struct story *s, struct tra
     return t->last;
 }
 
-void effect_go_to(struct effect *effect, const char *node)
+void effect_set_owner(struct effect *effect, const char *node)
 {
     struct hops *hops = effect->hops;
     const char *former = effect->to;
@@ -105,7 +105,7 @@ void effect_go_to(struct effect *effect, const char *node)
 }
 
 /* A drain that fails first notes for each group of its node why the group stays. */
-void effects_leave_behind(const struct folding *f, struct story *s)
+void effects_add_undrained(const struct folding *f, struct story *s)
 {
     const struct event *e = f->event;
 
@@ -135,25 +135,25 @@ static struct effect *effect_close(struct effect *effect)
     return earlier;
 }
 
-void story_log_watch_returns(struct story_log *ch, story_log_return told, void *data)
+void story_log_watch_returns(struct story_log *stories, story_log_return on_return, void *data)
 {
-    ch->told = told;
-    ch->told_data = data;
+    stories->on_return = on_return;
+    stories->on_return_data = data;
 }
 
-/* Several stories may have had a part in one absence. It counts once, for the one that began it. */
-void effects_tell_return(const struct story_log *ch, const struct track *t, uint64_t now_ms)
+/* Several stories may share one downtime. It counts once, for the story that began it. */
+void effects_notify_return(const struct story_log *stories, const struct track *t, uint64_t now_ms)
 {
     const struct effect *first = NULL;
 
     for (const struct effect *effect = t->last; effect != NULL; effect = effect->earlier)
         if (effect->left_ms != 0 && (first == NULL || effect->left_ms <= first->left_ms))
             first = effect;
-    if (ch->told != NULL && first != NULL && now_ms >= first->left_ms)
-        ch->told(first->story->kind, now_ms - first->left_ms, ch->told_data);
+    if (stories->on_return != NULL && first != NULL && now_ms >= first->left_ms)
+        stories->on_return(first->story->kind, now_ms - first->left_ms, stories->on_return_data);
 }
 
-void effects_settle(struct track *t, enum group_state outcome, uint64_t now_ms)
+void effects_close(struct track *t, enum group_state outcome, uint64_t now_ms)
 {
     t->settled_ms = now_ms;
     for (struct effect *effect = t->last; effect != NULL; effect = effect_close(effect)) {
@@ -163,19 +163,19 @@ void effects_settle(struct track *t, enum group_state outcome, uint64_t now_ms)
     }
 }
 
-void effects_cut_short(struct story_log *ch)
+void effects_close_as_unknown(struct story_log *stories)
 {
-    for (struct track *t = ch->tracks; t != NULL; t = t->hh.next)
+    for (struct track *t = stories->tracks; t != NULL; t = t->hh.next)
         for (struct effect *effect = t->last; effect != NULL && effect->open;
              effect = effect_close(effect))
             effect->unknown = effect->story->incomplete = true;
-    tracks_release(ch);
+    tracks_release(stories);
 }
 
-void effects_forget(struct story_log *ch, const struct story *s)
+void effects_unlink_story(struct story_log *stories, const struct story *s)
 {
     for (unsigned i = 0; i < s->effect_count; i++) {
-        struct track *t = track_find(ch, s->effects[i]->group);
+        struct track *t = track_find(stories, s->effects[i]->group);
 
         for (struct effect **at = t != NULL ? &t->last : NULL; at != NULL && *at != NULL;
              at = &(*at)->earlier)

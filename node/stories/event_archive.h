@@ -6,7 +6,7 @@
 #include "base/value.h"
 #include "groupmgr/events.h"
 
-/* The oldest events go, a block at a time, when either limit is passed. */
+/* The oldest events are dropped, a block at a time, when either limit is exceeded. */
 enum { ARCHIVE_EVENTS_MAX = 32768, ARCHIVE_BYTES_MAX = 8 << 20, ARCHIVE_BLOCK_EVENTS = 256 };
 
 /* A zeroed struct is an empty archive. */
@@ -28,6 +28,6 @@ void archive_release(struct archive *a);
 /* Copy `e` to *ret, and all that it points to into `a`. */
 void event_copy(const struct event *e, struct arena *a, struct event *ret);
 /* Get a copy of `text` in `a`; NULL for NULL. */
-char *text_keep(struct arena *a, const char *text);
+char *arena_copy_text(struct arena *a, const char *text);
 
 #endif

@@ -1,7 +1,7 @@
 /* Folds the events of groups.
  *
  * An effect begins with an event whose cause is a reason of its own: a request, a node's loss, a
- * failure. All later events of the group belong to it, until the group is as it should be or
+ * failure. All later events of the group belong to it, until the group reaches its desired state or
  * another such reason takes the group over. */
 #include "groupmgr/set_state.h"
 #include "groupmgr/sets.h"
@@ -11,7 +11,7 @@
 /* ------------------------------------------------------------- beginnings */
 
 /* Get the kind of story that the event begins on its own; STORY_NOTE: none. */
-static enum story_kind kind_of(const struct event *e)
+static enum story_kind story_kind_of_event(const struct event *e)
 {
     bool is_queued = ((e->cause >= CAUSE_WAITS_FOR_LOCK && e->cause <= CAUSE_WAITS_FOR_TURN) ||
                       e->cause == CAUSE_WAITS_FOR_PROVIDER || e->cause == CAUSE_WAITS_FOR_SCORE) &&
@@ -57,7 +57,7 @@ static bool is_request(enum story_kind kind)
 }
 
 /* A request for one resource gets the resource's name, while the state still knows it. */
-static struct story *begin_for_resource(const struct folding *f, enum story_kind kind)
+static struct story *begin_resource_story(const struct folding *f, enum story_kind kind)
 {
     const struct group *g = cluster_group(f->cluster, f->event->id);
     bool runs = g != NULL && g->operation.id == f->event->index;
@@ -66,13 +66,13 @@ static struct story *begin_for_resource(const struct folding *f, enum story_kind
 
     if (r != NULL) {
         s->object = OBJECT_RESOURCE;
-        s->name = text_keep(&s->arena, r->name);
+        s->name = arena_copy_text(&s->arena, r->name);
     }
     return s;
 }
 
-static struct story *story_of_kind(const struct folding *f, enum story_kind kind,
-                                   const struct track *t)
+static struct story *join_or_begin_story(const struct folding *f, enum story_kind kind,
+                                         const struct track *t)
 {
     enum command_kind command = f->event->command;
     struct story *s = story_to_continue(f, kind, GROUPS_TOGETHER_MS);
@@ -80,15 +80,15 @@ static struct story *story_of_kind(const struct folding *f, enum story_kind kind
     if (is_request(kind) &&
         (command == COMMAND_RESOURCE_ONLINE || command == COMMAND_RESOURCE_OFFLINE ||
          command == COMMAND_RESOURCE_RESTART))
-        return begin_for_resource(f, kind);
+        return begin_resource_story(f, kind);
     /* The last effect of a group that is in the story is not older than the story. */
     if (s == NULL || s->object != OBJECT_GROUP || (t->last != NULL && t->last->index >= s->index))
         return story_begin(f, kind);
-    story_raise(f, s);
+    story_move_to_top(f, s);
     return s;
 }
 
-/* Return whether the event, whose cause is about a node, shows how the group goes on after it has
+/* Return whether the event, whose cause is about a node, shows how the group continues after it has
  * left that node. The new owner is not what the cause is about. */
 static bool follows_new_owner(const struct event *e, const struct track *t)
 {
@@ -103,8 +103,8 @@ static struct story *story_of_event(const struct folding *f, const struct track 
 {
     const struct event *e = f->event;
     const struct effect *last = t->last;
-    struct story *present = open_effect(t) != NULL ? last->story : NULL;
-    enum story_kind kind = kind_of(e);
+    struct story *present = track_open_effect(t) != NULL ? last->story : NULL;
+    enum story_kind kind = story_kind_of_event(e);
 
     if (e->cause == CAUSE_COPY_DRAINED) {
         const struct node *n = cluster_node(f->cluster, e->node);
@@ -116,7 +116,7 @@ static struct story *story_of_event(const struct folding *f, const struct track 
     if (e->cause == CAUSE_ENDING && e->from == GROUP_OFFLINE && e->to == GROUP_PENDING &&
         e->command != COMMAND_NODE_DOWN)
         return present;
-    if (cause_is_of_node(e->cause))
+    if (cause_is_node_event(e->cause))
         return follows_new_owner(e, t) ? last->story : story_of_node(f, former, e->cause);
     /* A member that has stopped starts again if the call for its set is undone. */
     if (e->id >= COPY_ID_MIN && last != NULL && last->story->kind == STORY_STOP &&
@@ -124,39 +124,39 @@ static struct story *story_of_event(const struct folding *f, const struct track 
         return last->story;
     if (kind != STORY_NOTE) {
         /* The id of an operation is the index of its request. */
-        bool goes_on = last != NULL && last->story->kind == kind &&
-                       (last->index == e->index ||
-                        (last->open && (!is_request(kind) || e->operation <= last->index)));
+        bool continues = last != NULL && last->story->kind == kind &&
+                         (last->index == e->index ||
+                          (last->open && (!is_request(kind) || e->operation <= last->index)));
 
-        return goes_on ? last->story : story_of_kind(f, kind, t);
+        return continues ? last->story : join_or_begin_story(f, kind, t);
     }
     if (present != NULL)
         return present;
     if (e->node == former && (e->to != GROUP_PENDING || e->from == e->to))
         return NULL;
     struct story *s = story_of_command(f);
-    return s != NULL ? s : story_of_kind(f, STORY_AUTO_START, t);
+    return s != NULL ? s : join_or_begin_story(f, STORY_AUTO_START, t);
 }
 
-/* ----------------------------------------------------------------- course */
+/* --------------------------------------------------------------- progress */
 
-static bool state_runs(uint32_t state)
+static bool is_running_state(uint32_t state)
 {
     return state == GROUP_ONLINE || state == GROUP_PARTIAL_ONLINE;
 }
 
-/* A group that is asked to stop is not missed, and the start of one resource interrupts nothing. */
+/* Return whether `s` counts downtime. A requested stop, or the start of one resource, does not. */
 static bool counts_as_away(const struct story *s)
 {
     return s->kind != STORY_STOP && s->kind != STORY_END &&
            !(s->kind == STORY_START && s->object == OBJECT_RESOURCE);
 }
 
-static void advance(const struct folding *f, struct effect *effect, bool is_new)
+static void update_effect(const struct folding *f, struct effect *effect, bool is_new)
 {
     const struct event *e = f->event;
     struct story *s = effect->story;
-    bool ran = state_runs(e->from);
+    bool ran = is_running_state(e->from);
 
     if (is_new && s->kind == STORY_DEPARTURE && s->cause != CAUSE_NONE &&
         (ran || e->from == GROUP_PENDING) && effect->left_ms == 0) {
@@ -165,27 +165,27 @@ static void advance(const struct folding *f, struct effect *effect, bool is_new)
     }
     if (is_new && s->kind == STORY_OUTAGE && (ran || e->from == GROUP_PENDING))
         effect->left_ms = s->outage->from_ms;
-    /* Starting the rest of a group that runs in part interrupts nothing either. */
+    /* Starting the rest of a group that is partly online interrupts nothing either. */
     bool completes = s->kind == STORY_START && e->from == GROUP_PARTIAL_ONLINE;
-    if (ran && !state_runs(e->to) && effect->left_ms == 0 && counts_as_away(s) && !completes)
+    if (ran && !is_running_state(e->to) && effect->left_ms == 0 && counts_as_away(s) && !completes)
         effect->left_ms = e->stamp_ms;
     if (e->cause == CAUSE_CANCELLED || e->cause == CAUSE_RETURNED ||
         e->cause == CAUSE_STAYED_ONLINE)
         effect->setback = e->cause;
     effect->ran_whole |= e->from == GROUP_ONLINE;
     effect->state = (enum group_state)e->to;
-    effect_go_to(effect, story_node_name(f, s, e->node));
+    effect_set_owner(effect, story_node_name(f, s, e->node));
 }
 
-/* Return whether the event leaves the group as it should be. */
-static bool settles(const struct folding *f, const struct effect *effect)
+/* Return whether the event leaves the group in its desired state. */
+static bool reaches_desired_state(const struct folding *f, const struct effect *effect)
 {
     const struct event *e = f->event;
 
     if (e->cause == CAUSE_DELETED && e->command == COMMAND_GROUP_DELETE)
         return true;
     /* An event with a code gives an operation up, and the group may have run all along. */
-    if (state_runs(e->to))
+    if (is_running_state(e->to))
         return e->from != e->to || (e->code != 0 && effect->left_ms == 0);
     if (e->to != GROUP_OFFLINE)
         return false;
@@ -202,7 +202,7 @@ static uint32_t former_owner(const struct folding *f, const struct track *t)
 {
     if (t->owner != 0)
         return t->owner;
-    if (cause_is_of_node(f->event->cause) && f->event->about != 0)
+    if (cause_is_node_event(f->event->cause) && f->event->about != 0)
         return f->event->about;
     const struct reason r = event_reason(f->event);
     const struct node *n =
@@ -210,29 +210,30 @@ static uint32_t former_owner(const struct folding *f, const struct track *t)
     return n != NULL ? n->id : f->event->node;
 }
 
-static void settle_if_unwanted(struct story_log *ch, const struct cluster *c, const struct group *g)
+static void close_if_desired_offline(struct story_log *stories, const struct cluster *c,
+                                     const struct group *g)
 {
     if (g->state != GROUP_OFFLINE || g->persistent_online || g->operation.kind != OPERATION_NONE)
         return;
-    struct track *t = track_of(ch, g->id);
-    if (open_effect(t) != NULL)
-        effects_settle(t, GROUP_OFFLINE, cluster_now_ms(c));
+    struct track *t = track_get(stories, g->id);
+    if (track_open_effect(t) != NULL)
+        effects_close(t, GROUP_OFFLINE, cluster_now_ms(c));
 }
 
-void fold_offline_call(struct story_log *ch, const struct cluster *c, const char *name)
+void fold_offline_call(struct story_log *stories, const struct cluster *c, const char *name)
 {
     const struct group *g = name != NULL ? cluster_group_by_name(c, name) : NULL;
 
     if (g != NULL && !group_is_set(g))
-        settle_if_unwanted(ch, c, g);
+        close_if_desired_offline(stories, c, g);
     for (unsigned i = 0; g != NULL && i < g->member_count; i++)
-        settle_if_unwanted(ch, c, g->members[i]);
+        close_if_desired_offline(stories, c, g->members[i]);
 }
 
 void fold_group(const struct folding *f)
 {
     const struct event *e = f->event;
-    struct track *t = track_of(f->story_log, e->id);
+    struct track *t = track_get(f->story_log, e->id);
     uint32_t former = former_owner(f, t);
     struct story *s = story_of_event(f, t, former);
 
@@ -247,15 +248,15 @@ void fold_group(const struct folding *f)
         bool is_new = t->last == NULL || t->last->story != s;
         struct effect *effect = effect_begin(f, s, t, e->name, former);
 
-        advance(f, effect, is_new);
-        if (settles(f, effect)) {
-            if (state_runs(e->to))
-                effects_tell_return(f->story_log, t, e->stamp_ms);
+        update_effect(f, effect, is_new);
+        if (reaches_desired_state(f, effect)) {
+            if (is_running_state(e->to))
+                effects_notify_return(f->story_log, t, e->stamp_ms);
             else if (e->id >= COPY_ID_MIN)
                 effect->left_ms = 0; /* A member that stays Offline as a spare was not away. */
-            effects_settle(t, effect->state, e->stamp_ms);
+            effects_close(t, effect->state, e->stamp_ms);
         }
-        story_take(f, s);
+        story_add_event(f, s);
     }
     if (e->cause == CAUSE_DELETED &&
         (e->command == COMMAND_GROUP_DELETE ||

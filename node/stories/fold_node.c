@@ -1,4 +1,4 @@
-/* Folds the events of nodes: a node goes and comes, is paused, drained and resumed. */
+/* Folds the events of nodes: a node goes down, comes up, is paused, drained and resumed. */
 #include "node/stories/event_reason.h"
 #include "node/stories/fold.h"
 
@@ -8,7 +8,7 @@ enum { TOGETHER_MS = 10000 };
 /* ---------------------------------------------------------------- finding */
 
 /* Get the newest story of `kind` about `node`, unless it is over. */
-static struct story *going_on(const struct folding *f, enum story_kind kind, uint32_t node)
+static struct story *find_open_story(const struct folding *f, enum story_kind kind, uint32_t node)
 {
     struct story *s = f->story_log->newest;
 
@@ -19,7 +19,8 @@ static struct story *going_on(const struct folding *f, enum story_kind kind, uin
 }
 
 /* Get the story of `kind` and `node` that the event's command has begun; `node` 0: of any. */
-static struct story *of_this_command(const struct folding *f, enum story_kind kind, uint32_t node)
+static struct story *find_story_of_command(const struct folding *f, enum story_kind kind,
+                                           uint32_t node)
 {
     for (struct story *s = f->story_log->newest; s != NULL && s->index == f->event->index;
          s = s->older)
@@ -38,25 +39,25 @@ struct story *story_of_command(const struct folding *f)
     return still->node_index == f->event->index ? still->story : NULL;
 }
 
-static struct story *found_or_begun(const struct folding *f, struct story *found,
-                                    enum story_kind kind)
+static struct story *existing_or_new_story(const struct folding *f, struct story *found,
+                                           enum story_kind kind)
 {
     return found != NULL ? found : story_begin(f, kind);
 }
 
 /* A fencing that has failed may leave its node up for months: that story has ended. */
-static struct story *departure_of(const struct folding *f, uint32_t node)
+static struct story *find_departure(const struct folding *f, uint32_t node)
 {
-    struct story *s = going_on(f, STORY_DEPARTURE, node);
+    struct story *s = find_open_story(f, STORY_DEPARTURE, node);
     bool has_ended = s != NULL && s->cause == CAUSE_NONE && !s->leaving &&
                      s->fencing == CAUSE_FENCING_FAILED && s->index != f->event->index;
 
     return has_ended ? NULL : s;
 }
 
-static struct story *departure(const struct folding *f)
+static struct story *find_or_begin_departure(const struct folding *f)
 {
-    struct story *s = departure_of(f, f->event->node);
+    struct story *s = find_departure(f, f->event->node);
 
     if (s == NULL) {
         s = story_begin(f, STORY_DEPARTURE);
@@ -65,7 +66,7 @@ static struct story *departure(const struct folding *f)
     return s;
 }
 
-bool cause_is_of_node(enum cause cause)
+bool cause_is_node_event(enum cause cause)
 {
     switch (cause) {
     case CAUSE_NODE_LEASE_EXPIRED:
@@ -87,7 +88,8 @@ bool cause_is_of_node(enum cause cause)
 }
 
 /* Begin the story of a node whose own event fell into a gap, or whose story was dropped. */
-static struct story *begin_late(const struct folding *f, enum story_kind kind, uint32_t node)
+static struct story *begin_incomplete_story(const struct folding *f, enum story_kind kind,
+                                            uint32_t node)
 {
     struct story *s = story_begin(f, kind);
     enum cause cause = f->event->cause;
@@ -112,22 +114,22 @@ struct story *story_of_node(const struct folding *f, uint32_t node, enum cause c
                            : cause == CAUSE_EVICTED   ? STORY_EVICTION
                            : cause == CAUSE_RECOVERED ? STORY_RECOVERY
                                                       : STORY_DEPARTURE;
-    struct story *s = of_this_command(f, kind, kind == STORY_RECOVERY ? 0 : node);
+    struct story *s = find_story_of_command(f, kind, kind == STORY_RECOVERY ? 0 : node);
 
     if (s == NULL && kind == STORY_RECOVERY)
         for (s = f->story_log->newest; s != NULL && s->kind != kind;)
             s = s->older;
     if (s == NULL)
-        s = going_on(f, kind, node);
+        s = find_open_story(f, kind, node);
     if (s == NULL && kind == STORY_DEPARTURE)
         s = outage_of_node(f, node);
-    return s != NULL ? s : begin_late(f, kind, node);
+    return s != NULL ? s : begin_incomplete_story(f, kind, node);
 }
 
-/* ------------------------------------------------------- going and coming */
+/* ------------------------------------------------------------ down and up */
 
-/* The leader's word on the node's silence follows the events of the node's groups. */
-static void count_from_last_sign(struct story *s, const struct event *e)
+/* Count downtimes from the node's last contact, which the leader reports after the group events. */
+static void apply_reported_silence(struct story *s, const struct event *e)
 {
     uint64_t ms = event_reason(e).number;
 
@@ -139,49 +141,49 @@ static void count_from_last_sign(struct story *s, const struct event *e)
             s->effects[i]->left_ms = s->silence.from_ms;
 }
 
-static struct story *go_down(const struct folding *f)
+static struct story *fold_node_down(const struct folding *f)
 {
     const struct event *e = f->event;
-    struct story *pause = going_on(f, STORY_PAUSE, e->node);
-    bool has_story = departure_of(f, e->node) != NULL;
+    struct story *pause = find_open_story(f, STORY_PAUSE, e->node);
+    bool has_story = find_departure(f, e->node) != NULL;
     struct story *outage = outage_of_departure(f, has_story);
 
     if (pause != NULL)
         pause->over = true;
     if (outage != NULL && !has_story)
         return outage;
-    struct story *s = departure(f);
-    /* The last nodes of a cluster that stops have no majority to report that they are done. */
+    struct story *s = find_or_begin_departure(f);
+    /* The last nodes of a cluster that stops have no quorum to report that they are done. */
     s->cause = s->leaving && e->cause == CAUSE_NODE_RESTARTED && outage_is_recent(f)
                    ? CAUSE_NODE_STOPPED
                    : e->cause;
     if (e->cause != CAUSE_NODE_STOPPED)
-        s->silence = renewal_gaps_present(&f->story_log->silences, e->node);
+        s->silence = renewal_gaps_current(&f->story_log->silences, e->node);
     if (s->silence.ms == 0)
         s->silence.from_ms = e->stamp_ms;
     return s;
 }
 
-static struct story *arrive(const struct folding *f, uint64_t absence_ms)
+static struct story *add_arrival(const struct folding *f, uint64_t absence_ms)
 {
     struct story *s = absence_ms == 0 ? story_to_continue(f, STORY_ARRIVAL, TOGETHER_MS) : NULL;
 
-    s = found_or_begun(f, s != NULL && s->absence_ms == 0 ? s : NULL, STORY_ARRIVAL);
+    s = existing_or_new_story(f, s != NULL && s->absence_ms == 0 ? s : NULL, STORY_ARRIVAL);
     s->absence_ms = absence_ms;
     story_add_name(s, &s->names, f->event->name);
     return s;
 }
 
-static struct story *come_up(const struct folding *f)
+static struct story *fold_node_up(const struct folding *f)
 {
     const struct event *e = f->event;
-    struct story *gone = going_on(f, STORY_DEPARTURE, e->node);
-    const struct story *took = outage_of_node(f, e->node);
-    uint64_t left_ms = took != NULL   ? took->outage->from_ms
-                       : gone != NULL ? gone->silence.from_ms
-                                      : 0;
+    struct story *gone = find_open_story(f, STORY_DEPARTURE, e->node);
+    const struct story *explaining_outage = outage_of_node(f, e->node);
+    uint64_t left_ms = explaining_outage != NULL ? explaining_outage->outage->from_ms
+                       : gone != NULL            ? gone->silence.from_ms
+                                                 : 0;
     uint64_t absence_ms = left_ms != 0 && left_ms < e->stamp_ms ? e->stamp_ms - left_ms : 0;
-    struct story *outage = gone != NULL || took != NULL ? outage_of_arrival(f) : NULL;
+    struct story *outage = gone != NULL || explaining_outage != NULL ? outage_of_arrival(f) : NULL;
 
     if (gone != NULL) {
         gone->over = true;
@@ -190,11 +192,11 @@ static struct story *come_up(const struct folding *f)
     }
     if (outage != NULL)
         return outage;
-    return gone != NULL && gone->cause == CAUSE_NODE_RESTARTED ? gone : arrive(f, absence_ms);
+    return gone != NULL && gone->cause == CAUSE_NODE_RESTARTED ? gone : add_arrival(f, absence_ms);
 }
 
 /* A node reports why it lost its lease in the command that brings it up again. */
-static struct story *tell_lapse(const struct folding *f)
+static struct story *fold_lease_loss_cause(const struct folding *f)
 {
     struct story *s = f->story_log->newest;
 
@@ -210,36 +212,37 @@ static struct story *tell_lapse(const struct folding *f)
     return s;
 }
 
-static struct story *evict(const struct folding *f)
+static struct story *fold_eviction(const struct folding *f)
 {
-    struct story *gone = going_on(f, STORY_DEPARTURE, f->event->node);
+    struct story *gone = find_open_story(f, STORY_DEPARTURE, f->event->node);
 
     if (gone != NULL)
         gone->over = true;
-    return found_or_begun(f, of_this_command(f, STORY_EVICTION, f->event->node), STORY_EVICTION);
+    return existing_or_new_story(f, find_story_of_command(f, STORY_EVICTION, f->event->node),
+                                 STORY_EVICTION);
 }
 
 /* ------------------------------------------------------- pausing, fencing */
 
-static struct story *drain(const struct folding *f)
+static struct story *fold_drain(const struct folding *f)
 {
     const struct event *e = f->event;
-    struct story *s = departure_of(f, e->node);
+    struct story *s = find_departure(f, e->node);
 
     if (s == NULL || !s->leaving)
-        s = going_on(f, STORY_PAUSE, e->node);
+        s = find_open_story(f, STORY_PAUSE, e->node);
     /* A node that is paused may be drained later, and again: each is a story. */
     if (s == NULL || (e->cause == CAUSE_DRAIN && !s->leaving && s->index != e->index))
         s = story_begin(f, STORY_PAUSE);
     s->drain = e->cause;
     if (e->cause == CAUSE_DRAIN_FAILED)
-        effects_leave_behind(f, s);
+        effects_add_undrained(f, s);
     return s;
 }
 
-static struct story *resume(const struct folding *f)
+static struct story *fold_resume(const struct folding *f)
 {
-    struct story *pause = going_on(f, STORY_PAUSE, f->event->node);
+    struct story *pause = find_open_story(f, STORY_PAUSE, f->event->node);
 
     if (pause != NULL)
         pause->over = true;
@@ -253,42 +256,43 @@ static struct story *story_of_event(const struct folding *f)
 
     switch (e->cause) {
     case CAUSE_NODE_UP:
-        return come_up(f);
+        return fold_node_up(f);
     case CAUSE_NODE_LEAVING:
-        s = departure(f);
+        s = find_or_begin_departure(f);
         s->leaving = true;
         return s;
     case CAUSE_EVICTED:
-        return evict(f);
+        return fold_eviction(f);
     case CAUSE_RECOVERED:
-        return found_or_begun(f, of_this_command(f, STORY_RECOVERY, 0), STORY_RECOVERY);
+        return existing_or_new_story(f, find_story_of_command(f, STORY_RECOVERY, 0),
+                                     STORY_RECOVERY);
     case CAUSE_PAUSED:
         return story_begin(f, STORY_PAUSE);
     case CAUSE_RESUMED:
-        return resume(f);
+        return fold_resume(f);
     case CAUSE_DRAIN:
     case CAUSE_DRAIN_COMPLETED:
     case CAUSE_DRAIN_FAILED:
-        return drain(f);
+        return fold_drain(f);
     case CAUSE_FENCING_ATTEMPT:
     case CAUSE_FENCING_LEVEL_FAILED:
     case CAUSE_POWERED_ON:
-        return departure_of(f, e->node);
+        return find_departure(f, e->node);
     default:
         break;
     }
     if (cause_is_lapse(e->cause))
-        return tell_lapse(f);
+        return fold_lease_loss_cause(f);
     if (e->to == NODE_DOWN && e->from != e->to)
-        return go_down(f);
+        return fold_node_down(f);
     if (e->cause == CAUSE_NODE_LEASE_EXPIRED) {
         s = story_of_node(f, e->node, e->cause);
-        count_from_last_sign(s, e);
+        apply_reported_silence(s, e);
         return s;
     }
     if (e->cause < CAUSE_FENCING_BEGUN || e->cause > CAUSE_FENCING_CONFIRMED)
         return NULL;
-    s = departure(f);
+    s = find_or_begin_departure(f);
     s->fencing = e->cause;
     return s;
 }
@@ -301,6 +305,6 @@ bool fold_node(const struct folding *f)
     struct story *s = is_own && e->cause != CAUSE_JOINED ? story_of_event(f) : NULL;
 
     if (s != NULL)
-        story_take(f, s);
+        story_add_event(f, s);
     return s != NULL;
 }

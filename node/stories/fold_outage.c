@@ -1,47 +1,44 @@
-/* Folds all that a time without a majority has caused into one story.
- *
- * While there is a majority, pulses keep the log going, or say for how long it has rested. So any
- * other standstill that is longer than a lease may have expired all leases. A clock that jumps
- * leaves the same hole in the stamps: therefore the story begins only with an event that bears the
- * outage out. That is a lease that ran out, or a node that comes up, unless the other nodes' own
- * clocks show the jump. The loss of a node does not, since the next leader's clock may be ahead,
- * unless no node has renewed.
- *
- * A jump shows only with the second renewal after it. A story that began sooner is taken back. */
+/* Folds all that a loss of quorum has caused into one story. With quorum, lease renewals ("pulses")
+ * keep the Raft log going, or record how long it was idle. So any other standstill that is longer
+ * than a lease may have expired all leases. But a clock jump leaves the same hole in the
+ * timestamps, so the story begins only with an event that confirms the outage: a lease that
+ * expired, or a node that comes up, unless the other nodes' own clocks show a jump. The loss of a
+ * node confirms it only if no node has renewed, since the next leader's clock may be ahead. A jump
+ * shows only with the second renewal after it; a story that began sooner is corrected then. */
 #include "node/stories/fold.h"
 
-/* Nodes come up, and monitors report the end of their leases, within this time after an outage. */
+/* Nodes come up, and monitors report expired leases, within this time after an outage. */
 enum { AFTERMATH_MS = 30000 };
 
-void outage_begin_command(struct story_log *ch, const struct cluster *c)
+void outage_begin_command(struct story_log *stories, const struct cluster *c)
 {
-    struct standstill *still = &ch->standstill;
-    uint64_t from_ms = ch->silences.command_ms, now_ms = cluster_now_ms(c);
+    struct standstill *still = &stories->standstill;
+    uint64_t from_ms = stories->silences.command_ms, now_ms = cluster_now_ms(c);
 
     if (from_ms == 0 || !silence_outlasts_leases(c, from_ms, now_ms))
         return;
-    /* A majority that was gone again before it had done anything has not ended the standstill. */
+    /* A quorum that was lost again before it had done anything has not ended the standstill. */
     if (still->story == NULL && still->to_ms != 0 && still->to_ms <= from_ms &&
         !silence_outlasts_leases(c, still->to_ms, from_ms)) {
         from_ms = still->from_ms;
     } else {
-        still->is_vague = ch->silences.rests;
-        renewal_gaps_mark(&ch->silences);
+        still->is_vague = stories->silences.rests;
+        renewal_gaps_set_baseline(&stories->silences);
     }
     *still = (struct standstill){from_ms, now_ms, still->is_vague, .index = cluster_index(c)};
 }
 
 /* Return whether the standstill is no outage, as far as the nodes' own clocks show by now. */
-static bool is_jump(const struct story_log *ch, const struct cluster *c)
+static bool is_clock_jump(const struct story_log *stories, const struct cluster *c)
 {
-    const struct standstill *still = &ch->standstill;
-    uint64_t jump_ms = renewal_gaps_jump_ms(&ch->silences);
+    const struct standstill *still = &stories->standstill;
+    uint64_t jump_ms = renewal_gaps_jump_ms(&stories->silences);
 
     return jump_ms != 0 && !silence_outlasts_leases(c, still->from_ms + jump_ms, still->to_ms);
 }
 
-/* Take `jump_ms` out of the times of `s`, which all count from the beginning of its outage. */
-static void take_back(struct story *s, uint64_t jump_ms)
+/* Subtract `jump_ms` from the times of `s`, which all count from the beginning of its outage. */
+static void subtract_jump(struct story *s, uint64_t jump_ms)
 {
     struct outage *o = s->outage;
 
@@ -56,47 +53,48 @@ static void take_back(struct story *s, uint64_t jump_ms)
     o->from_ms += jump_ms;
 }
 
-void outage_note_rest(struct story_log *ch, const struct cluster *c, uint64_t from_ms, uint64_t ms)
+void outage_note_idle_time(struct story_log *stories, const struct cluster *c, uint64_t from_ms,
+                           uint64_t ms)
 {
-    struct standstill *still = &ch->standstill;
+    struct standstill *still = &stories->standstill;
 
-    if (from_ms == ch->silences.command_ms) {
-        renewal_gaps_pass_rest(&ch->silences, c, ms);
+    if (from_ms == stories->silences.command_ms) {
+        renewal_gaps_skip_idle(&stories->silences, c, ms);
         return;
     }
-    /* The leader that woke the log had just started. A node that has seen the rest tells of it. */
+    /* The leader that resumed the idle log had just started; another node reports the time. */
     if (!still->is_vague || still->from_ms != from_ms)
         return;
     if (ms > still->to_ms - from_ms)
         ms = still->to_ms - from_ms;
-    renewal_gaps_take_out(&ch->silences, from_ms, ms);
+    renewal_gaps_subtract_jump(&stories->silences, from_ms, ms);
     still->from_ms += ms;
     still->is_vague = false;
     if (still->story != NULL) {
-        take_back(still->story, ms);
+        subtract_jump(still->story, ms);
         still->story->outage->is_vague = false;
     } else if (!silence_outlasts_leases(c, still->from_ms, still->to_ms)) {
         *still = (struct standstill){0};
     }
 }
 
-/* The verdict is final, so it waits for a lease: by then no renewal is one that was held up. */
-void outage_end_command(struct story_log *ch, const struct cluster *c)
+/* Deciding on a clock jump is final, so wait for one lease: by then no delayed renewal is left. */
+void outage_end_command(struct story_log *stories, const struct cluster *c)
 {
-    struct standstill *still = &ch->standstill;
+    struct standstill *still = &stories->standstill;
     uint64_t now_ms = cluster_now_ms(c), length_ms = still->to_ms - still->from_ms;
 
     if (now_ms > still->to_ms + AFTERMATH_MS || !silence_outlasts_leases(c, still->to_ms, now_ms) ||
-        !is_jump(ch, c))
+        !is_clock_jump(stories, c))
         return;
-    uint64_t jump_ms = renewal_gaps_jump_ms(&ch->silences);
+    uint64_t jump_ms = renewal_gaps_jump_ms(&stories->silences);
     if (jump_ms > length_ms)
         jump_ms = length_ms;
     if (still->story != NULL) {
-        take_back(still->story, jump_ms);
+        subtract_jump(still->story, jump_ms);
         still->story->outage->jump_ms = jump_ms;
     }
-    renewal_gaps_take_out(&ch->silences, still->from_ms, jump_ms);
+    renewal_gaps_subtract_jump(&stories->silences, still->from_ms, jump_ms);
     *still = (struct standstill){0};
 }
 
@@ -111,10 +109,10 @@ bool outage_is_recent(const struct folding *f)
 static bool follows_outage(const struct folding *f)
 {
     return outage_is_recent(f) &&
-           (f->story_log->standstill.story != NULL || !is_jump(f->story_log, f->cluster));
+           (f->story_log->standstill.story != NULL || !is_clock_jump(f->story_log, f->cluster));
 }
 
-static struct story *outage_story(const struct folding *f)
+static struct story *find_or_begin_outage(const struct folding *f)
 {
     struct standstill *still = &f->story_log->standstill;
 
@@ -122,24 +120,24 @@ static struct story *outage_story(const struct folding *f)
         return still->story;
     struct story *s = still->story = story_begin(f, STORY_OUTAGE);
     s->object = OBJECT_CLUSTER;
-    s->name = text_keep(&s->arena, cluster_name(f->cluster));
+    s->name = arena_copy_text(&s->arena, cluster_name(f->cluster));
     s->outage = arena_alloc(&s->arena, sizeof *s->outage);
     *s->outage = (struct outage){
         .from_ms = still->from_ms, .to_ms = still->to_ms, .is_vague = still->is_vague};
     return s;
 }
 
-struct story *outage_of_lapse(const struct folding *f, struct silence silence)
+struct story *outage_of_lease_expiry(const struct folding *f, struct silence silence)
 {
     bool is_explained = follows_outage(f) && silence.from_ms < f->story_log->standstill.to_ms;
 
-    return is_explained ? outage_story(f) : NULL;
+    return is_explained ? find_or_begin_outage(f) : NULL;
 }
 
 /* ------------------------------------------------------------------ nodes */
 
-/* Note in `s` that the event's node has gone or come. */
-static void note_node(const struct folding *f, struct story *s, struct story_names *list)
+/* Note in `s` that the event's node has gone down or come up. */
+static void add_outage_node(const struct folding *f, struct story *s, struct story_names *list)
 {
     struct standstill *still = &f->story_log->standstill;
     const struct node *n = NULL;
@@ -152,7 +150,7 @@ static void note_node(const struct folding *f, struct story *s, struct story_nam
     s->outage->is_total |= n == NULL;
 }
 
-static struct casualty *casualty_of(const struct story *s, uint32_t node)
+static struct casualty *find_casualty(const struct story *s, uint32_t node)
 {
     for (unsigned i = 0; s->kind == STORY_OUTAGE && i < s->outage->casualty_count; i++)
         if (s->outage->casualties[i].node == node)
@@ -163,7 +161,7 @@ static struct casualty *casualty_of(const struct story *s, uint32_t node)
 struct story *outage_of_node(const struct folding *f, uint32_t node)
 {
     for (struct story *s = f->story_log->newest; s != NULL && s->kind != STORY_GAP; s = s->older) {
-        const struct casualty *casualty = casualty_of(s, node);
+        const struct casualty *casualty = find_casualty(s, node);
 
         if (casualty != NULL)
             return casualty->back_index == 0 || casualty->back_index == f->event->index ? s : NULL;
@@ -171,13 +169,13 @@ struct story *outage_of_node(const struct folding *f, uint32_t node)
     return NULL;
 }
 
-/* Return whether any node has renewed its lease since the log went on. */
-static bool is_any_heard(const struct folding *f)
+/* Return whether any node has renewed its lease since the Raft log resumed. */
+static bool any_node_has_renewed(const struct folding *f)
 {
-    const struct story_log *ch = f->story_log;
+    const struct story_log *stories = f->story_log;
 
     for (const struct node *n = NULL; (n = cluster_next_node(f->cluster, n)) != NULL;)
-        if (renewal_gaps_heard_ms(&ch->silences, n->id) >= ch->standstill.to_ms)
+        if (renewal_gaps_last_renewal_ms(&stories->silences, n->id) >= stories->standstill.to_ms)
             return true;
     return false;
 }
@@ -188,15 +186,15 @@ struct story *outage_of_departure(const struct folding *f, bool has_story)
     const struct standstill *still = &f->story_log->standstill;
     bool restarts = e->cause == CAUSE_NODE_RESTARTED;
     /* An event that has a story already cannot begin another. */
-    bool may_begin = !has_story && follows_outage(f) && (restarts || !is_any_heard(f));
+    bool may_begin = !has_story && follows_outage(f) && (restarts || !any_node_has_renewed(f));
 
     if (e->cause == CAUSE_NODE_STOPPED || (still->story == NULL && !may_begin) ||
-        renewal_gaps_heard_ms(&f->story_log->silences, e->node) >= still->to_ms)
+        renewal_gaps_last_renewal_ms(&f->story_log->silences, e->node) >= still->to_ms)
         return NULL;
-    struct story *s = outage_story(f);
+    struct story *s = find_or_begin_outage(f);
     struct outage *o = s->outage;
 
-    note_node(f, s, restarts ? &o->restarted : &o->lost);
+    add_outage_node(f, s, restarts ? &o->restarted : &o->lost);
     if (!has_story && o->casualty_count < NODES_MAX)
         o->casualties[o->casualty_count++] = (struct casualty){.node = e->node};
     return s;
@@ -206,17 +204,17 @@ struct story *outage_of_arrival(const struct folding *f)
 {
     const struct event *e = f->event;
     const struct standstill *still = &f->story_log->standstill;
-    struct story *took = outage_of_node(f, e->node);
+    struct story *earlier = outage_of_node(f, e->node);
 
-    if (took != NULL)
-        casualty_of(took, e->node)->back_index = e->index;
+    if (earlier != NULL)
+        find_casualty(earlier, e->node)->back_index = e->index;
     if (still->story != NULL && still->node_index == e->index)
         return still->story; /* The node has restarted. */
-    if (!follows_outage(f) || (took != NULL && took == still->story) ||
-        renewal_gaps_heard_ms(&f->story_log->silences, e->node) >= still->to_ms)
+    if (!follows_outage(f) || (earlier != NULL && earlier == still->story) ||
+        renewal_gaps_last_renewal_ms(&f->story_log->silences, e->node) >= still->to_ms)
         return NULL;
-    struct story *s = outage_story(f);
+    struct story *s = find_or_begin_outage(f);
 
-    note_node(f, s, &s->outage->returned);
+    add_outage_node(f, s, &s->outage->returned);
     return s;
 }

@@ -8,11 +8,11 @@
 #include "node/stories/text.h"
 
 /* A person who builds a cluster manually pauses between commands. */
-enum { SITTING_MS = 5 * 60000 };
-/* A script does not pause for so long. */
+enum { MANUAL_PAUSE_MS = 5 * 60000 };
+/* Commands that are at most this far apart come from a script. */
 enum { SCRIPT_MS = 2000 };
 
-static bool is_setting(const struct event *e)
+static bool is_settings_event(const struct event *e)
 {
     /* Nodes find networks and interfaces automatically. A group changes its state when it gains or
      * loses a resource, which has an event of its own. */
@@ -32,7 +32,7 @@ static bool is_setting(const struct event *e)
 }
 
 /* Get what the event has changed of its object. The text of a *_SET command lists the settings. */
-static const char *part_changed(const struct event *e)
+static const char *changed_part_text(const struct event *e)
 {
     const struct command_info *info = command_info(e->command);
 
@@ -41,37 +41,37 @@ static const char *part_changed(const struct event *e)
     return info->changes != NULL ? info->changes : "settings";
 }
 
-static bool is_before_a_start(const struct story *s)
+static bool has_newer_start_story(const struct story *s)
 {
     while (s != NULL && s->kind != STORY_START)
         s = s->newer;
     return s != NULL;
 }
 
-static struct story *story_of_sitting(const struct folding *f)
+static struct story *find_or_begin_settings_story(const struct folding *f)
 {
-    struct story *s = story_to_continue(f, STORY_SETTINGS, SITTING_MS);
+    struct story *s = story_to_continue(f, STORY_SETTINGS, MANUAL_PAUSE_MS);
 
     /* A story takes only the changes of a script if it has no space to name another, or if it would
      * rise above a start: an old creation would then stand after the start of its group. */
-    if (s != NULL && (s->sitting->changes.count == STORY_NAMES_MAX ||
-                      s->sitting->created_names.count == STORY_NAMES_MAX || is_before_a_start(s)))
+    if (s != NULL && (s->edits->changes.count == STORY_NAMES_MAX ||
+                      s->edits->created_names.count == STORY_NAMES_MAX || has_newer_start_story(s)))
         s = story_to_continue(f, STORY_SETTINGS, SCRIPT_MS);
     if (s != NULL)
         return s;
     s = story_begin(f, STORY_SETTINGS);
-    s->sitting = arena_alloc(&s->arena, sizeof *s->sitting);
-    *s->sitting = (struct sitting){0};
+    s->edits = arena_alloc(&s->arena, sizeof *s->edits);
+    *s->edits = (struct settings_edits){0};
     return s;
 }
 
-static void note_change(struct story *s, const struct event *e)
+static void record_change(struct story *s, const struct event *e)
 {
     const char *name = e->object == OBJECT_CLUSTER ? "the cluster" : e->name;
     char *change = NULL;
 
     story_add_name(s, &s->names, name);
-    if (s->sitting->changes.has_more)
+    if (s->edits->changes.has_more)
         return; /* The list is full. */
     if (e->cause == CAUSE_RENAMED) {
         const struct reason r = event_reason(e);
@@ -80,8 +80,8 @@ static void note_change(struct story *s, const struct event *e)
             change = xasprintf("the name of %s to %s", r.subject, name);
     }
     if (change == NULL)
-        change = xasprintf("%s of %s", part_changed(e), name);
-    story_add_name(s, &s->sitting->changes, change);
+        change = xasprintf("%s of %s", changed_part_text(e), name);
+    story_add_name(s, &s->edits->changes, change);
     free(change);
 }
 
@@ -89,24 +89,24 @@ bool fold_settings(const struct folding *f)
 {
     const struct event *e = f->event;
 
-    if (!is_setting(e))
+    if (!is_settings_event(e))
         return false;
     if (e->id >= COPY_ID_MIN && (e->object == OBJECT_GROUP || e->object == OBJECT_RESOURCE))
         return true; /* The event of the set or the original stands for its copies. */
-    struct story *s = story_of_sitting(f);
-    struct sitting *sitting = s->sitting;
+    struct story *s = find_or_begin_settings_story(f);
+    struct settings_edits *edits = s->edits;
 
     if (e->cause == CAUSE_CREATED) {
-        sitting->created[e->object]++;
-        story_add_name(s, &sitting->created_names, e->name);
+        edits->created[e->object]++;
+        story_add_name(s, &edits->created_names, e->name);
     } else if (e->cause == CAUSE_DELETED) {
-        sitting->deleted[e->object]++;
-        story_add_name(s, &sitting->deleted_names, e->name);
+        edits->deleted[e->object]++;
+        story_add_name(s, &edits->deleted_names, e->name);
     } else {
-        note_change(s, e);
+        record_change(s, e);
     }
-    story_raise(f, s);
-    story_take(f, s);
+    story_move_to_top(f, s);
+    story_add_event(f, s);
     return true;
 }
 
@@ -126,12 +126,12 @@ bool fold_access(const struct folding *f)
     if (s == NULL || s->cause != e->cause || s->events[0]->event.command != e->command)
         s = story_begin(f, STORY_ACCESS);
     s->count++;
-    story_raise(f, s);
-    story_take(f, s);
+    story_move_to_top(f, s);
+    story_add_event(f, s);
     return true;
 }
 
-/* The resources that one trouble has suspended share a story. */
+/* The resources that one lease expiry has suspended share a story. */
 static void fold_suspension(const struct folding *f)
 {
     enum { TOGETHER_MS = 2000 };
@@ -140,7 +140,7 @@ static void fold_suspension(const struct folding *f)
     if (s == NULL || s->cause != CAUSE_SUSPENDED)
         s = story_begin(f, STORY_NOTE);
     story_add_name(s, &s->names, f->event->name);
-    story_take(f, s);
+    story_add_event(f, s);
 }
 
 void fold_note(const struct folding *f)
@@ -148,5 +148,5 @@ void fold_note(const struct folding *f)
     if (f->event->cause == CAUSE_SUSPENDED)
         fold_suspension(f);
     else if (story_text_has_note(f->event))
-        story_take(f, story_begin(f, STORY_NOTE));
+        story_add_event(f, story_begin(f, STORY_NOTE));
 }

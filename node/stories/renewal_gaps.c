@@ -6,7 +6,7 @@ enum { RECENT_MS = 30000 };
 enum { USUAL_LEASE_MS = 2000 };
 
 /* Get the position of `node`; NODES_MAX: it has none. */
-static unsigned position_of(const struct renewal_gaps *s, uint32_t node)
+static unsigned node_position(const struct renewal_gaps *s, uint32_t node)
 {
     unsigned i = 0;
 
@@ -15,8 +15,8 @@ static unsigned position_of(const struct renewal_gaps *s, uint32_t node)
     return i;
 }
 
-/* A lease counts from its request, and expires a guard time early: half of it is long already. */
-static bool is_long(const struct cluster *c, uint32_t node, struct silence silence)
+/* Half a lease is a long silence: a lease counts from its request, and expires a margin early. */
+static bool is_long_silence(const struct cluster *c, uint32_t node, struct silence silence)
 {
     const struct node *n = cluster_node(c, node);
 
@@ -24,10 +24,10 @@ static bool is_long(const struct cluster *c, uint32_t node, struct silence silen
            (n != NULL && n->life.lease_ms != 0 ? n->life.lease_ms : USUAL_LEASE_MS) / 2;
 }
 
-static void hear(struct renewal_gaps *s, const struct cluster *c, uint32_t node)
+static void record_renewal(struct renewal_gaps *s, const struct cluster *c, uint32_t node)
 {
-    const struct silence ended = renewal_gaps_present(s, node);
-    unsigned i = position_of(s, node);
+    const struct silence ended = renewal_gaps_current(s, node);
+    unsigned i = node_position(s, node);
 
     if (i == NODES_MAX) {
         /* `node` is a member, so a place is free or belongs to a node that was evicted. */
@@ -35,14 +35,14 @@ static void hear(struct renewal_gaps *s, const struct cluster *c, uint32_t node)
             i++;
         s->nodes[i] = (struct heard){.node = node};
     }
-    if (is_long(c, node, ended))
+    if (is_long_silence(c, node, ended))
         s->nodes[i].last = ended;
     s->nodes[i].at_ms = s->command_ms;
     s->nodes[i].stall_ms = 0;
     s->nodes[i].seq = node_last_renewal(cluster_node(c, node));
-    s->nodes[i].mark.renewals++;
+    s->nodes[i].baseline.renewals++;
     if (s->nodes[i].seq == 0)
-        s->nodes[i].mark.seq = 0;
+        s->nodes[i].baseline.seq = 0;
 }
 
 void renewal_gaps_begin_command(struct renewal_gaps *s, const struct cluster *c)
@@ -63,14 +63,14 @@ void renewal_gaps_end_command(struct renewal_gaps *s, const struct cluster *c,
 
     if (cmd->kind == COMMAND_NODE_UP && (n = cluster_node(c, cmd->node_up.node)) != NULL &&
         n->incarnation == cluster_index(c))
-        hear(s, c, n->id);
+        record_renewal(s, c, n->id);
     for (unsigned i = 0; cmd->kind == COMMAND_PULSE && i < cmd->pulse.renewals.count; i++) {
         const struct renewal *r = &cmd->pulse.renewals.items[i];
 
         n = cluster_node(c, r->node);
         if (n != NULL && n->state != NODE_DOWN && n->incarnation == r->incarnation &&
             n->renewed_seq == r->seq)
-            hear(s, c, n->id);
+            record_renewal(s, c, n->id);
     }
     for (unsigned i = 0; cmd->kind == COMMAND_PULSE && i < cmd->pulse.heard.count; i++) {
         const struct renewal *r = &cmd->pulse.heard.items[i];
@@ -78,12 +78,12 @@ void renewal_gaps_end_command(struct renewal_gaps *s, const struct cluster *c,
         n = cluster_node(c, r->node);
         if (n != NULL && n->state != NODE_DOWN && n->incarnation == r->incarnation &&
             n->heard_seq == r->seq && (r->flags & RENEWAL_OLD) == 0)
-            hear(s, c, n->id);
+            record_renewal(s, c, n->id);
     }
     s->rests = cmd->kind == COMMAND_PULSE && cmd->pulse.rests;
 }
 
-void renewal_gaps_pass_rest(struct renewal_gaps *s, const struct cluster *c, uint64_t ms)
+void renewal_gaps_skip_idle(struct renewal_gaps *s, const struct cluster *c, uint64_t ms)
 {
     s->command_ms += ms;
     s->rests = false;
@@ -97,16 +97,16 @@ void renewal_gaps_pass_rest(struct renewal_gaps *s, const struct cluster *c, uin
     }
 }
 
-uint64_t renewal_gaps_heard_ms(const struct renewal_gaps *s, uint32_t node)
+uint64_t renewal_gaps_last_renewal_ms(const struct renewal_gaps *s, uint32_t node)
 {
-    unsigned i = position_of(s, node);
+    unsigned i = node_position(s, node);
 
     return i < NODES_MAX ? s->nodes[i].at_ms : 0;
 }
 
-struct silence renewal_gaps_present(const struct renewal_gaps *s, uint32_t node)
+struct silence renewal_gaps_current(const struct renewal_gaps *s, uint32_t node)
 {
-    unsigned i = position_of(s, node);
+    unsigned i = node_position(s, node);
 
     if (i == NODES_MAX || s->nodes[i].at_ms >= s->command_ms)
         return (struct silence){0};
@@ -117,10 +117,10 @@ struct silence renewal_gaps_present(const struct renewal_gaps *s, uint32_t node)
 struct silence renewal_gaps_recent(const struct renewal_gaps *s, const struct cluster *c,
                                    uint32_t node)
 {
-    const struct silence present = renewal_gaps_present(s, node);
-    unsigned i = position_of(s, node);
+    const struct silence present = renewal_gaps_current(s, node);
+    unsigned i = node_position(s, node);
 
-    if (is_long(c, node, present))
+    if (is_long_silence(c, node, present))
         return present;
     if (i == NODES_MAX ||
         s->nodes[i].last.from_ms + s->nodes[i].last.ms + RECENT_MS < s->command_ms)
@@ -128,12 +128,12 @@ struct silence renewal_gaps_recent(const struct renewal_gaps *s, const struct cl
     return s->nodes[i].last;
 }
 
-void renewal_gaps_mark(struct renewal_gaps *s)
+void renewal_gaps_set_baseline(struct renewal_gaps *s)
 {
     for (struct heard *h = s->nodes; h < s->nodes + NODES_MAX; h++) {
-        h->mark.at_ms = h->at_ms;
-        h->mark.seq = h->seq;
-        h->mark.renewals = 0;
+        h->baseline.at_ms = h->at_ms;
+        h->baseline.seq = h->seq;
+        h->baseline.renewals = 0;
     }
 }
 
@@ -143,9 +143,9 @@ uint64_t renewal_gaps_jump_ms(const struct renewal_gaps *s)
 
     for (const struct heard *h = s->nodes; h < s->nodes + NODES_MAX; h++) {
         /* The first renewal may have waited through an outage, and so look like a jump. */
-        if (h->mark.seq == 0 || h->mark.renewals < 2)
+        if (h->baseline.seq == 0 || h->baseline.renewals < 2)
             continue;
-        uint64_t expected_ms = h->mark.at_ms + (h->seq - h->mark.seq);
+        uint64_t expected_ms = h->baseline.at_ms + (h->seq - h->baseline.seq);
         uint64_t ahead_ms = h->at_ms > expected_ms ? h->at_ms - expected_ms : 0;
 
         if (ahead_ms < least_ms)
@@ -154,7 +154,7 @@ uint64_t renewal_gaps_jump_ms(const struct renewal_gaps *s)
     return least_ms != UINT64_MAX ? least_ms : 0;
 }
 
-void renewal_gaps_take_out(struct renewal_gaps *s, uint64_t at_ms, uint64_t jump_ms)
+void renewal_gaps_subtract_jump(struct renewal_gaps *s, uint64_t at_ms, uint64_t jump_ms)
 {
     for (struct heard *h = s->nodes; h < s->nodes + NODES_MAX && h->node != 0; h++) {
         if (h->at_ms <= at_ms) {

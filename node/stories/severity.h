@@ -1,4 +1,4 @@
-/* The five signs by which consoles show how something stands. Answers call them `mark`. */
+/* The five severity signs of the status badges in consoles. API answers call them `mark`. */
 #ifndef HOLDFAST_NODE_STORIES_SEVERITY_H
 #define HOLDFAST_NODE_STORIES_SEVERITY_H
 

@@ -7,7 +7,7 @@
 
 /* ---------------------------------------------------------------- stories */
 
-static struct story *story_add(struct story_log *ch, enum story_kind kind, uint64_t id,
+static struct story *story_add(struct story_log *stories, enum story_kind kind, uint64_t id,
                                const struct event *first)
 {
     struct story *s = xcalloc(1, sizeof *s);
@@ -16,24 +16,24 @@ static struct story *story_add(struct story_log *ch, enum story_kind kind, uint6
     s->kind = kind;
     s->index = first->index;
     s->stamp_ms = s->last_ms = s->position_ms = first->stamp_ms;
-    s->older = ch->newest;
-    *(ch->newest != NULL ? &ch->newest->newer : &ch->oldest) = s;
-    ch->newest = s;
-    ch->count++;
+    s->older = stories->newest;
+    *(stories->newest != NULL ? &stories->newest->newer : &stories->oldest) = s;
+    stories->newest = s;
+    stories->count++;
     return s;
 }
 
-static void drop_oldest(struct story_log *ch)
+static void drop_oldest(struct story_log *stories)
 {
-    struct story *s = ch->oldest;
+    struct story *s = stories->oldest;
 
-    effects_forget(ch, s);
-    if (ch->standstill.story == s)
-        ch->standstill = (struct standstill){0};
-    ch->oldest = s->newer;
-    *(s->newer != NULL ? &s->newer->older : &ch->newest) = NULL;
-    ch->count--;
-    ch->bytes -= s->counted_bytes;
+    effects_unlink_story(stories, s);
+    if (stories->standstill.story == s)
+        stories->standstill = (struct standstill){0};
+    stories->oldest = s->newer;
+    *(s->newer != NULL ? &s->newer->older : &stories->newest) = NULL;
+    stories->count--;
+    stories->bytes -= s->counted_bytes;
     free(s->effects);
     free(s->nodes);
     free(s->last_failure.resource);
@@ -49,12 +49,12 @@ struct story *story_begin(const struct folding *f, enum story_kind kind)
 
     s->cause = e->cause;
     s->object = e->object;
-    s->name = text_keep(&s->arena, e->name);
+    s->name = arena_copy_text(&s->arena, e->name);
     s->node = e->node;
     return s;
 }
 
-void story_take(const struct folding *f, struct story *s)
+void story_add_event(const struct folding *f, struct story *s)
 {
     if (s->event_count < STORY_EVENTS_MAX) {
         struct story_event *kept = arena_alloc(&s->arena, sizeof *kept);
@@ -73,7 +73,7 @@ void story_take(const struct folding *f, struct story *s)
     s->counted_bytes = bytes;
 }
 
-void story_raise(const struct folding *f, struct story *s)
+void story_move_to_top(const struct folding *f, struct story *s)
 {
     s->position = f->number;
     s->position_ms = f->event->stamp_ms;
@@ -85,7 +85,7 @@ void story_add_name(struct story *s, struct story_names *list, const char *name)
         if (strcmp(list->items[i], name) == 0)
             return;
     if (name != NULL && list->count < STORY_NAMES_MAX)
-        list->items[list->count++] = text_keep(&s->arena, name);
+        list->items[list->count++] = arena_copy_text(&s->arena, name);
     else
         list->has_more = true;
 }
@@ -95,7 +95,7 @@ const char *story_node_name(const struct folding *f, struct story *s, uint32_t n
     for (unsigned i = 0; i < s->node_count; i++)
         if (s->nodes[i].id == node)
             return s->nodes[i].name;
-    const char *name = text_keep(&s->arena, cluster_node_name(f->cluster, node));
+    const char *name = arena_copy_text(&s->arena, cluster_node_name(f->cluster, node));
 
     s->nodes = xrealloc(s->nodes, (s->node_count + 1) * sizeof *s->nodes);
     s->nodes[s->node_count++] = (struct story_node){node, name};
@@ -107,8 +107,8 @@ static bool is_same_author(const struct authorship *a, const struct authorship *
     return a == NULL || b == NULL ? a == b : strcmp(a->name, b->name) == 0;
 }
 
-/* A script that builds a cluster creates and starts by turns: neither ends the other's story. */
-static bool is_routine(const struct story *s)
+/* A setup script alternates creations and starts: neither interrupts the other's story. */
+static bool is_routine_story(const struct story *s)
 {
     return s->kind == STORY_SETTINGS || s->kind == STORY_ACCESS || s->kind == STORY_START;
 }
@@ -117,7 +117,7 @@ struct story *story_to_continue(const struct folding *f, enum story_kind kind, u
 {
     struct story *s = f->story_log->newest;
 
-    while (s != NULL && s->kind != kind && is_routine(s))
+    while (s != NULL && s->kind != kind && is_routine_story(s))
         s = s->older;
     if (s == NULL || s->kind != kind || s->incomplete ||
         s->last_ms + within_ms < f->event->stamp_ms)
@@ -125,115 +125,119 @@ struct story *story_to_continue(const struct folding *f, enum story_kind kind, u
     return is_same_author(s->by, f->event->by) ? s : NULL;
 }
 
-/* ---------------------------------------------------------------- feeding */
+/* ------------------------------------------------------------------ input */
 
 struct story_log *story_log_new(void)
 {
     return xcalloc(1, sizeof(struct story_log));
 }
 
-static void forget_all(struct story_log *ch)
+static void story_log_clear(struct story_log *stories)
 {
-    while (ch->oldest != NULL)
-        drop_oldest(ch);
-    tracks_release(ch);
-    archive_release(&ch->archive);
-    ch->seen = 0;
+    while (stories->oldest != NULL)
+        drop_oldest(stories);
+    tracks_release(stories);
+    archive_release(&stories->archive);
+    stories->seen = 0;
 }
 
-void story_log_free(struct story_log *ch)
+void story_log_free(struct story_log *stories)
 {
-    if (ch == NULL)
+    if (stories == NULL)
         return;
-    forget_all(ch);
-    free(ch);
+    story_log_clear(stories);
+    free(stories);
 }
 
-static void fold(struct story_log *ch, const struct cluster *c, const struct event *e)
+static void fold_event(struct story_log *stories, const struct cluster *c, const struct event *e)
 {
-    const struct folding f = {.story_log = ch, .cluster = c, .event = e, .number = ++ch->seen};
-    bool told = fold_settings(&f) || fold_access(&f) || fold_node(&f) || fold_resource(&f);
+    const struct folding f = {
+        .story_log = stories, .cluster = c, .event = e, .number = ++stories->seen};
+    bool is_folded = fold_settings(&f) || fold_access(&f) || fold_node(&f) || fold_resource(&f);
 
     /* A set has no owner. The events of its members have all that a story needs. */
     if (e->object == OBJECT_GROUP && e->node != 0 && e->cause != CAUSE_RULES_CUT_OFF)
         fold_group(&f);
-    else if (!told)
+    else if (!is_folded)
         fold_note(&f);
 }
 
-static void keep_within_limits(struct story_log *ch)
+static void keep_within_limits(struct story_log *stories)
 {
-    while (ch->count > STORIES_MAX || (ch->bytes > STORIES_BYTES_MAX && ch->count > 1))
-        drop_oldest(ch);
+    while (stories->count > STORIES_MAX ||
+           (stories->bytes > STORIES_BYTES_MAX && stories->count > 1))
+        drop_oldest(stories);
 }
 
-void story_log_on_command(struct story_log *ch, const struct cluster *c, const struct command *cmd)
+void story_log_on_command(struct story_log *stories, const struct cluster *c,
+                          const struct command *cmd)
 {
     unsigned count = cluster_change_count(c);
 
-    ch->seen = cluster_event_total(c) - count;
+    stories->seen = cluster_event_total(c) - count;
     if (cmd->kind == COMMAND_PULSE && cmd->pulse.rest_from_ms != 0)
-        outage_note_rest(ch, c, cmd->pulse.rest_from_ms, cmd->pulse.rest_ms);
-    outage_begin_command(ch, c);
-    renewal_gaps_begin_command(&ch->silences, c);
+        outage_note_idle_time(stories, c, cmd->pulse.rest_from_ms, cmd->pulse.rest_ms);
+    outage_begin_command(stories, c);
+    renewal_gaps_begin_command(&stories->silences, c);
     for (unsigned i = 0; i < count; i++) {
         const struct event *e = cluster_change(c, i);
 
-        fold(ch, c, e);
+        fold_event(stories, c, e);
         if (count - i <= ARCHIVE_EVENTS_MAX) /* Earlier ones would be dropped at once. */
-            archive_add(&ch->archive, e, ch->seen);
+            archive_add(&stories->archive, e, stories->seen);
     }
     if (cmd->kind == COMMAND_GROUP_OFFLINE)
-        fold_offline_call(ch, c, cmd->name);
-    renewal_gaps_end_command(&ch->silences, c, cmd);
-    outage_end_command(ch, c);
-    keep_within_limits(ch);
+        fold_offline_call(stories, c, cmd->name);
+    renewal_gaps_end_command(&stories->silences, c, cmd);
+    outage_end_command(stories, c);
+    keep_within_limits(stories);
 }
 
 /* Note that the events before `next`, which has `number`, will never be seen. */
-static void note_gap(struct story_log *ch, const struct event *next, uint64_t number)
+static void record_missed_events(struct story_log *stories, const struct event *next,
+                                 uint64_t number)
 {
-    effects_cut_short(ch);
-    for (struct story *s = ch->newest; s != NULL; s = s->older) {
-        bool goes_on = s->kind == STORY_DEPARTURE || s->drain == CAUSE_DRAIN;
+    effects_close_as_unknown(stories);
+    for (struct story *s = stories->newest; s != NULL; s = s->older) {
+        bool is_open = s->kind == STORY_DEPARTURE || s->drain == CAUSE_DRAIN;
 
-        s->incomplete |= goes_on && !s->over;
+        s->incomplete |= is_open && !s->over;
         s->over = true;
     }
-    struct story *gap = story_add(ch, STORY_GAP, number - 1, next);
+    struct story *gap = story_add(stories, STORY_GAP, number - 1, next);
     gap->object = OBJECT_CLUSTER;
     gap->incomplete = true;
-    gap->count = number - 1 - ch->seen;
-    ch->seen = number - 1;
+    gap->count = number - 1 - stories->seen;
+    stories->seen = number - 1;
 }
 
-void story_log_on_snapshot(struct story_log *ch, const struct cluster *c)
+void story_log_on_snapshot(struct story_log *stories, const struct cluster *c)
 {
     unsigned count = cluster_event_count(c);
     uint64_t total = cluster_event_total(c), first = total - count + 1;
 
-    if (total < ch->seen) /* The snapshot is of another history. */
-        forget_all(ch);
-    ch->silences = (struct renewal_gaps){.command_ms = cluster_now_ms(c)};
-    ch->standstill = (struct standstill){0};
-    bool has_gap = count > 0 && first > ch->seen + 1;
+    if (total < stories->seen) /* The snapshot is of another history. */
+        story_log_clear(stories);
+    stories->silences = (struct renewal_gaps){.command_ms = cluster_now_ms(c)};
+    stories->standstill = (struct standstill){0};
+    bool has_gap = count > 0 && first > stories->seen + 1;
     if (has_gap)
-        note_gap(ch, cluster_event(c, 0), first);
-    for (uint64_t i = ch->seen + 1 - first; i < count; i++) {
+        record_missed_events(stories, cluster_event(c, 0), first);
+    for (uint64_t i = stories->seen + 1 - first; i < count; i++) {
         const struct event *e = cluster_event(c, (unsigned)i);
 
-        fold(ch, c, e);
-        archive_add(&ch->archive, e, ch->seen);
+        fold_event(stories, c, e);
+        archive_add(&stories->archive, e, stories->seen);
     }
     /* The gap may end in the middle of a command. */
-    for (struct story *s = ch->newest; has_gap && s->id >= first; s = s->older)
+    for (struct story *s = stories->newest; has_gap && s->id >= first; s = s->older)
         s->incomplete |= s->index == cluster_event(c, 0)->index;
-    keep_within_limits(ch);
+    keep_within_limits(stories);
 }
 
-const struct story *story_log_newest(const struct story_log *ch)
+const struct story *story_log_newest(const struct story_log *stories)
 {
-    return ch->newest;
+    return stories->newest;
 }
 
 static int compare_positions(const void *first, const void *second)
@@ -243,24 +247,24 @@ static int compare_positions(const void *first, const void *second)
     return (*a)->position > (*b)->position ? -1 : (*a)->position < (*b)->position;
 }
 
-unsigned story_log_list(const struct story_log *ch, uint64_t before,
+unsigned story_log_list(const struct story_log *stories, uint64_t before,
                         const struct story *ret[STORIES_MAX])
 {
     unsigned count = 0;
 
-    for (const struct story *s = ch->newest; s != NULL; s = s->older)
+    for (const struct story *s = stories->newest; s != NULL; s = s->older)
         if (s->position < before)
             ret[count++] = s;
     qsort(ret, count, sizeof *ret, compare_positions);
     return count;
 }
 
-const struct archive *story_log_archive(const struct story_log *ch)
+const struct archive *story_log_archive(const struct story_log *stories)
 {
-    return &ch->archive;
+    return &stories->archive;
 }
 
-size_t story_log_bytes(const struct story_log *ch)
+size_t story_log_bytes(const struct story_log *stories)
 {
-    return ch->bytes;
+    return stories->bytes;
 }

@@ -14,9 +14,9 @@ enum story_kind {
     STORY_RESUME,
     STORY_EVICTION,
     STORY_OUTAGE,   /* The cluster decided nothing for longer than a lease. */
-    STORY_RECOVERY, /* The cluster went on without its majority. */
+    STORY_RECOVERY, /* An operator forced a recovery without quorum. */
     /* Of groups. */
-    STORY_LAPSE, /* Leases ran out, and their nodes were not declared down. */
+    STORY_LAPSE, /* Leases expired, but no node was declared down. */
     STORY_FAILURE,
     STORY_START,
     STORY_STOP,
@@ -39,7 +39,7 @@ enum story_kind {
 
 enum { STORY_EVENTS_MAX = 40, STORY_NAMES_MAX = 5, HOPS_MAX = 4 };
 
-/* The first different names of some set. */
+/* The first few distinct names of a longer list. */
 struct story_names {
     const char *items[STORY_NAMES_MAX];
     unsigned count;
@@ -61,11 +61,11 @@ struct effect {
     const char *from, *to; /* The first and the last owner. */
     struct hops *hops;     /* NULL: there was no other owner. */
     uint64_t index;        /* Of the command that began it. */
-    /* The group is not yet as it should be. An effect stays open even when a later story has taken
-     * the group over: the group is away until it runs again. */
+    /* The group has not reached its desired state. An effect stays open even when a later story has
+     * taken the group over: the group is away until it runs again. */
     bool open;
     bool taken_over; /* Since then only `open` and the times have changed. */
-    bool unknown;    /* The end fell into a gap. */
+    bool unknown;    /* This node missed the closing event. */
     bool with_node;  /* `left_ms` is the last contact with the story's node. */
     bool then_failed;    /* The group ran, and failed soon after: another story reports that. */
     bool ran_whole;      /* The group was Online when the effect began. */
@@ -77,7 +77,7 @@ struct effect {
     uint64_t left_ms;   /* Since when the group is away; 0: it is not. */
     uint64_t away_ms;   /* Without the time since `left_ms`. */
     /* The first failure of a resource, how many there were, and what was done about the last. The
-     * end of a lease is no failure. */
+     * expiry of a lease is no failure. */
     const struct event *failure;
     unsigned failures;
     enum cause verdict;
@@ -92,8 +92,8 @@ struct silence {
 
 struct outage {
     uint64_t from_ms, to_ms; /* Stamps of the last command before it, and of the first after it. */
-    bool is_vague;           /* It began at `from_ms` or later, while the log rested. */
-    bool is_total;           /* No node has lived through it. */
+    bool is_vague;           /* It began at `from_ms` or later, while the log was idle. */
+    bool is_total;           /* No node stayed up through it. */
     uint64_t jump_ms; /* Not 0: it has turned out as a jump of the clock; `from_ms` is corrected. */
     struct story_names restarted, lost, returned; /* `returned`: down before, up at its end. */
     /* The nodes whose departures it reports. */
@@ -105,7 +105,7 @@ struct outage {
 };
 
 /* The changes of a story of settings. */
-struct sitting {
+struct settings_edits {
     unsigned created[OBJECT_NETWORK + 1], deleted[OBJECT_NETWORK + 1]; /* By enum object_kind. */
     struct story_names created_names, deleted_names;
     struct story_names changes; /* For example, "CommandLine of job". */
@@ -130,13 +130,13 @@ struct story {
     const char *name; /* Of the first object that it is about. */
     uint32_t node;    /* The node of a story of nodes; else the first owner. */
     const struct authorship *by;
-    bool incomplete; /* Some of its events fell into a gap. */
+    bool incomplete; /* This node missed some of its events. */
 
-    /* Of a departure; `silence` also of a lapse. */
+    /* For departure stories; `silence` also for the expiry of a lease. */
     struct silence silence;
     bool leaving;        /* The node said that it would stop. */
     enum cause fencing;  /* The last step of its fencing. */
-    enum cause lapse;    /* Why it lost its lease, by its own word. */
+    enum cause lapse;    /* Why it lost its lease, as the node reported. */
     uint64_t lapse_ms;   /* How long that reason lasted. */
     bool over;           /* The node is back or gone permanently, or the drain was ended. */
     uint64_t back_index; /* Of the command that brought the node back; 0: none. */
@@ -144,7 +144,7 @@ struct story {
     enum cause drain;    /* Of a departure or pause: the last step of its drain. */
 
     struct outage *outage;   /* Of an outage. */
-    struct sitting *sitting; /* Of settings. */
+    struct settings_edits *edits; /* Of settings. */
     uint64_t count;          /* Of access, its changes; of a gap, the missing events. */
     /* The objects whose settings were changed, the nodes of an arrival or lapse, or the groups that
      * a drain has left behind. */
@@ -167,7 +167,7 @@ struct story {
     unsigned event_count;
     bool has_more_events;
 
-    /* The rest is the story log's. */
+    /* The other members are private to the story log. */
     struct story_node *nodes; /* Owned: the names that effects point to. */
     unsigned node_count;
     struct arena arena;

@@ -1,4 +1,4 @@
-/* The words for stories of groups. */
+/* The texts of stories of groups. */
 #include "node/stories/text.h"
 
 #include <inttypes.h>
@@ -38,7 +38,7 @@ const char *story_text_names(const struct story_names *names, struct arena *a)
 }
 
 /* Get "web", "web and db" or "3 groups". */
-static const char *subject_of(const struct story *s, struct arena *a)
+static const char *story_subject(const struct story *s, struct arena *a)
 {
     if (s->effect_count == 1)
         return s->object == OBJECT_RESOURCE ? s->name : s->effects[0]->name;
@@ -49,21 +49,22 @@ static const char *subject_of(const struct story *s, struct arena *a)
 
 /* --------------------------------------------------------------- failures */
 
-static const char *last_failure_in_words(const struct story *s, struct arena *a)
+static const char *last_failure_text(const struct story *s, struct arena *a)
 {
     const struct last_failure *last = &s->last_failure;
-    bool has_words = last->text != NULL && last->text[0] != '\0';
+    bool has_text = last->text != NULL && last->text[0] != '\0';
 
     return arena_printf(a, "%s: %s (error %u)", last->node != NULL ? last->node : "its node",
-                        has_words ? last->text : error_text(last->code), last->code);
+                        has_text ? last->text : error_text(last->code), last->code);
 }
 
-static const char *times_in_words(unsigned count, struct arena *a)
+static const char *times_text(unsigned count, struct arena *a)
 {
     return count == 2 ? "twice" : arena_printf(a, "%u times", count);
 }
 
-static void add_verdict(struct story_text *t, const struct effect *effect, struct arena *a)
+static void add_recovery_sentence(struct story_text *t, const struct effect *effect,
+                                  struct arena *a)
 {
     struct phrase phrase;
 
@@ -84,38 +85,38 @@ static void add_verdict(struct story_text *t, const struct effect *effect, struc
                                     cause_text(effect->verdict, effect->to, &phrase)));
 }
 
-static struct story_text of_failure(const struct story *s, struct arena *a)
+static struct story_text describe_failure(const struct story *s, struct arena *a)
 {
     const struct effect *first = s->effects[0];
     struct story_text t = {"failure", SIGN_WARNING, NULL, ""};
 
     if (s->effect_count > 1) {
-        t.title = arena_printf(a, "Resources of %s failed", subject_of(s, a));
+        t.title = arena_printf(a, "Resources of %s failed", story_subject(s, a));
         story_text_add(&t, a,
                        arena_printf(a, "The last was %s on %s", s->last_failure.resource,
-                                    last_failure_in_words(s, a)));
+                                    last_failure_text(s, a)));
         return t;
     }
     t.title = arena_printf(a, "%s of %s failed", s->name, first->name);
     if (strcmp(s->name, first->name) == 0)
         t.title = arena_printf(a, "%s failed", s->name);
     if (first->failures == 1) {
-        story_text_add(&t, a, arena_printf(a, "On %s", last_failure_in_words(s, a)));
+        story_text_add(&t, a, arena_printf(a, "On %s", last_failure_text(s, a)));
     } else {
         story_text_add(
             &t, a,
             arena_printf(
-                a, "%s failed %s in %s", first->name, times_in_words(first->failures, a),
+                a, "%s failed %s in %s", first->name, times_text(first->failures, a),
                 text_duration(a, s->position_ms > s->stamp_ms ? s->position_ms - s->stamp_ms : 0)));
         story_text_add(&t, a,
                        arena_printf(a, "The last failure was of %s on %s", s->last_failure.resource,
-                                    last_failure_in_words(s, a)));
+                                    last_failure_text(s, a)));
     }
-    add_verdict(&t, first, a);
+    add_recovery_sentence(&t, first, a);
     return t;
 }
 
-static struct story_text of_suspension(const struct story *s, struct arena *a)
+static struct story_text describe_suspension(const struct story *s, struct arena *a)
 {
     const char *details = s->events[0]->event.text;
     struct story_text t = {
@@ -128,7 +129,7 @@ static struct story_text of_suspension(const struct story *s, struct arena *a)
     return t;
 }
 
-static struct story_text of_lapse(const struct story *s, struct arena *a)
+static struct story_text describe_lease_expiry(const struct story *s, struct arena *a)
 {
     const struct silence *silence = &s->silence;
     const char *nodes = story_text_names(&s->names, a);
@@ -156,7 +157,7 @@ static struct story_text of_lapse(const struct story *s, struct arena *a)
         &t, a,
         arena_printf(a,
                      "No node was declared down, so %s %s stopped for a restart on the same node",
-                     subject_of(s, a), s->effect_count == 1 ? "was" : "were"));
+                     story_subject(s, a), s->effect_count == 1 ? "was" : "were"));
     return t;
 }
 
@@ -179,7 +180,7 @@ static const struct {
     [STORY_DEPENDENCY] = {"dependency", "stopped for a dependency", SIGN_WARNING},
 };
 
-static const char *verb_of(const struct story *s)
+static const char *auxiliary_verb(const struct story *s)
 {
     bool one = s->effect_count == 1, under_way = false;
     unsigned missed = 0;
@@ -187,7 +188,7 @@ static const char *verb_of(const struct story *s)
     for (unsigned i = 0; i < s->effect_count; i++) {
         const struct effect *effect = s->effects[i];
 
-        if (effect_has_missed_its_aim(effect))
+        if (effect_missed_its_goal(effect))
             missed++;
         else if (s->kind != STORY_CONDITION && s->kind != STORY_SCORE &&
                  s->kind != STORY_DEPENDENCY && s->kind != STORY_PREEMPTION)
@@ -202,12 +203,13 @@ static const char *verb_of(const struct story *s)
     return missed > 0 ? "were to be" : one ? "was" : "were";
 }
 
-static struct story_text of_operation(const struct story *s, struct arena *a)
+static struct story_text describe_operation(const struct story *s, struct arena *a)
 {
     const struct effect *first = s->effects[0];
-    struct story_text t = {
-        operations[s->kind].kind, operations[s->kind].sign,
-        arena_printf(a, "%s %s %s", subject_of(s, a), verb_of(s), operations[s->kind].done), ""};
+    struct story_text t = {operations[s->kind].kind, operations[s->kind].sign,
+                           arena_printf(a, "%s %s %s", story_subject(s, a), auxiliary_verb(s),
+                                        operations[s->kind].done),
+                           ""};
     struct phrase phrase;
 
     if (s->kind == STORY_FAILBACK)
@@ -230,36 +232,36 @@ static struct story_text of_operation(const struct story *s, struct arena *a)
     if (s->effect_count == 1 && first->failure != NULL) {
         story_text_add(&t, a,
                        arena_printf(a, "Resource %s failed on %s", s->last_failure.resource,
-                                    last_failure_in_words(s, a)));
+                                    last_failure_text(s, a)));
         if (first->failures > 1)
             story_text_add(&t, a,
                            arena_printf(a, "That was the last of %u failures", first->failures));
-        add_verdict(&t, first, a);
+        add_recovery_sentence(&t, first, a);
     }
     return t;
 }
 
-/* -------------------------------------------------------------- the whole */
+/* -------------------------------------------------------------- any story */
 
-static struct story_text of_kind(const struct story *s, struct arena *a)
+static struct story_text describe_by_kind(const struct story *s, struct arena *a)
 {
     if (s->kind <= STORY_RECOVERY)
         return story_text_of_node(s, a);
     switch (s->kind) {
     case STORY_LAPSE:
-        return of_lapse(s, a);
+        return describe_lease_expiry(s, a);
     case STORY_FAILURE:
-        return of_failure(s, a);
+        return describe_failure(s, a);
     case STORY_END:
         return (struct story_text){
-            "end", SIGN_OFF, arena_printf(a, "%s stopped without a request", subject_of(s, a)),
+            "end", SIGN_OFF, arena_printf(a, "%s stopped without a request", story_subject(s, a)),
             "A resource exited cleanly on its own."};
     case STORY_SETTINGS:
         return story_text_of_settings(s, a);
     case STORY_ACCESS:
         return story_text_of_access(s, a);
     case STORY_NOTE:
-        return s->cause == CAUSE_SUSPENDED ? of_suspension(s, a) : story_text_of_note(s, a);
+        return s->cause == CAUSE_SUSPENDED ? describe_suspension(s, a) : story_text_of_note(s, a);
     case STORY_GAP:
         return (struct story_text){"gap", SIGN_OFF, "This node has a gap in its event history",
                                    arena_printf(a,
@@ -268,13 +270,13 @@ static struct story_text of_kind(const struct story *s, struct arena *a)
                                                 " event%s. Another node may know more.",
                                                 s->count, plural_s(s->count))};
     default:
-        return of_operation(s, a);
+        return describe_operation(s, a);
     }
 }
 
 struct story_text story_text_of(const struct story *s, struct arena *a)
 {
-    struct story_text t = of_kind(s, a);
+    struct story_text t = describe_by_kind(s, a);
 
     if (s->incomplete && s->kind != STORY_GAP)
         story_text_add(&t, a, "This node saw only some of these events");

@@ -1,4 +1,4 @@
-/* Puts stories into words. Pure. */
+/* Makes the titles and texts of stories. Pure. */
 #ifndef HOLDFAST_NODE_STORIES_TEXT_H
 #define HOLDFAST_NODE_STORIES_TEXT_H
 
@@ -19,7 +19,7 @@ struct story_text story_text_of(const struct story *s, struct arena *a);
 enum sign story_text_sign_of_effect(const struct effect *effect);
 /* Get the downtime with which story_text_of_effect() ends, "2.6 s"; NULL if it names none. */
 const char *story_text_of_absence(const struct effect *effect, struct arena *a);
-/* Get "n1 → n3, away for 2.6 s". `now` is a word for how the group of an open effect stands. */
+/* Get "n1 → n3, away for 2.6 s". `now` is the current badge text of the group of an open effect. */
 const char *story_text_of_effect(const struct effect *effect, const char *now, struct arena *a);
 
 /* Return whether `e` is worth a story of its own although it has no effects. */
@@ -31,8 +31,8 @@ struct story_text story_text_of_note(const struct story *s, struct arena *a);
 struct story_text story_text_of_settings(const struct story *s, struct arena *a);
 struct story_text story_text_of_access(const struct story *s, struct arena *a);
 /* Return whether the group did not end up as the effect's story meant it to. */
-bool effect_has_missed_its_aim(const struct effect *effect);
-/* Return whether the group's absence has ended with less running than before. */
+bool effect_missed_its_goal(const struct effect *effect);
+/* Return whether the group's downtime has ended with less running than before. */
 bool effect_is_not_back(const struct effect *effect);
 /* Append a sentence to the text. */
 void story_text_add(struct story_text *t, struct arena *a, const char *sentence);

@@ -1,4 +1,4 @@
-/* The words for stories of access. They are made from the reasons of the events. */
+/* The texts of stories about changes of access. They are made from the reasons of the events. */
 #include <inttypes.h>
 
 #include "base/format/scan.h"
@@ -10,7 +10,7 @@ struct change {
     const char *title, *detail;
 };
 
-static struct change of_invitation(const struct reason *r, struct arena *a)
+static struct change describe_invitation(const struct reason *r, struct arena *a)
 {
     const char *access = reason_is(r, "reader-invited") ? "with read access" : "with full access";
 
@@ -33,12 +33,12 @@ static const char *title_of_access(const struct reason *r, const char *text, str
     return scan_text(&text, "token:") ? arena_printf(a, "The token %s", text) : text;
 }
 
-static struct change change_of(const struct event *e, struct arena *a)
+static struct change describe_change(const struct event *e, struct arena *a)
 {
     const struct reason r = event_reason(e);
 
     if (e->cause == CAUSE_INVITED)
-        return of_invitation(&r, a);
+        return describe_invitation(&r, a);
     if (e->cause == CAUSE_INVITATION_REVOKED)
         return (struct change){
             arena_printf(a, "The invitation for %s was revoked", r.subject),
@@ -54,7 +54,7 @@ static struct change change_of(const struct event *e, struct arena *a)
     return (struct change){title_of_access(&r, e->text != NULL ? e->text : "", a), NULL};
 }
 
-static const char *title_of_several(const struct story *s, struct arena *a)
+static const char *title_of_several_changes(const struct story *s, struct arena *a)
 {
     switch (s->cause) {
     case CAUSE_INVITED:
@@ -70,14 +70,14 @@ static const char *title_of_several(const struct story *s, struct arena *a)
 
 struct story_text story_text_of_access(const struct story *s, struct arena *a)
 {
-    const struct change first = change_of(&s->events[0]->event, a);
-    struct story_text t = {"access", SIGN_OK, s->count == 1 ? first.title : title_of_several(s, a),
-                           ""};
+    const struct change first = describe_change(&s->events[0]->event, a);
+    struct story_text t = {"access", SIGN_OK,
+                           s->count == 1 ? first.title : title_of_several_changes(s, a), ""};
 
     if (s->count == 1 && first.detail != NULL)
         story_text_add(&t, a, first.detail);
     for (unsigned i = 0; s->count > 1 && i < s->count && i < STORY_NAMES_MAX; i++)
-        story_text_add(&t, a, change_of(&s->events[i]->event, a).title);
+        story_text_add(&t, a, describe_change(&s->events[i]->event, a).title);
     if (s->count > STORY_NAMES_MAX)
         story_text_add(&t, a, arena_printf(a, "And %" PRIu64 " more", s->count - STORY_NAMES_MAX));
     story_text_add_author(&t, s, a);

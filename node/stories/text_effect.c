@@ -1,8 +1,8 @@
-/* The words for the effect of a story on one group. */
+/* The texts for the effect of a story on one group. */
 #include "base/format/duration.h"
 #include "node/stories/text.h"
 
-bool effect_has_missed_its_aim(const struct effect *effect)
+bool effect_missed_its_goal(const struct effect *effect)
 {
     if (effect->setback != CAUSE_NONE)
         return true;
@@ -25,8 +25,8 @@ static bool has_not_arrived(const struct effect *effect)
            effect->state != GROUP_PARTIAL_ONLINE;
 }
 
-/* Get the state in which the absence of a group ended, if that is less than Online; else NULL. */
-static const char *lesser_return(const struct effect *effect)
+/* Get the state in which the downtime of a group ended, if that is less than Online; else NULL. */
+static const char *partial_return_text(const struct effect *effect)
 {
     if (effect->away_ms == 0)
         return NULL;
@@ -37,10 +37,11 @@ static const char *lesser_return(const struct effect *effect)
 
 bool effect_is_not_back(const struct effect *effect)
 {
-    return lesser_return(effect) != NULL && (effect->ran_whole || effect->outcome == GROUP_OFFLINE);
+    return partial_return_text(effect) != NULL &&
+           (effect->ran_whole || effect->outcome == GROUP_OFFLINE);
 }
 
-static const char *setback_in_words(const struct effect *effect)
+static const char *setback_text(const struct effect *effect)
 {
     switch (effect->setback) {
     case CAUSE_CANCELLED:
@@ -59,30 +60,30 @@ static const char *setback_in_words(const struct effect *effect)
 }
 
 /* Get what went wrong with an effect that is not open; NULL: nothing. */
-static const char *trouble_of(const struct effect *effect)
+static const char *trouble_text(const struct effect *effect)
 {
     if (effect->unknown)
         return ", the rest is not known";
     if (effect->setback != CAUSE_NONE)
-        return setback_in_words(effect);
+        return setback_text(effect);
     if (effect->then_failed)
         return ", then failed";
-    if (effect_has_missed_its_aim(effect))
+    if (effect_missed_its_goal(effect))
         return has_moved(effect) ? ", then failed" : ", failed";
     return has_not_arrived(effect) ? ", did not come up there" : NULL;
 }
 
 enum sign story_text_sign_of_effect(const struct effect *effect)
 {
-    if (trouble_of(effect) != NULL || effect->overdue != NULL || effect_is_not_back(effect))
+    if (trouble_text(effect) != NULL || effect->overdue != NULL || effect_is_not_back(effect))
         return SIGN_WARNING;
     return effect->state == GROUP_OFFLINE && !effect->taken_over ? SIGN_OFF : SIGN_OK;
 }
 
-static const char *outcome_of(const struct effect *effect, struct arena *a)
+static const char *outcome_text(const struct effect *effect, struct arena *a)
 {
-    if (trouble_of(effect) != NULL)
-        return trouble_of(effect);
+    if (trouble_text(effect) != NULL)
+        return trouble_text(effect);
     if (effect->story->kind == STORY_STOP)
         return "";
     if (effect->state == GROUP_OFFLINE && !effect->taken_over)
@@ -93,24 +94,24 @@ static const char *outcome_of(const struct effect *effect, struct arena *a)
                                  : arena_printf(a, ", after %u failures", effect->failures);
 }
 
-static const char *name_or_mark(const char *node)
+static const char *name_or_unknown(const char *node)
 {
     return node != NULL ? node : "?";
 }
 
 /* Get "on n1", "n1 → n3" or "n1 → … → n2 → n3". */
-static const char *way_of(const struct effect *effect, struct arena *a)
+static const char *route_text(const struct effect *effect, struct arena *a)
 {
     const struct hops *hops = effect->hops;
-    const char *way = name_or_mark(effect->from);
+    const char *way = name_or_unknown(effect->from);
 
     if (!has_moved(effect))
         return arena_printf(a, "on %s", way);
     if (hops != NULL && hops->has_earlier)
         way = arena_printf(a, "%s → …", way);
     for (unsigned i = 0; hops != NULL && i < hops->count; i++)
-        way = arena_printf(a, "%s → %s", way, name_or_mark(hops->nodes[i]));
-    return arena_printf(a, "%s → %s", way, name_or_mark(effect->to));
+        way = arena_printf(a, "%s → %s", way, name_or_unknown(hops->nodes[i]));
+    return arena_printf(a, "%s → %s", way, name_or_unknown(effect->to));
 }
 
 const char *story_text_of_absence(const struct effect *effect, struct arena *a)
@@ -119,18 +120,18 @@ const char *story_text_of_absence(const struct effect *effect, struct arena *a)
     if (effect->open || effect->away_ms == 0 || effect->then_failed)
         return NULL;
     return arena_printf(a, "%s%s", text_duration(a, effect->away_ms),
-                        lesser_return(effect) != NULL ? lesser_return(effect) : "");
+                        partial_return_text(effect) != NULL ? partial_return_text(effect) : "");
 }
 
 const char *story_text_of_effect(const struct effect *effect, const char *now, struct arena *a)
 {
-    const char *text = way_of(effect, a), *absence = story_text_of_absence(effect, a);
+    const char *text = route_text(effect, a), *absence = story_text_of_absence(effect, a);
 
     if (effect->overdue != NULL)
         text = arena_printf(a, "%s, the stop of %s timed out", text, effect->overdue);
     if (effect->open)
         return arena_printf(a, "%s, %s", text, now);
-    text = arena_printf(a, "%s%s", text, outcome_of(effect, a));
+    text = arena_printf(a, "%s%s", text, outcome_text(effect, a));
     /* COMPAT(e6146c99): the released console looks for these words. */
     return absence != NULL ? arena_printf(a, "%s, away for %s", text, absence) : text;
 }

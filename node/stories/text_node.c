@@ -1,11 +1,11 @@
-/* The words for stories of nodes. */
+/* The texts of stories of nodes. */
 #include <time.h>
 
 #include "base/format/duration.h"
 #include "node/stories/text.h"
 
-static struct story_text titled(const struct story *s, const char *kind, enum sign sign,
-                                const char *rest, struct arena *a)
+static struct story_text node_story_title(const struct story *s, const char *kind, enum sign sign,
+                                          const char *rest, struct arena *a)
 {
     return (struct story_text){
         kind, sign, arena_printf(a, "%s %s", s->name != NULL ? s->name : "A node", rest), ""};
@@ -15,29 +15,29 @@ static struct story_text departure_title(const struct story *s, struct arena *a)
 {
     switch (s->cause) {
     case CAUSE_NODE_LEASE_EXPIRED:
-        return titled(s, "node-lost", SIGN_WARNING, "was lost", a);
+        return node_story_title(s, "node-lost", SIGN_WARNING, "was lost", a);
     case CAUSE_NODE_STOPPED:
-        return titled(s, "node-stopped", SIGN_OFF, "was stopped", a);
+        return node_story_title(s, "node-stopped", SIGN_OFF, "was stopped", a);
     case CAUSE_NODE_RESTARTED:
-        return titled(s, "node-restarted", SIGN_WARNING, "restarted", a);
+        return node_story_title(s, "node-restarted", SIGN_WARNING, "restarted", a);
     case CAUSE_NONE:
         break;
     default:
-        return titled(s, "node-fenced", SIGN_WARNING, "was fenced", a);
+        return node_story_title(s, "node-fenced", SIGN_WARNING, "was fenced", a);
     }
     if (s->leaving)
-        return s->over ? titled(s, "node-stopped", SIGN_OFF, "was to stop", a)
-                       : titled(s, "node-stopped", SIGN_BUSY, "is stopping", a);
+        return s->over ? node_story_title(s, "node-stopped", SIGN_OFF, "was to stop", a)
+                       : node_story_title(s, "node-stopped", SIGN_BUSY, "is stopping", a);
     if (s->fencing == CAUSE_FENCING_BEGUN && !s->over)
-        return titled(s, "node-fenced", SIGN_BUSY, "is being fenced", a);
-    return titled(s, "node-fenced", SIGN_WARNING,
-                  s->fencing == CAUSE_FENCING_FAILED  ? "could not be fenced"
-                  : s->fencing == CAUSE_FENCING_BEGUN ? "was to be fenced"
-                                                      : "was fenced",
-                  a);
+        return node_story_title(s, "node-fenced", SIGN_BUSY, "is being fenced", a);
+    return node_story_title(s, "node-fenced", SIGN_WARNING,
+                            s->fencing == CAUSE_FENCING_FAILED  ? "could not be fenced"
+                            : s->fencing == CAUSE_FENCING_BEGUN ? "was to be fenced"
+                                                                : "was fenced",
+                            a);
 }
 
-static const char *fencing_in_words(const struct story *s)
+static const char *fencing_text(const struct story *s)
 {
     switch (s->fencing) {
     case CAUSE_FENCING_BEGUN:
@@ -53,12 +53,12 @@ static const char *fencing_in_words(const struct story *s)
     }
 }
 
-static const char *left_behind(const struct story *s, struct arena *a)
+static const char *undrained_groups_text(const struct story *s, struct arena *a)
 {
     return s->names.count > 0 ? story_text_names(&s->names, a) : "Some groups";
 }
 
-static struct story_text of_departure(const struct story *s, struct arena *a)
+static struct story_text describe_departure(const struct story *s, struct arena *a)
 {
     struct story_text t = departure_title(s, a);
     struct phrase phrase;
@@ -71,10 +71,11 @@ static struct story_text of_departure(const struct story *s, struct arena *a)
         (s->cause == CAUSE_NODE_LEASE_EXPIRED || s->by == NULL))
         story_text_add(
             &t, a, arena_printf(a, "It was unreachable for %s", text_duration(a, s->silence.ms)));
-    if (fencing_in_words(s) != NULL)
-        story_text_add(&t, a, fencing_in_words(s));
+    if (fencing_text(s) != NULL)
+        story_text_add(&t, a, fencing_text(s));
     if (s->drain == CAUSE_DRAIN_FAILED)
-        story_text_add(&t, a, arena_printf(a, "%s could not move away first", left_behind(s, a)));
+        story_text_add(
+            &t, a, arena_printf(a, "%s could not move away first", undrained_groups_text(s, a)));
     if (s->lapse != CAUSE_NONE)
         story_text_add(&t, a,
                        arena_printf(a, "The node reported that %s, for %s",
@@ -83,7 +84,7 @@ static struct story_text of_departure(const struct story *s, struct arena *a)
     return t;
 }
 
-static struct story_text of_arrival(const struct story *s, struct arena *a)
+static struct story_text describe_arrival(const struct story *s, struct arena *a)
 {
     struct story_text t = {"node-up", SIGN_OK,
                            arena_printf(a, "%s came %s", story_text_names(&s->names, a),
@@ -96,18 +97,18 @@ static struct story_text of_arrival(const struct story *s, struct arena *a)
     return t;
 }
 
-static struct story_text of_pause(const struct story *s, struct arena *a)
+static struct story_text describe_pause(const struct story *s, struct arena *a)
 {
     switch (s->drain) {
     case CAUSE_DRAIN:
-        return s->over ? titled(s, "node-drained", SIGN_OFF, "was partly drained", a)
-                       : titled(s, "node-drained", SIGN_BUSY, "is being drained", a);
+        return s->over ? node_story_title(s, "node-drained", SIGN_OFF, "was partly drained", a)
+                       : node_story_title(s, "node-drained", SIGN_BUSY, "is being drained", a);
     case CAUSE_DRAIN_COMPLETED:
-        return titled(s, "node-drained", SIGN_OK, "was drained", a);
+        return node_story_title(s, "node-drained", SIGN_OK, "was drained", a);
     case CAUSE_DRAIN_FAILED:
-        return titled(s, "node-drained", SIGN_WARNING, "could not be drained", a);
+        return node_story_title(s, "node-drained", SIGN_WARNING, "could not be drained", a);
     default:
-        return titled(s, "node-paused", SIGN_OFF, "was paused", a);
+        return node_story_title(s, "node-paused", SIGN_OFF, "was paused", a);
     }
 }
 
@@ -122,14 +123,14 @@ static const char *utc_time(uint64_t ms, bool with_day, struct arena *a)
     return arena_printf(a, "%s", text);
 }
 
-static void add_nodes(struct story_text *t, const struct story_names *nodes, const char *did,
-                      struct arena *a)
+static void add_nodes_sentence(struct story_text *t, const struct story_names *nodes,
+                               const char *did, struct arena *a)
 {
     if (nodes->count > 0)
         story_text_add(t, a, arena_printf(a, "%s %s", story_text_names(nodes, a), did));
 }
 
-static bool has_stopped_any(const struct story *s)
+static bool has_stopped_any_group(const struct story *s)
 {
     for (unsigned i = 0; i < s->effect_count; i++)
         if (s->effects[i]->left_ms != 0 || s->effects[i]->away_ms != 0)
@@ -137,7 +138,7 @@ static bool has_stopped_any(const struct story *s)
     return false;
 }
 
-static struct story_text of_outage(const struct story *s, struct arena *a)
+static struct story_text describe_outage(const struct story *s, struct arena *a)
 {
     enum { DAY_MS = 24 * 3600 * 1000 };
     const struct outage *o = s->outage;
@@ -148,7 +149,7 @@ static struct story_text of_outage(const struct story *s, struct arena *a)
 
     t.title = o->is_total ? arena_printf(a, "The whole cluster was down for %s", length)
                           : arena_printf(a, "No quorum for %s%s", length,
-                                         has_stopped_any(s) ? ": all services stopped" : "");
+                                         has_stopped_any_group(s) ? ": all services stopped" : "");
     story_text_add(&t, a,
                    arena_printf(a, "From %s to %s UTC the cluster could commit nothing%s",
                                 utc_time(o->from_ms, with_day, a), utc_time(o->to_ms, with_day, a),
@@ -157,14 +158,15 @@ static struct story_text of_outage(const struct story *s, struct arena *a)
                                               "stalled"));
     if (o->is_vague)
         story_text_add(&t, a, "The outage may have begun later: an idle cluster records no time");
-    add_nodes(&t, &o->returned, "came back", a);
-    add_nodes(&t, &o->restarted, "restarted", a);
-    add_nodes(&t, &o->lost, "stayed silent, and could be declared lost only afterwards", a);
+    add_nodes_sentence(&t, &o->returned, "came back", a);
+    add_nodes_sentence(&t, &o->restarted, "restarted", a);
+    add_nodes_sentence(&t, &o->lost, "stayed silent, and could be declared lost only afterwards",
+                       a);
     return t;
 }
 
 /* Describe what happened to nodes in a story that was taken for an outage at first. */
-static struct story_text of_jump(const struct story *s, struct arena *a)
+static struct story_text describe_clock_jump(const struct story *s, struct arena *a)
 {
     const struct outage *o = s->outage;
     const struct {
@@ -201,21 +203,21 @@ struct story_text story_text_of_node(const struct story *s, struct arena *a)
 
     switch (s->kind) {
     case STORY_DEPARTURE:
-        return of_departure(s, a);
+        return describe_departure(s, a);
     case STORY_ARRIVAL:
-        return of_arrival(s, a);
+        return describe_arrival(s, a);
     case STORY_OUTAGE:
-        return s->outage->jump_ms != 0 ? of_jump(s, a) : of_outage(s, a);
+        return s->outage->jump_ms != 0 ? describe_clock_jump(s, a) : describe_outage(s, a);
     case STORY_PAUSE:
-        t = of_pause(s, a);
+        t = describe_pause(s, a);
         if (s->drain == CAUSE_DRAIN_FAILED)
-            story_text_add(&t, a, arena_printf(a, "%s stayed there", left_behind(s, a)));
+            story_text_add(&t, a, arena_printf(a, "%s stayed there", undrained_groups_text(s, a)));
         break;
     case STORY_RESUME:
-        t = titled(s, "node-resumed", SIGN_OK, "was resumed", a);
+        t = node_story_title(s, "node-resumed", SIGN_OK, "was resumed", a);
         break;
     case STORY_EVICTION:
-        t = titled(s, "node-evicted", SIGN_OFF, "was evicted", a);
+        t = node_story_title(s, "node-evicted", SIGN_OFF, "was evicted", a);
         break;
     default:
         t = (struct story_text){"recovery", SIGN_WARNING, "The cluster was recovered",

@@ -1,4 +1,4 @@
-/* The words for stories of settings, and for notes. */
+/* The texts of stories about settings, and of notes: stories of a single event. */
 #include "node/stories/text.h"
 
 /* ------------------------------------------------------------------ notes */
@@ -40,7 +40,7 @@ static const struct note link_lost = {OBJECT_INTERFACE, CAUSE_LINK_CHANGED, SIGN
 static const struct note reach_lost = {OBJECT_INTERFACE, CAUSE_REACH_CHANGED, SIGN_WARNING,
                                        "@ became unreachable"};
 
-static const struct note *note_of(const struct event *e)
+static const struct note *find_note(const struct event *e)
 {
     if (e->object == OBJECT_INTERFACE && e->cause == CAUSE_LINK_CHANGED &&
         e->to < INTERFACE_UNREACHABLE)
@@ -55,12 +55,12 @@ static const struct note *note_of(const struct event *e)
 
 bool story_text_has_note(const struct event *e)
 {
-    return note_of(e) != NULL;
+    return find_note(e) != NULL;
 }
 
 struct story_text story_text_of_note(const struct story *s, struct arena *a)
 {
-    const struct note *note = note_of(&s->events[0]->event);
+    const struct note *note = find_note(&s->events[0]->event);
     struct phrase phrase;
     struct story_text t = {cause_name(s->cause), note->sign,
                            arena_printf(a, "%s", phrase_fill(note->title, s->name, NULL, &phrase)),
@@ -72,13 +72,13 @@ struct story_text story_text_of_note(const struct story *s, struct arena *a)
 
 /* --------------------------------------------------------------- settings */
 
-static unsigned objects_in(const unsigned counts[])
+static unsigned count_objects(const unsigned counts[])
 {
     return counts[OBJECT_GROUP] + counts[OBJECT_RESOURCE];
 }
 
 /* Get "2 groups and 5 resources". */
-static const char *objects_in_words(const unsigned counts[], struct arena *a)
+static const char *object_counts_text(const unsigned counts[], struct arena *a)
 {
     unsigned groups = counts[OBJECT_GROUP], resources = counts[OBJECT_RESOURCE];
     const char *of_groups = arena_printf(a, "%u group%s", groups, plural_s(groups));
@@ -89,15 +89,15 @@ static const char *objects_in_words(const unsigned counts[], struct arena *a)
     return arena_printf(a, "%s and %s", of_groups, of_resources);
 }
 
-static const char *objects_were(const unsigned counts[], const struct story_names *names,
-                                const char *done, struct arena *a)
+static const char *objects_sentence(const unsigned counts[], const struct story_names *names,
+                                    const char *done, struct arena *a)
 {
-    if (objects_in(counts) == 1)
+    if (count_objects(counts) == 1)
         return arena_printf(a, "%s was %s", names->items[0], done);
-    return arena_printf(a, "%s were %s", objects_in_words(counts, a), done);
+    return arena_printf(a, "%s were %s", object_counts_text(counts, a), done);
 }
 
-static const char *changes_in_words(const struct story_names *changes, struct arena *a)
+static const char *changes_text(const struct story_names *changes, struct arena *a)
 {
     const char *text = changes->items[0];
 
@@ -108,11 +108,11 @@ static const char *changes_in_words(const struct story_names *changes, struct ar
 
 struct story_text story_text_of_settings(const struct story *s, struct arena *a)
 {
-    const struct sitting *sitting = s->sitting;
-    unsigned created = objects_in(sitting->created), deleted = objects_in(sitting->deleted);
+    const struct settings_edits *edits = s->edits;
+    unsigned created = count_objects(edits->created), deleted = count_objects(edits->deleted);
     struct story_text t = {"settings", deleted > 0 ? SIGN_OFF : SIGN_OK, NULL, ""};
-    const char *creations = objects_were(sitting->created, &sitting->created_names, "created", a);
-    const char *deletions = objects_were(sitting->deleted, &sitting->deleted_names, "deleted", a);
+    const char *creations = objects_sentence(edits->created, &edits->created_names, "created", a);
+    const char *deletions = objects_sentence(edits->deleted, &edits->deleted_names, "deleted", a);
 
     if (created + deleted == 0)
         t.title = arena_printf(a, "Settings of %s were changed", story_text_names(&s->names, a));
@@ -122,12 +122,12 @@ struct story_text story_text_of_settings(const struct story *s, struct arena *a)
         t.title = created > 0 ? creations : deletions;
     if (created > 1)
         story_text_add(&t, a,
-                       arena_printf(a, "New: %s", story_text_names(&sitting->created_names, a)));
+                       arena_printf(a, "New: %s", story_text_names(&edits->created_names, a)));
     if (deleted > (created == 0))
-        story_text_add(
-            &t, a, arena_printf(a, "Deleted: %s", story_text_names(&sitting->deleted_names, a)));
-    if (sitting->changes.count > 0)
-        story_text_add(&t, a, changes_in_words(&sitting->changes, a));
+        story_text_add(&t, a,
+                       arena_printf(a, "Deleted: %s", story_text_names(&edits->deleted_names, a)));
+    if (edits->changes.count > 0)
+        story_text_add(&t, a, changes_text(&edits->changes, a));
     story_text_add_author(&t, s, a);
     return t;
 }

@@ -41,7 +41,7 @@ bool disk_type_mounts(const char *type)
     return t != NULL && t->mounts;
 }
 
-static const char *text_of(const struct resource *r, const char *name, bool in_force)
+static const char *property_text(const struct resource *r, const char *name, bool in_force)
 {
     for (unsigned i = 0; in_force && i < r->in_force_count; i++)
         if (name_equal(r->in_force[i].name, name) && r->in_force[i].type == PROPERTY_SZ)
@@ -53,8 +53,9 @@ bool disk_is_written(const struct resource *r, bool in_force)
 {
     const struct storage_type *t = storage_type(r->type);
 
-    return t != NULL && (t->device == NULL || text_of(r, t->device, in_force)[0] != '\0') &&
-           mount_needs_guard(text_of(r, t->kind, in_force), text_of(r, t->options, in_force));
+    return t != NULL && (t->device == NULL || property_text(r, t->device, in_force)[0] != '\0') &&
+           mount_needs_guard(property_text(r, t->kind, in_force),
+                             property_text(r, t->options, in_force));
 }
 
 static bool depends_on(const struct resource *r, bool (*matches)(const struct resource *))

@@ -17,9 +17,9 @@ bool disk_is_below(const struct resource *r);
  * that DRBD warn if it does not fence. */
 bool disk_is_left_to_drbd(const struct resource *r);
 
-/* Get the terms of the next start. */
+/* Get the disk fencing settings for the next start of `r`. */
 struct disk_order disk_next_order(const struct cluster *c, const struct resource *r);
-/* Return whether the guard of the next start depends on the node. */
+/* Return whether the disk guard of the next start depends on the node. */
 bool disk_needs_prediction(const struct cluster *c, const struct resource *r);
 
 #endif

@@ -16,7 +16,7 @@ static bool is_among(const char *name, const char *names)
 }
 
 /* Return whether a property is neither empty nor 0. A number may have been given as a text. */
-static bool is_on(const struct type *t, const struct property *p)
+static bool property_is_enabled(const struct type *t, const struct property *p)
 {
     const struct type_property *described = type_find_property(t, p->name);
 
@@ -27,7 +27,7 @@ static bool is_on(const struct type *t, const struct property *p)
     return p->text_len > 0;
 }
 
-bool resource_tells_ready(const struct resource *r)
+bool resource_reports_readiness(const struct resource *r)
 {
     const struct type *t = type_find(r->type);
 
@@ -36,7 +36,7 @@ bool resource_tells_ready(const struct resource *r)
     for (unsigned i = 0; i < r->property_count; i++)
         if ((is_among(r->properties[i].name, "ReadyTcp ReadyHttp ReadyCommand") ||
              is_among(r->properties[i].name, t->ready_property)) &&
-            is_on(t, &r->properties[i]))
+            property_is_enabled(t, &r->properties[i]))
             return true;
     return false;
 }

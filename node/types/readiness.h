@@ -5,6 +5,6 @@
 #include "groupmgr/groupmgr.h"
 
 /* Return whether Online means that the resource does its work, and not only that it was started. */
-bool resource_tells_ready(const struct resource *r);
+bool resource_reports_readiness(const struct resource *r);
 
 #endif

@@ -18,14 +18,14 @@ const struct type *secrets_type_of(const struct cluster *c, const struct resourc
     return member != NULL ? member : t;
 }
 
-static const struct type_property *described(const struct type *t, const char *name)
+static const struct type_property *find_described_property(const struct type *t, const char *name)
 {
     return t != NULL ? type_find_property(t, name) : NULL;
 }
 
 bool property_is_secret(const struct type *t, const char *name)
 {
-    const struct type_property *p = described(t, name);
+    const struct type_property *p = find_described_property(t, name);
 
     return p != NULL ? p->secret : !property_is_common(name);
 }
@@ -41,9 +41,9 @@ const char *value_masked(const char *value)
 }
 
 /* Get the length of "NAME=" in an item of property `p`; 0 if its items have no names. */
-static size_t name_len(const struct type *t, const struct property *p, const char *item)
+static size_t assignment_name_len(const struct type *t, const struct property *p, const char *item)
 {
-    const struct type_property *known = described(t, p->name);
+    const struct type_property *known = find_described_property(t, p->name);
     const char *equals = known != NULL && known->assignments ? strchr(item, '=') : NULL;
 
     return equals != NULL ? (size_t)(equals - item) + 1 : 0;
@@ -62,7 +62,7 @@ struct property property_masked(const struct type *t, const struct property *p, 
     }
     for (size_t at = 0; p->type != PROPERTY_DWORD && at < p->text_len;
          at += strlen(p->text + at) + 1) {
-        size_t len = name_len(t, p, p->text + at);
+        size_t len = assignment_name_len(t, p, p->text + at);
         const char *shown = value_masked(p->text + at + len);
 
         bytes_append(&text, p->text + at, len);
@@ -85,7 +85,7 @@ struct visit {
 
 static bool visit_property(struct visit *v, const struct type *t, const struct property *p)
 {
-    bool goes_on = true;
+    bool continues = true;
 
     if (!property_is_secret(t, p->name))
         return true;
@@ -94,14 +94,14 @@ static bool visit_property(struct visit *v, const struct type *t, const struct p
         v->place.value = arena_printf(&v->arena, "%" PRIu32, p->dword);
         return v->visitor(&v->place, v->data);
     }
-    for (size_t at = 0; goes_on && at < p->text_len; at += strlen(p->text + at) + 1) {
-        size_t len = name_len(t, p, p->text + at);
+    for (size_t at = 0; continues && at < p->text_len; at += strlen(p->text + at) + 1) {
+        size_t len = assignment_name_len(t, p, p->text + at);
 
         v->place.name = len > 0 ? arena_strndup(&v->arena, p->text + at, len - 1) : p->name;
         v->place.value = p->text + at + len;
-        goes_on = v->visitor(&v->place, v->data);
+        continues = v->visitor(&v->place, v->data);
     }
-    return goes_on;
+    return continues;
 }
 
 bool secrets_visit_resource(const struct cluster *c, const struct resource *r, secret_visitor visit,
@@ -109,15 +109,15 @@ bool secrets_visit_resource(const struct cluster *c, const struct resource *r, s
 {
     struct visit v = {.visitor = visit, .data = data, .place.resource = r};
     const struct type *t = secrets_type_of(c, r, &v.arena);
-    bool goes_on = true;
+    bool continues = true;
 
-    for (unsigned i = 0; goes_on && i < r->property_count; i++)
-        goes_on = visit_property(&v, t, &r->properties[i]);
+    for (unsigned i = 0; continues && i < r->property_count; i++)
+        continues = visit_property(&v, t, &r->properties[i]);
     v.place.is_former = true;
-    for (unsigned i = 0; goes_on && i < r->in_force_count; i++)
-        goes_on = visit_property(&v, t, &r->in_force[i]);
+    for (unsigned i = 0; continues && i < r->in_force_count; i++)
+        continues = visit_property(&v, t, &r->in_force[i]);
     arena_release(&v.arena);
-    return goes_on;
+    return continues;
 }
 
 /* A copy has other secrets than its original only while it runs with former settings. */

@@ -32,9 +32,9 @@ struct secret_place {
     const char *value; /* As it is set. */
     bool is_former;    /* The value is no longer set, but the resource still runs with it. */
 };
-/* Returns whether to go on. */
+/* Called for each secret. Returns whether to continue. */
 typedef bool (*secret_visitor)(const struct secret_place *place, void *data);
-/* Visit the secrets of `r`, or those of the whole state. Return false if the web user has. */
+/* Visit the secrets of `r`, or those of the whole state. Return false if the visitor has. */
 bool secrets_visit_resource(const struct cluster *c, const struct resource *r, secret_visitor visit,
                             void *data);
 bool secrets_visit(const struct cluster *c, secret_visitor visit, void *data);

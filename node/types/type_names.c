@@ -33,7 +33,7 @@ const char *type_spelling(const struct cluster *c, const char *name)
 
 /* Add the properties of the family that `t` lacks: the node that has described it may run another
  * build. Returns false if `t` has one of another kind, which the family's code could not read. */
-static bool inherit(struct type *t, const struct type *family, struct arena *a)
+static bool inherit_from_family(struct type *t, const struct type *family, struct arena *a)
 {
     struct type_property *all =
         arena_alloc(a, ((size_t)t->property_count + family->property_count + 1) * sizeof *all);
@@ -66,7 +66,7 @@ const struct type *member_read(const char *name, struct blob description, struct
 
     if (family == NULL || description.len == 0 || description.len > TYPE_DESCRIPTION_BYTES_MAX ||
         msgpack_read(description.data, description.len, a, &v) != 0 || !type_read(v, a, t) ||
-        !name_equal(t->name, name) || !inherit(t, family, a))
+        !name_equal(t->name, name) || !inherit_from_family(t, family, a))
         return NULL;
     return t;
 }

@@ -9,7 +9,7 @@ struct type;
 /* The result of a search for a member: node/calls/type_search.h. */
 struct type_found {
     const char *name;        /* As the nodes spell it; NULL: no node is known to have the type. */
-    struct blob description; /* Empty if it is not to be had. */
+    struct blob description; /* Empty if it is not available. */
     const char *why;         /* Why there is no description. */
 };
 
@@ -18,7 +18,7 @@ struct type_found {
 const char *type_spelling_in(const struct type_set *set, const char *name);
 const char *type_spelling(const struct cluster *c, const char *name);
 /* Read the description of member `name` of its family into `a`. The result has at least the
- * family's properties, and takes no others than it lists. NULL if `description` is none. */
+ * family's properties, and takes no others than it lists. NULL if `description` is invalid. */
 const struct type *member_read(const char *name, struct blob description, struct arena *a);
 /* Like member_read(), for the description that the state keeps. */
 const struct type *member_kept(const struct cluster *c, const char *name, struct arena *a);

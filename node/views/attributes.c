@@ -7,21 +7,21 @@
 #include "groupmgr/attributes.h"
 #include "node/views/parts.h"
 
-static const char *unmet_on(const struct group *g, const struct node *n)
+static const char *unmet_requirement_on(const struct group *g, const struct node *n)
 {
     bool matters = !n->witness && n->state != NODE_DOWN && (g->set == NULL || g->owner == n->id);
 
     return matters ? group_unmet_requirement(g, n) : NULL;
 }
 
-void view_unmet(const struct view *v, const struct group *g, struct sink *s)
+void view_unmet_requirements(const struct view *v, const struct group *g, struct sink *s)
 {
     const struct node *n = NULL;
 
     sink_kv_uint(s, "unmet_at_ms", cluster_in_maintenance(v->cluster) ? 0 : g->unmet_at_ms);
     sink_kv_array_begin(s, "unmet");
     while ((n = cluster_next_node(v->cluster, n)) != NULL) {
-        const char *condition = unmet_on(g, n);
+        const char *condition = unmet_requirement_on(g, n);
         char name[NAME_BYTES_MAX + 1];
 
         if (condition == NULL)
@@ -41,7 +41,7 @@ struct listing {
     struct sink *sink;
 };
 
-static void write_node(const struct listing *l, const char *key, uint32_t id)
+static void write_node_name(const struct listing *l, const char *key, uint32_t id)
 {
     sink_str(l->sink, key);
     if (id != 0)
@@ -50,8 +50,8 @@ static void write_node(const struct listing *l, const char *key, uint32_t id)
         sink_nil(l->sink);
 }
 
-static void list_one(struct listing *l, uint32_t node, const struct attribute *a,
-                     const char *lifetime)
+static void write_attribute(struct listing *l, uint32_t node, const struct attribute *a,
+                            const char *lifetime)
 {
     struct sink *s = l->sink;
     bool is_secret =
@@ -60,24 +60,24 @@ static void list_one(struct listing *l, uint32_t node, const struct attribute *a
     if (l->name[0] != '\0' && strcmp(l->name, a->name) != 0)
         return;
     sink_map(s, 7);
-    write_node(l, "node", node);
+    write_node_name(l, "node", node);
     sink_kv_str(s, "name", a->name);
     sink_kv_str(s, "value", is_secret ? SECRET_MASK : a->value);
     sink_kv_str(s, "lifetime", lifetime);
-    write_node(l, "writer", a->writer);
+    write_node_name(l, "writer", a->writer);
     sink_kv_uint(s, "since_ms", a->since_ms);
     sink_kv_bool(s, "in_effect", cluster_attribute(l->view->cluster, node, a->name) == a->value);
 }
 
-static void list_written(struct listing *l, uint32_t node)
+static void write_stored_attributes(struct listing *l, uint32_t node)
 {
     const struct attribute *a = NULL;
 
     for (unsigned i = 0; (a = cluster_attribute_at(l->view->cluster, node, i)) != NULL; i++)
-        list_one(l, node, a, a->lifetime == ATTRIBUTE_REBOOT ? "reboot" : "forever");
+        write_attribute(l, node, a, a->lifetime == ATTRIBUTE_REBOOT ? "reboot" : "forever");
 }
 
-static void list_configured(struct listing *l, const struct node *n)
+static void write_configured_attributes(struct listing *l, const struct node *n)
 {
     const struct strings *list = &n->attributes;
 
@@ -86,8 +86,8 @@ static void list_configured(struct listing *l, const struct node *n)
         char name[NAME_BYTES_MAX + 1];
 
         snprintf(name, sizeof name, "%.*s", (int)len, item);
-        list_one(l, n->id, &(struct attribute){.name = name, .value = item + len + 1},
-                 "configured");
+        write_attribute(l, n->id, &(struct attribute){.name = name, .value = item + len + 1},
+                        "configured");
     }
 }
 
@@ -99,12 +99,12 @@ void view_attributes(const struct view *v, const struct node *only, const char *
     sink_map(s, 1);
     sink_kv_array_begin(s, "attributes");
     if (only == NULL)
-        list_written(&l, 0);
+        write_stored_attributes(&l, 0);
     for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL;) {
         if (only != NULL && n != only)
             continue;
-        list_configured(&l, n);
-        list_written(&l, n->id);
+        write_configured_attributes(&l, n);
+        write_stored_attributes(&l, n->id);
     }
     sink_end(s);
 }

@@ -10,6 +10,6 @@ void view_attributes(const struct view *v, const struct node *only, const char *
                      struct sink *s);
 
 /* Write the pairs of a group that say which nodes fail its Requires. */
-void view_unmet(const struct view *v, const struct group *g, struct sink *s);
+void view_unmet_requirements(const struct view *v, const struct group *g, struct sink *s);
 
 #endif

@@ -13,10 +13,10 @@
 
 /* ----------------------------------------------------------------- groups */
 
-static bool wants_any_start(const struct group *g)
+static bool any_resource_should_run(const struct group *g)
 {
     for (unsigned i = 0; i < g->member_count; i++)
-        if (wants_any_start(g->members[i]))
+        if (any_resource_should_run(g->members[i]))
             return true;
     for (unsigned i = 0; g->member_count == 0 && i < g->resource_count; i++)
         if (g->resources[i]->provider_count == 0 && view_resource_is_wanted(g->resources[i]))
@@ -24,13 +24,13 @@ static bool wants_any_start(const struct group *g)
     return false;
 }
 
-bool badge_is_stopped_by_parts(const struct cluster *c, const struct group *g)
+bool badge_is_stopped_with_cluster(const struct cluster *c, const struct group *g)
 {
-    return g->state == GROUP_OFFLINE && g->persistent_online && !wants_any_start(g) &&
+    return g->state == GROUP_OFFLINE && g->persistent_online && !any_resource_should_run(g) &&
            cluster_registry_key(c, CLUSTER_STOP_KEY) != NULL;
 }
 
-static struct badge of_offline(const struct group *g)
+static struct badge badge_of_offline_group(const struct group *g)
 {
     if (group_is_released(g))
         return (struct badge){SIGN_OFF, "released"};
@@ -38,10 +38,10 @@ static struct badge of_offline(const struct group *g)
                                                                   : "Offline, as desired"};
 }
 
-static struct badge without_quorum(const struct group *g)
+static struct badge badge_without_quorum(const struct group *g)
 {
     if (g->state == GROUP_OFFLINE && !group_should_run(g))
-        return of_offline(g);
+        return badge_of_offline_group(g);
     if (g->state == GROUP_ONLINE || g->state == GROUP_PARTIAL_ONLINE)
         return (struct badge){SIGN_CRITICAL, "was Online"};
     return (struct badge){SIGN_CRITICAL, g->state == GROUP_FAILED    ? "Failed"
@@ -49,7 +49,7 @@ static struct badge without_quorum(const struct group *g)
                                                                      : "was changing"};
 }
 
-static const char *word_of_operation(const struct view *v, const struct group *g, struct arena *a)
+static const char *operation_label(const struct view *v, const struct group *g, struct arena *a)
 {
     const struct operation *op = &g->operation;
 
@@ -60,7 +60,7 @@ static const char *word_of_operation(const struct view *v, const struct group *g
     return op->kind == OPERATION_RESTART ? "restarting" : "starting";
 }
 
-static const char *word_of_wait(enum cause wait)
+static const char *wait_label(enum cause wait)
 {
     switch (wait) {
     case CAUSE_WAITS_FOR_LOCK:
@@ -76,8 +76,9 @@ static const char *word_of_wait(enum cause wait)
     }
 }
 
-/* Rate a group that is Offline and should run. */
-static struct badge of_missing(const struct view *v, const struct group *g, struct arena *a)
+/* Get the badge of a group that is Offline and should run. */
+static struct badge badge_of_unstarted_group(const struct view *v, const struct group *g,
+                                             struct arena *a)
 {
     if (view_group_may_still_run(v, g))
         return (struct badge){SIGN_CRITICAL, "waits for fencing"};
@@ -86,7 +87,7 @@ static struct badge of_missing(const struct view *v, const struct group *g, stru
         return (struct badge){group_providers_are_coming(g) ? SIGN_BUSY : SIGN_CRITICAL,
                               arena_printf(a, "waits for %s", provider->name)};
     if (g->operation.queued)
-        return (struct badge){SIGN_CRITICAL, word_of_wait(g->operation.wait)};
+        return (struct badge){SIGN_CRITICAL, wait_label(g->operation.wait)};
     if (group_awaits_owner(v->cluster, g) || view_cold_start_at_ms(v, g) != 0)
         return (struct badge){SIGN_WARNING,
                               arena_printf(a, "waits for %s", view_node_name(v, g->owner))};
@@ -95,7 +96,7 @@ static struct badge of_missing(const struct view *v, const struct group *g, stru
     return (struct badge){SIGN_CRITICAL, "Offline"};
 }
 
-const struct resource *badge_culprit(const struct group *g)
+const struct resource *badge_unhealthy_resource(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (!sign_is_as_wanted(badge_of_resource(g->resources[i], true)))
@@ -103,7 +104,7 @@ const struct resource *badge_culprit(const struct group *g)
     return NULL;
 }
 
-const struct resource *badge_lost_state(const struct group *g)
+const struct resource *badge_resource_with_lost_state(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (resource_has_lost_state(g->resources[i]))
@@ -129,7 +130,7 @@ const struct resource *badge_unreachable_address(const struct cluster *c, const 
     return NULL;
 }
 
-bool badge_has_failed_as_planned(const struct group *g)
+bool badge_is_down_in_maintenance(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (g->resources[i]->state == RESOURCE_FAILED && !g->resources[i]->maintenance)
@@ -137,17 +138,17 @@ bool badge_has_failed_as_planned(const struct group *g)
     return g->state == GROUP_FAILED;
 }
 
-bool badge_is_overdue(const struct group *g, uint64_t now_ms)
+bool badge_maintenance_is_overdue(const struct group *g, uint64_t now_ms)
 {
     return g->state == GROUP_FAILED && now_ms >= g->since_ms + BADGE_OVERDUE_MS &&
-           badge_has_failed_as_planned(g);
+           badge_is_down_in_maintenance(g);
 }
 
 struct badge badge_of_group(const struct view *v, const struct group *g, bool quorum,
                             struct arena *a)
 {
     if (!quorum)
-        return without_quorum(g);
+        return badge_without_quorum(g);
     if (view_obstructed_resource(g) != NULL)
         return (struct badge){SIGN_CRITICAL, "cannot be stopped"};
     if (g->ending_ms != 0)
@@ -157,8 +158,8 @@ struct badge badge_of_group(const struct view *v, const struct group *g, bool qu
     if (g->state == GROUP_PENDING && view_group_may_still_run(v, g))
         return (struct badge){SIGN_CRITICAL, "waits for fencing"};
     if (operation_runs(&g->operation))
-        return (struct badge){SIGN_BUSY, word_of_operation(v, g, a)};
-    if (badge_has_failed_as_planned(g))
+        return (struct badge){SIGN_BUSY, operation_label(v, g, a)};
+    if (badge_is_down_in_maintenance(g))
         return (struct badge){SIGN_OFF, "down in maintenance"};
     if (g->state == GROUP_FAILED)
         return view_group_recovers(v, g) ? (struct badge){SIGN_BUSY, "restarting"}
@@ -166,22 +167,23 @@ struct badge badge_of_group(const struct view *v, const struct group *g, bool qu
     if (g->state == GROUP_PENDING)
         return (struct badge){SIGN_BUSY, view_awaits_lost_dependent(g) ? "waits for a dependent"
                                                                        : "restarting"};
-    if (badge_is_stopped_by_parts(v->cluster, g) && !view_group_may_still_run(v, g))
-        return of_offline(g);
+    if (badge_is_stopped_with_cluster(v->cluster, g) && !view_group_may_still_run(v, g))
+        return badge_of_offline_group(g);
     if (g->state == GROUP_OFFLINE && g->persistent_online &&
         (g->spare != CAUSE_NONE || member_stands_by(g)) && !view_group_may_still_run(v, g))
         return (struct badge){SIGN_OFF, "spare"};
     if (g->state == GROUP_OFFLINE && g->persistent_online)
-        return of_missing(v, g, a);
+        return badge_of_unstarted_group(v, g, a);
     if (badge_unreachable_address(v->cluster, g) != NULL)
         return (struct badge){SIGN_CRITICAL, "unreachable"};
     if (group_waiting_primary(v->cluster, g) != NULL)
         return (struct badge){SIGN_CRITICAL, "commits wait"};
     if (g->operation.queued)
-        return (struct badge){SIGN_WARNING, word_of_wait(g->operation.wait)};
+        return (struct badge){SIGN_WARNING, wait_label(g->operation.wait)};
     if (g->state == GROUP_PARTIAL_ONLINE)
-        return (struct badge){badge_culprit(g) != NULL ? SIGN_WARNING : SIGN_OK, "Partly online"};
-    return g->state == GROUP_ONLINE ? (struct badge){SIGN_OK, "Online"} : of_offline(g);
+        return (struct badge){badge_unhealthy_resource(g) != NULL ? SIGN_WARNING : SIGN_OK,
+                              "Partly online"};
+    return g->state == GROUP_ONLINE ? (struct badge){SIGN_OK, "Online"} : badge_of_offline_group(g);
 }
 
 static bool member_is_promoted(const struct group *member)
@@ -202,9 +204,9 @@ struct badge badge_of_set(const struct view *v, const struct group *set, bool qu
     if (quorum && set->state == GROUP_OFFLINE && view_group_may_continue(set))
         return (struct badge){SIGN_WARNING, "may still run"};
     if (!quorum || (set->state == GROUP_OFFLINE && !set->persistent_online))
-        return without_quorum(set);
-    if (badge_is_stopped_by_parts(v->cluster, set))
-        return of_offline(set);
+        return badge_without_quorum(set);
+    if (badge_is_stopped_with_cluster(v->cluster, set))
+        return badge_of_offline_group(set);
     if (set->state == GROUP_PENDING && !set->persistent_online && view_group_may_still_run(v, set))
         return (struct badge){SIGN_WARNING, "may still run"};
     if (set->operation.kind == OPERATION_OFFLINE && !set->persistent_online)
@@ -221,7 +223,7 @@ struct badge badge_of_set(const struct view *v, const struct group *set, bool qu
     return (struct badge){set->state == GROUP_PARTIAL_ONLINE ? SIGN_WARNING : SIGN_CRITICAL, word};
 }
 
-bool badge_is_under_way(const struct group *g)
+bool badge_is_just_pending(const struct group *g)
 {
     return g->state == GROUP_PENDING && g->ending_ms == 0 && !group_awaits_fencing(g) &&
            view_obstructed_resource(g) == NULL;
@@ -229,7 +231,7 @@ bool badge_is_under_way(const struct group *g)
 
 bool badge_is_late(const struct group *g, uint64_t now_ms)
 {
-    return now_ms >= g->since_ms + BADGE_LATE_MS && badge_is_under_way(g);
+    return now_ms >= g->since_ms + BADGE_LATE_MS && badge_is_just_pending(g);
 }
 
 enum sign badge_sign_when_late(const struct group *g)

@@ -7,7 +7,7 @@
 #include "groupmgr/set_state.h"
 #include "node/views/view_role.h"
 
-/* A longer list is left out: each sample would be a series on each node. */
+/* A metric with more samples is left out: each sample would be a time series on each node. */
 enum { SAMPLES_MAX = 2000 };
 
 struct samples {
@@ -19,7 +19,7 @@ struct samples {
     uint32_t count;
 };
 
-static void add(struct samples *to, const char *first, const char *second, int64_t value)
+static void add_sample(struct samples *to, const char *first, const char *second, int64_t value)
 {
     to->count++;
     if (to->sink == NULL)
@@ -32,16 +32,16 @@ static void add(struct samples *to, const char *first, const char *second, int64
     sink_end(to->sink);
 }
 
-static void gather_online(const struct cluster *c, struct samples *to)
+static void gather_copies_online(const struct cluster *c, struct samples *to)
 {
     for (const struct group *set = NULL; (set = cluster_next_set(c, set)) != NULL;)
-        add(to, set->name, NULL, set_census(set).online);
+        add_sample(to, set->name, NULL, set_census(set).online);
 }
 
-static void gather_expected(const struct cluster *c, struct samples *to)
+static void gather_copies_expected(const struct cluster *c, struct samples *to)
 {
     for (const struct group *set = NULL; (set = cluster_next_set(c, set)) != NULL;)
-        add(to, set->name, NULL, set->persistent_online ? set_census(set).expected : 0);
+        add_sample(to, set->name, NULL, set->persistent_online ? set_census(set).expected : 0);
 }
 
 static void gather_roles(const struct cluster *c, struct samples *to)
@@ -52,15 +52,17 @@ static void gather_roles(const struct cluster *c, struct samples *to)
                 set->members[i % set->member_count]->resources[i / set->member_count];
 
             if (resource_promotion(r) != NULL && (to->holds != NULL || copy_has_report(c, r)))
-                add(to, cluster_node_name(c, r->group->owner), r->original->name,
-                    to->holds != NULL ? to->holds(r) : copy_report_number(c, r, to->report_key));
+                add_sample(to, cluster_node_name(c, r->group->owner), r->original->name,
+                           to->holds != NULL ? to->holds(r)
+                                             : copy_report_number(c, r, to->report_key));
         }
 }
 
 static void add_dependencies(struct samples *to, const struct group *g)
 {
     for (unsigned i = 0; i < g->provider_count && to->count <= SAMPLES_MAX; i++)
-        add(to, g->name, g->providers[i].group->name, group_dependency_is_met(g, &g->providers[i]));
+        add_sample(to, g->name, g->providers[i].group->name,
+                   group_dependency_is_met(g, &g->providers[i]));
 }
 
 static void gather_dependencies(const struct cluster *c, struct samples *to)
@@ -76,7 +78,7 @@ static void gather_locks(const struct cluster *c, struct samples *to)
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         for (unsigned i = 0; i < g->resource_count; i++)
             if (resource_is_locked(g->resources[i]))
-                add(to, g->name, g->resources[i]->name, g->resources[i]->lock_count);
+                add_sample(to, g->name, g->resources[i]->name, g->resources[i]->lock_count);
 }
 
 static void gather_attributes(const struct cluster *c, struct samples *to)
@@ -88,14 +90,14 @@ static void gather_attributes(const struct cluster *c, struct samples *to)
         for (unsigned i = 0; (a = cluster_attribute_at(c, n->id, i)) != NULL; i++)
             if (attribute_number(a->value, &number) &&
                 cluster_attribute(c, n->id, a->name) == a->value)
-                add(to, a->name, n->name, number);
+                add_sample(to, a->name, n->name, number);
 }
 
 void view_copy_metrics(const struct view *v, struct sink *s)
 {
     static const struct samples lists[] = {
-        {"copies_online", {"group"}, .gather = gather_online},
-        {"copies_expected", {"group"}, .gather = gather_expected},
+        {"copies_online", {"group"}, .gather = gather_copies_online},
+        {"copies_expected", {"group"}, .gather = gather_copies_expected},
         {"promoted", {"node", "resource"}, gather_roles, .holds = copy_is_promoted},
         {"can_take_over", {"node", "resource"}, gather_roles, .holds = copy_can_take_over},
         {"timelines", {"node", "resource"}, gather_roles, .report_key = "timeline"},

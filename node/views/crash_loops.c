@@ -3,7 +3,7 @@
 #include "base/error.h"
 #include "node/views/parts.h"
 
-static struct crash_loop *streak_of(const struct crash_loops *all, uint64_t resource)
+static struct crash_loop *find_streak(const struct crash_loops *all, uint64_t resource)
 {
     for (unsigned i = 0; i < all->count; i++)
         if (all->items[i].resource == resource)
@@ -20,7 +20,7 @@ static bool is_failure(const struct event *e)
 
 static void note_failure(struct crash_loops *all, const struct event *e)
 {
-    struct crash_loop *s = streak_of(all, e->id);
+    struct crash_loop *s = find_streak(all, e->id);
 
     if (s == NULL)
         s = &all->items[all->count++];
@@ -45,14 +45,15 @@ struct crash_loops crash_loops_find(const struct cluster *c, struct arena *a)
         if (is_failure(e))
             note_failure(&all, e);
         else if (e->object == OBJECT_RESOURCE && e->cause == CAUSE_REQUESTED_ONLINE &&
-                 (s = streak_of(&all, e->id)) != NULL)
+                 (s = find_streak(&all, e->id)) != NULL)
             s->count = 0;
     }
     return all;
 }
 
-static struct crash_loop streak_by_state(const struct resource *r, const struct crash_loop *kept,
-                                         unsigned count, uint64_t first_ms)
+static struct crash_loop streak_from_counters(const struct resource *r,
+                                              const struct crash_loop *kept, unsigned count,
+                                              uint64_t first_ms)
 {
     return (struct crash_loop){.resource = r->id,
                                .count = count,
@@ -65,18 +66,18 @@ static struct crash_loop streak_by_state(const struct resource *r, const struct 
  * them, unless the restarts were so rare that a quiet time lay between two. */
 static struct crash_loop streak_of_resource(const struct crash_loops *all, const struct resource *r)
 {
-    const struct crash_loop *kept = streak_of(all, r->id);
+    const struct crash_loop *kept = find_streak(all, r->id);
     bool are_rare = r->verdict.stamp_ms + CRASH_LOOP_QUIET_MS >=
                     r->restarts_since_ms + (uint64_t)r->restarts * CRASH_LOOP_QUIET_MS;
 
     if (r->failures > r->restarts && (kept == NULL || r->failures > kept->count))
-        return streak_by_state(r, kept, r->failures, r->failures_since_ms);
+        return streak_from_counters(r, kept, r->failures, r->failures_since_ms);
     if (are_rare && kept == NULL)
         return (struct crash_loop){0};
     if (kept != NULL &&
         (are_rare || kept->count >= r->restarts || kept->first_ms <= r->restarts_since_ms))
         return *kept;
-    return streak_by_state(r, kept, r->restarts, r->restarts_since_ms);
+    return streak_from_counters(r, kept, r->restarts, r->restarts_since_ms);
 }
 
 bool crash_loop_of_group(const struct crash_loops *all, const struct group *g, uint64_t now_ms,
@@ -102,7 +103,8 @@ bool crash_loop_of_group(const struct crash_loops *all, const struct group *g, u
 
 bool crash_loop_is_outage(const struct group *g, uint64_t now_ms)
 {
-    /* Restarts have always helped. A member cannot tell: it forgets that with each new seat. */
+    /* Restarts have always helped. A set's member cannot show that: it resets `tried_count`
+     * whenever it gets a new slot. */
     if (g->tried_count == 0 && g->set == NULL)
         return false;
     for (unsigned i = 0; i < g->resource_count; i++) {

@@ -11,7 +11,8 @@ enum {
     CRASH_LOOP_QUIET_MS = 10 * 60 * 1000, /* A streak is over after this time without a failure. */
 };
 
-/* The failures of one resource since its last quiet time, or since a client started it. */
+/* One resource's streak of failures. CRASH_LOOP_QUIET_MS without one, or a manual start, ends
+ * it. */
 struct crash_loop {
     uint64_t resource;
     unsigned count;
@@ -24,7 +25,7 @@ struct crash_loops {
     unsigned count;
 };
 
-/* Read the events of `c`. The result is in `a`. */
+/* Find the failure streaks in the events of `c`. The result is in `a`. */
 struct crash_loops crash_loops_find(const struct cluster *c, struct arena *a);
 
 /* Get the longest streak in `g` that has CRASH_LOOP_FAILURES_MIN failures and is not over at

@@ -5,7 +5,8 @@
 #include "groupmgr/alternatives.h"
 #include "node/types/disk_settings.h"
 
-/* Disks of a group whose waits count for its other disks. Each view of a resource visits them. */
+/* How many disks of a group are searched for the guard `wait`, which also delays its other disks.
+ * Each view of a resource repeats the search. */
 enum { SIBLINGS_MAX = 32 };
 
 bool disk_verdict_applies(const struct resource *r)
@@ -16,8 +17,8 @@ bool disk_verdict_applies(const struct resource *r)
 }
 
 /* The text of a reservation is the WWID. That of another guard is its reason. */
-static void take_report(struct disk_verdict *d, enum disk_guard guard, uint32_t flags,
-                        const char *text)
+static void apply_guard_report(struct disk_verdict *d, enum disk_guard guard, uint32_t flags,
+                               const char *text)
 {
     d->in_guest = (flags & DISK_FLAG_VIRTUAL) != 0;
     d->forgets = (flags & DISK_FLAG_FORGETS) != 0;
@@ -32,8 +33,8 @@ static void take_report(struct disk_verdict *d, enum disk_guard guard, uint32_t 
 }
 
 /* Fill in the guard of an instance that runs on the node, or was lost with it. A start that has not
- * reported yet is left to the prediction, or each start would raise an item for a moment. */
-static bool find_present(struct disk_verdict *d)
+ * reported yet is left to the prediction, or each start would briefly need attention. */
+static bool find_current_guard(struct disk_verdict *d)
 {
     const struct resource *r = d->resource;
     bool is_lost = r->group->fencing_resource == r->id;
@@ -49,7 +50,7 @@ static bool find_present(struct disk_verdict *d)
     d->guard = is_lost ? DISK_GUARD_WAIT : resource_guard(r);
     if (!is_lost && d->setting == DISK_FENCING_NONE)
         d->guard = disk_is_written(r, true) ? DISK_GUARD_NONE : DISK_GUARD_UNNEEDED;
-    take_report(d, r->disk.guard, r->disk.flags, r->disk.reason);
+    apply_guard_report(d, r->disk.guard, r->disk.flags, r->disk.reason);
     if (d->guard == DISK_GUARD_WAIT && d->setting != DISK_FENCING_WAIT &&
         r->disk.guard != DISK_GUARD_WAIT)
         d->reason = is_reported ? "the watchdog guards it only while it runs"
@@ -57,7 +58,7 @@ static bool find_present(struct disk_verdict *d)
     return true;
 }
 
-static void find_next(const struct disk_hosts *hosts, struct disk_verdict *d)
+static void predict_next_guard(const struct disk_hosts *hosts, struct disk_verdict *d)
 {
     static const enum disk_guard guards[DISK_FENCING_COUNT] = {
         [DISK_FENCING_NONE] = DISK_GUARD_NONE,
@@ -76,7 +77,7 @@ static void find_next(const struct disk_hosts *hosts, struct disk_verdict *d)
         d->guard == DISK_GUARD_UNNEEDED)
         return;
     enum disk_guard guard = said->prediction.guard;
-    take_report(d, guard, said->prediction.flags, said->text);
+    apply_guard_report(d, guard, said->prediction.flags, said->text);
     if (guard == DISK_GUARD_UNKNOWN ? d->reason != NULL
                                     : order.must_reserve && guard != DISK_GUARD_RESERVATION) {
         d->loss = LOSS_CANNOT_START;
@@ -91,8 +92,8 @@ static struct disk_verdict find_guard(const struct disk_hosts *hosts, const stru
 {
     struct disk_verdict d = {.resource = r, .node = hosts->nodes[position]};
 
-    if (!find_present(&d))
-        find_next(hosts, &d);
+    if (!find_current_guard(&d))
+        predict_next_guard(hosts, &d);
     d.failed_test = (r->disk.flags & DISK_TEST_FAILED) != 0 &&
                     (d.predicted ? d.guard : r->disk.guard) == DISK_GUARD_RESERVATION;
     if (d.failed_test) {
@@ -102,8 +103,8 @@ static struct disk_verdict find_guard(const struct disk_hosts *hosts, const stru
     return d;
 }
 
-/* A resource that stays offline while its group runs holds nothing back. */
-static void note_waits(struct disk_hosts *hosts, const struct resource *r)
+/* A resource that stays offline while its group runs does not delay the failover. */
+static void record_wait_guards(struct disk_hosts *hosts, const struct resource *r)
 {
     for (unsigned i = 0; i < hosts->count; i++) {
         const struct disk_verdict d = find_guard(hosts, r, i);
@@ -125,7 +126,7 @@ void disk_hosts_find(const struct cluster *c, const struct lacks *predictions,
             ret->nodes[ret->count++] = n;
     for (unsigned i = 0, disks = 0; i < g->resource_count && disks < SIBLINGS_MAX; i++) {
         if (g->resources[i]->id != 0 && resource_has_disk(g->resources[i])) {
-            note_waits(ret, g->resources[i]);
+            record_wait_guards(ret, g->resources[i]);
             disks++;
         }
     }
@@ -133,7 +134,8 @@ void disk_hosts_find(const struct cluster *c, const struct lacks *predictions,
 
 /* SelfFencing is no guard: a paused virtual machine pauses its watchdog, and without DiskFencing
  * the cluster does not learn which nodes are virtual machines. */
-static enum after_loss loss_of(const struct disk_hosts *hosts, const struct disk_verdict *d)
+static enum after_loss effect_of_node_loss(const struct disk_hosts *hosts,
+                                           const struct disk_verdict *d)
 {
     if (hosts->count < 2)
         return LOSS_STAYS;
@@ -151,7 +153,7 @@ static bool has_wwid(const struct disk_verdict *d)
 }
 
 /* Compare the disk with that of the first node that knows its own. */
-static void compare_disk(const struct disk_hosts *hosts, unsigned position, struct disk_verdict *d)
+static void compare_wwids(const struct disk_hosts *hosts, unsigned position, struct disk_verdict *d)
 {
     for (unsigned i = 0; i < position; i++) {
         const struct disk_verdict first = find_guard(hosts, d->resource, i);
@@ -175,9 +177,9 @@ struct disk_verdict disk_verdict_on(const struct disk_hosts *hosts, const struct
         d.node->fencing_required != 0 || cluster_settings(hosts->cluster)->fencing_required != 0;
     d.waits_for = hosts->waits_for[position];
     if (has_wwid(&d))
-        compare_disk(hosts, position, &d);
+        compare_wwids(hosts, position, &d);
     if (d.loss != LOSS_CANNOT_START)
-        d.loss = loss_of(hosts, &d);
+        d.loss = effect_of_node_loss(hosts, &d);
     if (d.guard != DISK_GUARD_WATCHDOG)
         d.untested = d.guard == DISK_GUARD_RESERVATION && d.in_guest && r->disk.tested_ms == 0 &&
                      !disk_is_below(r);

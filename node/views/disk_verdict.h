@@ -1,5 +1,5 @@
 /* What guards a resource's storage on each node, and what the loss of that node would mean.
- * disk_verdict.c decides, and disk_words.c has the only wording of it. The owner's guard comes from
+ * disk_verdict.c decides, and disk_words.c has all texts about it. The owner's guard comes from
  * the state; all others are predictions (node/inventory/standby.h). Pure; any thread. */
 #ifndef HOLDFAST_NODE_VIEWS_DISK_VERDICT_H
 #define HOLDFAST_NODE_VIEWS_DISK_VERDICT_H
@@ -38,7 +38,7 @@ struct disk_verdict {
     bool predicted;     /* The verdict is about the next start on `node`. */
     bool in_guest;      /* `node` is known to be a virtual machine. */
     bool forgets;       /* The target loses reservations when it restarts. */
-    bool cannot_abort;  /* The target completes the writes that it had accepted before a take. */
+    bool cannot_abort;  /* The target completes the writes that it accepted before a takeover. */
     bool untested;      /* A watchdog, or a reservation in a guest, has not passed its test. */
     bool failed_test;   /* A reservation counts as `wait`, because `disk test` has failed. */
     bool required;      /* FencingRequired applies to `node`. */
@@ -50,7 +50,7 @@ struct disk_verdict {
 };
 
 /* Return whether `r` writes to storage that other nodes may reach, now or from its next start. An
- * agent that depends on a `disk` or on DRBD does not count: that resource speaks for it. */
+ * agent that depends on a `disk` or on DRBD does not count: that one's verdict covers it. */
 bool disk_verdict_applies(const struct resource *r);
 void disk_hosts_find(const struct cluster *c, const struct lacks *predictions,
                      const struct group *g, struct disk_hosts *ret);
@@ -58,16 +58,16 @@ void disk_hosts_find(const struct cluster *c, const struct lacks *predictions,
 struct disk_verdict disk_verdict_on(const struct disk_hosts *hosts, const struct resource *r,
                                     unsigned position);
 
-/* Clauses without a full stop; NULL: there is nothing to say. */
-struct disk_words {
+/* The texts of a verdict: clauses without a full stop; NULL: there is nothing to say. */
+struct disk_texts {
     const char *reason;      /* Why no better guard applies. */
     const char *consequence; /* Never NULL. */
     const char *caveat;      /* What the guard does not cover. */
     const char *remedy;      /* Has `command` in backticks. */
     const char *command;
 };
-/* `nodes` names the nodes that the verdict is true of: "n1 or n2". */
-struct disk_words disk_verdict_words(const struct cluster *c, const struct disk_verdict *d,
+/* Get the texts of a verdict. `nodes` names the nodes that it applies to: "n1 or n2". */
+struct disk_texts disk_verdict_texts(const struct cluster *c, const struct disk_verdict *d,
                                      const char *nodes, struct arena *a);
 /* Get why `g` waits until its lost owner is known to be off; NULL: it does not. */
 const char *disk_wait_cause(const struct cluster *c, const struct group *g, struct arena *a);

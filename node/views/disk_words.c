@@ -8,7 +8,8 @@
 
 enum { NAMED_MAX = 4 }; /* Nodes and reasons in one sentence. */
 
-static const char *reason_of(const struct cluster *c, const struct disk_verdict *d, struct arena *a)
+static const char *guard_reason_text(const struct cluster *c, const struct disk_verdict *d,
+                                     struct arena *a)
 {
     if (!resource_has_disk(d->resource))
         return "agents guard no disks";
@@ -19,7 +20,7 @@ static const char *reason_of(const struct cluster *c, const struct disk_verdict 
     return d->reason;
 }
 
-static const char *wait_of(const struct disk_verdict *d, struct arena *a)
+static const char *fencing_wait_text(const struct disk_verdict *d, struct arena *a)
 {
     const char *wait = d->loss == LOSS_FENCES ? "fails over once that node is fenced"
                                               : "waits until that node is known to be off";
@@ -30,7 +31,7 @@ static const char *wait_of(const struct disk_verdict *d, struct arena *a)
                         d->required ? "FencingRequired" : d->waits_for->name);
 }
 
-static const char *effect_of(const struct disk_verdict *d, struct arena *a)
+static const char *node_loss_text(const struct disk_verdict *d, struct arena *a)
 {
     switch (d->loss) {
     case LOSS_STAYS:
@@ -41,7 +42,7 @@ static const char *effect_of(const struct disk_verdict *d, struct arena *a)
                    : "fails over once the watchdog has had time to reset that node";
     case LOSS_FENCES:
     case LOSS_WAITS:
-        return wait_of(d, a);
+        return fencing_wait_text(d, a);
     case LOSS_UNGUARDED:
         return d->guard == DISK_GUARD_WATCHDOG
                    ? "fails over, but a paused virtual machine pauses its watchdog too, and can "
@@ -53,7 +54,7 @@ static const char *effect_of(const struct disk_verdict *d, struct arena *a)
     }
 }
 
-static const char *caveat_of(const struct disk_verdict *d, struct arena *a)
+static const char *guard_caveat_text(const struct disk_verdict *d, struct arena *a)
 {
     static const char forgets[] = "the target forgets reservations when it restarts: the disk is "
                                   "then unguarded until the next check fails the resource";
@@ -70,15 +71,15 @@ static const char *caveat_of(const struct disk_verdict *d, struct arena *a)
     return d->forgets ? forgets : d->cannot_abort ? completes : NULL;
 }
 
-static void advise(struct disk_words *w, struct arena *a, const char *before, const char *command,
-                   const char *after)
+static void set_remedy(struct disk_texts *w, struct arena *a, const char *before,
+                       const char *command, const char *after)
 {
     w->command = command;
     w->remedy = arena_printf(a, "%s `%s`%s", before, w->command, after);
 }
 
 static void find_remedy(const struct cluster *c, const struct disk_verdict *d, struct arena *a,
-                        struct disk_words *w)
+                        struct disk_texts *w)
 {
     const struct resource *r = d->resource;
     const char *set_auto =
@@ -91,64 +92,68 @@ static void find_remedy(const struct cluster *c, const struct disk_verdict *d, s
     bool own_wait = d->loss == LOSS_WAITS && d->guard == DISK_GUARD_WAIT && !d->required;
 
     if (d->setting != disk_next_order(c, r).fencing && r->state == RESOURCE_ONLINE)
-        advise(w, a, "to put the new DiskFencing into force, run",
-               arena_printf(a, "holdfast resource restart %s", shell_operand(r->name).text), "");
+        set_remedy(w, a, "to put the new DiskFencing into force, run",
+                   arena_printf(a, "holdfast resource restart %s", shell_operand(r->name).text),
+                   "");
     else if (d->loss == LOSS_UNGUARDED && cluster_level(c) < DISK_FENCING_LEVEL)
-        advise(w, a, "run", "holdfast cluster set FencingRequired=on", then_waits);
+        set_remedy(w, a, "run", "holdfast cluster set FencingRequired=on", then_waits);
     else if (d->loss == LOSS_UNGUARDED && !resource_has_disk(r))
-        advise(w, a,
-               arena_printf(a, "make %s depend on a resource of the type disk, or run", r->name),
-               "holdfast cluster set FencingRequired=on", then_waits);
+        set_remedy(
+            w, a, arena_printf(a, "make %s depend on a resource of the type disk, or run", r->name),
+            "holdfast cluster set FencingRequired=on", then_waits);
     else if (d->loss == LOSS_UNGUARDED)
-        advise(w, a, "to guard the disk from its next start, run", set_auto, "");
+        set_remedy(w, a, "to guard the disk from its next start, run", set_auto, "");
     else if (d->failed_test)
-        advise(w, a, "fix the storage, take the group offline, and run",
-               arena_printf(a, "holdfast disk test %s", shell_operand(r->name).text), "");
+        set_remedy(w, a, "fix the storage, take the group offline, and run",
+                   arena_printf(a, "holdfast disk test %s", shell_operand(r->name).text), "");
     else if (own_wait && d->setting == DISK_FENCING_WAIT)
-        advise(w, a, "for an automatic failover, give each node a fence device, or try", set_auto,
-               "");
+        set_remedy(w, a, "for an automatic failover, give each node a fence device, or try",
+                   set_auto, "");
     else if (d->loss == LOSS_WAITS)
-        advise(w, a, "for an automatic failover, give each node a fence device, as shown by",
-               "holdfast fence create --help", own_wait ? or_risk : "");
+        set_remedy(w, a, "for an automatic failover, give each node a fence device, as shown by",
+                   "holdfast fence create --help", own_wait ? or_risk : "");
     else if (d->loss == LOSS_UNKNOWN)
-        advise(w, a, "check later with",
-               arena_printf(a, "holdfast resource show %s", shell_operand(r->name).text), "");
+        set_remedy(w, a, "check later with",
+                   arena_printf(a, "holdfast resource show %s", shell_operand(r->name).text), "");
     else if (d->untested && d->guard == DISK_GUARD_WATCHDOG)
-        advise(w, a, "drain the node, and let its watchdog reset it with",
-               arena_printf(a, "holdfast fence test %s",
-                            shell_operand_with(d->node->name, "--watchdog", NULL).text),
-               "");
+        set_remedy(w, a, "drain the node, and let its watchdog reset it with",
+                   arena_printf(a, "holdfast fence test %s",
+                                shell_operand_with(d->node->name, "--watchdog", NULL).text),
+                   "");
     else if (d->untested)
-        advise(w, a,
-               arena_printf(a, "to prove that the disk distinguishes these virtual machines, %srun",
-                            r->state == RESOURCE_OFFLINE ? "" : "take the group offline and "),
-               arena_printf(a, "holdfast disk test %s", shell_operand(r->name).text), "");
+        set_remedy(
+            w, a,
+            arena_printf(a, "to prove that the disk distinguishes these virtual machines, %srun",
+                         r->state == RESOURCE_OFFLINE ? "" : "take the group offline and "),
+            arena_printf(a, "holdfast disk test %s", shell_operand(r->name).text), "");
 }
 
-struct disk_words disk_verdict_words(const struct cluster *c, const struct disk_verdict *d,
+struct disk_texts disk_verdict_texts(const struct cluster *c, const struct disk_verdict *d,
                                      const char *nodes, struct arena *a)
 {
     const char *group = d->resource->group->name;
-    struct disk_words w = {.reason = reason_of(c, d, a), .caveat = caveat_of(d, a)};
+    struct disk_texts w = {.reason = guard_reason_text(c, d, a), .caveat = guard_caveat_text(d, a)};
 
     if (d->node->state == NODE_DOWN && !d->predicted && d->guard == DISK_GUARD_WAIT) {
         w.consequence = arena_printf(
             a, "since %s is down, %s waits until that node is known to be off", nodes, group);
-        advise(&w, a, arena_printf(a, "make sure that %s is powered off, then run", d->node->name),
-               arena_printf(a, "holdfast fence confirm %s", shell_operand(d->node->name).text), "");
+        set_remedy(
+            &w, a, arena_printf(a, "make sure that %s is powered off, then run", d->node->name),
+            arena_printf(a, "holdfast fence confirm %s", shell_operand(d->node->name).text), "");
         return w;
     }
     if (d->differs_from != NULL) {
         w.reason = arena_printf(a, "its Device is the disk %s on %s, but the disk %s on %s",
                                 d->other_wwid, d->differs_from->name, d->wwid, d->node->name);
         w.consequence = arena_printf(a, "after a move or failover, %s would use other data", group);
-        advise(&w, a, "attach the same disk to each node, and set Device to its path from",
-               "ls -l /dev/disk/by-id", "");
+        set_remedy(&w, a, "attach the same disk to each node, and set Device to its path from",
+                   "ls -l /dev/disk/by-id", "");
         return w;
     }
-    w.consequence = d->loss == LOSS_CANNOT_START
-                        ? arena_printf(a, "until that is fixed, %s cannot run there", group)
-                        : arena_printf(a, "if %s is lost, %s %s", nodes, group, effect_of(d, a));
+    w.consequence =
+        d->loss == LOSS_CANNOT_START
+            ? arena_printf(a, "until that is fixed, %s cannot run there", group)
+            : arena_printf(a, "if %s is lost, %s %s", nodes, group, node_loss_text(d, a));
     find_remedy(c, d, a, &w);
     return w;
 }
@@ -166,7 +171,7 @@ const char *disk_wait_cause(const struct cluster *c, const struct group *g, stru
     if (r == NULL)
         return "a deleted disk was guarded only by waiting";
     const struct disk_verdict d = disk_verdict_on(&hosts, r, 0);
-    const char *reason = reason_of(c, &d, a);
+    const char *reason = guard_reason_text(c, &d, a);
     const char *cause = arena_printf(a, "%s is guarded only by waiting", d.resource->name);
     return reason != NULL ? arena_printf(a, "%s (%s)", cause, reason) : cause;
 }
@@ -180,7 +185,7 @@ struct disk_case {
     unsigned count, reasons;
 };
 
-static bool is_alike(const struct disk_verdict *a, const struct disk_verdict *b)
+static bool verdicts_are_alike(const struct disk_verdict *a, const struct disk_verdict *b)
 {
     return a->guard == b->guard && a->loss == b->loss && a->setting == b->setting &&
            a->predicted == b->predicted && a->forgets == b->forgets && a->untested == b->untested &&
@@ -188,7 +193,7 @@ static bool is_alike(const struct disk_verdict *a, const struct disk_verdict *b)
 }
 
 /* Get the reason with "the node" for the node's name, so that equal reasons are shown once. */
-static const char *general_reason(const struct disk_verdict *d, struct arena *a)
+static const char *reason_without_node_name(const struct disk_verdict *d, struct arena *a)
 {
     if (d->reason == NULL)
         return NULL;
@@ -201,9 +206,9 @@ static const char *general_reason(const struct disk_verdict *d, struct arena *a)
     return arena_printf(a, "%.*s the node %s", (int)(at - text), text, at + strlen(word)) + 1;
 }
 
-static void case_add(struct disk_case *k, const struct disk_verdict *d, struct arena *a)
+static void case_add_node(struct disk_case *k, const struct disk_verdict *d, struct arena *a)
 {
-    const char *known = k->verdict.reason, *reason = general_reason(d, a);
+    const char *known = k->verdict.reason, *reason = reason_without_node_name(d, a);
 
     if (known == NULL) {
         k->verdict = *d;
@@ -214,7 +219,8 @@ static void case_add(struct disk_case *k, const struct disk_verdict *d, struct a
     k->nodes[k->count++] = d->node->name;
 }
 
-static const char *case_nodes(const struct disk_case *k, const char *conjunction, struct arena *a)
+static const char *case_nodes_text(const struct disk_case *k, const char *conjunction,
+                                   struct arena *a)
 {
     const char *text = k->nodes[0];
 
@@ -234,7 +240,7 @@ static const char *case_title(const struct disk_case *k, struct arena *a)
         [DISK_GUARD_WAIT] = "only by waiting for fencing",
     };
     const struct disk_verdict *d = &k->verdict;
-    const char *name = d->resource->name, *nodes = case_nodes(k, " and ", a);
+    const char *name = d->resource->name, *nodes = case_nodes_text(k, " and ", a);
     const char *is = d->predicted ? "will be" : "is";
 
     if (d->loss == LOSS_CANNOT_START)
@@ -253,7 +259,7 @@ static const char *as_sentence(const char *clause, struct arena *a)
     return arena_printf(a, "%c%s.", toupper((unsigned char)clause[0]), clause + 1);
 }
 
-static const char *with_sentence(const char *text, const char *clause, struct arena *a)
+static const char *append_sentence(const char *text, const char *clause, struct arena *a)
 {
     if (clause == NULL)
         return text;
@@ -275,7 +281,7 @@ static void write_case(const struct cluster *c, const struct disk_case *k, struc
         [LOSS_UNGUARDED] = {"unguarded", "warning"},
     };
     const struct disk_verdict *d = &k->verdict;
-    const struct disk_words w = disk_verdict_words(c, d, case_nodes(k, " or ", a), a);
+    const struct disk_texts w = disk_verdict_texts(c, d, case_nodes_text(k, " or ", a), a);
     const char *text = arena_printf(a, "%s%s%s.", case_title(k, a), w.reason != NULL ? ": " : "",
                                     w.reason != NULL ? w.reason : "");
 
@@ -293,12 +299,12 @@ static void write_case(const struct cluster *c, const struct disk_case *k, struc
     sink_kv_str(s, "caveat", w.caveat);
     sink_kv_str(s, "remedy", w.remedy);
     sink_kv_str(s, "command", w.command);
-    sink_kv_str(s, "text", with_sentence(text, w.consequence, a));
+    sink_kv_str(s, "text", append_sentence(text, w.consequence, a));
 }
 
 /* Write the caveats and remedies of all cases as sentences, each once. */
-static void write_notes(const struct cluster *c, const struct disk_case *cases, unsigned count,
-                        struct arena *a, struct sink *s)
+static void write_caveats_and_remedies(const struct cluster *c, const struct disk_case *cases,
+                                       unsigned count, struct arena *a, struct sink *s)
 {
     const char *notes[2 * NODES_MAX + 1];
     unsigned len = 0, guards = 0;
@@ -310,7 +316,7 @@ static void write_notes(const struct cluster *c, const struct disk_case *cases, 
         notes[len++] = "once a node has reserved the disk, the nodes that cannot reserve it do not "
                        "start the resource";
     for (unsigned i = 0; i < 2 * count; i++) {
-        const struct disk_words w = disk_verdict_words(c, &cases[i % count].verdict, "", a);
+        const struct disk_texts w = disk_verdict_texts(c, &cases[i % count].verdict, "", a);
         const char *note = i < count ? w.caveat : w.remedy;
 
         for (unsigned k = 0; note != NULL && k < len; k++)
@@ -339,16 +345,16 @@ void view_disk_guard(const struct cluster *c, const struct lacks *predictions,
         if ((only != NULL && d.node != only) || d.guard == DISK_GUARD_UNNEEDED ||
             (d.predicted && (d.node->state == NODE_DOWN || !resource_possible_on(r, d.node->id))))
             continue;
-        while (k < count && !is_alike(&cases[k].verdict, &d))
+        while (k < count && !verdicts_are_alike(&cases[k].verdict, &d))
             k++;
         count += k == count;
-        case_add(&cases[k], &d, &a);
+        case_add_node(&cases[k], &d, &a);
     }
     sink_map(s, 3);
     sink_kv_str(s, "resource", r->name);
     sink_kv_array(s, "cases", count);
     for (unsigned k = 0; k < count; k++)
         write_case(c, &cases[k], &a, s);
-    write_notes(c, cases, count, &a, s);
+    write_caveats_and_remedies(c, cases, count, &a, s);
     arena_release(&a);
 }

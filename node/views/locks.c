@@ -20,7 +20,7 @@ const char *lock_text(const struct resource_lock *lock, struct arena *a)
 }
 
 /* Get the copies of the original `r`, or else `r` itself; NULL after the last. */
-static const struct resource *instance_at(const struct resource *r, unsigned i)
+static const struct resource *copy_or_self_at(const struct resource *r, unsigned i)
 {
     if (!group_is_set(r->group))
         return i == 0 ? r : NULL;
@@ -32,7 +32,7 @@ static unsigned count_locks(const struct resource *r)
     const struct resource *one;
     unsigned count = 0;
 
-    for (unsigned i = 0; (one = instance_at(r, i)) != NULL; i++)
+    for (unsigned i = 0; (one = copy_or_self_at(r, i)) != NULL; i++)
         count += one->lock_count;
     return count;
 }
@@ -41,7 +41,7 @@ const char *resource_lock_text(const struct resource *r, struct arena *a)
 {
     const struct resource *one;
 
-    for (unsigned i = 0; (one = instance_at(r, i)) != NULL; i++) {
+    for (unsigned i = 0; (one = copy_or_self_at(r, i)) != NULL; i++) {
         if (!resource_is_locked(one))
             continue;
         const char *text = arena_printf(a, "%s is locked %s", one->name, lock_text(one->locks, a));
@@ -79,7 +79,7 @@ const struct resource *drain_locked_by(const struct cluster *c, const struct nod
     return NULL;
 }
 
-const char *lock_behind_drain(const struct cluster *c, const struct node *n, struct arena *a)
+const char *drain_lock_text(const struct cluster *c, const struct node *n, struct arena *a)
 {
     const struct resource *locked = drain_locked_by(c, n);
 
@@ -108,7 +108,7 @@ static void view_each_lock(const struct view *v, const struct resource *r, struc
 {
     const struct resource *one;
 
-    for (unsigned i = 0; (one = instance_at(r, i)) != NULL; i++)
+    for (unsigned i = 0; (one = copy_or_self_at(r, i)) != NULL; i++)
         for (unsigned k = 0; k < one->lock_count; k++)
             view_lock(v, one, &one->locks[k], s);
 }

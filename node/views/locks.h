@@ -20,7 +20,7 @@ const char *lock_behind_refusal(const struct cluster *c, const struct reply *rep
 /* Get the first resource whose lock keeps the drain of `n` from moving a group, or its
  * resource_lock_text(); NULL: none does. */
 const struct resource *drain_locked_by(const struct cluster *c, const struct node *n);
-const char *lock_behind_drain(const struct cluster *c, const struct node *n, struct arena *a);
+const char *drain_lock_text(const struct cluster *c, const struct node *n, struct arena *a);
 
 /* Write one pair, "locks". Those of an original or a set are the locks of its copies. */
 void view_resource_locks(const struct view *v, const struct resource *r, struct sink *s);

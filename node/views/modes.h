@@ -1,5 +1,5 @@
-/* The modes of the cluster that a command ends: its stop, a release, an adoption and a roll. Pure.
- */
+/* Cluster-wide modes that last until an operator's command: stopped, released, adopting, and a
+ * rolling restart ("roll"). Pure. */
 #ifndef HOLDFAST_NODE_VIEWS_MODES_H
 #define HOLDFAST_NODE_VIEWS_MODES_H
 

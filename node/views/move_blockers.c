@@ -14,7 +14,7 @@
 enum { NODES_SHOWN_MAX = 4 };
 
 /* Find a resource of `g` that does not have `node` among its possible owners. */
-static const struct resource *impossible_on(const struct group *g, uint32_t node)
+static const struct resource *find_resource_barred_from(const struct group *g, uint32_t node)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (!resource_possible_on(g->resources[i], node) &&
@@ -40,7 +40,7 @@ static const char *exclusion_text(const struct cluster *c, const struct group *g
                                   const struct candidate *excluded, struct arena *a)
 {
     const char *node = cluster_node_name(c, excluded->node);
-    const struct resource *r = impossible_on(g, excluded->node);
+    const struct resource *r = find_resource_barred_from(g, excluded->node);
     struct phrase phrase;
 
     if (excluded->rule == PLACEMENT_WITNESS)
@@ -84,7 +84,7 @@ const char *move_blocker_reason(const struct cluster *c, const struct group *g, 
 }
 
 /* Describe the failure on another node that has sent `g` back, as far as the events are kept. */
-static const char *return_text(const struct cluster *c, const struct group *g, struct arena *a)
+static const char *failed_move_text(const struct cluster *c, const struct group *g, struct arena *a)
 {
     for (unsigned i = cluster_event_count(c); i-- > 0;) {
         const struct event *e = cluster_event(c, i);
@@ -116,7 +116,7 @@ const char *move_blocker_after_drain(const struct cluster *c, const struct group
     if (g->drain_failed)
         return g->why.cause == CAUSE_STAYED_ONLINE
                    ? "the group could not be stopped, and is still running"
-                   : return_text(c, g, a);
+                   : failed_move_text(c, g, a);
     if (locked != NULL)
         return resource_lock_text(locked, a);
     if (owner->drain != DRAIN_FAILED)

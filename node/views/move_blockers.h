@@ -1,5 +1,5 @@
-/* Why a group cannot leave its node, in words: for refusals, dry runs, `why` and what needs
- * attention. The words speak of the state as it is now. Pure; texts are static, or in the arena. */
+/* Texts that explain why a group cannot leave its node, for refusals, dry runs, `why` and attention
+ * items. They describe the current state. Pure; texts are static, or in the arena. */
 #ifndef HOLDFAST_NODE_VIEWS_MOVE_BLOCKERS_H
 #define HOLDFAST_NODE_VIEWS_MOVE_BLOCKERS_H
 
@@ -15,7 +15,7 @@ const char *move_blocker_after_drain(const struct cluster *c, const struct group
                                      struct arena *a);
 
 /* Get the reason for a refusal that found no other node, whose code alone would say that a node is
- * down. NULL: `reply` is another one. */
+ * down. NULL: `reply` is not such a refusal. */
 const char *move_blocker_behind_refusal(const struct cluster *c, const struct reply *reply,
                                         struct arena *a);
 

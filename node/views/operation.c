@@ -19,7 +19,7 @@ static uint64_t last_event_of(const struct view *v, uint64_t operation)
             continue;
         if (e->id < COPY_ID_MIN)
             return number;
-        of_member = of_member != 0 ? of_member : number; /* A set speaks for its members. */
+        of_member = of_member != 0 ? of_member : number; /* The set's own event has precedence. */
     }
     return of_member;
 }
@@ -38,7 +38,7 @@ static const struct event *first_event_of(const struct view *v, uint64_t last)
 
 /* Find the first event of the operation that ends with the event `last` in which a resource failed
  * while it was to stop, or did not stop or start as it was instructed; NULL: none. */
-static const struct event *find_deviation(const struct view *v, uint64_t last)
+static const struct event *find_resource_fault(const struct view *v, uint64_t last)
 {
     const struct event *end = view_kept_event(v, last), *found = NULL, *e;
 
@@ -56,7 +56,7 @@ static const struct event *find_deviation(const struct view *v, uint64_t last)
     return found;
 }
 
-static const char *outcome_of(const struct event *end)
+static const char *outcome_name(const struct event *end)
 {
     if (end->code == ERROR_CANCELLED)
         return "cancelled";
@@ -74,8 +74,8 @@ bool view_ended_operation(const struct view *v, uint64_t id, struct sink *s)
     if (end == NULL)
         return false;
     const struct event *first = first_event_of(v, last);
-    const struct event *e = end->code == 0 ? find_deviation(v, last) : NULL;
-    const char *outcome = e != NULL ? "failed" : outcome_of(end);
+    const struct event *e = end->code == 0 ? find_resource_fault(v, last) : NULL;
+    const char *outcome = e != NULL ? "failed" : outcome_name(end);
     struct outcome_fault fault = {0};
     struct arena a = {0};
 

@@ -7,7 +7,7 @@ static bool is_drain(const struct outcome *o)
     return o->call == COMMAND_NODE_PAUSE;
 }
 
-static const char *kind_of(const struct outcome *o)
+static const char *call_kind_name(const struct outcome *o)
 {
     return is_drain(o) ? "drain" : operation_kind_name(outcome_operation_kind(o));
 }
@@ -21,8 +21,7 @@ static const char *name_of_node(const struct view *v, uint32_t id)
 
 /* --------------------------------------------------------------- messages */
 
-static const char *fault_in_words(const struct view *v, const struct outcome_fault *f,
-                                  struct arena *a)
+static const char *fault_text(const struct view *v, const struct outcome_fault *f, struct arena *a)
 {
     static const char *const what[] = {
         [FAULT_ENDED] = "exited without a stop request",
@@ -40,19 +39,20 @@ static const char *fault_in_words(const struct view *v, const struct outcome_fau
                                                  : "");
 }
 
-static const char *cause_in_words(const struct view *v, const struct outcome *o, struct phrase *ret)
+static const char *outcome_cause_text(const struct view *v, const struct outcome *o,
+                                      struct phrase *ret)
 {
     return cause_text(o->cause, view_node_name(v, o->owner), ret);
 }
 
 /* Describe why a call failed in which no resource was at fault. */
-static const char *miss_in_words(const struct view *v, const struct outcome *o, struct arena *a)
+static const char *missed_goal_text(const struct view *v, const struct outcome *o, struct arena *a)
 {
     const struct group *g = cluster_group(v->cluster, o->group);
 
     if (is_drain(o))
         return "a group could not leave the node";
-    if (o->owner == 0) /* A set. */
+    if (o->owner == 0) /* The group is a set. */
         return g != NULL && g->resource_count == 0 ? "the group has no resources"
                                                    : "too few copies are as requested";
     if (o->target != 0 && o->owner != o->target)
@@ -66,10 +66,10 @@ static const char *miss_in_words(const struct view *v, const struct outcome *o, 
                         name_of_node(v, o->owner));
 }
 
-static const char *call_in_words(const struct view *v, const struct outcome *o, struct arena *a)
+static const char *call_text(const struct view *v, const struct outcome *o, struct arena *a)
 {
     const struct resource *r = cluster_resource(v->cluster, o->resource);
-    const char *call = kind_of(o);
+    const char *call = call_kind_name(o);
 
     if (r != NULL)
         return arena_printf(a, "The %s of resource %s", call, r->name);
@@ -77,9 +77,9 @@ static const char *call_in_words(const struct view *v, const struct outcome *o, 
                         is_drain(o) ? "node" : "group", o->name);
 }
 
-static const char *outcome_in_words(const struct view *v, const struct outcome *o, struct arena *a)
+static const char *outcome_text(const struct view *v, const struct outcome *o, struct arena *a)
 {
-    const char *call = call_in_words(v, o, a);
+    const char *call = call_text(v, o, a);
     struct phrase phrase;
 
     if (o->result == OUTCOME_DONE)
@@ -88,14 +88,14 @@ static const char *outcome_in_words(const struct view *v, const struct outcome *
         return arena_printf(a, "%s was cancelled.", call);
     if (o->result == OUTCOME_ABORTED)
         return arena_printf(a, "%s was aborted: %s.", call,
-                            o->cause != CAUSE_OPERATION_ENDED ? cause_in_words(v, o, &phrase)
+                            o->cause != CAUSE_OPERATION_ENDED ? outcome_cause_text(v, o, &phrase)
                                                               : "another operation took its place");
     if (o->cause == CAUSE_DRAIN_COMPLETED && o->fault.kind == FAULT_FAILED)
         return arena_printf(a, "%s has left a service down: %s.", call,
-                            fault_in_words(v, &o->fault, a));
+                            fault_text(v, &o->fault, a));
     return arena_printf(a, "%s failed: %s.", call,
-                        o->fault.kind != FAULT_NONE ? fault_in_words(v, &o->fault, a)
-                                                    : miss_in_words(v, o, a));
+                        o->fault.kind != FAULT_NONE ? fault_text(v, &o->fault, a)
+                                                    : missed_goal_text(v, o, a));
 }
 
 /* ------------------------------------------------------------------ views */
@@ -112,7 +112,7 @@ void view_outcome_reason(const struct view *v, const struct outcome_fault *f, co
     sink_kv_str(s, "message", message);
 }
 
-static void view_decided(const struct view *v, const struct outcome *o, struct sink *s)
+static void view_decided_outcome(const struct view *v, const struct outcome *o, struct sink *s)
 {
     const struct group *g = cluster_group(v->cluster, o->group);
     struct phrase phrase;
@@ -120,7 +120,7 @@ static void view_decided(const struct view *v, const struct outcome *o, struct s
 
     sink_map_begin(s);
     sink_kv_uint(s, "id", o->id);
-    sink_kv_str(s, "kind", kind_of(o));
+    sink_kv_str(s, "kind", call_kind_name(o));
     sink_kv_bool(s, "ended", true);
     sink_kv_str(s, "outcome", outcome_result_name(o->result));
     sink_kv_uint(s, "code", o->code);
@@ -131,15 +131,15 @@ static void view_decided(const struct view *v, const struct outcome *o, struct s
     sink_kv_uint(s, "ended_ms", o->ended_ms);
     sink_kv_uint(s, "decided_ms", o->decided_ms);
     sink_kv_str(s, "end_cause", cause_name(o->cause));
-    sink_kv_str(s, "end_text", cause_in_words(v, o, &phrase));
+    sink_kv_str(s, "end_text", outcome_cause_text(v, o, &phrase));
     view_authorship(v, "by", o->by, s);
-    view_outcome_reason(v, &o->fault, outcome_in_words(v, o, &a), s);
+    view_outcome_reason(v, &o->fault, outcome_text(v, o, &a), s);
     sink_end(s);
     arena_release(&a);
 }
 
 /* Show a call whose outcome is open as an operation that runs, even if that has finished. */
-static void view_open(const struct view *v, const struct outcome *o, struct sink *s)
+static void view_open_outcome(const struct view *v, const struct outcome *o, struct sink *s)
 {
     static const enum cause causes[] = {[OPERATION_ONLINE] = CAUSE_REQUESTED_ONLINE,
                                         [OPERATION_OFFLINE] = CAUSE_REQUESTED_OFFLINE,
@@ -166,7 +166,7 @@ static void view_open(const struct view *v, const struct outcome *o, struct sink
 void view_outcome(const struct view *v, const struct outcome *o, struct sink *s)
 {
     if (o->result == OUTCOME_OPEN)
-        view_open(v, o, s);
+        view_open_outcome(v, o, s);
     else
-        view_decided(v, o, s);
+        view_decided_outcome(v, o, s);
 }

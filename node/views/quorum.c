@@ -10,7 +10,7 @@
 
 bool quorum_is_stalled(const struct view *v)
 {
-    uint64_t heard_ms = consensus_progress_ms(v->consensus), now_ms = clock_boot_ms();
+    uint64_t progress_ms = consensus_progress_ms(v->consensus), now_ms = clock_boot_ms();
     struct consensus_end end;
 
     if (consensus_leader(v->consensus) == 0)
@@ -18,12 +18,12 @@ bool quorum_is_stalled(const struct view *v)
     consensus_log_end(v->consensus, &end);
     if (end.index <= end.committed)
         return false;
-    if (heard_ms == 0)
-        heard_ms = consensus_first_leader_ms(v->consensus);
+    if (progress_ms == 0)
+        progress_ms = consensus_first_leader_ms(v->consensus);
     /* A restarted daemon that has applied nothing may have an empty state, without any lease. */
     if (cluster_next_node(v->cluster, NULL) == NULL)
-        return v->config != NULL && now_ms - heard_ms > v->config->timing.lease_ms;
-    return silence_outlasts_leases(v->cluster, heard_ms, now_ms);
+        return v->config != NULL && now_ms - progress_ms > v->config->timing.lease_ms;
+    return silence_outlasts_leases(v->cluster, progress_ms, now_ms);
 }
 
 bool quorum_stands(const struct view *v)
@@ -41,16 +41,15 @@ static unsigned count_all_voters(const struct view *v)
     return count;
 }
 
-/* Get the voters that are up and not in `down`, and return their number. `due` counts as up, and
- * may be NULL. */
-static unsigned find_voters(const struct view *v, uint64_t down, const struct node *due,
-                            const struct node *ret[NODES_MAX])
+/* Get and count the voters that are up and not in `down`. `expected` (may be NULL) counts as up. */
+static unsigned find_up_voters(const struct view *v, uint64_t down, const struct node *expected,
+                               const struct node *ret[NODES_MAX])
 {
     enum consensus_role role;
     unsigned count = 0;
 
     for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL; down >>= 1)
-        if ((n->state != NODE_DOWN || n == due) && (down & 1) == 0 &&
+        if ((n->state != NODE_DOWN || n == expected) && (down & 1) == 0 &&
             consensus_role_of(v->consensus, n->id, &role) && role == CONSENSUS_VOTER)
             ret[count++] = n;
     return count;
@@ -61,13 +60,13 @@ void quorum_count_voters(const struct view *v, unsigned *ret_all, unsigned *ret_
     const struct node *up[NODES_MAX];
 
     *ret_all = count_all_voters(v);
-    *ret_up = find_voters(v, 0, NULL, up);
+    *ret_up = find_up_voters(v, 0, NULL, up);
 }
 
-static bool is_majority_left(const struct view *v, uint64_t down, const struct node *due)
+static bool is_majority_left(const struct view *v, uint64_t down, const struct node *expected)
 {
     const struct node *left[NODES_MAX];
-    unsigned count = find_voters(v, down, due, left), half = count_all_voters(v) / 2;
+    unsigned count = find_up_voters(v, down, expected, left), half = count_all_voters(v) / 2;
 
     for (unsigned i = 0; i < count; i++) {
         unsigned votes = 0;
@@ -92,21 +91,21 @@ static const struct node *moving_witness(const struct view *v)
                : NULL;
 }
 
-/* Get `down` with the disk witness, if its host is in `down`. *ret_has_heir: another node can take
- * the disk. */
-static uint64_t with_witness(const struct view *v, uint64_t down, bool *ret_has_heir)
+/* Add the disk witness to `down` if its host is in it, and find whether another node can host
+ * it. */
+static uint64_t add_lost_witness(const struct view *v, uint64_t down, bool *ret_has_successor)
 {
     const struct node *witness = disk_witness_of(v->cluster);
     const struct node *host = disk_witness_host(v->cluster, witness);
     bool can_move = host != NULL || moving_witness(v) != NULL;
     uint64_t bit = 1, witness_bit = 0, host_bit = 0;
 
-    *ret_has_heir = false;
+    *ret_has_successor = false;
     for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL; bit <<= 1) {
         witness_bit |= n == witness ? bit : 0;
         host_bit |= n == host ? bit : 0;
-        *ret_has_heir |= can_move && !n->witness && n->state != NODE_DOWN && (down & bit) == 0 &&
-                         self_report_trouble_of(v->exposure, n) == NULL;
+        *ret_has_successor |= can_move && !n->witness && n->state != NODE_DOWN &&
+                              (down & bit) == 0 && self_report_trouble_of(v->exposure, n) == NULL;
     }
     return (down & host_bit) != 0 || (host != NULL && witness->log != LOG_CURRENT)
                ? down | witness_bit
@@ -115,18 +114,18 @@ static uint64_t with_witness(const struct view *v, uint64_t down, bool *ret_has_
 
 bool quorum_needs_takeover(const struct view *v, uint64_t down)
 {
-    bool has_heir;
+    bool has_successor;
 
-    return !is_majority_left(v, with_witness(v, down, &has_heir), NULL) && has_heir &&
+    return !is_majority_left(v, add_lost_witness(v, down, &has_successor), NULL) && has_successor &&
            disk_witness_of(v->cluster)->log == LOG_CURRENT &&
            is_majority_left(v, down, moving_witness(v));
 }
 
 bool quorum_outlives(const struct view *v, uint64_t down)
 {
-    bool has_heir;
+    bool has_successor;
 
-    return is_majority_left(v, with_witness(v, down, &has_heir), NULL) ||
+    return is_majority_left(v, add_lost_witness(v, down, &has_successor), NULL) ||
            quorum_needs_takeover(v, down);
 }
 

@@ -1,5 +1,5 @@
-/* Whether the cluster has quorum, and whether it would keep it: the one verdict for all
- * answers. No decision depends on it. Loop thread. */
+/* Whether the cluster has quorum, and whether it would keep it: all API answers use these
+ * functions. No decision depends on it. Loop thread. */
 #ifndef HOLDFAST_NODE_VIEWS_QUORUM_H
 #define HOLDFAST_NODE_VIEWS_QUORUM_H
 
@@ -7,8 +7,8 @@
 
 /* Return whether this node knows a leader, and the log is not stalled. */
 bool quorum_stands(const struct view *v);
-/* Return whether a leader is known, but entries wait, and none was committed for longer than any
- * lease lasts. Nodes whose disks hang still answer their leader. */
+/* Return whether a leader is known, but Raft log entries wait, and none was committed for longer
+ * than any lease lasts. Nodes whose disks hang still answer their leader. */
 bool quorum_is_stalled(const struct view *v);
 
 /* Count all voters, and the voters that are up. A voter that the state does not know counts as not
@@ -17,7 +17,7 @@ void quorum_count_voters(const struct view *v, unsigned *ret_all, unsigned *ret_
 /* Return whether, without the nodes of `down`, a voter that is up reaches a majority. `down` has
  * one bit per node, in the order of cluster_next_node(). */
 bool quorum_outlives(const struct view *v, uint64_t down);
-/* Return whether quorum outlives `down` only after another node has taken the witness disk. */
+/* Return whether quorum survives the loss of `down` only once another node has the witness disk. */
 bool quorum_needs_takeover(const struct view *v, uint64_t down);
 /* Write the pair `witness` of cluster.status. */
 void quorum_view_witness(const struct view *v, struct sink *s);

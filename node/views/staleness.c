@@ -1,4 +1,4 @@
-/* Shows how current this node's replica is. Without a leader the copy is outdated, and
+/* Shows how current this node's replica is. Without a leader the replica is outdated, and
  * even what it says about this node's own services may no longer be true. */
 #include "base/clock.h"
 #include "consensus/consensus.h"
@@ -24,7 +24,7 @@ static bool has_services(const struct cluster *c, uint32_t node)
  * lease after the last entry arrived, because this node asked for its last renewal before that
  * entry arrived; or later, if a service has used its TerminateBudget. Returns 0 if the time is in
  * the future, or is unknown because this process has applied no entry or has no monitor. */
-static uint64_t ended_by_ms(const struct view *v, uint64_t heard_ms, uint64_t now_ms)
+static uint64_t services_stopped_by_ms(const struct view *v, uint64_t arrived_ms, uint64_t now_ms)
 {
     const struct node *self = cluster_node(v->cluster, v->self);
     uint64_t lease_ms = self != NULL ? self->life.lease_ms : 0;
@@ -32,10 +32,10 @@ static uint64_t ended_by_ms(const struct view *v, uint64_t heard_ms, uint64_t no
 
     if (lease_ms == 0 && v->config != NULL)
         lease_ms = v->config->timing.lease_ms;
-    if (heard_ms == 0 || lease_ms == 0 || end_ms == 0 || heard_ms + lease_ms > now_ms)
+    if (arrived_ms == 0 || lease_ms == 0 || end_ms == 0 || arrived_ms + lease_ms > now_ms)
         return 0;
-    if (end_ms < heard_ms + lease_ms)
-        end_ms = heard_ms + lease_ms;
+    if (end_ms < arrived_ms + lease_ms)
+        end_ms = arrived_ms + lease_ms;
     return clock_wall_ms() - (now_ms - end_ms);
 }
 
@@ -44,7 +44,7 @@ static const char *name_or_configured(const char *name, const char *configured)
     return name != NULL && name[0] != '\0' ? name : configured;
 }
 
-static bool rests(const struct view *v)
+static bool log_is_idle(const struct view *v)
 {
     return v->replica != NULL && replica_cluster(v->replica) == v->cluster &&
            replica_rests(v->replica);
@@ -52,22 +52,22 @@ static bool rests(const struct view *v)
 
 uint64_t view_now_ms(const struct view *v)
 {
-    return rests(v) ? replica_now_ms(v->replica) : cluster_now_ms(v->cluster);
+    return log_is_idle(v) ? replica_now_ms(v->replica) : cluster_now_ms(v->cluster);
 }
 
 /* Get the last boot time at which this replica is known to have been current; 0: this process has
  * applied no entry. */
-static uint64_t current_ms(const struct view *v)
+static uint64_t last_current_ms(const struct view *v)
 {
-    return rests(v) ? replica_rest(v->replica).began_ms + replica_rest(v->replica).ms
-                    : consensus_arrived_ms(v->consensus);
+    return log_is_idle(v) ? replica_rest(v->replica).began_ms + replica_rest(v->replica).ms
+                          : consensus_arrived_ms(v->consensus);
 }
 
 uint64_t view_copy_as_of_ms(const struct view *v)
 {
-    uint64_t heard_ms = current_ms(v);
+    uint64_t arrived_ms = last_current_ms(v);
 
-    return heard_ms != 0 ? clock_wall_ms() - (clock_boot_ms() - heard_ms) : 0;
+    return arrived_ms != 0 ? clock_wall_ms() - (clock_boot_ms() - arrived_ms) : 0;
 }
 
 bool view_copy_has_data(const struct view *v)
@@ -85,7 +85,7 @@ void view_copy(const struct view *v, struct sink *s)
         sink_nil(s);
         return;
     }
-    uint64_t heard_ms = current_ms(v), now_ms = clock_boot_ms();
+    uint64_t arrived_ms = last_current_ms(v), now_ms = clock_boot_ms();
     bool runs = v->executor != NULL && !executor_is_idle(v->executor);
 
     sink_kv_map(s, "copy", 10);
@@ -102,5 +102,5 @@ void view_copy(const struct view *v, struct sink *s)
     sink_kv_bool(s, "runs_services", runs);
     sink_kv_uint(s, "suspended", v->executor != NULL ? executor_suspended(v->executor) : 0);
     sink_kv_uint(s, "continuing", runs ? executor_continuing(v->executor) : 0);
-    sink_kv_uint(s, "ended_by_ms", runs ? 0 : ended_by_ms(v, heard_ms, now_ms));
+    sink_kv_uint(s, "ended_by_ms", runs ? 0 : services_stopped_by_ms(v, arrived_ms, now_ms));
 }

@@ -6,8 +6,8 @@
 #include "node/views/parts.h"
 #include "resources/schema/types.h"
 
-/* The meaning of a number: its unit, and the words for some numbers. */
-static void view_measure(const struct measure *m, struct sink *s)
+/* Write the unit of a numeric property, and the keywords that stand for some of its values. */
+static void view_number_unit(const struct measure *m, struct sink *s)
 {
     sink_kv_str(s, "unit", m->unit != UNIT_NONE ? measure_unit_name(m->unit) : NULL);
     sink_kv_map_begin(s, "words");
@@ -31,11 +31,11 @@ static void view_common_property(const struct common_property *p, struct sink *s
     sink_kv_str(s, "default", preset);
     sink_kv_bool(s, "required", false);
     sink_kv_str(s, "description", m->text);
-    view_measure(&m->measure, s);
+    view_number_unit(&m->measure, s);
     sink_end(s);
 }
 
-static void view_own_property(const struct type_property *p, struct sink *s)
+static void view_private_property(const struct type_property *p, struct sink *s)
 {
     sink_map_begin(s);
     sink_kv_str(s, "name", p->name);
@@ -43,7 +43,7 @@ static void view_own_property(const struct type_property *p, struct sink *s)
     sink_kv_str(s, "default", p->default_text);
     sink_kv_bool(s, "required", p->required);
     sink_kv_str(s, "description", p->description);
-    view_measure(&p->measure, s);
+    view_number_unit(&p->measure, s);
     sink_kv_bool(s, "secret", p->secret);
     sink_kv_bool(s, "assignments", p->assignments);
     sink_kv_uint(s, "min", p->min);
@@ -51,7 +51,7 @@ static void view_own_property(const struct type_property *p, struct sink *s)
     sink_end(s);
 }
 
-/* Write the nodes that have said that they have the type or, unless `has`, that they lack it. */
+/* Write the nodes that have reported having the type or, unless `has`, lacking it. */
 static void view_nodes_by_type(const struct view *v, const char *key, const char *type, bool has,
                                struct sink *s)
 {
@@ -77,8 +77,8 @@ void view_nodes_without(const struct view *v, const char *key, const char *type,
     view_nodes_by_type(v, key, type, false, s);
 }
 
-static void view_head(const struct view *v, const char *name, const char *alias,
-                      const char *description, struct sink *s)
+static void view_type_head(const struct view *v, const char *name, const char *alias,
+                           const char *description, struct sink *s)
 {
     sink_kv_str(s, "name", name);
     sink_kv_str(s, "alias", alias);
@@ -97,7 +97,7 @@ static void view_instruction(const struct type *t, struct sink *s)
     sink_kv_map_begin(s, "instruction");
     sink_kv_uint(s, "max", t->instruction_max);
     sink_kv_bool(s, "text", t->instruction_is_text);
-    view_measure(&t->instruction, s);
+    view_number_unit(&t->instruction, s);
     sink_end(s);
 }
 
@@ -106,7 +106,7 @@ void view_type(const struct view *v, const struct type *t, struct sink *s)
     const struct common_property *common;
 
     sink_map_begin(s);
-    view_head(v, t->name, t->alias, t->description, s);
+    view_type_head(v, t->name, t->alias, t->description, s);
     sink_kv_array_begin(s, "common");
     for (unsigned i = 0; (common = common_property(OBJECT_RESOURCE, i)) != NULL; i++)
         sink_str(s, common->name);
@@ -117,7 +117,7 @@ void view_type(const struct view *v, const struct type *t, struct sink *s)
     sink_end(s);
     sink_kv_array(s, "properties", t->property_count);
     for (unsigned i = 0; i < t->property_count; i++)
-        view_own_property(&t->properties[i], s);
+        view_private_property(&t->properties[i], s);
     sink_kv_str(s, "family", t->family);
     sink_kv_str(s, "shorthand", t->shorthand);
     sink_kv_str(s, "shorthand_property", t->shorthand_property);
@@ -128,15 +128,15 @@ void view_type(const struct view *v, const struct type *t, struct sink *s)
     sink_end(s);
 }
 
-static int by_name(const void *a, const void *b)
+static int compare_names(const void *a, const void *b)
 {
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
 /* Get the types that any node has, or that the state describes: ascending, each once. Those of
  * `without`, which may be NULL, are left out. */
-static struct name_list all_names(const struct cluster *c, const struct node *without,
-                                  struct arena *a)
+static struct name_list all_type_names(const struct cluster *c, const struct node *without,
+                                       struct arena *a)
 {
     const struct type_set *sets[NODES_MAX], *own = without != NULL ? without->types : NULL;
     unsigned set_count = cluster_type_sets(c, sets), count = 0, kept = 0;
@@ -153,21 +153,21 @@ static struct name_list all_names(const struct cluster *c, const struct node *wi
     for (const char *t = NULL; (t = cluster_next_described_type(c, t)) != NULL;)
         if (without == NULL || !node_has_type(without, t))
             names[count++] = t;
-    qsort(names, count, sizeof *names, by_name);
+    qsort(names, count, sizeof *names, compare_names);
     for (unsigned i = 0; i < count; i++)
         if (kept == 0 || strcmp(names[kept - 1], names[i]) != 0)
             names[kept++] = names[i];
     return (struct name_list){names, kept};
 }
 
-/* A member has empty lists of properties here, for programs that expect them of every type. */
-static void view_member(const struct view *v, const char *name, struct sink *s)
+/* A member of a type family gets empty property lists: programs expect them of every type. */
+static void view_family_member(const struct view *v, const char *name, struct sink *s)
 {
     struct arena a = {0};
     const struct type *t = member_kept(v->cluster, name, &a);
 
     sink_map_begin(s);
-    view_head(v, name, name, t != NULL ? t->description : "", s);
+    view_type_head(v, name, name, t != NULL ? t->description : "", s);
     sink_kv_bool(s, "in_use", t != NULL);
     sink_kv_array(s, "common", 0);
     sink_kv_array(s, "common_properties", 0);
@@ -179,14 +179,14 @@ static void view_member(const struct view *v, const char *name, struct sink *s)
 void view_types(const struct view *v, struct sink *s)
 {
     struct arena a = {0};
-    struct name_list names = all_names(v->cluster, NULL, &a);
+    struct name_list names = all_type_names(v->cluster, NULL, &a);
 
     sink_array_begin(s);
     for (unsigned i = 0; i < type_count(); i++)
         view_type(v, type_at(i), s);
     for (unsigned i = 0; i < names.count; i++)
         if (type_is_member(names.items[i]))
-            view_member(v, names.items[i], s);
+            view_family_member(v, names.items[i], s);
     sink_end(s);
     arena_release(&a);
 }
@@ -201,7 +201,7 @@ void view_node_types(const struct view *v, const struct node *n, struct sink *s)
         sink_nil(s);
     } else {
         sink_uint(s, n->types->count);
-        missing = all_names(v->cluster, n, &a);
+        missing = all_type_names(v->cluster, n, &a);
     }
     sink_kv_array(s, "types_missing", missing.count);
     for (unsigned i = 0; i < missing.count; i++)

@@ -223,14 +223,14 @@ static void view_whole(const struct view *v, const struct group *g, struct sink 
     sink_kv_bool(s, "awaits_fencing", group_awaits_fencing(g));
     sink_kv_str(s, "fencing_reason", disk_wait_cause(v->cluster, g, &a));
     arena_release(&a);
-    view_unmet(v, g, s);
+    view_unmet_requirements(v, g, s);
     sink_kv_uint(s, "dead_port_at_ms", g->dead_port_at_ms);
     sink_kv_uint(s, "failback_at_ms", g->failback_at_ms);
     sink_kv_uint(s, "refusals_until_ms", g->refusals_until_ms);
     sink_kv_uint(s, "cold_start_at_ms", view_cold_start_at_ms(v, g));
     sink_kv_str(s, "ending_resource", ending != NULL ? ending->name : NULL);
     view_unsuspendable(v, g, s);
-    sink_kv_bool(s, "continues", group_continues(g));
+    sink_kv_bool(s, "continues", group_runs_without_lease(g));
     sink_kv_bool(s, "recovers", view_group_recovers(v, g));
     view_index("changed_index", g->changed_index, s);
     view_index("wanted_index", g->wanted_index, s);

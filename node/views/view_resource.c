@@ -129,7 +129,7 @@ static void view_policy(const struct view *v, const struct resource *r, struct s
     sink_kv_uint(s, "retry_at_ms", r->retry_at_ms);
     sink_kv_bool(s, "retry_early", r->retry_at_ms != 0 && r->retry_early);
     view_recovery(v, r, s);
-    sink_kv_bool(s, "tells_ready", resource_tells_ready(r));
+    sink_kv_bool(s, "tells_ready", resource_reports_readiness(r));
     sink_kv_str(s, "waits_for_run_of", job != NULL ? job->name : NULL);
 }
 

@@ -15,8 +15,8 @@ static bool has_role(const struct resource *r)
     return r->original != NULL && resource_promotion(r) != NULL;
 }
 
-/* Get the rest of the report of `r` after "KEY="; "" if it has no such word. */
-static const char *report_at(const struct cluster *c, const struct resource *r, const char *key)
+/* Get the rest of the report of `r` after "KEY="; "" if it has no such field. */
+static const char *report_field(const struct cluster *c, const struct resource *r, const char *key)
 {
     char name[sizeof COPY_REPORT_PREFIX + NAME_BYTES_MAX];
 
@@ -32,25 +32,25 @@ static const char *report_at(const struct cluster *c, const struct resource *r, 
 
 int64_t copy_report_number(const struct cluster *c, const struct resource *r, const char *key)
 {
-    int64_t number = copy_has_report(c, r) ? strtoll(report_at(c, r, key), NULL, 10) : 0;
+    int64_t number = copy_has_report(c, r) ? strtoll(report_field(c, r, key), NULL, 10) : 0;
 
     return number > 0 ? number : 0;
 }
 
 bool copy_has_report(const struct cluster *c, const struct resource *r)
 {
-    return report_at(c, r, "role")[0] != '\0';
+    return report_field(c, r, "role")[0] != '\0';
 }
 
-static const char *report_role(const struct cluster *c, const struct resource *r, struct arena *a)
+static const char *reported_role(const struct cluster *c, const struct resource *r, struct arena *a)
 {
-    return arena_strndup(a, report_at(c, r, "role"), strcspn(report_at(c, r, "role"), " "));
+    return arena_strndup(a, report_field(c, r, "role"), strcspn(report_field(c, r, "role"), " "));
 }
 
 const char *replication_text(const struct cluster *c, const struct resource *r, struct arena *a)
 {
     const char *readiness = copy_can_take_over(r) ? "can take over" : "cannot take over";
-    const char *role = report_role(c, r, a), *text = role;
+    const char *role = reported_role(c, r, a), *text = role;
     int64_t timeline = copy_report_number(c, r, "timeline");
     int64_t lag = copy_report_number(c, r, "lag_bytes"), mib = lag >> 20;
 
@@ -126,7 +126,7 @@ static const char *score_text(const struct resource *original, uint32_t node, st
     return promotion_score(original, node, &score) ? arena_printf(a, "%" PRId64, score) : "none";
 }
 
-/* "master-db: n1 10 (promoted), n2 5, n3 none" */
+/* Get "scores (master-db): n1 10 (promoted), n2 5, n3 none". */
 static const char *scores_text(const struct cluster *c, const struct resource *original,
                                struct arena *a)
 {
@@ -143,7 +143,7 @@ static const char *scores_text(const struct cluster *c, const struct resource *o
     return text;
 }
 
-static const char *hold_text(const struct resource *r, struct arena *a)
+static const char *step_wait_text(const struct resource *r, struct arena *a)
 {
     const struct resource *awaited = step_awaited(r);
     struct copy_step step = resource_step(r);
@@ -160,7 +160,7 @@ static const char *hold_text(const struct resource *r, struct arena *a)
 static const char *role_text(const struct cluster *c, const struct resource *r, struct arena *a)
 {
     if (resource_is_held(r))
-        return hold_text(r, a);
+        return step_wait_text(r, a);
     const char *more = replication_text(c, r, a);
     if (has_role(r))
         return arena_printf(a, "%s, score %s%s%s", role_name(r),
@@ -169,7 +169,7 @@ static const char *role_text(const struct cluster *c, const struct resource *r, 
     return scores_text(c, promotion_original(r) != NULL ? promotion_original(r) : r, a);
 }
 
-static void write_copy(const struct cluster *c, const struct resource *r, struct sink *s)
+static void write_copy_role(const struct cluster *c, const struct resource *r, struct sink *s)
 {
     static const char *const keys[] = {"timeline",    "lag_bytes", "progress",
                                        "synchronous", "waiting",   "restart"};
@@ -181,7 +181,7 @@ static void write_copy(const struct cluster *c, const struct resource *r, struct
     sink_kv_str(s, "replication_text", replication_text(c, r, &a));
     sink_kv_map_begin(s, "replication");
     if (copy_has_report(c, r)) {
-        sink_kv_str(s, "role", report_role(c, r, &a));
+        sink_kv_str(s, "role", reported_role(c, r, &a));
         for (unsigned i = 0; i < COUNT(keys); i++)
             sink_kv_int(s, keys[i], copy_report_number(c, r, keys[i]));
     }
@@ -196,7 +196,7 @@ void view_roles(const struct view *v, const struct group *set, struct sink *s)
         for (unsigned k = 0; resource_promotion(set->resources[i]) && k < set->member_count; k++) {
             sink_map_begin(s);
             sink_kv_str(s, "name", set->members[k]->resources[i]->name);
-            write_copy(v->cluster, set->members[k]->resources[i], s);
+            write_copy_role(v->cluster, set->members[k]->resources[i], s);
             sink_end(s);
         }
     sink_end(s);
@@ -208,7 +208,7 @@ void view_role(const struct view *v, const struct resource *r, struct sink *s)
     struct arena a = {0};
 
     if (has_role(r))
-        write_copy(v->cluster, r, s);
+        write_copy_role(v->cluster, r, s);
     else if (original != NULL)
         view_roles(v, original->group, s);
     if (original != NULL || resource_is_held(r))

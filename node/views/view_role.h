@@ -1,11 +1,12 @@
-/* Shows roles, scores and steps (groupmgr/promotion.h), and reports (base/copy_report.h). */
+/* Shows the promotion roles, scores and steps of copies (groupmgr/promotion.h), and their
+ * replication reports (base/copy_report.h). */
 #ifndef HOLDFAST_NODE_VIEWS_VIEW_ROLE_H
 #define HOLDFAST_NODE_VIEWS_VIEW_ROLE_H
 
 #include "groupmgr/promotion.h"
 #include "node/views/views.h"
 
-/* Get a number of the report of `r`, or 0. Only an Online copy with a promotion has a report. */
+/* Get a number from the replication report of `r`, or 0. Only Online, promotable copies report. */
 int64_t copy_report_number(const struct cluster *c, const struct resource *r, const char *key);
 bool copy_has_report(const struct cluster *c, const struct resource *r);
 /* Get "standby, timeline 3, lag 16 MiB, can take over"; NULL: there is nothing to say of `r`. */

@@ -4,18 +4,18 @@
 #include "node/views/parts.h"
 #include "node/views/view_role.h"
 
-static const char *spare_name(const struct group *member)
+static const char *spare_cause_name(const struct group *member)
 {
     return member->spare != CAUSE_NONE ? cause_name(member->spare) : NULL;
 }
 
-/* Return whether the copy `r` was lost with its node, where it needs no lease to run on. */
+/* Return whether the copy `r` was lost with its node, where it may keep running without a lease. */
 static bool copy_may_continue(const struct resource *r)
 {
     return r->continues && r->state == RESOURCE_OFFLINE && cause_ends_lives(r->why.cause);
 }
 
-/* Clients take a set that may still run for one that they have failed to stop. */
+/* Count only copies that should be offline: clients take `may_still_run` for a failed stop. */
 bool view_resource_may_continue(const struct resource *r)
 {
     for (unsigned i = 0; i < r->group->member_count; i++)
@@ -34,7 +34,7 @@ bool view_group_may_continue(const struct group *g)
 }
 
 /* Get why a member still runs although it was to stop; NULL: it has refused no stop. */
-static const char *refusal_reason(const struct group *m, struct arena *a)
+static const char *failed_stop_text(const struct group *m, struct arena *a)
 {
     for (unsigned i = 0; i < m->resource_count; i++) {
         const struct resource *r = m->resources[i];
@@ -47,14 +47,14 @@ static const char *refusal_reason(const struct group *m, struct arena *a)
 }
 
 /* Get why a member does not simply run; NULL: it does. */
-static const char *member_reason(const struct view *v, const struct group *m, struct arena *a)
+static const char *member_status_text(const struct view *v, const struct group *m, struct arena *a)
 {
     const struct node *n = cluster_node(v->cluster, m->owner);
     const struct resource *failed = view_failed_resource(m);
     struct phrase *phrase = arena_alloc(a, sizeof *phrase);
 
     if (m->state == GROUP_ONLINE)
-        return refusal_reason(m, a);
+        return failed_stop_text(m, a);
     if (failed != NULL)
         return arena_printf(a, "%s failed: %s", failed->name,
                             failed->status_text != NULL ? failed->status_text : "no details");
@@ -79,8 +79,8 @@ static const char *member_reason(const struct view *v, const struct group *m, st
 }
 
 /* Write the nodes on which `original` runs, or with NULL any resource of the set. */
-static void view_hosts(const struct view *v, const struct group *set,
-                       const struct resource *original, struct sink *s)
+static void view_running_nodes(const struct view *v, const struct group *set,
+                               const struct resource *original, struct sink *s)
 {
     uint32_t nodes[NODES_MAX];
     unsigned count = 0;
@@ -107,7 +107,7 @@ void view_set(const struct view *v, const struct group *g, struct sink *s)
 {
     if (g->set != NULL) {
         sink_kv_str(s, "set", g->set->name);
-        sink_kv_str(s, "spare", spare_name(g));
+        sink_kv_str(s, "spare", spare_cause_name(g));
     }
     if (!group_is_set(g))
         return;
@@ -117,7 +117,7 @@ void view_set(const struct view *v, const struct group *g, struct sink *s)
     sink_kv_uint(s, "copies", g->copies);
     sink_kv_uint(s, "copies_online", census.online);
     sink_kv_uint(s, "copies_expected", census.expected);
-    view_hosts(v, g, NULL, s);
+    view_running_nodes(v, g, NULL, s);
     view_roles(v, g, s);
     sink_kv_array(s, "members", g->member_count);
     for (unsigned i = 0; i < g->member_count; i++) {
@@ -128,8 +128,8 @@ void view_set(const struct view *v, const struct group *g, struct sink *s)
         sink_kv_str(s, "owner", view_node_name(v, m->owner));
         sink_kv_str(s, "state", group_state_name(m->state));
         sink_kv_uint(s, "since_ms", m->since_ms);
-        sink_kv_str(s, "spare", spare_name(m));
-        sink_kv_str(s, "reason", member_reason(v, m, &a));
+        sink_kv_str(s, "spare", spare_cause_name(m));
+        sink_kv_str(s, "reason", member_status_text(v, m, &a));
     }
     arena_release(&a);
 }
@@ -139,10 +139,10 @@ void view_copies(const struct view *v, const struct resource *r, struct sink *s)
     if (r->original != NULL)
         sink_kv_str(s, "original", r->original->name);
     else if (group_is_set(r->group))
-        view_hosts(v, r->group, r, s);
+        view_running_nodes(v, r->group, r, s);
 }
 
-static unsigned urgency(const struct resource *r)
+static unsigned copy_urgency(const struct resource *r)
 {
     if (resource_may_still_run(r))
         return 6;
@@ -157,13 +157,13 @@ static unsigned urgency(const struct resource *r)
 
 const struct resource *view_telling_copy(const struct resource *r)
 {
-    const struct resource *telling = r;
+    const struct resource *worst = r;
 
     for (unsigned i = 0; i < r->group->member_count; i++) {
         const struct resource *copy = resource_copy_in(r, r->group->members[i]);
 
-        if (urgency(copy) > urgency(telling))
-            telling = copy;
+        if (copy_urgency(copy) > copy_urgency(worst))
+            worst = copy;
     }
-    return telling;
+    return worst;
 }

@@ -29,8 +29,8 @@ enum {
     STEADY_MS = 30000,       /* A witness that has run for this long is restarted at once. */
     STOP_MS = 10000,
     /* In challenge periods: */
-    DEFENCE_PERIODS = 5, /* Enough for several elections. */
-    REST_PERIODS = 3,    /* Enough for the other node to win a challenge. */
+    DEFENCE_PERIODS = 5,  /* Enough for several elections. */
+    BACK_OFF_PERIODS = 3, /* Enough for the other node to win a challenge. */
 };
 
 /* A daemon that is polled. */
@@ -54,12 +54,12 @@ struct arbiter {
     char trouble[VOLUME_WHY_BYTES + 50];
     bool has_failed;  /* The last attempt to run the witness here has failed. */
     bool is_rejected; /* The last witness here has exited because its data must not be used. */
-    uint64_t checked_ms, rest_until_ms;
+    uint64_t checked_ms, back_off_until_ms;
 
     pid_t child; /* The witness; 0: none. */
     uint64_t started_ms, defend_until_ms;
     uint64_t answered_ms; /* 0: it has never answered. */
-    uint64_t kill_at_ms;  /* 0: it was not told to stop. */
+    uint64_t kill_at_ms;  /* 0: it was not asked to stop. */
     bool is_exiting, yields;
 };
 
@@ -102,23 +102,23 @@ static void poll_daemon(struct polled *p, const char *uuid, const char *trouble,
     message_release(&m);
 }
 
-static bool daemon_says(const struct arbiter *a, const char *what)
+static bool daemon_flag(const struct arbiter *a, const char *what)
 {
     return value_is_true(a->daemon.answer, what);
 }
 
 /* ------------------------------------------------------------- with the disk */
 
-static void rest(struct arbiter *a)
+static void back_off(struct arbiter *a)
 {
-    a->rest_until_ms = clock_boot_ms() + REST_PERIODS * a->challenge_ms;
+    a->back_off_until_ms = clock_boot_ms() + BACK_OFF_PERIODS * a->challenge_ms;
 }
 
-static void fail(struct arbiter *a, const char *why)
+static void fail_and_back_off(struct arbiter *a, const char *why)
 {
     set_trouble(a, why);
     a->has_failed = true;
-    rest(a);
+    back_off(a);
 }
 
 static void start_witness(struct arbiter *a, uint32_t node)
@@ -129,7 +129,7 @@ static void start_witness(struct arbiter *a, uint32_t node)
         is_mounted ? voter_start(a->config, node, a->setting.port, a->volume.mount_fd, a->run) : -1;
 
     if (pid < 0) {
-        fail(a, is_mounted ? "it cannot start another process" : a->volume.why);
+        fail_and_back_off(a, is_mounted ? "it cannot start another process" : a->volume.why);
         volume_close(&a->volume);
         return;
     }
@@ -159,13 +159,13 @@ static bool reap_witness(struct arbiter *a)
     bool has_lost = arbitration_hold(&a->arbitration, &a->volume, false) == ARBITRATION_LOST;
     volume_close(&a->volume);
     if (a->kill_at_ms != 0 || has_lost)
-        rest(a);
+        back_off(a);
     else if (clock_boot_ms() - a->started_ms < STEADY_MS)
-        fail(a, "the witness exits soon after its start; read the daemon's log");
+        fail_and_back_off(a, "the witness exits soon after its start; read the daemon's log");
     return true;
 }
 
-static void tend_witness(struct arbiter *a)
+static void supervise_witness(struct arbiter *a)
 {
     poll_daemon(&a->witness, NULL, "", false, false, arbitration_may_yield(&a->arbitration));
     bool works = value_is_true(a->witness.answer, "quorum");
@@ -193,7 +193,7 @@ static void tend_witness(struct arbiter *a)
     } else if (a->kill_at_ms != 0 ? now >= a->kill_at_ms
                                   : a->answered_ms != 0 && now - a->answered_ms >= LOADING_MS) {
         stop_witness(a, SIGKILL, "it does not answer");
-    } else if (daemon_says(a, "hand_over")) {
+    } else if (daemon_flag(a, "hand_over")) {
         stop_witness(a, SIGTERM, "the other node is to run it");
     }
 }
@@ -213,7 +213,7 @@ static bool check_disk(struct arbiter *a)
         volume_close(&a->volume);
         return false;
     }
-    if (daemon_says(a, "quorum") && !daemon_says(a, "missing"))
+    if (daemon_flag(a, "quorum") && !daemon_flag(a, "missing"))
         a->has_failed = false;
     if (!a->has_failed && a->is_stored)
         a->trouble[0] = '\0';
@@ -222,11 +222,11 @@ static bool check_disk(struct arbiter *a)
 
 static bool wants_disk(const struct arbiter *a)
 {
-    bool rests = clock_boot_ms() < a->rest_until_ms;
+    bool backs_off = clock_boot_ms() < a->back_off_until_ms;
 
-    if (!daemon_says(a, "quorum"))
-        return !(rests && a->has_failed);
-    return daemon_says(a, "missing") && !daemon_says(a, "stopping") && !rests;
+    if (!daemon_flag(a, "quorum"))
+        return !(backs_off && a->has_failed);
+    return daemon_flag(a, "missing") && !daemon_flag(a, "stopping") && !backs_off;
 }
 
 /* A daemon that has just started applies its log only once it has quorum, which may need the disk.
@@ -242,17 +242,18 @@ static uint64_t known_level(const struct arbiter *a, uint32_t node)
     return self.level > level ? self.level : level;
 }
 
-static void compete(struct arbiter *a)
+static void compete_for_disk(struct arbiter *a)
 {
     uint32_t node = (uint32_t)value_number(a->daemon.answer, "node");
 
     if (!check_disk(a))
         return;
     /* Neither fact suffices: a new witness is no member yet, and one that has moved is rejected. */
-    bool is_obsolete = a->is_rejected && daemon_says(a, "no_member");
+    bool is_obsolete = a->is_rejected && daemon_flag(a, "no_member");
     if (is_obsolete) {
-        fail(a, "the witness is no longer a member, so it is not restarted. Run `holdfast cluster "
-                "witness` with --disk DEVICE or --remove");
+        fail_and_back_off(
+            a, "the witness is no longer a member, so it is not restarted. Run `holdfast cluster "
+               "witness` with --disk DEVICE or --remove");
     }
     if (is_obsolete || !wants_disk(a)) {
         arbitration_withdraw(&a->arbitration, &a->volume);
@@ -264,7 +265,7 @@ static void compete(struct arbiter *a)
     if (result == ARBITRATION_WON)
         start_witness(a, node);
     else if (result == ARBITRATION_FAILED)
-        fail(a, a->volume.why);
+        fail_and_back_off(a, a->volume.why);
 }
 
 /* ------------------------------------------------------------------ the process */
@@ -278,7 +279,7 @@ static void begin_exit(struct arbiter *a, int signum, const char *why)
 
 /* Keep the file equal to the state. An arbiter serves one witness: for another one, the daemon
  * starts another arbiter. */
-static void follow_setting(struct arbiter *a)
+static void sync_setting(struct arbiter *a)
 {
     const char *dir = a->config->data_dir;
     char *stored = small_file_read(dir, ARBITER_FILE);
@@ -302,7 +303,7 @@ static void follow_setting(struct arbiter *a)
     free(stored);
 }
 
-static void follow_daemon(struct arbiter *a)
+static void poll_own_daemon(struct arbiter *a)
 {
     char version[VERSION_BYTES_MAX + 1];
     bool is_ready = a->is_stored && volume_is_open(&a->volume);
@@ -320,10 +321,10 @@ static void follow_daemon(struct arbiter *a)
     if (a->daemon.is_gone && (a->child == 0 || clock_boot_ms() >= a->defend_until_ms ||
                               stop_marker_get(a->config->socket) != STOP_MARKER_NONE))
         begin_exit(a, SIGKILL, "the daemon has stopped");
-    if (daemon_says(a, "spare") && !value_is_str(value_get(a->daemon.answer, "version"), version))
+    if (daemon_flag(a, "spare") && !value_is_str(value_get(a->daemon.answer, "version"), version))
         begin_exit(a, SIGTERM, "the daemon has another version now");
     if (a->daemon.answer != NULL)
-        follow_setting(a);
+        sync_setting(a);
 }
 
 /* The witness inherits the lock, so the next arbiter waits for its exit, too. */
@@ -357,11 +358,11 @@ int arbiter_run(struct config *config, voter_main run)
     for (unsigned tick = 1; !a.is_exiting || a.child != 0; tick++) {
         bool was_challenged = arbitration_is_challenged(&a.arbitration);
 
-        follow_daemon(&a);
+        poll_own_daemon(&a);
         if (a.child != 0 && !reap_witness(&a))
-            tend_witness(&a);
+            supervise_witness(&a);
         else if (!a.is_exiting && a.daemon.answer != NULL && a.setting.uuid[0] != '\0')
-            compete(&a);
+            compete_for_disk(&a);
         if (tick % (STOP_MS / TICK_MS) == 0)
             (void)log_reopen(); /* logrotate signals only the daemon. */
         /* The daemon must learn of a challenger before that node's lease is over. */

@@ -4,10 +4,10 @@
  * The arbiter wants the disk while its node has no quorum, or the witness is missing. It defends
  * the disk while its witness is in a majority, and for some time after the start or the last
  * majority. It yields to a node that clients can reach better. All this decides only which side
- * goes on, and how soon; docs/internals/consistency.md explains why no outcome is unsafe.
+ * continues, and how soon; docs/internals/consistency.md explains why no outcome is unsafe.
  *
- * The arbiter learns all by polling its daemon (host.h). It outlives a daemon that has crashed for
- * as long as the witness gives the other node quorum. */
+ * The arbiter learns everything by polling its daemon (host.h). It outlives a daemon that has
+ * crashed for as long as the witness gives the other node quorum. */
 #ifndef HOLDFAST_NODE_WITNESS_ARBITER_H
 #define HOLDFAST_NODE_WITNESS_ARBITER_H
 

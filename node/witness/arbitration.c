@@ -90,7 +90,7 @@ static enum disk_result become_holder(const struct arbitration *a, struct disk *
 
 /* A hypervisor's path that was down may still have an older key of the former holder. A conflict
  * means that a key is gone: the other one, or this node's, which arbitration_hold() then finds. */
-static enum disk_result remove_others(const struct arbitration *a, struct disk *d)
+static enum disk_result remove_other_keys(const struct arbitration *a, struct disk *d)
 {
     struct disk_keys keys;
     enum disk_result result = disk_read_keys(d, &keys);
@@ -104,7 +104,7 @@ static enum disk_result remove_others(const struct arbitration *a, struct disk *
 
 /* A node that starts alone may not know the level yet. But levels only rise, so a disk that is
  * reserved as "registrants only" proves that every node knows this type. */
-static bool choose_type(const struct arbitration *a, struct volume *v)
+static bool choose_reservation_type(const struct arbitration *a, struct volume *v)
 {
     struct disk_holder holder = {0};
     bool is_known = a->level >= ARBITRATION_REGISTRANTS_LEVEL;
@@ -115,16 +115,16 @@ static bool choose_type(const struct arbitration *a, struct volume *v)
     return true;
 }
 
-static enum arbitration_result take(struct arbitration *a, struct volume *v)
+static enum arbitration_result take_disk(struct arbitration *a, struct volume *v)
 {
     a->is_challenging = false;
     a->challenged_ms = a->outranked_ms = 0;
     a->taken_ms = clock_boot_ms();
-    if (!choose_type(a, v))
+    if (!choose_reservation_type(a, v))
         return ARBITRATION_FAILED;
     enum disk_result result = become_holder(a, &v->disk);
     if (result == DISK_OK && disk_type(&v->disk) == DISK_TYPE_REGISTRANTS)
-        result = remove_others(a, &v->disk);
+        result = remove_other_keys(a, &v->disk);
     if (result == DISK_CONFLICT)
         return ARBITRATION_LOST;
     if (!volume_check(v, result))
@@ -142,17 +142,17 @@ enum arbitration_result arbitration_compete(struct arbitration *a, struct volume
 
     if (!arbitration_read_holder(v, &holder) || !volume_check(v, disk_read_keys(&v->disk, &keys)))
         return ARBITRATION_FAILED;
-    bool stands = a->is_challenging && holder == a->rival && disk_keys_have(&keys, a->key) &&
-                  rank_of(a->key) <= own_rank(a);
-    if (!stands && !begin_challenge(a, v, node))
+    bool is_still_valid = a->is_challenging && holder == a->rival &&
+                          disk_keys_have(&keys, a->key) && rank_of(a->key) <= own_rank(a);
+    if (!is_still_valid && !begin_challenge(a, v, node))
         return ARBITRATION_FAILED;
     if (a->rival != 0 && !is_of_same_node(a->rival, a->key) &&
         clock_boot_ms() - a->since_ms < wait_ms)
         return ARBITRATION_LOST;
-    return take(a, v);
+    return take_disk(a, v);
 }
 
-/* This releases nothing: only take() can make a challenger's key the holder. */
+/* This releases nothing: only take_disk() can make a challenger's key the holder. */
 void arbitration_withdraw(struct arbitration *a, struct volume *v)
 {
     if (a->is_challenging)
@@ -184,7 +184,7 @@ bool arbitration_may_yield(const struct arbitration *a)
            clock_boot_ms() - a->contested_ms < limit_ms;
 }
 
-static void note_challenger(struct arbitration *a, uint64_t key)
+static void record_challenger(struct arbitration *a, uint64_t key)
 {
     if (!arbitration_is_challenged(a))
         a->contested_ms = clock_boot_ms();
@@ -210,7 +210,7 @@ enum arbitration_result arbitration_hold(struct arbitration *a, struct volume *v
     for (unsigned i = 0; i < keys.count; i++) {
         if (keys.keys[i] == a->key)
             continue;
-        note_challenger(a, keys.keys[i]);
+        record_challenger(a, keys.keys[i]);
         if (!arbitration_yields(a)) /* The next call shows whether this came too late. */
             (void)disk_preempt(&v->disk, a->key, keys.keys[i]);
     }

@@ -54,7 +54,7 @@ static const struct node *find_partner(const struct witness_host *h)
     return NULL;
 }
 
-static const struct node *find_host(const struct witness_host *h)
+static const struct node *find_witness_host(const struct witness_host *h)
 {
     return disk_witness_host(state_of(h), disk_witness_of(state_of(h)));
 }
@@ -67,7 +67,7 @@ static bool runs_groups(const struct cluster *c, const struct node *n)
     return false;
 }
 
-/* At most one of two nodes finds the other one better, so the witness comes to rest. */
+/* At most one of two nodes finds the other one better, so the witness never flaps. */
 static bool is_better_host(const struct cluster *c, const struct node *n, const struct node *than)
 {
     return n->paused != than->paused ? than->paused : !runs_groups(c, than) && runs_groups(c, n);
@@ -75,7 +75,7 @@ static bool is_better_host(const struct cluster *c, const struct node *n, const 
 
 static bool decide_hand_over(struct witness_host *h)
 {
-    const struct node *host = find_host(h), *partner = find_partner(h);
+    const struct node *host = find_witness_host(h), *partner = find_partner(h);
     bool can = host != NULL && host->id == h->config.self && partner != NULL;
     uint64_t now = clock_boot_ms();
 
@@ -99,7 +99,7 @@ static bool decide_hand_over(struct witness_host *h)
 
 bool witness_host_leave(struct witness_host *h)
 {
-    const struct node *witness = disk_witness_of(state_of(h)), *host = find_host(h);
+    const struct node *witness = disk_witness_of(state_of(h)), *host = find_witness_host(h);
     uint64_t limit_ms = WITNESS_MOVE_MS + UINT64_C(10) * h->config.config->timing.election_ms;
     uint64_t now = clock_boot_ms();
 
@@ -119,7 +119,7 @@ bool witness_host_leave(struct witness_host *h)
  * node would pass it back. */
 static void pass_leadership(struct witness_host *h, uint64_t now)
 {
-    bool has_heir = false;
+    bool has_successor = false;
 
     if (!consensus_is_settled(h->consensus))
         h->passed_ms = now;
@@ -128,10 +128,10 @@ static void pass_leadership(struct witness_host *h, uint64_t now)
     for (const struct node *n = NULL; (n = cluster_next_node(state_of(h), n)) != NULL;) {
         if ((n->state != NODE_DOWN && n->leaving) || n->fencing.state == FENCING_UNDER_WAY)
             return;
-        has_heir |=
+        has_successor |=
             !n->witness && is_working_voter(h, n) && pulse_silence_ms(h->config.pulse, n->id) == 0;
     }
-    if (!has_heir)
+    if (!has_successor)
         return;
     h->passed_ms = now;
     consensus_transfer(h->consensus);
@@ -153,7 +153,7 @@ static const char *setting_text(const struct witness_host *h, char text[WITNESS_
 }
 
 /* In the witness: return whether its host should keep the disk. An evicted host must not. */
-static bool is_fit(const struct witness_host *h)
+static bool host_should_keep_disk(const struct witness_host *h)
 {
     const struct config *c = h->config.config;
 
@@ -189,7 +189,7 @@ void witness_host_poll(struct witness_host *h, struct rpc_request *r, const stru
     h->challenges = value_is_true(params, "challenges");
     h->has_file = setting == NULL || setting[0] != '\0';
     if (h->config.config->witness_host != 0)
-        quorum &= is_fit(h);
+        quorum &= host_should_keep_disk(h);
     program_version(version);
     bool is_contested = h->challenges || value_is_true(params, "challenged");
     unsigned rank = is_contested ? neighbour_watch_rank(h->config.neighbours) : 0;
@@ -202,7 +202,8 @@ void witness_host_poll(struct witness_host *h, struct rpc_request *r, const stru
     sink_kv_bool(s, "quorum", quorum);
     sink_kv_bool(s, "stopping", h->stopping_ms != 0);
     sink_kv_str(s, "setting", setting);
-    sink_kv_bool(s, "missing", is_sure && (find_host(h) == NULL || witness->log != LOG_CURRENT));
+    sink_kv_bool(s, "missing",
+                 is_sure && (find_witness_host(h) == NULL || witness->log != LOG_CURRENT));
     sink_kv_bool(s, "no_member", is_sure && witness == NULL);
     sink_kv_bool(s, "spare", is_sure && find_partner(h) != NULL);
     sink_kv_bool(s, "hand_over", is_sure && decide_hand_over(h));
@@ -255,7 +256,7 @@ static void spawn_arbiter(struct witness_host *h)
     uv_close((uv_handle_t *)&h->arbiter, on_child_closed);
 }
 
-static void keep_arbiter(struct witness_host *h, uint64_t now)
+static void supervise_arbiter(struct witness_host *h, uint64_t now)
 {
     char text[WITNESS_TEXT_BYTES];
     const char *setting = setting_text(h, text);
@@ -289,7 +290,7 @@ static void on_timer(uv_timer_t *timer)
     if (h->config.config->witness_host != 0)
         pass_leadership(h, clock_boot_ms());
     else if (!config_self(h->config.config)->witness)
-        keep_arbiter(h, clock_boot_ms());
+        supervise_arbiter(h, clock_boot_ms());
 }
 
 struct witness_host *witness_host_open(const struct witness_host_config *config)

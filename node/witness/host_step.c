@@ -9,7 +9,7 @@
 #include "resources/os/subprocess.h"
 
 /* Write the devices that resources name, as pairs of resource and device. */
-static void sink_devices(const struct cluster *c, struct sink *s)
+static void write_devices(const struct cluster *c, struct sink *s)
 {
     sink_kv_map_begin(s, "devices");
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
@@ -28,7 +28,7 @@ static void sink_devices(const struct cluster *c, struct sink *s)
 
 /* A witness's UUID begins like the identity of a member's data directory. So the cluster recognizes
  * what an interrupted setup has left, and never takes another cluster's witness for it. */
-static void sink_prefixes(const struct cluster *c, struct sink *s)
+static void write_uuid_prefixes(const struct cluster *c, struct sink *s)
 {
     const char *identities[NODES_MAX + 1];
     struct witness_setting setting;
@@ -56,9 +56,9 @@ static void write_input(struct witness_host *h, const struct value *params)
     sink_value(&m.sink, params);
     sink_kv_uint(&m.sink, "node", h->config.self);
     sink_kv_uint(&m.sink, "level", cluster_level(c));
-    sink_prefixes(c, &m.sink);
+    write_uuid_prefixes(c, &m.sink);
     sink_kv_str(&m.sink, "in_use", witness_setting_of(c, &setting) ? setting.disk : "");
-    sink_devices(c, &m.sink);
+    write_devices(c, &m.sink);
     sink_end(&m.sink);
 }
 

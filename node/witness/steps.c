@@ -33,7 +33,7 @@ struct step {
     bool forgets;
 };
 
-static const char *param(const struct step *s, const char *name)
+static const char *step_param(const struct step *s, const char *name)
 {
     const char *text = "";
 
@@ -56,19 +56,20 @@ static bool has_own_witness(struct step *s)
     for (uint32_t i = 0; prefixes != NULL && i < prefixes->len; i++)
         if (volume_has_uuid(&s->volume, prefixes->items[i].str))
             return true;
-    return strlen(param(s, "uuid")) == WITNESS_UUID_DIGITS &&
-           volume_has_uuid(&s->volume, param(s, "uuid"));
+    return strlen(step_param(s, "uuid")) == WITNESS_UUID_DIGITS &&
+           volume_has_uuid(&s->volume, step_param(s, "uuid"));
 }
 
 static bool open_disk(struct step *s)
 {
     if (geteuid() != 0)
         return volume_fail(&s->volume, "holdfastd must run as root to reserve and mount a disk");
-    return param(s, "disk")[0] != '\0' ? volume_find(&s->volume, param(s, "disk"), param(s, "uuid"))
-                                       : volume_open(&s->volume, param(s, "device"));
+    return step_param(s, "disk")[0] != '\0'
+               ? volume_find(&s->volume, step_param(s, "disk"), step_param(s, "uuid"))
+               : volume_open(&s->volume, step_param(s, "device"));
 }
 
-static bool is_present_witness(const struct step *s)
+static bool is_current_witness_disk(const struct step *s)
 {
     return value_is_str(value_get(s->input, "in_use"), s->volume.disk.id);
 }
@@ -115,7 +116,7 @@ static bool open_to_change(struct step *s)
 
     if (!open_disk(s) || !has_no_foreign_data(s))
         return false;
-    if (is_present_witness(s))
+    if (is_current_witness_disk(s))
         return volume_fail(&s->volume, "%s is the witness disk already", s->volume.disk.path);
     while (!volume_is_unused(&s->volume)) { /* A witness that was just removed may be exiting. */
         if (clock_boot_ms() >= until_ms)
@@ -146,7 +147,7 @@ static bool has_certificate(struct step *s)
     return s->key != NULL;
 }
 
-static bool inspect(struct step *s)
+static bool step_inspect(struct step *s)
 {
     const struct value *prefixes = value_get_array(s->input, "prefixes");
     uint64_t random;
@@ -164,7 +165,7 @@ static bool inspect(struct step *s)
     if (config_self(s->config)->witness)
         return volume_fail(&s->volume, "this node is a witness itself");
     return has_certificate(s) && open_disk(s) &&
-           (is_present_witness(s) || volume_is_unused(&s->volume)) && has_no_foreign_data(s);
+           (is_current_witness_disk(s) || volume_is_unused(&s->volume)) && has_no_foreign_data(s);
 }
 
 /* -------------------------------------------------------------------- the port */
@@ -177,7 +178,7 @@ static void on_accepted(struct rpc_conn *conn, void *data)
 }
 
 /* Report through `ready` whether the port is open, and wait for a connection. */
-static void be_listener(const struct address *address, int ready)
+static void run_listener(const struct address *address, int ready)
 {
     static const struct rpc_handlers none;
     struct rpc_server *server;
@@ -202,7 +203,7 @@ static uint32_t start_listener(const struct address *address)
     if (pipe2(ends, O_CLOEXEC) != 0)
         return code;
     if (fork() == 0)
-        be_listener(address, ends[1]);
+        run_listener(address, ends[1]);
     close(ends[1]);
     (void)!read(ends[0], &code, sizeof code);
     close(ends[0]);
@@ -218,7 +219,7 @@ static bool connects_to(const struct address *address)
     return code == 0;
 }
 
-static bool listen_once(struct step *s)
+static bool step_listen(struct step *s)
 {
     const struct config c = config_of_witness(s);
     const struct address *address = c.reached.host[0] != '\0' ? &c.reached : &c.listen;
@@ -236,29 +237,30 @@ static bool listen_once(struct step *s)
                        c.address, error_text(code));
 }
 
-static bool dial(struct step *s)
+static bool step_dial(struct step *s)
 {
     struct address to;
 
-    return (address_parse(param(s, "address"), 0, &to) == 0 && !to.is_unix && connects_to(&to)) ||
+    return (address_parse(step_param(s, "address"), 0, &to) == 0 && !to.is_unix &&
+            connects_to(&to)) ||
            volume_fail(&s->volume,
                        "this node cannot connect to %s. Open that TCP port between the "
                        "nodes, or choose another --port",
-                       param(s, "address"));
+                       step_param(s, "address"));
 }
 
 /* -------------------------------------------------------------------- the disk */
 
-static enum arbitration_result compete(struct step *s, uint64_t wait_ms)
+static enum arbitration_result compete_for_disk(struct step *s, uint64_t wait_ms)
 {
     s->arbitration.level = value_number(s->input, "level");
     return arbitration_compete(&s->arbitration, &s->volume,
                                (uint32_t)value_number(s->input, "node"), wait_ms);
 }
 
-static bool seize(struct step *s)
+static bool reserve_disk(struct step *s)
 {
-    enum arbitration_result result = compete(s, 0);
+    enum arbitration_result result = compete_for_disk(s, 0);
 
     if (result == ARBITRATION_LOST)
         return volume_fail(&s->volume, "another machine competes for %s", s->volume.disk.path);
@@ -266,17 +268,17 @@ static bool seize(struct step *s)
     return result == ARBITRATION_WON;
 }
 
-static bool take(struct step *s)
+static bool step_take(struct step *s)
 {
-    return open_to_change(s) && seize(s) &&
+    return open_to_change(s) && reserve_disk(s) &&
            volume_check(&s->volume, disk_try_write(&s->volume.disk));
 }
 
-static bool is_locked_out(struct step *s)
+static bool step_locked_out(struct step *s)
 {
     struct volume *v = &s->volume;
 
-    if (!open_to_change(s) || compete(s, UINT64_MAX) == ARBITRATION_FAILED)
+    if (!open_to_change(s) || compete_for_disk(s, UINT64_MAX) == ARBITRATION_FAILED)
         return false;
     if (s->arbitration.level >= ARBITRATION_REGISTRANTS_LEVEL) /* A challenger could write. */
         arbitration_withdraw(&s->arbitration, v);
@@ -293,40 +295,42 @@ static bool is_locked_out(struct step *s)
 
 static bool has_valid_uuid(struct step *s)
 {
-    return strlen(param(s, "uuid")) == WITNESS_UUID_DIGITS ||
+    return strlen(step_param(s, "uuid")) == WITNESS_UUID_DIGITS ||
            volume_fail(&s->volume, "`uuid` must have %d digits", WITNESS_UUID_DIGITS);
 }
 
-static bool format(struct step *s)
+static bool step_format(struct step *s)
 {
     struct volume *v = &s->volume;
 
-    if (!has_valid_uuid(s) || !open_to_change(s) || !seize(s) || !volume_blank(v) ||
-        !volume_format(v, param(s, "uuid")) || !volume_mount(v))
+    if (!has_valid_uuid(s) || !open_to_change(s) || !reserve_disk(s) || !volume_blank(v) ||
+        !volume_format(v, step_param(s, "uuid")) || !volume_mount(v))
         return false;
     const char *dir = voter_data_dir(v->mount_fd, &s->arena);
-    return (mkdir(dir, 0700) == 0 && small_file_write(dir, "identity", param(s, "uuid")) == 0 &&
-            small_file_write(dir, TOKEN_FILE, param(s, "token")) == 0) ||
+    return (mkdir(dir, 0700) == 0 &&
+            small_file_write(dir, "identity", step_param(s, "uuid")) == 0 &&
+            small_file_write(dir, TOKEN_FILE, step_param(s, "token")) == 0) ||
            volume_fail(v, "cannot write to the new file system on %s", v->disk.path);
 }
 
-static bool read_back(struct step *s)
+static bool step_read(struct step *s)
 {
-    return has_valid_uuid(s) && open_disk(s) && volume_has_uuid(&s->volume, param(s, "uuid"));
+    return has_valid_uuid(s) && open_disk(s) && volume_has_uuid(&s->volume, step_param(s, "uuid"));
 }
 
-static bool release(struct step *s)
+static bool step_release(struct step *s)
 {
-    return open_to_change(s) && seize(s) &&
+    return open_to_change(s) && reserve_disk(s) &&
            volume_check(&s->volume, disk_clear(&s->volume.disk, s->arbitration.key));
 }
 
-static bool wipe(struct step *s)
+static bool step_wipe(struct step *s)
 {
     struct volume *v = &s->volume;
 
-    return has_valid_uuid(s) && open_to_change(s) && volume_has_uuid(v, param(s, "uuid")) &&
-           seize(s) && volume_blank(v) && volume_check(v, disk_clear(&v->disk, s->arbitration.key));
+    return has_valid_uuid(s) && open_to_change(s) && volume_has_uuid(v, step_param(s, "uuid")) &&
+           reserve_disk(s) && volume_blank(v) &&
+           volume_check(v, disk_clear(&v->disk, s->arbitration.key));
 }
 
 /* ----------------------------------------------------------------- the process */
@@ -336,12 +340,13 @@ static bool run_step(struct step *s)
     static const struct {
         const char *name;
         bool (*run)(struct step *);
-    } steps[] = {{"inspect", inspect}, {"listen", listen_once},       {"dial", dial},
-                 {"take", take},       {"locked-out", is_locked_out}, {"format", format},
-                 {"read", read_back},  {"release", release},          {"wipe", wipe}};
+    } steps[] = {
+        {"inspect", step_inspect}, {"listen", step_listen},         {"dial", step_dial},
+        {"take", step_take},       {"locked-out", step_locked_out}, {"format", step_format},
+        {"read", step_read},       {"release", step_release},       {"wipe", step_wipe}};
 
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++)
-        if (strcmp(steps[i].name, param(s, "step")) == 0)
+        if (strcmp(steps[i].name, step_param(s, "step")) == 0)
             return steps[i].run(s);
     return volume_fail(&s->volume, "there is no such step");
 }

@@ -31,7 +31,7 @@ bool volume_fail(struct volume *v, const char *format, ...)
     return false;
 }
 
-static bool fail_to(struct volume *v, const char *what)
+static bool fail_with_errno(struct volume *v, const char *what)
 {
     return volume_fail(v, "cannot %s %s: %s", what, v->disk.path, strerror(errno));
 }
@@ -43,7 +43,7 @@ bool volume_check(struct volume *v, enum disk_result result)
 
 /* --------------------------------------------------------------------- opening */
 
-static off_t size_of(const struct volume *v)
+static off_t disk_size(const struct volume *v)
 {
     return lseek(v->fd, 0, SEEK_END) / BLOCK_BYTES * BLOCK_BYTES;
 }
@@ -67,8 +67,8 @@ static bool finish_open(struct volume *v)
         return volume_fail(v, "%s reports no WWID, so the other node cannot find it", path);
     v->fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
     if (v->fd < 0)
-        return fail_to(v, "open");
-    return size_of(v) >= (off_t)VOLUME_MIB_MIN * MIB ||
+        return fail_with_errno(v, "open");
+    return disk_size(v) >= (off_t)VOLUME_MIB_MIN * MIB ||
            volume_fail(v, "%s is smaller than %d MiB", path, VOLUME_MIB_MIN);
 }
 
@@ -111,7 +111,7 @@ void volume_close(struct volume *v)
 static bool read_at(struct volume *v, off_t at, uint8_t *ret, size_t len)
 {
     errno = EIO;
-    return pread(v->fd, ret, len, at) == (ssize_t)len || fail_to(v, "read");
+    return pread(v->fd, ret, len, at) == (ssize_t)len || fail_with_errno(v, "read");
 }
 
 bool volume_has_uuid(struct volume *v, const char *digits)
@@ -134,9 +134,9 @@ bool volume_has_uuid(struct volume *v, const char *digits)
 }
 
 /* Get the place of byte `at` of the first and the last MiB together. */
-static off_t in_ends(const struct volume *v, off_t at)
+static off_t offset_in_end_regions(const struct volume *v, off_t at)
 {
-    return at < MIB ? at : size_of(v) - MIB + (at - MIB);
+    return at < MIB ? at : disk_size(v) - MIB + (at - MIB);
 }
 
 bool volume_is_blank(struct volume *v)
@@ -144,7 +144,7 @@ bool volume_is_blank(struct volume *v)
     _Alignas(BLOCK_BYTES) uint8_t chunk[CHUNK_BYTES];
 
     for (off_t at = 0; at < (off_t)2 * MIB; at += CHUNK_BYTES) {
-        if (!read_at(v, in_ends(v, at), chunk, sizeof chunk))
+        if (!read_at(v, offset_in_end_regions(v, at), chunk, sizeof chunk))
             return false;
         if (chunk[0] != 0 || memcmp(chunk, chunk + 1, sizeof chunk - 1) != 0)
             return volume_fail(v,
@@ -162,14 +162,14 @@ bool volume_is_unused(struct volume *v)
     if (fd < 0 && errno == EBUSY)
         return volume_fail(v, "%s is mounted or otherwise in use on this node", v->disk.path);
     if (fd < 0)
-        return fail_to(v, "open");
-    bool done = ioctl(fd, BLKFLSBUF, 0) == 0 || fail_to(v, "drop the cache of");
+        return fail_with_errno(v, "open");
+    bool done = ioctl(fd, BLKFLSBUF, 0) == 0 || fail_with_errno(v, "drop the cache of");
     close(fd);
     return done;
 }
 
 /* The first sync of the device reports the refused writes of a former mount. */
-static void forget_errors(const struct volume *v)
+static void clear_write_errors(const struct volume *v)
 {
     (void)file_sync(v->disk.path);
 }
@@ -178,13 +178,13 @@ bool volume_blank(struct volume *v)
 {
     static const uint8_t zeros[BLOCK_BYTES];
 
-    forget_errors(v);
+    clear_write_errors(v);
     int fd = open(v->disk.path, O_WRONLY | O_EXCL | O_CLOEXEC);
     bool done = fd >= 0;
 
     for (off_t at = 0; done && at < (off_t)2 * MIB; at += BLOCK_BYTES)
-        done = pwrite(fd, zeros, sizeof zeros, in_ends(v, at)) == sizeof zeros;
-    done = (done && fsync(fd) == 0) || fail_to(v, "write to");
+        done = pwrite(fd, zeros, sizeof zeros, offset_in_end_regions(v, at)) == sizeof zeros;
+    done = (done && fsync(fd) == 0) || fail_with_errno(v, "write to");
     if (fd >= 0)
         close(fd);
     return done;
@@ -235,7 +235,7 @@ static bool rescan(struct volume *v)
     struct stat s;
 
     if (fstat(v->fd, &s) != 0)
-        return fail_to(v, "rescan");
+        return fail_with_errno(v, "rescan");
     struct rescan r = rescan_disk(block_directory(s.st_rdev, &a), &a);
     bool done = r.fault == NULL || volume_fail(v, "%s", r.fault);
     if (r.warning != NULL)
@@ -248,18 +248,17 @@ bool volume_mount(struct volume *v)
 {
     if (!rescan(v) || !volume_is_unused(v))
         return false;
-    forget_errors(v);
-    /* The witness will vouch for what it reads, even for writes that the former host never synced.
-     */
+    clear_write_errors(v);
+    /* The witness treats all that it reads as durable, even the former host's unsynced writes. */
     if (!file_sync(v->disk.path))
-        return fail_to(v, "flush");
+        return fail_with_errno(v, "flush");
     int context = (int)syscall(SYS_fsopen, "ext4", FSOPEN_CLOEXEC);
     if (context >= 0 &&
         syscall(SYS_fsconfig, context, FSCONFIG_SET_STRING, "source", v->disk.path, 0) == 0 &&
         syscall(SYS_fsconfig, context, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0)
         v->mount_fd = (int)syscall(SYS_fsmount, context, FSMOUNT_CLOEXEC,
                                    MOUNT_ATTR_NOATIME | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC);
-    bool done = v->mount_fd >= 0 || fail_to(v, "mount");
+    bool done = v->mount_fd >= 0 || fail_with_errno(v, "mount");
     if (context >= 0)
         close(context);
     return done;

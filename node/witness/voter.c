@@ -21,7 +21,7 @@ char *voter_data_dir(int dir_fd, struct arena *a)
 }
 
 /* A key belongs to one member, so under an external CA the witness needs files of its own. */
-static char *beside(const char *path, const char *suffix, struct arena *a)
+static char *witness_file_beside(const char *path, const char *suffix, struct arena *a)
 {
     return arena_printf(a, "%.*s/" WITNESS_NAME "%s", (int)(strrchr(path, '/') - path), path,
                         suffix);
@@ -49,8 +49,8 @@ struct config voter_config(const struct config *host, uint32_t port, struct aren
     c.client_address = c.secret = NULL;
     c.profile_unused = false;
     if (host->tls.key != NULL) {
-        c.tls.key = beside(host->tls.key, ".key", a);
-        c.tls.certificate = beside(host->tls.key, ".crt", a);
+        c.tls.key = witness_file_beside(host->tls.key, ".key", a);
+        c.tls.certificate = witness_file_beside(host->tls.key, ".crt", a);
     }
     return c;
 }

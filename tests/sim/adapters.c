@@ -18,7 +18,7 @@ struct adapters {
     struct adapter adapters[2];
     struct adapter_address addresses[2];
     struct ip_address own;
-    struct adapter_news news;
+    struct adapter_scan_result news;
     void (*looked)(void *data);
     void *data;
 };
@@ -72,7 +72,7 @@ void adapters_free(struct adapters *a)
     free(a);
 }
 
-const struct adapter_news *adapters_news(const struct adapters *a)
+const struct adapter_scan_result *adapters_last_scan(const struct adapters *a)
 {
     return a->news.choice.count > 0 ? &a->news : NULL;
 }

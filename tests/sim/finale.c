@@ -364,7 +364,7 @@ static void judge_group(const struct group *g, bool strictly)
                  g->owner, runs ? "runs" : "does not run");
         if ((resource_driver_lock(r) != NULL) != truth_is_locked(r->id, g->owner))
             fail("at rest the state and the handler of %s disagree about its lock", r->name);
-        if (runs && truth_continues(r->id, g->owner) != group_continues(g))
+        if (runs && truth_continues(r->id, g->owner) != group_runs_without_lease(g))
             fail("at rest the state and the monitor disagree whether %s needs a lease", r->name);
         if (r->obstacle != NULL)
             fail("at rest the end of %s still %s", r->name, r->obstacle);

@@ -71,13 +71,13 @@ const struct type_set *installed_types(const struct installed *i)
 
 /* Clients of the simulation do not go through the API, which alone asks for the following. */
 
-uint64_t installed_look(struct installed *i)
+uint64_t installed_request_scan(struct installed *i)
 {
     (void)i;
     return 0;
 }
 
-uint64_t installed_looks(const struct installed *i)
+uint64_t installed_scan_count(const struct installed *i)
 {
     (void)i;
     return 0;

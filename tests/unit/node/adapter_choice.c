@@ -94,8 +94,8 @@ Test(adapter_choice, address_that_went_with_the_link_is_kept_as_failed)
                            .interface_count = 2};
     struct interface_choice choice = {0};
 
-    adapters_keep_failed(&(struct adapter_survey){.adapters = adapters, .adapter_count = 6}, &n,
-                         &choice);
+    adapters_add_failed_interfaces(
+        &(struct adapter_survey){.adapters = adapters, .adapter_count = 6}, &n, &choice);
     check_choice(&choice, "eth1=10.1.0.1/24,down ");
-    cr_assert(!interface_choice_is_known(&choice, &n));
+    cr_assert(!interface_choice_matches_state(&choice, &n));
 }

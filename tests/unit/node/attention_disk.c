@@ -279,7 +279,7 @@ Test(attention_guard, a_reservation_in_a_guest_asks_for_a_test_and_tells_what_th
     expect_advice("disk-untested", "data", "`holdfast disk test data`");
     const struct disk_verdict d = verdict(A);
     cr_expect_not_null(
-        strstr(disk_verdict_words(t.cluster, &d, "a", &t.found.arena).caveat, "forgets"));
+        strstr(disk_verdict_texts(t.cluster, &d, "a", &t.found.arena).caveat, "forgets"));
 }
 
 Test(attention_guard, a_target_without_abort_has_a_caveat)
@@ -287,7 +287,7 @@ Test(attention_guard, a_target_without_abort_has_a_caveat)
     run_with("auto", DISK_GUARD_RESERVATION, DISK_FLAG_NO_ABORT, NULL);
     const struct disk_verdict d = verdict(A);
     cr_expect_not_null(
-        strstr(disk_verdict_words(t.cluster, &d, "a", &t.found.arena).caveat, "cannot abort"));
+        strstr(disk_verdict_texts(t.cluster, &d, "a", &t.found.arena).caveat, "cannot abort"));
 }
 
 Test(attention_guard, an_untested_watchdog_asks_for_a_test)

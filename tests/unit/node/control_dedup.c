@@ -26,8 +26,9 @@ static struct control_record *call(uint64_t client, uint64_t seq, uint64_t now_m
     const struct control_caller caller = {client, seq, hear, h};
 
     *h = (struct heard){0};
-    return control_dedup_repeat(&memory, &caller, now_ms) ? NULL
-                                                          : control_dedup_begin(&memory, &caller);
+    return control_dedup_handle_retry(&memory, &caller, now_ms)
+               ? NULL
+               : control_dedup_begin(&memory, &caller);
 }
 
 static void end(struct control_record *r, size_t len, uint64_t now_ms)
@@ -35,7 +36,8 @@ static void end(struct control_record *r, size_t len, uint64_t now_ms)
     static const uint8_t output[CONTROL_BYTES_MAX];
 
     cr_assert_not_null(r, "the call was not to run");
-    control_dedup_end(&memory, r, &(struct control_answer){.output = output, .len = len}, now_ms);
+    control_dedup_finish(&memory, r, &(struct control_answer){.output = output, .len = len},
+                         now_ms);
 }
 
 static void release(void)
@@ -76,7 +78,7 @@ Test(control_dedup, lets_a_refused_call_try_again_but_no_older_one)
     struct heard h;
 
     end(call(1, 1, 0, &h), 0, 0);
-    control_dedup_end(&memory, call(1, 2, 0, &h), &refusal, 0);
+    control_dedup_finish(&memory, call(1, 2, 0, &h), &refusal, 0);
     cr_assert_null(call(1, 1, 0, &h));
     cr_expect_eq(h.code, ERROR_INVALID_PARAMETER);
     end(call(1, 2, 0, &h), 0, 0);

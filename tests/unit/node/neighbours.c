@@ -117,7 +117,7 @@ Test(neighbours, a_pulled_cable_counts_although_the_network_manager_removes_the_
     while (neighbour_watch_rank(watch) != 0)
         uv_run(&loop, UV_RUN_ONCE);
     /* A second interface without a floating IP must not stand in for the first. */
-    cr_assert_eq(adapters_news(adapters)->choice.count, 1);
+    cr_assert_eq(adapters_last_scan(adapters)->choice.count, 1);
     stop_watch();
 }
 
@@ -141,7 +141,7 @@ static void lose_interface(const char *script)
     add_floating_ip("web", "10.0.0.80");
     cr_assert_gt(next_rank(), 0);
     sh(script);
-    while (adapters_news(adapters)->choice.count != 1)
+    while (adapters_last_scan(adapters)->choice.count != 1)
         uv_run(&loop, UV_RUN_ONCE);
     cr_assert_eq(next_rank(), 0, "without quorum, the state still has the interface");
     report(A, &left, 1);
@@ -206,7 +206,7 @@ Test(neighbours, a_daemon_without_the_state_is_rated_by_its_worst_interface)
     }
     sh("ip address flush dev eth0 && ip link set port0 down");
     report(A, NULL, 0);
-    while (adapters_news(adapters)->choice.count != 1)
+    while (adapters_last_scan(adapters)->choice.count != 1)
         uv_run(&loop, UV_RUN_ONCE);
     (void)next_rank();
     cr_assert_eq(rank_with_answers(1), silent, "the cluster address has gone with the cable");

@@ -46,7 +46,7 @@ static bool sample(const char *open, const char *closing, enum link link)
     ip->sample.interface = link != ABSENT;
     ip->sample.has_counter = true;
     ip->sample.packets = packets += link == HEARS;
-    floating_ip_end_sample(ip, now_ms);
+    floating_ip_finish_sample(ip, now_ms);
     return is_round;
 }
 
@@ -62,7 +62,7 @@ static unsigned rounds_in(unsigned seconds, const char *open, enum link link)
 static void serve_a_and_b(void)
 {
     ip = floating_ip_add(&resets, 1, &in6addr_loopback);
-    floating_ip_follow(ip, true, RUN);
+    floating_ip_set_location(ip, true, RUN);
     rounds_in(2, "ab", HEARS);
 }
 
@@ -98,11 +98,11 @@ Test(resets, a_connection_that_ends_just_before_the_end_of_a_silence_is_tickled)
 Test(resets, a_stop_that_begins_during_a_sample_forgets_nothing)
 {
     floating_ip_begin_sample(ip, now_ms);
-    floating_ip_follow(ip, true, 0);
+    floating_ip_set_location(ip, true, 0);
     ip->sample.open = list_of("");
     ip->sample.closing = list_of("");
     ip->sample.interface = 1;
-    floating_ip_end_sample(ip, now_ms);
+    floating_ip_finish_sample(ip, now_ms);
     cr_expect_str_eq(letters_of(ip->list), "ab");
     cr_expect(ip->owes_sample);
 }
@@ -114,7 +114,7 @@ Test(resets, a_suspension_tickles_no_living_connection)
 
 Test(resets, the_former_connections_stay_listed_for_a_second_failover_until_the_last_round)
 {
-    floating_ip_follow(ip, true, RUN + 1);
+    floating_ip_set_location(ip, true, RUN + 1);
     cr_expect(sample("c", "a", HEARS));
     unsigned rounds = 1 + rounds_in(10, "c", HEARS);
     cr_expect_str_eq(letters_of(ip->list), "abc");
@@ -124,7 +124,7 @@ Test(resets, the_former_connections_stay_listed_for_a_second_failover_until_the_
 
 Test(resets, the_rounds_outlast_a_dead_port)
 {
-    floating_ip_follow(ip, true, RUN + 1);
+    floating_ip_set_location(ip, true, RUN + 1);
     cr_expect_lt(rounds_in(800, "", SILENT), 110);
     cr_expect_eq(rounds_in(100, "", HEARS), 7);
     cr_expect_eq(ip->list->count, 0);
@@ -134,12 +134,12 @@ Test(resets, what_only_another_node_has_is_tickled_at_once)
 {
     struct list *other = list_of("bx");
 
-    cr_expect(floating_ip_adopt(ip, other));
-    cr_expect_not(floating_ip_adopt(ip, other));
+    cr_expect(floating_ip_merge_list(ip, other));
+    cr_expect_not(floating_ip_merge_list(ip, other));
     cr_expect_str_eq(letters_of(ip->stale), "x");
     cr_expect_str_eq(letters_of(ip->list), "abx");
-    cr_expect_leq(floating_ip_round_ms(ip), now_ms);
-    list_put(&other, NULL);
+    cr_expect_leq(floating_ip_next_round_ms(ip), now_ms);
+    list_replace(&other, NULL);
 }
 
 Test(resets, changes_turn_one_list_into_the_other)
@@ -147,12 +147,12 @@ Test(resets, changes_turn_one_list_into_the_other)
     struct list *wanted = list_of("dbdc"), *l = list_combine(ip->list, LIST_CHANGES, wanted, 9);
 
     cr_expect_str_eq(letters_of(l), "acd");
-    list_put(&l, list_combine(ip->list, LIST_CHANGES, l, 9));
+    list_replace(&l, list_combine(ip->list, LIST_CHANGES, l, 9));
     cr_expect_eq(l->digest, wanted->digest);
-    list_put(&l, list_combine(ip->list, LIST_UNION, wanted, 3));
+    list_replace(&l, list_combine(ip->list, LIST_UNION, wanted, 3));
     cr_expect_str_eq(letters_of(l), "abc", "it is cut at the limit");
-    list_put(&l, NULL);
-    list_put(&wanted, NULL);
+    list_replace(&l, NULL);
+    list_replace(&wanted, NULL);
 }
 
 Test(resets, bytes_that_are_no_list_are_refused)
@@ -164,7 +164,7 @@ Test(resets, bytes_that_are_no_list_are_refused)
     cr_expect_null(list_read(items, 2 * sizeof *items, 1));
     cr_expect_null(list_read(items, 2 * sizeof *items - 1, 2));
     cr_expect_null(list_read(items, sizeof items, 3));
-    list_put(&l, NULL);
+    list_replace(&l, NULL);
 }
 
 Test(resets, a_stored_list_returns_unless_it_is_torn)
