@@ -90,7 +90,7 @@ void executor_notify(struct executor *x, struct local *l, const struct resource 
         return;
     /* `cluster release` changes no role, so the agents must not prepare for a demote or a stop. */
     if (!l->listens || l->notified == step.number || cluster_is_released(executor_state(x))) {
-        executor_report_code(x, l, REPORT_NOTIFIED, step.number, copy->operation);
+        local_report(x, l, REPORT_NOTIFIED, step.number, NULL, copy->operation);
     } else if (l->notifying != step.number) {
         l->notifying = step.number;
         monitor_notify(x->monitor, l->id, step.number,

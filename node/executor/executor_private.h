@@ -197,11 +197,6 @@ bool local_awaits_own_report(const struct executor *x, const struct local *l);
  * again after that. */
 bool local_report(struct executor *x, struct local *l, enum report_event event, uint32_t code,
                   const char *text, uint64_t operation);
-/* Queue a report without a code. Returns false if it must wait; another look follows then. */
-bool executor_report(struct executor *x, struct local *l, enum report_event event, const char *text,
-                     uint64_t operation);
-bool executor_report_code(struct executor *x, struct local *l, enum report_event event,
-                          uint32_t code, uint64_t operation);
 
 /* Fill in what an order to start `r` says about a copy or promotion. Texts are in `a`. */
 void executor_add_copy(const struct executor *x, const struct resource *r, struct arena *a,

@@ -197,15 +197,3 @@ bool local_report(struct executor *x, struct local *l, enum report_event event, 
     q->report.code = code;
     return true;
 }
-
-bool executor_report(struct executor *x, struct local *l, enum report_event event, const char *text,
-                     uint64_t operation)
-{
-    return local_report(x, l, event, 0, text, operation);
-}
-
-bool executor_report_code(struct executor *x, struct local *l, enum report_event event,
-                          uint32_t code, uint64_t operation)
-{
-    return local_report(x, l, event, code, NULL, operation);
-}

@@ -159,7 +159,7 @@ static void report_resumption(struct executor *x, struct local *l, const struct 
                            x->lapse != CAUSE_NONE ? ", because " : "",
                            x->lapse != CAUSE_NONE ? cause_text(x->lapse, NULL, &phrase) : "");
 
-    if (executor_report(x, l, REPORT_RESUMED, text, r->operation))
+    if (local_report(x, l, REPORT_RESUMED, 0, text, r->operation))
         l->suspension.unreported_ms = 0;
     free(text);
 }
@@ -177,7 +177,7 @@ void executor_follow_suspension(struct executor *x, struct local *l, const struc
     if (!monitor_suspends(x->monitor)) /* COMPAT(e6146c99) */
         why = "the node's monitor is older than its daemon: drain the node and restart it";
     if (strcmp(why != NULL ? why : "", r->unsuspendable != NULL ? r->unsuspendable : "") != 0)
-        executor_report(x, l, REPORT_UNSUSPENDABLE, why, r->operation);
+        local_report(x, l, REPORT_UNSUSPENDABLE, 0, why, r->operation);
 }
 
 /* Return whether the cluster is starting `r`, or is about to. After a recovery, the numbers of the

@@ -41,15 +41,6 @@ struct listing {
     struct sink *sink;
 };
 
-static void write_node_name(const struct listing *l, const char *key, uint32_t id)
-{
-    sink_str(l->sink, key);
-    if (id != 0)
-        sink_str(l->sink, view_node_name(l->view, id));
-    else
-        sink_nil(l->sink);
-}
-
 static void write_attribute(struct listing *l, uint32_t node, const struct attribute *a,
                             const char *lifetime)
 {
@@ -60,11 +51,11 @@ static void write_attribute(struct listing *l, uint32_t node, const struct attri
     if (l->name[0] != '\0' && strcmp(l->name, a->name) != 0)
         return;
     sink_map(s, 7);
-    write_node_name(l, "node", node);
+    sink_kv_str(s, "node", node != 0 ? view_node_name(l->view, node) : NULL);
     sink_kv_str(s, "name", a->name);
     sink_kv_str(s, "value", is_secret ? SECRET_MASK : a->value);
     sink_kv_str(s, "lifetime", lifetime);
-    write_node_name(l, "writer", a->writer);
+    sink_kv_str(s, "writer", a->writer != 0 ? view_node_name(l->view, a->writer) : NULL);
     sink_kv_uint(s, "since_ms", a->since_ms);
     sink_kv_bool(s, "in_effect", cluster_attribute(l->view->cluster, node, a->name) == a->value);
 }

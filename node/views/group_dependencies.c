@@ -46,17 +46,14 @@ const struct group *view_awaited_dependent(const struct group *g)
 
 void view_dependencies(const struct group *g, struct sink *s)
 {
-    unsigned count = 0;
-
     if (group_definition(g)->provider_count > 0)
         view_providers(g, s);
-    while (group_dependent_at(g, count) != NULL)
-        count++;
-    if (count == 0)
+    if (group_dependent_at(g, 0) == NULL)
         return;
-    sink_kv_array(s, "dependents", count);
-    for (unsigned i = 0; i < count; i++)
+    sink_kv_array_begin(s, "dependents");
+    for (unsigned i = 0; group_dependent_at(g, i) != NULL; i++)
         sink_str(s, group_dependent_at(g, i)->name);
+    sink_end(s);
     const struct group *awaited = view_awaited_dependent(g);
     sink_kv_str(s, "awaited_dependent", awaited != NULL ? awaited->name : NULL);
 }
