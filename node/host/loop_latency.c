@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -11,11 +12,6 @@ static const uint64_t slot_ns = (uint64_t)GAP_SLOT_MS * 1000000;
 
 /* Shorter stretches are not shown, so they need not be measured. */
 enum { MEASURED_NS = 1000000 };
-
-static uint64_t min_u64(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 static struct thread_use read_thread_use(const struct loop_latency *g)
 {
@@ -67,8 +63,8 @@ static struct gap measure_stretch(struct loop_latency *g, uint64_t ns)
     struct thread_use use = read_thread_use(g);
     struct gap gap = {.ns = ns, .work = g->longest_work.work};
 
-    gap.cpu_ns = min_u64(use.cpu_ns - g->use.cpu_ns, ns);
-    gap.queued_ns = min_u64(use.queued_ns - g->use.queued_ns, ns - gap.cpu_ns);
+    gap.cpu_ns = MIN(use.cpu_ns - g->use.cpu_ns, ns);
+    gap.queued_ns = MIN(use.queued_ns - g->use.queued_ns, ns - gap.cpu_ns);
     g->use = use;
     g->busy_ns = 0;
     return gap;

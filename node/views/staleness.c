@@ -81,8 +81,7 @@ bool view_copy_has_data(const struct view *v)
 void view_copy(const struct view *v, struct sink *s)
 {
     if (v->consensus == NULL) {
-        sink_str(s, "copy");
-        sink_nil(s);
+        sink_kv_str(s, "copy", NULL);
         return;
     }
     uint64_t arrived_ms = last_current_ms(v), now_ms = clock_boot_ms();
