@@ -187,8 +187,7 @@ static const char *down_reason_text(const struct finder *f, const struct member_
 }
 
 /* Every node reports this item, although not all of them may know why `n` is down. */
-static void report_node_down(const struct finder *f, const struct member_facts *m,
-                             const struct node *n)
+static void report_down(const struct finder *f, const struct member_facts *m, const struct node *n)
 {
     const char *rest =
         arena_printf(f->a, " has been Down for %s", attention_time_since(f, n->since_ms));
@@ -271,8 +270,7 @@ static void check_raft_log_disk(const struct finder *f, const struct member_fact
         item->advice = WITNESS_ADVICE;
 }
 
-static void check_node_health(const struct finder *f, const struct member_facts *m,
-                              const struct node *n)
+static void check_health(const struct finder *f, const struct member_facts *m, const struct node *n)
 {
     bool is_down = n->state == NODE_DOWN;
     bool is_vacant = is_down && n->disk[0] == '\0';
@@ -285,7 +283,7 @@ static void check_node_health(const struct finder *f, const struct member_facts 
     else if (is_planned)
         report_off_for_maintenance(f, m, n);
     else if (is_down)
-        report_node_down(f, m, n);
+        report_down(f, m, n);
     if (m->trouble == NULL)
         check_raft_log_disk(f, m, n);
     else if (!is_down || is_vacant || is_planned)
@@ -458,7 +456,7 @@ void attention_check_nodes(const struct finder *f)
         if (n == NULL)
             continue;
         check_data_directory(f, m);
-        check_node_health(f, m, n);
+        check_health(f, m, n);
         check_pause_and_drain(f, m, n);
         attention_check_drain(f, n);
         check_quarantine(f, m, n);

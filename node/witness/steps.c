@@ -33,7 +33,7 @@ struct step {
     bool forgets;
 };
 
-static const char *step_param(const struct step *s, const char *name)
+static const char *param(const struct step *s, const char *name)
 {
     const char *text = "";
 
@@ -56,17 +56,16 @@ static bool has_own_witness(struct step *s)
     for (uint32_t i = 0; prefixes != NULL && i < prefixes->len; i++)
         if (volume_has_uuid(&s->volume, prefixes->items[i].str))
             return true;
-    return strlen(step_param(s, "uuid")) == WITNESS_UUID_DIGITS &&
-           volume_has_uuid(&s->volume, step_param(s, "uuid"));
+    return strlen(param(s, "uuid")) == WITNESS_UUID_DIGITS &&
+           volume_has_uuid(&s->volume, param(s, "uuid"));
 }
 
 static bool open_disk(struct step *s)
 {
     if (geteuid() != 0)
         return volume_fail(&s->volume, "holdfastd must run as root to reserve and mount a disk");
-    return step_param(s, "disk")[0] != '\0'
-               ? volume_find(&s->volume, step_param(s, "disk"), step_param(s, "uuid"))
-               : volume_open(&s->volume, step_param(s, "device"));
+    return param(s, "disk")[0] != '\0' ? volume_find(&s->volume, param(s, "disk"), param(s, "uuid"))
+                                       : volume_open(&s->volume, param(s, "device"));
 }
 
 static bool is_current_witness_disk(const struct step *s)
@@ -241,12 +240,11 @@ static bool step_dial(struct step *s)
 {
     struct address to;
 
-    return (address_parse(step_param(s, "address"), 0, &to) == 0 && !to.is_unix &&
-            connects_to(&to)) ||
+    return (address_parse(param(s, "address"), 0, &to) == 0 && !to.is_unix && connects_to(&to)) ||
            volume_fail(&s->volume,
                        "this node cannot connect to %s. Open that TCP port between the "
                        "nodes, or choose another --port",
-                       step_param(s, "address"));
+                       param(s, "address"));
 }
 
 /* -------------------------------------------------------------------- the disk */
@@ -295,7 +293,7 @@ static bool step_locked_out(struct step *s)
 
 static bool has_valid_uuid(struct step *s)
 {
-    return strlen(step_param(s, "uuid")) == WITNESS_UUID_DIGITS ||
+    return strlen(param(s, "uuid")) == WITNESS_UUID_DIGITS ||
            volume_fail(&s->volume, "`uuid` must have %d digits", WITNESS_UUID_DIGITS);
 }
 
@@ -304,18 +302,17 @@ static bool step_format(struct step *s)
     struct volume *v = &s->volume;
 
     if (!has_valid_uuid(s) || !open_to_change(s) || !reserve_disk(s) || !volume_blank(v) ||
-        !volume_format(v, step_param(s, "uuid")) || !volume_mount(v))
+        !volume_format(v, param(s, "uuid")) || !volume_mount(v))
         return false;
     const char *dir = voter_data_dir(v->mount_fd, &s->arena);
-    return (mkdir(dir, 0700) == 0 &&
-            small_file_write(dir, "identity", step_param(s, "uuid")) == 0 &&
-            small_file_write(dir, TOKEN_FILE, step_param(s, "token")) == 0) ||
+    return (mkdir(dir, 0700) == 0 && small_file_write(dir, "identity", param(s, "uuid")) == 0 &&
+            small_file_write(dir, TOKEN_FILE, param(s, "token")) == 0) ||
            volume_fail(v, "cannot write to the new file system on %s", v->disk.path);
 }
 
 static bool step_read(struct step *s)
 {
-    return has_valid_uuid(s) && open_disk(s) && volume_has_uuid(&s->volume, step_param(s, "uuid"));
+    return has_valid_uuid(s) && open_disk(s) && volume_has_uuid(&s->volume, param(s, "uuid"));
 }
 
 static bool step_release(struct step *s)
@@ -328,7 +325,7 @@ static bool step_wipe(struct step *s)
 {
     struct volume *v = &s->volume;
 
-    return has_valid_uuid(s) && open_to_change(s) && volume_has_uuid(v, step_param(s, "uuid")) &&
+    return has_valid_uuid(s) && open_to_change(s) && volume_has_uuid(v, param(s, "uuid")) &&
            reserve_disk(s) && volume_blank(v) &&
            volume_check(v, disk_clear(&v->disk, s->arbitration.key));
 }
@@ -346,7 +343,7 @@ static bool run_step(struct step *s)
         {"read", step_read},       {"release", step_release},       {"wipe", step_wipe}};
 
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++)
-        if (strcmp(steps[i].name, step_param(s, "step")) == 0)
+        if (strcmp(steps[i].name, param(s, "step")) == 0)
             return steps[i].run(s);
     return volume_fail(&s->volume, "there is no such step");
 }
