@@ -11,13 +11,13 @@
 #include "base/value.h"
 #include "groupmgr/names.h"
 
-/* The right that a call needs. cluster_access() says who has which (groupmgr/access.h). */
+/* The permission that a call needs. cluster_access() says who has which (groupmgr/access.h). */
 enum right {
     RIGHT_NONE, /* Every caller that can connect. The handler decides what to reveal. */
     RIGHT_READ,
     RIGHT_OPERATE, /* Starts, stops and moves what is defined, and changes no definition. */
     RIGHT_FULL,
-    RIGHT_DIRECT, /* Full access, but not as a web user of holdfast-web. */
+    RIGHT_DIRECT, /* Full access, but not through holdfast-web. */
     RIGHT_WEB,    /* The user of holdfast-web, and those of RIGHT_LOCAL. */
     RIGHT_LOCAL,  /* Root and the daemon's user, on the Unix socket. */
     /* Calls between nodes. In a secured cluster, no access that a user has gives any of them. */
@@ -55,7 +55,7 @@ struct method {
     enum right right;
     enum { READS, CHANGES, TELLS } does; /* TELLS: it is a notification. */
     struct param params[PARAMS_MAX + 1];
-    /* The call becomes a command: it is applied once, and whatif.run can rehearse it. */
+    /* The call becomes a command: it is applied once, and whatif.run can simulate it. */
     bool is_command;
     enum command_kind command;
     bool is_served; /* False: the call exists only as a step of whatif.run. */
@@ -86,7 +86,7 @@ enum { PARAMS_FAULT_BYTES = 400 };
  * is nil counts as missing. */
 uint32_t method_check(const struct method *m, const struct value *params, const char *beside,
                       char fault[PARAMS_FAULT_BYTES]);
-/* Return whether parameter `key` is there, and not nil. */
+/* Return whether parameter `key` is present and not nil. */
 bool param_is_given(const struct value *params, const char *key);
 
 #endif

@@ -50,8 +50,8 @@ static struct value steps_with_bytes(const struct value *steps, struct arena *a)
     return (struct value){.type = VALUE_ARRAY, .len = steps->len, .items = items};
 }
 
-/* Libraries that keep to the first MessagePack have one type for texts and bytes, which reads as a
- * text today. */
+/* Convert a string to bytes where the call expects bytes. Libraries for the old MessagePack format
+ * have one type for both, which decodes as a string. */
 static struct value_pair pair_with_bytes(const struct method *m, struct value key,
                                          struct value value, struct arena *a)
 {

@@ -4,8 +4,9 @@
 
 #define ROLL_KEY "Holdfast"
 #define ROLL_RECORD "Roll" /* JSON, as a string of the registry. */
-/* The process that runs the roll rewrites this value, and so the time of the key. That tells a long
- * step from a process that was killed. It gives nobody the right to take the roll over. */
+/* The process that runs the roll rewrites this value, which updates the time of the key. That
+ * distinguishes a long step from a process that was killed. It allows nobody to take the roll
+ * over. */
 #define ROLL_HEARTBEAT "RollHeartbeat"
 
 enum {

@@ -63,7 +63,7 @@ struct author {
     const uint32_t *gids; /* AUTHOR_UNIX, AUTHOR_ACCOUNT. */
     unsigned gid_count;
     struct key_id key;   /* AUTHOR_KEY, AUTHOR_GUEST, AUTHOR_TOKEN, AUTHOR_CERTIFICATE. */
-    const char *subject; /* Of `key`, as vouched for by an authority; else NULL. */
+    const char *subject; /* Subject of `key`, as certified by a CA; else NULL. */
     /* Only of web users. */
     const char *account; /* AUTHOR_ACCOUNT: its name. */
     enum access role;    /* Given by holdfast-web, beside what the list grants. */
@@ -75,11 +75,11 @@ static inline bool author_is_visitor(const struct author *who)
     return who->kind >= AUTHOR_ACCOUNT;
 }
 
-/* Return whether the access of `who` is the same whatever the entries are. */
+/* Return whether the access of `who` is independent of the access list. */
 bool author_is_above_list(const struct author *who);
 
 /* Get what `who` may do. cluster_apply() asks the same of each command's author, so a call that is
- * on its way when its caller loses the right is refused with ERROR_ACCESS_DENIED. */
+ * in flight when its caller loses the permission is refused with ERROR_ACCESS_DENIED. */
 enum access cluster_access(const struct cluster *c, const struct author *who);
 enum access cluster_access_if_secured(const struct cluster *c, const struct author *who);
 /* Return whether an entry denies `who` all access, even to lock its own resource. */
@@ -95,7 +95,7 @@ struct author_text {
  * "subject:CN=ops", "token:ci". Names that are only shown: "root", "cluster", "node:n1",
  * "anonymous", "web:alice" (an account), "service:web", and the beginning of an unlisted key. */
 struct author_text author_name(const struct cluster *c, const struct author *who);
-/* Get the sentence, with its remedy, that shows `who` why it lacks `needed`. */
+/* Get the message that explains to `who` why it lacks the access `needed`, and how to get it. */
 struct author_text author_refusal(const struct cluster *c, const struct author *who,
                                   enum access needed);
 
@@ -127,7 +127,7 @@ bool cluster_was_opened(const struct cluster *c);
 /* Walk the entries by name. Start with NULL; NULL is the end. They are the items of one array. */
 const struct access_entry *cluster_next_access(const struct cluster *c,
                                                const struct access_entry *after);
-/* Find an entry; NULL: there is none. */
+/* Find an access entry by name; NULL: there is none. */
 const struct access_entry *cluster_access_entry(const struct cluster *c, const char *name);
 const struct access_entry *cluster_user_with_key(const struct cluster *c, const struct key_id *key);
 /* Call `visit` for each entry that names `who`: its key, subject, uid, or one of its groups. */
@@ -175,8 +175,8 @@ struct invitation {
     struct invitation_secrets secrets;
     uint64_t until_ms;     /* On the clock of cluster_call_ms(). */
     struct key_id used_by; /* Only this key may use it again: its answer may have been lost. */
-    struct author by;      /* The maker. The invitation goes when the maker loses full access. */
-    char *by_name;         /* The maker's name at that time: its key may be unlisted by now. */
+    struct author by;      /* The inviter. Losing full access revokes the invitation. */
+    char *by_name;         /* The inviter's name at that time: its key may be unlisted by now. */
 };
 
 /* A name has at most one open invitation as a user, and one as a node: a new one revokes the old

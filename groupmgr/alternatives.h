@@ -31,13 +31,14 @@ bool group_has_alternatives(const struct group *g);
 /* Get the position of the first resource of `g` that is no alternative, and for which too few
  * alternatives fit `n`; resource_count if there is none. */
 unsigned group_first_without_alternative(const struct group *g, const struct node *n);
-/* Return whether a wanted resource would wait on `n` for alternatives that were taken offline. */
+/* Return whether a resource that is desired online would wait on `n` for alternatives that were
+ * taken offline. */
 bool group_lacks_desired_alternative(const struct group *g, const struct node *n);
 /* Return whether the possible owners and the alternatives of `g` allow `n`. */
 bool group_is_allowed_on(const struct group *g, const struct node *n);
 
-/* For the state machine: let the rules look at `g` again, or at all groups, because an alternative
- * may fit other nodes now. */
+/* For the state machine: schedule a recheck of `g`, or of all groups, because an alternative may
+ * fit other nodes now. */
 void alternatives_review_group(struct cluster *c, const struct group *g, enum cause cause);
 void alternatives_review(struct cluster *c, enum cause cause);
 

@@ -6,9 +6,9 @@
  *     seen ID                 The `wanted_index` with which a stop left the group. It is absent
  *                             during the stop's own call for the group.
  *
- * Invariant: an online with ONLINE_AFTER_CLUSTER_STOP undoes no offline but those of the stop.
- * Any other offline finds `seen`, and so marks its resources as `kept_offline`, even if they are
- * already Offline. The online reads the marks in the command that changes the desired states. */
+ * Invariant: an online with ONLINE_AFTER_CLUSTER_STOP undoes no offline but those of the stop. Any
+ * other offline finds `seen`, and so flags its resources as `kept_offline`, even if they are
+ * already Offline. The online reads these flags in the command that changes the desired states. */
 #ifndef HOLDFAST_GROUPMGR_CLUSTER_STOP_H
 #define HOLDFAST_GROUPMGR_CLUSTER_STOP_H
 
@@ -20,7 +20,7 @@
 bool resource_is_desired(const struct resource *r);
 /* Return whether `r` was taken offline after the stop, so that `cluster start` leaves it alone. */
 bool resource_is_kept_offline(const struct resource *r);
-/* Return whether that holds for all resources of `g`. */
+/* Return whether resource_is_kept_offline() holds for all resources of `g`. */
 bool group_is_kept_offline(const struct group *g);
 /* Return whether the stop has taken `r` offline, and `cluster start` would bring it online. */
 bool resource_awaits_cluster_start(const struct resource *r);

@@ -7,7 +7,7 @@
  * or start such a resource. `risk_running_twice` in the command overrides this.
  *
  * The cluster's own restarts and failovers of another resource with that claim go on: both were
- * wanted online while the node was still up, so each may well have a disk or unit of its own. */
+ * desired online while the node was still up, so each may well have a disk or unit of its own. */
 #ifndef HOLDFAST_GROUPMGR_DOUBLE_RUN_H
 #define HOLDFAST_GROUPMGR_DOUBLE_RUN_H
 

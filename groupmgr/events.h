@@ -18,7 +18,7 @@ struct event {
     uint32_t about;     /* The node that `cause` speaks of; 0: no node, or not known. */
     uint64_t operation; /* Id of the group's operation that runs, waits or just finished; else 0. */
     uint32_t code;      /* Error code of what failed or was cancelled; else 0. */
-    char *text;         /* Details, such as a handler's words; may be NULL. */
+    char *text;         /* Details, such as a handler's message; may be NULL. */
     struct candidate *candidates; /* Candidates of a placement; else NULL. */
     unsigned candidate_count;
     /* The author of the command. If the command is the cluster's own and carries on a client's

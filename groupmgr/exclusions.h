@@ -1,4 +1,4 @@
-/* Asks placement why a group cannot leave its owner, without a command. Pure. */
+/* Explains why a group cannot leave its owner, by running placement without a command. Pure. */
 #ifndef HOLDFAST_GROUPMGR_EXCLUSIONS_H
 #define HOLDFAST_GROUPMGR_EXCLUSIONS_H
 

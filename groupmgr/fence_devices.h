@@ -9,8 +9,8 @@ struct fence_value {
     char *name, *value;
 };
 
-/* A fence device: how to switch a node off. Its parameters are secret unless known to be
- * harmless (base/secret.h). */
+/* A fence device: how to power a node off. Its parameters are secret unless known to be harmless
+ * (base/secret.h). */
 struct fence_device {
     char *name;
     struct fence_value *values; /* `agent`, Fence... and the agent's own, in the order set. */

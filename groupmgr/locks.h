@@ -20,7 +20,7 @@ enum {
 
 const char *lock_holder_name(enum lock_holder holder); /* "driver", "service", "operator" */
 
-/* An original has no locks of its own: ask its copies. */
+/* Return whether `r` is locked. An original has no locks of its own: check its copies. */
 static inline bool resource_is_locked(const struct resource *r)
 {
     return r->lock_count > 0;
@@ -47,8 +47,9 @@ const struct resource *drain_awaited_job(const struct group *g);
  * interrupt a run. */
 bool drain_lets_job_finish(const struct resource *r);
 /* Get the timer whose run must end before `r` begins one; NULL: none. Runs that always overlap
- * would hold up a drain or a queued move for ever. So those that begin during its wait take turns,
- * and the first gap between them is the group's. An earlier run, which may be long, delays none. */
+ * would hold up a drain or a queued move for ever. So runs that begin during that wait are
+ * serialized, and the group leaves in the first gap between them. An earlier run, which may be
+ * long, delays none. */
 const struct resource *timer_waits_for(const struct resource *r);
 bool resource_is_timer(const struct resource *r);
 

@@ -57,7 +57,7 @@ bool ip_contains(const struct ip_address *subnet, const struct ip_address *a);
 enum interface_hearing {
     HEARING_UNKNOWN,
     HEARING_NOTHING,
-    HEARING_TRAFFIC,   /* Packets arrive, but nobody is known to hear this node. */
+    HEARING_TRAFFIC,   /* Packets arrive, but nothing is known to answer this node. */
     HEARING_NEIGHBOUR, /* A machine answers. It may be a guest of this node. */
     HEARING_GATEWAY,
 };

@@ -18,7 +18,7 @@ struct stop_instructions {
 struct stop_instructions resource_stop_instructions(const struct resource *r);
 /* Like resource_stop_instructions(), but a queued offline or move counts, too. */
 struct stop_instructions resource_next_instructions(const struct resource *r);
-/* Return whether the group's running operation stops `r`, now or when its turn comes. */
+/* Return whether the group's running operation stops `r`, now or later. */
 bool resource_stops_for_operation(const struct resource *r);
 /* Return whether the owner must refuse the stop of `r` if it finds `r` locked. It then reports
  * REPORT_STAYS_ONLINE with ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, and the reason as the text. */

@@ -23,8 +23,8 @@ enum outcome_result {
 };
 const char *outcome_result_name(enum outcome_result r); /* "done" */
 
-/* Faults during a call, in ascending order of gravity. The outcome keeps the first fault
- * of the gravest kind. */
+/* Faults during a call, in ascending order of severity. The outcome keeps the first fault of the
+ * most severe kind. */
 enum fault_kind {
     FAULT_NONE,
     FAULT_ENDED,  /* A resource stopped on its own. */
@@ -41,7 +41,7 @@ struct outcome_fault {
     uint32_t code;
     uint32_t node;  /* Where it happened. */
     char *resource; /* Name at that time; NULL with FAULT_NONE. */
-    char *text;     /* The handler's words; may be NULL. */
+    char *text;     /* The handler's message; may be NULL. */
 };
 
 struct outcome {
@@ -62,7 +62,7 @@ struct outcome {
     struct outcome_fault fault;
     uint32_t owner;         /* Of the group, when the call finished. */
     enum group_state state; /* Likewise. */
-    uint64_t ended_ms;      /* When the result was reached, without the time of a proof. */
+    uint64_t ended_ms;      /* When the result was reached, before any wait for a proof. */
     uint64_t decided_ms;
 };
 

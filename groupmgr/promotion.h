@@ -41,7 +41,7 @@ const struct resource *resource_promotion(const struct resource *r);
 const struct resource *copy_promotion(const struct resource *copy);
 /* Return whether `copy` has been promoted, and not been demoted since. */
 bool copy_is_promoted(const struct resource *copy);
-/* Get a copy that was promoted by hand, and so keeps the cluster in maintenance; NULL: none. Its
+/* Get a copy that was promoted manually, and so keeps the cluster in maintenance; NULL: none. Its
  * node has answered the probe with REPORT_FOUND_PROMOTED. */
 const struct resource *cluster_manual_primary(const struct cluster *c);
 /* Get the score of a node for an original; false if it has none. */

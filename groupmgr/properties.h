@@ -14,9 +14,9 @@ struct common_property {
     bool or_minus_one;         /* DWORD: 0xFFFFFFFF too, which may be written "-1". */
     bool is_signed;            /* DWORD: two's complement, -max to max. */
 };
-/* `position` counts from 0; NULL beyond the last. */
+/* Get the common property at `position`, from 0; NULL beyond the last. */
 const struct common_property *common_property(enum object_kind object, unsigned position);
-/* NULL if there is none of that name. */
+/* Find a common property by name; NULL if there is none. */
 const struct common_property *common_named(enum object_kind object, const char *name);
 /* Get the functional level that introduced the property (level.c). */
 uint32_t property_level(enum object_kind object, const char *name);
@@ -25,11 +25,11 @@ uint32_t property_level(enum object_kind object, const char *name);
  * for the agent. */
 const struct common_property *fence_property(unsigned position);
 
-/* A property in words for people. No rule and no format depends on it: it may change at any
- * time. */
+/* The description of a property for users. No rule and no format depends on it: it may change at
+ * any time. */
 struct common_meaning {
     const char *name;
-    const char *text;       /* In a few words. */
+    const char *text;       /* A short description. */
     struct measure measure; /* DWORD. */
 };
 /* Get the meaning of a common property; never NULL. */

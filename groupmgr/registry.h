@@ -76,7 +76,7 @@ struct registry_key {
 
 /* Get what is wrong with the path of a key; NULL if it is valid. */
 const char *registry_path_fault(const char *path);
-/* Look-ups; NULL if there is none. `key` may be NULL. */
+/* Find a registry key or value; NULL if there is none. `key` may be NULL. */
 const struct registry_key *cluster_registry_key(const struct cluster *c, const char *path);
 const struct registry_value *registry_key_value(const struct registry_key *key, const char *name);
 /* Get the path of `key` as it is spelled in the store. The caller frees it. */

@@ -16,7 +16,7 @@ struct set_census set_census(const struct group *set);
 /* Return whether Copies=all expects this member to run. It does not expect a spare, or a member
  * that a condition or a missing provider keeps from its node. */
 bool member_is_expected(const struct group *member);
-/* Return whether `g` is a member that waits in the queue, but is not missed. */
+/* Return whether `g` is a member that waits in the queue, but is not expected to run. */
 bool member_stands_by(const struct group *g);
 /* Get the state of the copies: pending if any is, else Online, else Failed, else Offline. */
 enum resource_state original_state(const struct resource *original);

@@ -11,8 +11,8 @@
 #include "groupmgr/state/nodes/departed.h"
 #include "groupmgr/state/refuse.h"
 
-/* Get the access that the author of `cmd` needs. The node that was called has read off the table of
- * calls whether a web user operates; it is trusted in that as in the author itself. */
+/* Get the access that the author of `cmd` needs. The called node says whether ACCESS_OPERATE
+ * suffices for a web user's call. That is trusted like the author itself. */
 static enum access access_needed(const struct command *cmd)
 {
     if (cmd->by.kind == AUTHOR_WEB && cmd->kind == COMMAND_REGISTRY_WRITE)
@@ -250,7 +250,7 @@ static uint32_t node_keys_check(const struct cluster *c, const struct command *c
         return code;
     if (key_id_equal(&keys[0], &keys[1]))
         return refuse(reply, ERROR_INVALID_PARAMETER, "the same key twice");
-    /* The cluster secret claims the place of an initial member once. */
+    /* The cluster secret can register the key of an initial member only once. */
     if (cmd->by.kind == AUTHOR_GUEST && had != NULL &&
         memcmp(had->keys, keys, sizeof had->keys) != 0)
         return refuse(reply, ERROR_ACCESS_DENIED,

@@ -11,7 +11,7 @@
 
 #include "groupmgr/state/record.h"
 
-/* Follow a NODE_SET that has just stored `properties`. */
+/* Update the attributes after a NODE_SET has stored `properties`. */
 void attributes_on_node_settings(struct cluster *c, struct node_record *n,
                                  const struct property_list *properties);
 

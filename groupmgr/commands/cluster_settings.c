@@ -1,4 +1,4 @@
-/* Founds the cluster, names it, sets its properties, and lets its time pass. */
+/* Commands that create and rename the cluster, set its properties, and advance its time. */
 #include <stdio.h>
 #include <string.h>
 
@@ -38,7 +38,7 @@ static uint32_t cluster_rename(struct cluster *c, const char *name, struct reply
 
 uint32_t apply_cluster_init(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
-    uint32_t level = cmd->cluster.level; /* 0: founded by a build older than levels. */
+    uint32_t level = cmd->cluster.level; /* 0: created by a build older than levels. */
 
     if (!name_is_valid(cmd->name))
         return refuse(reply, ERROR_INVALID_NAME, "name of the cluster");

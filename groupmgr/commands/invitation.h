@@ -4,7 +4,8 @@
  * since the answer may have been lost. That repeat changes nothing, and succeeds only while the key
  * is still listed under the name: so an old token never undoes a removal or an eviction.
  *
- * The node that the guest called has checked the proof of the token. The state checks all else. */
+ * The node that the invited client called has checked the proof of the token. The state checks all
+ * else. */
 #ifndef HOLDFAST_GROUPMGR_COMMANDS_INVITATION_H
 #define HOLDFAST_GROUPMGR_COMMANDS_INVITATION_H
 

@@ -24,8 +24,8 @@ static uint32_t release_check(const struct cluster *c, struct reply *reply)
     return code;
 }
 
-/* The other manager may have promoted any copy. The memory of a former primary would get the
- * present one demoted. */
+/* Forget the last primaries. The other manager may have promoted any copy, and an outdated record
+ * would get that copy demoted. */
 static void forget_primaries(struct cluster *c)
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next)

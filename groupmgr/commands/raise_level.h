@@ -4,7 +4,7 @@
 
 #include "groupmgr/state/record.h"
 
-/* Put `level` in force, when the cluster is founded or its level is raised. */
+/* Put `level` in force, when the cluster is created or its level is raised. */
 void level_enter(struct cluster *c, uint32_t level);
 
 #endif

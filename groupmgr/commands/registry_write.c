@@ -11,11 +11,11 @@
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/settings/registry_store.h"
 
-/* One thing that was put into `in`, or taken out of it: a subkey or a value. */
+/* Undo record: a subkey or value that was added to the key `in`, or removed from it. */
 struct journal_entry {
     bool added;
     struct key_record *in;
-    uint64_t written_ms; /* Of `in`, before. */
+    uint64_t written_ms; /* Of `in`, before the change. */
     struct key_record *subkey;
     struct value_record *value;
     struct journal_entry *earlier;
@@ -57,7 +57,7 @@ static void apply_and_journal(struct transaction *w, struct journal_entry d)
     key_set_time(d.in, w->cluster->now_ms);
 }
 
-/* Undo all deeds unless `keep`, and free what is then no longer in the tree. */
+/* Undo all journal entries unless `keep`, and free what is then no longer in the tree. */
 static void journal_commit_or_undo(struct transaction *w, bool keep)
 {
     for (const struct journal_entry *d = w->journal; d != NULL; d = d->earlier) {
@@ -221,7 +221,8 @@ static uint32_t registry_step_execute(struct transaction *w)
     }
 }
 
-/* Refuse the step that was just done if the registry or the command has become too large by it. */
+/* Refuse the step that was just done if the registry or the command has become too large through
+ * it. */
 static uint32_t registry_limits_check(struct transaction *w, uint64_t bytes_before)
 {
     const struct registry *r = &w->cluster->registry;

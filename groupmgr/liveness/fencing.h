@@ -13,7 +13,7 @@
  * of an attempt that another node has taken over is refused.
  *
  * Invariant: a node's groups get no new owner between its death and the end of its fencing:
- * placement.c excludes all nodes, group_change_owner() asserts it.
+ * placement.c excludes all nodes, group_change_owner() checks it in debug builds.
  *
  * The cluster's maintenance does not suspend fencing, nor does Pacemaker's. A lost node may still
  * write, an operator may move its groups meanwhile, and a reboot is what brings a hung node back.
@@ -37,7 +37,7 @@ void fencing_begin(struct cluster *c, struct node_record *n, bool power_on);
 /* Record that `n` is off, and let its groups fail over, even if its lease has not expired.
  * `text` may be NULL. */
 void fencing_confirm(struct cluster *c, struct node_record *n, enum cause cause, const char *text);
-/* Record that no device could switch `n` off; `text` says why. */
+/* Record that no device could power `n` off; `text` says why. */
 void fencing_fail(struct cluster *c, struct node_record *n, const char *text);
 /* Return whether a node other than `n` is up. */
 bool another_node_is_up(const struct cluster *c, const struct node_record *n);

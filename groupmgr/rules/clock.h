@@ -3,7 +3,7 @@
  * The cluster's time is the wall clock of the leader, which stamps each command with it. If that
  * clock is ahead, the time follows it at once. The time goes back when the leader's clock is
  * corrected, or when a new leader has a correct clock. A stamp that is behind by TURN_MS or less
- * does not turn the time back: the time stands still, since the clocks of two nodes are never quite
+ * does not set the time back: the time stands still, since the clocks of two nodes are never quite
  * the same.
  *
  * When the time goes back, no wait gets longer: a timer that was due in a minute is still due in a
@@ -19,8 +19,8 @@
 
 #include "groupmgr/state/record.h"
 
-/* Follow the stamp of the next command: the cluster's time goes forward, or back if the
- * stamp is far behind. */
+/* Apply the timestamp of the next command: the cluster's time goes forward, or back if the stamp is
+ * far behind. */
 void time_advance_to_stamp(struct cluster *c, uint64_t stamp_ms);
 
 #endif

@@ -52,7 +52,7 @@ static void ask_for_probe(struct resource *r)
     if (r->state != RESOURCE_ONLINE || !r->with_cluster)
         return;
     r->maintenance = r->with_cluster = false;
-    /* A copy is not checked while its promotion has a maintenance of its own. */
+    /* A copy is not checked while its promotion is itself in maintenance. */
     const struct resource *p = r->original != NULL ? copy_promotion(r) : NULL;
     r->owes_probe = p == NULL || !p->maintenance || p->with_cluster || role_has(r, ROLE_MANUAL);
 }

@@ -1,7 +1,7 @@
 /* Maintenance of the whole cluster: off, on, probing, off again.
  *
- * Each Online resource is in maintenance then, marked `with_cluster`, so that its owner does not
- * check it. The rules that would restart or move something ask cluster_in_maintenance().
+ * Each Online resource is in maintenance then, with the flag `with_cluster`, so that its owner does
+ * not check it. The rules that would restart or move something ask cluster_in_maintenance().
  *
  * Invariants:
  * - No failure and no loss of a node begins a restart or a move. Only what a lost lease or a reboot
@@ -10,7 +10,7 @@
  * - Recovery begins when every Online resource has been checked. Otherwise a service could restart
  *   on a disk that was unmounted meanwhile. A node that does not answer delays it for a limited
  *   time.
- * - A copy that was promoted by hand may have the only current data. If the check finds one, the
+ * - A copy that was promoted manually may have the only current data. If the check finds one, the
  *   maintenance goes on, and no other copy is promoted in its place, until the operator decides.
  * - No recovery is forgotten: each one that was left out has the verdict CAUSE_IN_MAINTENANCE. */
 #ifndef HOLDFAST_GROUPMGR_RULES_CLUSTER_MAINTENANCE_H
@@ -18,13 +18,13 @@
 
 #include "groupmgr/state/record.h"
 
-/* Begin the maintenance, or go back to it from the probes. */
+/* Begin the maintenance, or return to it from probing. */
 void cluster_maintenance_begin(struct cluster *c);
-/* Have all resources checked. The maintenance must be on. */
+/* Order the owners to probe all resources. The maintenance must be on. */
 void cluster_maintenance_probe(struct cluster *c);
 /* Note that the owner has checked `r`. */
 void cluster_maintenance_note_probe(struct cluster *c, struct resource_record *r);
-/* Go back to the maintenance, because the check has found `copy` promoted by hand. */
+/* Go back to the maintenance, because the check has found `copy` promoted manually. */
 void cluster_maintenance_note_primary(struct cluster *c, struct resource_record *copy);
 /* End the maintenance if it has only waited for probes, and none is left. Returns whether it has
  * ended. Call it when a command has settled. */

@@ -13,11 +13,11 @@
 void plan_set(struct cluster *c, struct resource_record *r, enum plan plan, enum cause cause);
 /* Plan to stop all that runs; forget every planned start and restart. */
 void plan_stop_all(struct cluster *c, struct group_record *g, enum cause cause);
-/* Plan to start each resource that is wanted online but is not Online; forget every planned
+/* Plan to start each resource that is desired online but is not Online; forget every planned
  * stop. */
 void plan_start_desired(struct cluster *c, struct group_record *g, enum cause cause);
-/* For the undoing of a stop: if `r` stays stopped because its owner lacks its type or may not own
- * it, let `r` wait for that as for a provider. A start would fail, and drive the group away. */
+/* When a stop is undone: if `r` stays stopped because its owner lacks its type or may not own it,
+ * let `r` wait for that as for a provider. A start would fail, and drive the group away. */
 void plan_await_owner(struct cluster *c, struct resource_record *r);
 /* True if the planned stop or start of `r` may happen now. */
 bool resource_may_stop(const struct resource_record *r);

@@ -77,7 +77,7 @@ static bool has_start_planned(const struct resource_record *r)
 static bool has_start_or_retry_planned(const struct resource_record *r)
 {
     const struct group_record *g = group_record(r->resource.group);
-    /* The retry of a spare starts nothing: it only forgets the failure. */
+    /* The retry of a spare starts nothing: it only clears the failure. */
     bool retry_starts = g->group.spare == CAUSE_NONE || g->cluster->level < SET_OPERATION_LEVEL;
 
     return has_start_planned(r) || r->resource.restart_at_ms != 0 ||
@@ -129,7 +129,7 @@ static void operation_give_up(struct cluster *c, struct group_record *g)
     if (op->code == 0 && op->kind != OPERATION_OFFLINE && !has_moved)
         op->code = ERROR_CLUSTER_RESOURCE_PROVIDER_FAILED;
     operation_end(c, g);
-    if (cause != CAUSE_NONE) /* The reason for the state that the group now gets. */
+    if (cause != CAUSE_NONE) /* Record the reason for the group's new state. */
         group_touch(c, g, cause);
 }
 
@@ -206,8 +206,8 @@ static void recheck_linked_group(struct cluster *c, struct group_record *g)
     }
 }
 
-/* Only a change of a provider can give `g` a new node. A review of all groups must not wake the
- * rules that place groups: their timers would cause the next review. */
+/* Only a change of a provider can give `g` a new node. A recheck of all groups must not wake the
+ * rules that place groups: their timers would cause the next recheck. */
 void dependent_recheck(struct cluster *c, struct group_record *g)
 {
     recheck_linked_group(c, g);
@@ -290,7 +290,7 @@ bool dependencies_reconcile(struct cluster *c, struct group_record *g)
     return true;
 }
 
-/* Return whether `g` needs no review: it has no providers, and it serves or is an idle spare. Only
+/* Return whether `g` needs no recheck: it has no providers, and it serves or is an idle spare. Only
  * a change of its own resources alters that, which touches it. Most members are so, and reading all
  * their resources would take most of the time of a node's loss. */
 static bool needs_no_recheck(const struct cluster *c, const struct group_record *g)

@@ -1,4 +1,4 @@
-/* Keeps groups in step with the groups that they depend on.
+/* Starts and stops groups according to their dependencies on other groups.
  *
  * Other rules plan starts and stops without regard to dependencies. When a group is settled:
  * - if it runs and has lost a provider, all its resources are planned to stop and start again;
@@ -9,7 +9,7 @@
  * a group that has lost one is planned to stop.
  *
  * There is no deadlock. A running operation waits only for stops of dependents, which are planned,
- * and which in turn wait only for their own dependents, in a graph without circles. A wait for a
+ * and which in turn wait only for their own dependents, in a graph without cycles. A wait for a
  * provider happens in the queue, where a group holds no capacity and counts as no move of a drain.
  *
  * A group that has changed announces that, and its neighbours are reviewed. Whatever else matters

@@ -16,10 +16,10 @@
 #include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/transition.h"
 
-/* ---------------------------------------------------------- wish or must */
+/* ------------------------------------------------- optional or mandatory */
 
-/* Return whether an operation with this cause may fail. The list names the wishes, so that a new
- * cause is a must until somebody has thought about it. */
+/* Return whether an operation with this cause may fail. The list names the optional stops, so that
+ * a stop with a new cause is mandatory by default. */
 static bool cause_allows_refused_stop(enum cause cause)
 {
     return cause == CAUSE_REQUESTED_OFFLINE || cause == CAUSE_REQUESTED_MOVE ||
@@ -28,7 +28,7 @@ static bool cause_allows_refused_stop(enum cause cause)
            cause == CAUSE_PROVIDER_STOPS;
 }
 
-/* Return whether `r` is to stop for a provider, while its group runs an operation of its own. */
+/* Return whether `r` must stop for a provider, while its group runs an operation of its own. */
 static bool stops_for_provider_during_operation(const struct resource_record *r)
 {
     const struct group_record *g = group_record(r->resource.group);
@@ -161,8 +161,8 @@ static void mark_resources_without_providers(struct cluster *c, struct group_rec
     } while (marked);
 }
 
-/* Restore what was wanted before the operation. A resource that a client has forced offline
- * meanwhile stays unwanted: that was a call of its own. */
+/* Restore the desired states from before the operation. A resource that a client has forced offline
+ * meanwhile stays desired offline: that was a call of its own. */
 static void undo_desired_states(struct cluster *c, struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
@@ -179,7 +179,8 @@ static void undo_desired_states(struct cluster *c, struct group_record *g)
     desired_restore(c, g, op);
 }
 
-/* Plan that `r` is as it was before the operation. A stop that has begun is completed first. */
+/* Plan to return `r` to its state before the operation. A stop that has begun is completed
+ * first. */
 static void plan_resource_undo(struct cluster *c, struct resource_record *r)
 {
     const struct resource *res = &r->resource;
@@ -319,8 +320,8 @@ void resource_on_stop_refused(struct cluster *c, struct resource_record *r, uint
 
 /* --------------------------------------------------------------- stopping */
 
-/* Stop wanting `r` online, in a way that no cancelled operation undoes. If no other resource should
- * be online, the group's desired state becomes Offline. */
+/* Set the desired state of `r` to Offline, in a way that no cancelled operation undoes. If no other
+ * resource should be online, the group's desired state becomes Offline. */
 static void set_desired_offline(struct cluster *c, struct resource_record *r)
 {
     struct group_record *g = group_record(r->resource.group);
@@ -344,7 +345,8 @@ void resource_on_self_stop(struct cluster *c, struct resource_record *r, const c
         resource_enter_outcome(c, r, CAUSE_ENDED_ITSELF, 0, text);
         return;
     }
-    /* In maintenance no stop is acted upon, and a failure that was asked for must come. */
+    /* In maintenance a stop triggers nothing, and a failure that a client has requested must still
+     * happen. */
     if (r->resource.maintenance || r->resource.fail_requested) {
         resource_fails(c, r, CAUSE_FAILED, ERROR_RESOURCE_NOT_ONLINE, text);
         return;

@@ -1,10 +1,10 @@
-/* Two outcomes that are neither success nor failure: a resource that cannot be stopped and works
- * on, and a resource that has stopped on its own. Neither counts towards a restart or a failover.
- * Since OUTCOMES_LEVEL.
+/* Handles two reports that are neither success nor failure: a resource that cannot be stopped and
+ * works on, and a resource that has stopped on its own. Neither counts towards a restart or a
+ * failover. Since OUTCOMES_LEVEL.
  *
  * Invariant: a resource stays online only on the node that owns its group, with all the providers
- * that it needs, and only if somebody merely wished it to stop. The owner of a group changes only
- * when no resource runs, and a resource that stays has run all the time. */
+ * that it needs, and only if its stop was optional. The owner of a group changes only when no
+ * resource runs, and a resource that stays has run all the time. */
 #ifndef HOLDFAST_GROUPMGR_RULES_OUTCOME_H
 #define HOLDFAST_GROUPMGR_RULES_OUTCOME_H
 
@@ -15,8 +15,8 @@
  * terminate `r`. `text` is copied and may be NULL. */
 void resource_on_stop_refused(struct cluster *c, struct resource_record *r, uint32_t code,
                               const char *text);
-/* Handle the report that `r`, which ran, has stopped on its own: it is Offline and no longer wanted
- * online. Dependents that need it stop, and start again when it does. */
+/* Handle the report that `r`, which ran, has stopped on its own: it is Offline and no longer
+ * desired online. Dependents that need it stop, and start again when it does. */
 void resource_on_self_stop(struct cluster *c, struct resource_record *r, const char *text);
 
 #endif

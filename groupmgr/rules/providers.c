@@ -106,7 +106,7 @@ static bool provider_is_starting(const struct group_record *g)
 {
     const struct group *group = &g->group;
 
-    if (starts_with_its_providers(g)) /* The announcement spares a search of the whole graph. */
+    if (starts_with_its_providers(g)) /* The announcement avoids a search of the whole graph. */
         return (g->announced.flags & ANNOUNCED_COMING) != 0;
     if (!node_is_up(g->owner))
         return group->set == NULL && group_is_to_start(g) &&
@@ -374,7 +374,7 @@ bool call_awaits_dependent(const struct group_record *g)
          op->cause != CAUSE_REQUESTED_MOVE))
         return false;
     if (!node_is_up(g->owner) || !has_changed_since(&g->group, op->id))
-        return false; /* A member that was stopped already has no part in it. */
+        return false; /* A member that was stopped already does not count. */
     while ((d = group_next_dependent(&w)) != NULL)
         if ((d->owner == g->group.owner || !is_same_node(w.dependency)) &&
             group_runs(group_record(d)) && stops_gracefully(group_record(d)) &&

@@ -21,18 +21,18 @@ enum {
     ANNOUNCED_HAS_SERVED = 0x20,
 };
 
-/* Get all that the providers and dependents of `g` read of it now. */
+/* Get the present state of `g`, as far as its providers and dependents depend on it. */
 struct announcement group_announcement(const struct group_record *g);
 
 /* ---------------------------------------------------------- of a dependent */
 
-/* Return whether `d` lets `g`, which runs, go on running. */
+/* Return whether `d` allows the running group `g` to keep running. */
 bool dependency_holds(const struct group_record *g, const struct group_dependency *d);
 /* Get a dependency for which `g`, which runs, must stop; NULL: none. */
 const struct group_dependency *group_broken_dependency(const struct group_record *g);
-/* Get the cause of that stop: CAUSE_PROVIDER_STOPS or CAUSE_PROVIDER_LOST. */
+/* Get the cause of a stop for a broken dependency: CAUSE_PROVIDER_STOPS or CAUSE_PROVIDER_LOST. */
 enum cause broken_dependency_cause(const struct group_record *g, const struct group_dependency *d);
-/* Return whether the running operation of `g` is such a stop. */
+/* Return whether the running operation of `g` is a stop for a broken dependency. */
 bool group_stops_for_provider(const struct group_record *g);
 /* Find `g`, and after it the providers that wait for its stop, directly or not. */
 struct group_search search_stopping_providers(const struct group_record *g);

@@ -17,10 +17,12 @@ void operation_instruct(struct cluster *c, struct group_record *g, const struct 
 void operation_end(struct cluster *c, struct group_record *g);
 /* True while the group's operation takes it to another node, and the owner has not changed yet. */
 bool operation_is_leaving(const struct group_record *g);
-/* Begin to move the group to `d->host`: stop what runs, change the owner, start what is wanted. */
+/* Begin to move the group to `d->host`: stop what runs, change the owner, start what is desired
+ * online. */
 void transfer_begin(struct cluster *c, struct group_record *g, enum operation_kind kind,
                     const struct decision *d, enum cause cause);
-/* Go on with a move when nothing runs any more: change the owner and start what is wanted. */
+/* Go on with a move when nothing runs any more: change the owner and start what is desired
+ * online. */
 void transfer_arrive(struct cluster *c, struct group_record *g);
 /* Make `owner` the group's owner. No resource of the group may be running. If placement_choose()
  * chose that node, call placement_plan() first. */

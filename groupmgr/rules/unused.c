@@ -24,7 +24,7 @@ static bool group_runs_or_starts(const struct group_record *g)
     return false;
 }
 
-/* Return whether `g` rests after a failure. Another alternative may be what it has lacked. */
+/* Return whether `g` is idle after a failure. Another alternative may be what it has lacked. */
 static bool group_has_failed_on_owner(const struct group_record *g)
 {
     return g->group.state == GROUP_FAILED && group_is_quiescent(g) && node_is_up(g->owner) &&

@@ -1,16 +1,16 @@
-/* Stores whether the administrator wants a group online: one setting for the group and one for each
- * resource. A cancelled call undoes its changes, so each resource keeps its former setting until
- * the call is over. Restoring or settling a set also covers its members and their copies. */
+/* Stores the desired state of a group: one setting for the group and one for each resource. A
+ * cancelled call undoes its changes, so each resource keeps its former setting until the call is
+ * over. Restoring or settling a set also covers its members and their copies. */
 #ifndef HOLDFAST_GROUPMGR_RULES_WANTED_STATE_H
 #define HOLDFAST_GROUPMGR_RULES_WANTED_STATE_H
 
 #include "groupmgr/state/record.h"
 
-/* Set whether the administrator wants `r` online: 1 yes, 0 no, -1 follow the group's setting. The
- * former setting is kept until the call is over. */
+/* Set the desired state of `r`: 1 Online, 0 Offline, -1 follow the group's setting. The former
+ * setting is kept until the call is over. */
 void desired_set(struct cluster *c, struct resource_record *r, int persistent);
-/* Set that the administrator wants the group online, or offline, and drop the settings of its
- * resources. The online `cmd` of `cluster start` spares the resources that are kept offline. */
+/* Set the desired state of the group, and drop the settings of its resources. The online `cmd` of
+ * `cluster start` skips the resources that are kept offline. */
 void desired_set_online(struct cluster *c, struct group_record *g, const struct command *cmd);
 void desired_set_offline(struct cluster *c, struct group_record *g);
 /* Return whether `cmd`, an online of `g` or else of its resource `r`, belongs to `cluster start`
@@ -21,7 +21,7 @@ bool online_is_overruled_by_offline(struct cluster *c, struct group_record *g,
 void desired_restore(struct cluster *c, struct group_record *g, const struct operation *op);
 /* Let the present setting of the member `g` outlast the undoing of a call for its set. */
 void desired_exempt_from_undo(struct cluster *c, struct group_record *g);
-/* Forget the former settings, because the call is over. */
+/* Forget the former desired states, because the call is over. */
 void desired_commit(struct cluster *c, struct group_record *g);
 
 #endif

@@ -1,4 +1,4 @@
-/* Makes and frees the state of a cluster, and finds the objects in it for all other parts. */
+/* Creates and frees the state of a cluster, and finds the objects in it for all other parts. */
 #include <stdlib.h>
 
 #include "groupmgr/state/access/access_list.h"

@@ -51,7 +51,8 @@ bool resource_is_kept_offline(const struct resource *r)
 {
     if (stop_record_value(r->group, "seen", r->group->id) == NULL || resource_is_desired(r))
         return false;
-    /* COMPAT(level 4): without marks, only a change of the desired state shows an offline. */
+    /* COMPAT(level 4): without `kept_offline`, only a change of the desired state shows an
+     * offline. */
     if (group_record(r->group)->cluster->level < KEPT_OFFLINE_LEVEL)
         return changed_since_stop(r->group) && !has_desired_resource(r->group);
     return resource_record(r)->kept_offline;
@@ -151,7 +152,7 @@ void cluster_stop_note_offline(struct cluster *c, struct resource_record *r)
 
     if (c->level < KEPT_OFFLINE_LEVEL)
         return;
-    /* The stop's own call keeps the mark of an offline that has come just before it. */
+    /* The stop's own call keeps the flag of an offline that has come just before it. */
     if (stop_record_value(g, "seen", g->id) != NULL)
         set_kept_offline(c, r, true);
     else if (resource_is_desired(&r->resource))
@@ -188,7 +189,8 @@ bool command_follows_cluster_stop(const struct cluster *c, const struct command 
     return (cmd->operate.flags & cluster_stop_online_flag(c)) != 0;
 }
 
-/* This goes by the marks alone, since the record may be deleted before an outcome is decided. */
+/* Use only the flags `kept_offline`, since the record may be deleted before an outcome is
+ * decided. */
 bool resource_is_left_offline(const struct resource *r)
 {
     bool has_kept_offline = false, may_start = resource_is_desired(r);

@@ -2,9 +2,9 @@
 
 #include "groupmgr/state/transition.h"
 
-/* In a phase that terminates, a group takes a few steps, and one for each of its timers. The
- * bound for one group finds a small circle early, however large the cluster is. Below
- * PREEMPTED_ONCE_LEVEL, any group may go round a thousand times before queue.c stops that. */
+/* In a phase that terminates, a group takes a few steps, and one for each of its timers. The bound
+ * for one group finds a small loop early, however large the cluster is. Below PREEMPTED_ONCE_LEVEL,
+ * any group may loop a thousand times before queue.c stops that. */
 enum { STEPS_SPARE = 20000, STEPS_OF_OBJECT = 32, ROUNDS_OF_GROUP = 4 };
 
 static uint64_t group_steps_max(const struct group_record *g)
@@ -21,8 +21,8 @@ static uint64_t phase_steps_max(const struct cluster *c)
 
 static void cut_off(struct effort *e)
 {
-    /* What runs after a cut is needed for a legal state. If even that does not finish, stopping is
-     * better than hanging, or than writing snapshots that cannot be read. */
+    /* What runs after a cut-off is needed for a legal state. If even that does not finish, stopping
+     * is better than hanging, or than writing snapshots that cannot be read. */
     assert(!e->cut_off);
     *e = (struct effort){
         .period = e->period + 1, .stepped = true, .cut_off = true, .group = e->group};

@@ -1,5 +1,5 @@
-/* The bound on the work of one command. Rules wake each other, and a mistake in them can close a
- * circle. Every replica would then hang in the same command, again after each restart.
+/* The bound on the work of one command. Rules wake each other, and a mistake in them can form an
+ * endless loop. Every replica would then hang in the same command, again after each restart.
  *
  * So the steps of each phase of a command are counted: its timers, what follows from them, and the
  * command itself. The bounds are far above what any phase that terminates needs. Beyond them
@@ -34,7 +34,7 @@ struct group_effort {
     uint64_t period, steps;
 };
 
-/* Count a step of `g`; NULL: of a node or the cluster. */
+/* Count a step of the rules for `g`; NULL: for a node or the cluster. */
 void effort_step(struct cluster *c, struct group_record *g);
 /* Count a round of the rules that check all groups. Returns false if the phase was cut off and
  * has nothing left to finish. */

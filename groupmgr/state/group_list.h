@@ -8,7 +8,7 @@
 struct group_record;
 
 struct group_list {
-    struct group_record **groups; /* Within `room`. */
+    struct group_record **groups; /* Points into `storage`. */
     unsigned count;
     struct group_record **storage; /* Owned. */
     unsigned size;

@@ -81,8 +81,8 @@ struct outcome_record *outcome_insert(struct cluster *c, const struct outcome *o
 /* Get the first open outcome of the group with this id (0: of the drains); `next_of_group` leads to
  * the others, by id. */
 struct outcome_record *outcomes_of_group(const struct cluster *c, uint64_t group);
-/* Account for a change of `o`. If `o` has got a result, it moves to the decided ones, and the
- * oldest of these may be freed. */
+/* Update the store after a change of `o`. If `o` has got a result, it moves to the decided ones,
+ * and the oldest of these may be freed. */
 void outcome_update(struct cluster *c, struct outcome_record *o);
 /* Compute the store's `proof_ms` again. */
 void outcomes_update_proof_deadline(struct cluster *c);

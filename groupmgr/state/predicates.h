@@ -16,8 +16,8 @@ static inline bool resource_is_pending(const struct resource_record *r)
            r->resource.state == RESOURCE_OFFLINE_PENDING;
 }
 
-/* True if the administrator wants the resource online, by its own setting or else the group's.
- * Nothing of a spare is wanted. */
+/* True if the desired state of the resource is Online, by its own setting or else the group's.
+ * Always false in a spare. */
 static inline bool resource_should_run_somewhere(const struct resource_record *r)
 {
     if (r->resource.group->spare != CAUSE_NONE)
@@ -26,7 +26,7 @@ static inline bool resource_should_run_somewhere(const struct resource_record *r
                                       : r->resource.persistent == 1;
 }
 
-/* True if it is wanted on the present owner: an unused alternative is not. */
+/* True if the resource should run on the present owner: an unused alternative should not. */
 static inline bool resource_should_run(const struct resource_record *r)
 {
     return !r->is_unused && resource_should_run_somewhere(r);
@@ -36,7 +36,7 @@ static inline bool resource_should_run(const struct resource_record *r)
 enum group_state group_state_of(const struct group_record *g);
 bool group_has_pending(const struct group_record *g);
 bool group_runs(const struct group_record *g);
-/* True if a resource of the group is wanted online but is not Online. */
+/* True if a resource of the group is desired online but is not Online. */
 bool group_has_resource_to_start(const struct group_record *g);
 /* True if groups may be given to `n`. */
 bool node_can_host(const struct node_record *n);

@@ -47,14 +47,14 @@ struct why why_now(const struct cluster *c, enum cause cause);
 /* Set the group's state by group_state_of(), and record an event if its state or its operation has
  * changed. */
 void group_update_state(struct cluster *c, struct group_record *g);
-/* Mark the group to be settled, because of `cause`. */
+/* Schedule the group to be settled, because of `cause`. */
 void group_touch(struct cluster *c, struct group_record *g, enum cause cause);
 /* Remove the group's operation without an event. */
 void operation_clear(struct group_record *g);
 /* Let the cluster start `g` again, although a cold start held it back (group.held). Call this when
  * a client has asked for the start, or when `g` runs. */
 void group_release_hold(struct cluster *c, struct group_record *g);
-/* Clear the group's `preempted` mark once the group is being started again, or is no longer wanted
+/* Clear the group's `preempted` flag once the group is being started again, or is no longer desired
  * online. */
 void preempted_update(struct cluster *c, struct group_record *g);
 /* Forget what the node reported about its log: the incarnation that reported it has ended. */

@@ -15,12 +15,12 @@
 #include "groupmgr/state/settings/common_property.h"
 #include "groupmgr/state/settings/property.h"
 
-/* The question about one command, and its answer. */
+/* The double-run check of one command, and the conflict that it has found. */
 struct inquiry {
     struct cluster *c;
     const struct command *cmd;
-    const struct group_record *waiting; /* The group whose wait is in the way; NULL: none. */
-    const struct resource *resource;    /* The resource of it that is; NULL: the whole group. */
+    const struct group_record *waiting; /* The conflicting group, which waits; NULL: none. */
+    const struct resource *resource;    /* Its conflicting resource; NULL: the whole group. */
     struct claim claim; /* What that resource shares with one of the command; len 0: nothing. */
     const struct node *lost; /* Where the resource may still run; NULL: on its owner. */
 };
@@ -44,7 +44,7 @@ static void record_conflict(struct inquiry *q, const struct resource *r)
     q->resource = r;
 }
 
-/* Blame `r` or one of its copies, if that may still run. */
+/* Record `r` or one of its copies as the conflict, if that may still run. */
 static void check_resource_and_copies(struct inquiry *q, const struct resource *r)
 {
     assert(r->group != NULL);
@@ -66,7 +66,8 @@ static void check_named_resource(struct inquiry *q)
         check_resource_and_copies(q, &r->resource);
 }
 
-/* Blame `r` if only its reservation keeps a lost node from writing: see lost_disk.h. */
+/* Record `r` as the conflict if only its reservation keeps a lost node from writing
+ * (lost_disk.h). */
 static void check_lost_reservation(struct inquiry *q, const struct resource *r)
 {
     if (q->waiting != NULL || r == NULL || r->disk.lost_count == 0)
@@ -102,7 +103,8 @@ static void check_resource_move(struct inquiry *q)
 }
 
 /* The order of a node's groups differs between replicas, so name the oldest. A node that is to be
- * replaced keeps its groups: vacate_check() guards that, also for a join, without an override. */
+ * replaced keeps its groups: vacate_check() covers that case, also for a join, without an
+ * override. */
 static void check_node_eviction(struct inquiry *q)
 {
     const struct node_record *n = find_node_by_name(q->c, q->cmd->name);
@@ -154,8 +156,9 @@ static bool is_same_definition(const struct group_record *g, const struct group_
     return own != NULL && group_definition(&g->group) == group_definition(&own->group);
 }
 
-/* Blame the oldest resource that may still run on `n`, unless an older one is blamed already. With
- * `like`, only a resource of that type or kind of claim counts, and none of the group `own`. */
+/* Record the oldest resource that may still run on `n` as the conflict, unless an older one is
+ * recorded. With `like`, only a resource of that type or kind of claim counts, and none of the
+ * group `own`. */
 static void check_resources_on_node(struct inquiry *q, const struct node_record *n,
                                     const char *like, const struct group_record *own)
 {
@@ -187,8 +190,8 @@ static int compare_claims(const void *a, const void *b)
     return claim_compare(a, b);
 }
 
-/* Blame a resource of `g` that may still hold one of the sorted `claims`, unless an older one is
- * blamed already. */
+/* Record a resource of `g` that may still hold one of the sorted `claims` as the conflict, unless
+ * an older one is recorded. */
 static void check_claim_holders(struct inquiry *q, const struct group_record *g,
                                 const struct claim *claims, unsigned count)
 {
@@ -224,8 +227,8 @@ static void check_claims_on_lost_nodes(struct inquiry *q, const struct group_rec
 
 typedef bool starts_fn(const struct cluster *c, const struct resource_record *r);
 
-/* Ask for the resources of `g` that the command `starts`. One that runs with its claim already
- * takes nothing that it does not have. */
+/* Check the claims of the resources of `g` that the command `starts`. A resource that already runs
+ * with its claim is no conflict. */
 static void check_started_claims(struct inquiry *q, const struct group_record *g, starts_fn *starts)
 {
     if (g == NULL || hosts_up(q->c) == hosts_count(q->c))
@@ -283,7 +286,8 @@ static void check_group_set_claims(struct inquiry *q)
         check_group_online_claims(q);
 }
 
-/* If the call lets placement choose the node, all that is wanted may start there, too. */
+/* If the call lets placement choose the node, every resource that is desired online may start
+ * there, too. */
 static void check_resource_online_claims(struct inquiry *q)
 {
     struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
@@ -342,7 +346,7 @@ static void check_changed_claim(struct inquiry *q)
 /* ---------------------------------------------------------------- the table */
 
 struct rule {
-    void (*ask)(struct inquiry *q); /* NULL: the command can double nothing. */
+    void (*ask)(struct inquiry *q); /* NULL: the command cannot cause a double run. */
     uint32_t code;
 };
 
@@ -383,7 +387,7 @@ uint32_t double_run_check(struct cluster *c, const struct command *cmd, struct r
     if (q.claim.len > 0 && strcmp(q.claim.name, name) == 0) /* Avoid "nginx ... with nginx". */
         q.claim.len = 0;
     const char *claim = q.claim.len > 0 ? q.claim.name : "";
-    /* The calls for settings lack the option: `fence confirm` does all that it would do. */
+    /* The calls for settings have no override option: `fence confirm` does all that it would do. */
     const char *option = rule.ask != check_fencing_waiver ? "; --risk-running-twice overrides" : "";
     return refuse(
         ret, rule.code,

@@ -66,7 +66,7 @@ static bool stop_is_planned(const struct resource *r)
     return r != NULL && ((resource_record(r)->plan & PLAN_STOP) != 0 || r->fail_requested);
 }
 
-/* Check that nothing has decided to interrupt `r`, since a lock would not prevent that. */
+/* Check that no stop of `r` is planned already, since a lock would not prevent it. */
 static uint32_t lockable_check(const struct resource_record *r, enum lock_holder holder,
                                struct reply *reply)
 {

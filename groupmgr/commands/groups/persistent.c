@@ -9,8 +9,8 @@
 #include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/transition.h"
 
-/* Refuse while anything is under way. An operation or a restart has made its plans by the former
- * setting, and a cancel would bring that setting back. */
+/* Refuse to change the desired state while anything is under way. An operation or a restart has
+ * made its plans by the former setting, and a cancel would bring that setting back. */
 uint32_t persistent_check(const struct cluster *c, const struct group_record *g,
                           const struct command *cmd, struct reply *reply)
 {
@@ -43,7 +43,7 @@ bool command_sets_only_desired_state(const struct command *cmd)
            !cmd->settings.has_owners;
 }
 
-/* Finish the change for a resource that was wanted, or not, before it. */
+/* Update the plans and timers of a resource after its desired state was set. */
 static void finish_resource_change(struct cluster *c, struct resource_record *r, bool was_desired)
 {
     r->set_undo = 0;

@@ -66,7 +66,8 @@ static uint32_t promotion_unused_check(const struct resource *p, struct reply *r
     return 0;
 }
 
-/* `r` is NULL for a new resource. Without `Of` it may exist: the Windows API sets that later. */
+/* Check the property `Of` of a promotion; `r` is NULL for a new one. `Of` may be missing: the
+ * Windows API sets that later. */
 static uint32_t of_property_check(const struct command *cmd, const struct group_record *g,
                                   const struct resource_record *r, struct reply *reply)
 {
@@ -85,7 +86,7 @@ static uint32_t of_property_check(const struct command *cmd, const struct group_
                   r->resource.name, old->name);
 }
 
-/* A start without a score would stop what already runs in the group. */
+/* Refuse to start a promotion without a score: that would stop what already runs in the group. */
 static uint32_t promotion_start_check(const struct resource *p, struct reply *reply)
 {
     struct phrase why;
@@ -116,7 +117,8 @@ static uint32_t promotion_command_check(const struct command *cmd, const struct 
     return cmd->kind == COMMAND_RESOURCE_DELETE ? promotion_unused_check(r, reply) : 0;
 }
 
-/* Seats know nothing of data: the only copy with every commit could end up as a spare. */
+/* Slots are assigned without regard to data: the only copy with every commit could end up as a
+ * spare. */
 static uint32_t postgresql_copies_check(const struct group_record *g, uint32_t copies,
                                         struct reply *reply)
 {

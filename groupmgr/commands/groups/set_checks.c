@@ -222,8 +222,8 @@ bool command_terminates(const struct command *cmd)
            (cmd->operate.flags & RESOURCE_OFFLINE_FORCE_WITH_TERMINATION) != 0;
 }
 
-/* Return whether a call for `set` or a member may be made during the set's operation. An operator
- * must be able to stop copies that do not start, but an offline keeps its instructions. */
+/* Return whether a call for `set` or a member may be made while the set has an operation. An
+ * operator must be able to stop copies that do not start, but an offline keeps its instructions. */
 static bool command_interrupts_set(const struct command *cmd, const struct group *set)
 {
     return command_terminates(cmd) ||

@@ -82,7 +82,7 @@ static uint32_t forward_settings_to_members(const struct set_call *call)
     return code;
 }
 
-/* The handlers for deletions and dependencies treat the members themselves. */
+/* The handlers for deletions and dependencies update the members on their own. */
 static uint32_t set_configure(const struct set_call *call)
 {
     enum command_kind kind = call->cmd->kind;

@@ -8,7 +8,7 @@
 /* Apply any command through its `handler`, with all that sets add to it. */
 uint32_t apply_with_sets(struct cluster *c, const struct command *cmd, command_handler *handler,
                          struct reply *reply);
-/* Get the Copies that `list` sets; `otherwise` if it sets none, or an invalid value. */
+/* Get the value of Copies that `list` sets; `otherwise` if it sets none, or an invalid value. */
 uint32_t copies_from_properties(const struct cluster *c, const struct property_list *list,
                                 uint32_t otherwise);
 

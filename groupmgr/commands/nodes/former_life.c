@@ -35,7 +35,7 @@ bool node_may_run_elsewhere(const struct cluster *c, const struct node *n,
     const struct node_record *record = find_node(c, n->id);
 
     if (c->level < LIFE_FACTS_LEVEL || incarnation_supersedes(next, &n->life) ||
-        (n->life.boot == 0 && !node_is_up(record))) /* The last life ended without these facts. */
+        (n->life.boot == 0 && !node_is_up(record))) /* The last incarnation reported no facts. */
         return false;
     return node_is_up(record) || node_next_ending_ms(c, n) != 0 || node_awaits_fencing(c, n);
 }

@@ -1,5 +1,5 @@
-/* A node says which interfaces it has now. Networks come and go with them. A lost link moves no
- * group: a resource that needs the link finds out on its own. A dead port is left to
+/* Applies a node's report of its interfaces. Networks are created and removed with them. A lost
+ * link moves no group: a resource that needs the link finds out on its own. A dead port is left to
  * rules/placement/dead_port.h. A new link brings retries and failbacks forward. */
 #include <stdio.h>
 #include <string.h>
@@ -101,7 +101,7 @@ static bool any_is_isolated(const struct cluster *c)
     return false;
 }
 
-/* Let the rules look again after a report of `n`. It also decides whether the isolated interfaces
+/* Recheck placements after a report of `n`. The report also decides whether the isolated interfaces
  * of other nodes are dead ports. */
 static void recheck_placements(struct cluster *c, struct node_record *n, bool any_was_isolated)
 {
@@ -151,7 +151,8 @@ uint32_t apply_node_interfaces(struct cluster *c, const struct command *cmd, str
         if (!was_up && n->node.interfaces[at]->state == INTERFACE_UP)
             retries_on_link(c, n, n->node.interfaces[at]);
     }
-    /* Settle the networks last: one whose address has only gone to another adapter stays. */
+    /* Update the networks last, so that one survives if its address has only moved to another
+     * adapter. */
     for (unsigned k = 0; k < n->node.interface_count; k++)
         network_update_state(c, n->node.interfaces[k]->network, CAUSE_LINK_CHANGED);
     for (unsigned k = 0; k < left_count; k++)

@@ -9,10 +9,10 @@
 uint32_t node_incarnation_check(const struct node_record *n, uint32_t id, uint64_t incarnation,
                                 struct reply *reply);
 
-/* Refuse a command about the silence of `n` if `n` renews directly, unless `named` is the suspicion
- * in force. */
+/* Refuse a command that treats `n` as unresponsive if `n` renews its lease directly, unless `named`
+ * is the suspicion in force. */
 uint32_t suspicion_check(const struct node_record *n, uint64_t named, struct reply *reply);
-/* Let the voters grant again: a renewal of `n` through the log was accepted. */
+/* Let the voters grant leases to `n` again: a renewal of `n` through the log was accepted. */
 void suspicion_clear(struct cluster *c, struct node_record *n);
 
 #endif

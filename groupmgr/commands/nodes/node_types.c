@@ -1,6 +1,7 @@
-/* A node says which resource types it has. A type that it loses stops nothing: what runs there goes
- * on, but is not started there again. A type that it gains may end waits. It causes no failback,
- * since the node has not come back, and an administrator may have moved groups away from it. */
+/* Applies a node's report of its resource types. A type that it loses stops nothing: what runs
+ * there goes on, but is not started there again. A type that it gains may end waits. It causes no
+ * failback, since the node has not come back, and an administrator may have moved groups away from
+ * it. */
 #include "groupmgr/state/nodes/node_types.h"
 
 #include <stdio.h>
@@ -36,7 +37,7 @@ static bool node_has_gained_type(const struct node_record *n, const struct type_
     return !type_set_has(before, r->type) && node_has_type_of(&n->node, r);
 }
 
-/* Go on with the resources whose type `n` has now, and lacked in `before`. */
+/* Retry the resources whose type `n` has now, and lacked in `before`. */
 static void retry_with_gained_types(struct cluster *c, struct node_record *n,
                                     const struct type_set *before)
 {
@@ -79,7 +80,7 @@ uint32_t apply_node_types(struct cluster *c, const struct command *cmd, struct r
 
     before = type_set_hold(n->node.types);
     node_types_set(c, n, set != NULL ? set : type_set_new(names));
-    if (before == NULL) /* Each node of a new cluster gets here: that is not worth an event. */
+    if (before == NULL) /* A node's first report is not worth an event. */
         return 0;
     describe_type_difference(text, sizeof text, "gained", n->node.types, before);
     describe_type_difference(text, sizeof text, "lost", before, n->node.types);

@@ -112,7 +112,8 @@ static void placement_replace_node_id(struct placement *p, uint32_t old, uint32_
     p->candidates[kept] = moved;
 }
 
-/* Replace `old` in the ascending row `ids`. `next` is higher than all of them, so it goes last. */
+/* Replace `old` in the ascending array `ids`. `next` is higher than all of them, so it goes
+ * last. */
 static void sorted_ids_replace(uint32_t *ids, unsigned count, uint32_t old, uint32_t next)
 {
     for (unsigned i = 0; i < count; i++) {
@@ -191,7 +192,7 @@ uint32_t replace_check(const struct cluster *c, const struct node_record *n,
 {
     if (c->node_id_max == UINT32_MAX || cmd->join.highest_id == UINT32_MAX)
         return refuse(reply, ERROR_CLUSTER_TOO_MANY_NODES, "%u nodes", c->node_count);
-    /* A fence agent that is still at work would switch off the new incarnation of the node. */
+    /* A fence agent that is still at work would power off the new incarnation of the node. */
     if (node_is_being_fenced(n))
         return refuse(reply, ERROR_INVALID_STATE, "%s is being fenced: it can come back after that",
                       n->node.name);

@@ -9,8 +9,8 @@
  *     NODE_JOIN of its name                 gives it the joining directory and a new id, which
  *                                           replaces the old one everywhere, permanently
  *
- * A guest of a secured cluster may not evict. Its NODE_JOIN with NODE_JOIN_REPLACE takes both
- * steps.
+ * A node that is enrolling in a secured cluster may not evict. Its NODE_JOIN with NODE_JOIN_REPLACE
+ * takes both steps.
  *
  * *Invariant:* no id has two directories. A vacant node cannot come up, since NODE_UP is refused
  * for a directory that the state does not know, and with its new directory the node gets a new id.

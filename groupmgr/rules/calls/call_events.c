@@ -96,7 +96,7 @@ void outcomes_apply_event(struct cluster *c, unsigned position)
                 apply_group_event(c, o, e);
         }
     }
-    /* A drain may have waited for this group until it was deleted or moved on. */
+    /* A drain may have waited for this group until it was deleted or moved away. */
     if (e->object == OBJECT_GROUP)
         for (o = outcomes_of_group(c, 0); o != NULL; o = o->next_of_group)
             outcome_schedule_check(c, o);

@@ -45,8 +45,8 @@ static struct outcome_record *open_outcome_record(struct cluster *c, const struc
     return o;
 }
 
-/* Let an online that has found nothing to start wait for the proof of the call that has started it.
- */
+/* If an online finds its services running, let it wait for the proof period of the call that
+ * started them. */
 static void inherit_proof_deadline(const struct cluster *c, struct outcome_record *o)
 {
     for (const struct outcome_record *earlier = outcomes_of_group(c, o->outcome.group);

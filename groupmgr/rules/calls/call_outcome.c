@@ -32,7 +32,7 @@ void outcome_decide(struct cluster *c, struct outcome_record *record, enum outco
     record->proof_ms = 0;
 }
 
-/* Fail `o`, which has not reached what it asked for. */
+/* Fail `o`, which has not reached the requested state. */
 static void decide_failed(struct cluster *c, struct outcome_record *o)
 {
     uint32_t code = outcome_has_right_owner(&o->outcome) ? ERROR_RESOURCE_FAILED
@@ -42,7 +42,7 @@ static void decide_failed(struct cluster *c, struct outcome_record *o)
                    o->outcome.fault.kind != FAULT_NONE ? o->outcome.fault.code : code);
 }
 
-/* Decide `o` by what was seen so far, since its group goes on to something else. */
+/* Decide `o` by the events so far, since its group begins another operation. */
 static void decide_early(struct cluster *c, struct outcome_record *o)
 {
     bool is_for_set = c->level >= SET_OPERATION_LEVEL && o->outcome.owner == 0;
@@ -97,8 +97,8 @@ static bool is_terminating(const struct resource *r)
     return r->terminate;
 }
 
-/* Note whether `g` is as `o` has asked. Once it was, only a fault changes that: a resource that is
- * moved into the group does not. */
+/* Record whether `g` has the state that `o` requested. Once it has, only a fault changes that: a
+ * resource that is moved into the group does not. */
 static void compare_with_request(struct outcome_record *o, const struct group_record *g,
                                  const struct group_moment *at)
 {
@@ -142,7 +142,7 @@ static void check_finished_call(struct cluster *c, struct outcome_record *o,
         o, g, &(struct group_moment){cluster_change_count(c), g->group.state, g->group.owner});
     if (o->outcome.ended_ms == 0)
         o->outcome.ended_ms = c->now_ms;
-    /* A service on the wrong node is proved, too: the failure will say that it runs there. */
+    /* Wait for the proof on the wrong node, too: the failure will say that it runs there. */
     if (o->proof_ms != 0 && !(group_is_set(&g->group) && o->in_doubt) &&
         (r != NULL ? r->state != RESOURCE_FAILED : g->group.state != GROUP_FAILED))
         return;
@@ -249,7 +249,7 @@ static void check_group_call(struct cluster *c, struct outcome_record *o)
         check_finished_call(c, o, g);
 }
 
-/* Find a resource of `g`, which is at rest, that should run and does not. */
+/* Find a resource of `g`, which has nothing under way, that should run and does not. */
 static const struct resource *find_resource_not_running(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
@@ -340,8 +340,8 @@ static void check_drain_call(struct cluster *c, struct outcome_record *o)
         outcome_decide(c, o, OUTCOME_DONE, 0);
 }
 
-/* Note the outcomes that may be decided without an event of their own group: those whose proof has
- * finished, and with `all`, every one whose operation has finished. */
+/* Schedule a check of the outcomes that may be decided without an event of their own group: those
+ * whose proof has finished, and with `all`, every one whose operation has finished. */
 static void schedule_finished_calls(struct cluster *c, bool all)
 {
     uint64_t now_ms = cluster_call_ms(c);

@@ -174,7 +174,8 @@ void outcomes_note_report(struct cluster *c, const struct resource_record *r,
                                 report->code != 0 ? text : "it was terminated");
     for (struct outcome_record *o = outcome_next_for_group(c, res->group, NULL); o != NULL;
          o = outcome_next_for_group(c, res->group, o)) {
-        /* The cluster may start a group automatically while the call for that waits. */
+        /* The cluster may start a group automatically while a client's call to start it is
+         * queued. */
         if (o->phase == CALL_WAITS && !call_is_online(&o->outcome))
             continue;
         outcome_schedule_check(c, o);

@@ -1,5 +1,5 @@
-/* Finds the open calls that a change of a resource concerns, and keeps its fault for them.
- * call_outcome.h decides the calls. */
+/* Finds the open calls that a change of a resource concerns, and keeps its fault for them. Also
+ * declares what the files call_*.c share. call_outcome.h decides the calls. */
 #ifndef HOLDFAST_GROUPMGR_RULES_CALL_WATCH_H
 #define HOLDFAST_GROUPMGR_RULES_CALL_WATCH_H
 
@@ -39,9 +39,9 @@ static inline bool is_drain(const struct outcome *o)
 bool outcome_affects_resource(const struct outcome *o, const struct resource *r);
 /* Return whether the result of `o` depends on the state of `r`. */
 bool outcome_depends_on(const struct outcome *o, const struct resource *r);
-/* Have `o` checked before the command ends. */
+/* Schedule a check of `o` before the command ends. */
 void outcome_schedule_check(struct cluster *c, struct outcome_record *o);
-/* Keep a fault of `r` if it is graver than the one that `o` has. */
+/* Record a fault of `r` in `o`, if it is more severe than the recorded one. */
 void outcome_record_fault(struct outcome_record *o, enum fault_kind kind, const struct resource *r,
                           uint32_t node, uint32_t code, const char *text);
 /* Return whether `r` stops on `node` because the call wants it to. Its group may have another owner

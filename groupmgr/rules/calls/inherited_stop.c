@@ -13,7 +13,8 @@ bool resource_inherits_stop(const struct resource_record *r)
 {
     uint64_t call = group_record(r->resource.group)->inherited.call;
 
-    /* The owner may not have read the order yet, so a later plan must not change its terms. */
+    /* The owner may not have read the order yet, so a later plan must not change its instructions
+     * or flags. */
     if (r->resource.state == RESOURCE_OFFLINE_PENDING && call != 0 && r->resource.stop_call == call)
         return true;
     return (r->plan & PLAN_STOP) != 0 && r->plan_cause == CAUSE_PROVIDER_STOPS;
@@ -55,7 +56,7 @@ void inherited_stop_drop_unused(struct cluster *c, struct group_record *g)
     digest_touch(c, &g->tracked);
 }
 
-/* The terms on which the providers of a group are to stop. */
+/* The instructions and flags with which the providers of a group are to stop. */
 struct stop_terms {
     bool any, heed_locks;
     bool has_kept_call; /* The call from which the group has its instructions is among them. */
@@ -93,7 +94,8 @@ void inherited_stop_update(struct cluster *c, struct group_record *g)
         stop_terms_add_provider(group_stops_for_provider(s.found.groups[i]) ? &passed_on : &own,
                                 &s.found.groups[i]->group, heir->call);
     group_search_release(&s);
-    /* What a provider in between has inherited may be left from a call that was cancelled. */
+    /* The instructions that an intermediate provider has inherited may be left over from a
+     * cancelled call. */
     const struct stop_terms *t = own.any ? &own : &passed_on;
 
     if (t->any)

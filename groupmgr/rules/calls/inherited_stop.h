@@ -11,9 +11,10 @@
  * and again before each resource begins it. Instructions that are in use are replaced only if their
  * call is over and another has given some. */
 void inherited_stop_update(struct cluster *c, struct group_record *g);
-/* Forget the inheritance of `g` if no stop uses it any more. */
+/* Forget the inherited instructions of `g` if no stop uses them any more. */
 void inherited_stop_drop_unused(struct cluster *c, struct group_record *g);
-/* Return whether the planned or pending stop of `r` uses the inheritance of its group. */
+/* Return whether the planned or pending stop of `r` uses the instructions that its group has
+ * inherited. */
 bool resource_inherits_stop(const struct resource_record *r);
 /* Return whether a lock would have prevented the planned stop of `r`. */
 bool stop_heeds_locks(const struct resource_record *r);

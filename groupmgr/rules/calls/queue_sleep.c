@@ -17,7 +17,8 @@
 
 /* ---------------------------------------------------------------- premises */
 
-/* Store the present premises of a node in `p`. Returns whether they differ from the former ones. */
+/* Store the present placement inputs of a node in `p`. Returns whether they differ from the former
+ * ones. */
 static bool node_inputs_refresh(const struct cluster *c, const struct node_record *n,
                                 struct node_inputs *p)
 {
@@ -56,7 +57,7 @@ static bool queue_inputs_refresh(const struct cluster *c, struct queue_inputs *p
 
 enum { CACHED_QUANTITIES = 4 };
 
-/* The cluster and its changes, as the checks of many sleepers need them. Valid until something
+/* The cluster and its changes, cached for the checks of many sleepers. Valid until something
  * changes. */
 struct capacity_scan {
     const struct cluster *c;
@@ -188,7 +189,7 @@ static void sleeper_update(struct capacity_scan *v, struct sleeper *s)
             s->apart |= node_bit(first_node_in_mask(v, recount));
 }
 
-/* All that the accounts decide about a try, apart from preemption. */
+/* The result of a try, as far as capacity and anti-affinity decide it, apart from preemption. */
 enum prospect { PROSPECT_NO_NODE, PROSPECT_NO_CAPACITY, PROSPECT_FITS };
 
 static enum prospect sleeper_prospect(const struct sleeper *s)
@@ -252,7 +253,8 @@ static bool sleeper_may_stop_others(const struct capacity_scan *v, struct sleepe
     return false;
 }
 
-/* Get the nodes that only the accounts can keep from taking the queued operation of `g`. */
+/* Get the nodes that only capacity or anti-affinity can keep from taking the queued operation of
+ * `g`. */
 static uint64_t eligible_nodes_for_queued(const struct cluster *c, const struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
@@ -361,8 +363,9 @@ struct group_record *sleepers_next(struct cluster *c, struct sleeper_walk *w,
     if (q->changes.nodes == 0) {
         unseen_end = w->seen_at < end ? w->seen_at : end;
     } else if (!q->partly_seen && w->at < q->sleeper_count) {
-        /* The rest of this walk sees the changes that were made during it. They stay noted for the
-         * sleepers that it has passed, which are few, since capacity goes to the first that fit. */
+        /* The rest of this walk sees the changes that were made during it. They stay recorded for
+         * the sleepers that it has passed, which are few, since capacity goes to the first that
+         * fit. */
         q->partly_seen = true;
         q->seen_from = q->sleepers[w->at].rank;
     }
@@ -419,7 +422,7 @@ void queue_update_sleepers(struct cluster *c)
 
 const char *queue_sleep_fault(const struct cluster *c)
 {
-    /* Asking changes only the counters of the cost. */
+    /* The queries change only the cost counters. */
     struct cluster *asked = (struct cluster *)(uintptr_t)c;
 
     for (unsigned i = 0; i < c->queue.sleeper_count; i++) {

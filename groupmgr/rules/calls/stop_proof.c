@@ -131,8 +131,8 @@ void outcome_check_begun_stops(struct cluster *c, struct outcome_record *o)
 /* ------------------------------------------------------------- lost nodes */
 
 /* Find a resource of `g` that is shown as Offline only because its node was lost, and that may
- * still run there. Of a dependent, only those count that `given` is meant for, unless it is NULL.
- */
+ * still run there. In a dependent group, only the resources count that `given` is meant for, unless
+ * it is NULL. */
 static const struct resource *find_unconfirmed_in_group(const struct outcome *o,
                                                         const struct group_record *g,
                                                         const struct instructions *given)

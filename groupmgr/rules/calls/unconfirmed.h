@@ -10,7 +10,7 @@
 void unconfirmed_update_group(struct cluster *c, struct group_record *g);
 /* If `review_due` is set, touch the groups of lost nodes that begin or cease to be Pending. */
 void unconfirmed_recheck_lost_nodes(struct cluster *c);
-/* Note that a provider has begun or ceased to serve. */
+/* Note that a provider has begun or ceased to serve its dependents. */
 void unconfirmed_on_provider_change(struct cluster *c);
 /* After a review or such a note, touch the providers that begin or cease to wait for a lost
  * dependent. Returns whether groups are left to be settled. */

@@ -12,7 +12,7 @@
 enum {
     /* A node reports a dead port about this long after the fault: node/paths/reach.h. */
     DETECTION_MS = 4000,
-    /* When a switch goes or comes for all nodes, their reports are up to this far apart. */
+    /* When a switch fails or returns for all nodes, their reports are up to this far apart. */
     DELAY_MS_MIN = 3000,
     BUSY_RETRY_MS = 1000,
 };

@@ -26,7 +26,7 @@ bool displacement_is_deferred(const struct cluster *c, const struct group_record
 /* Return whether the queued operation of `g` must wait until all displaced groups on its owner have
  * stopped. Otherwise the first of them would start again, or their successor would leave. */
 bool displacement_delays_start(const struct cluster *c, const struct group_record *g);
-/* Call this when `g` has been settled: rivals may wait for it to come to rest. */
+/* Call this when `g` has been settled: rivals may wait for it to finish its operation. */
 void rivals_wake(struct cluster *c, const struct group_record *g);
 
 /* Return whether a rule may stop `g` now, although it has not failed. */

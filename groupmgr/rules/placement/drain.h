@@ -18,7 +18,7 @@ void drain_begin(struct cluster *c, struct node_record *n, uint32_t flags,
                  const struct node_record *target);
 /* End the drain of `n`, which is no longer up, or may keep its groups after all. */
 void drain_end(struct cluster *c, struct node_record *n);
-/* Mark `n`, so that drains_run() continues its drain and moves back the groups that must return to
+/* Flag `n`, so that drains_run() continues its drain and moves back the groups that must return to
  * it. */
 void drain_wake(struct node_record *n);
 /* Wake the drains that are in progress or allow a retry, and try again to bring back drained
@@ -27,7 +27,7 @@ void drains_retry(struct cluster *c);
 /* If `review_due` is set, wake the drains that wait for locks: the lock of a dependent stops
  * counting with any change of its dependencies. */
 void drains_recheck_locks(struct cluster *c);
-/* Handle the nodes that drain_wake() marked; true if there were any. */
+/* Handle the nodes that drain_wake() flagged; true if there were any. */
 bool drains_run(struct cluster *c);
 /* True if the drain of `n`, which is in progress, has something to wait for. */
 bool drain_is_moving(const struct cluster *c, const struct node_record *n);

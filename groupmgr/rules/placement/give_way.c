@@ -41,7 +41,7 @@ static bool rivals_are_ready(const struct group_record *g)
     return any;
 }
 
-/* A healthy group is not stopped for a node on which it is likely to fare worse. */
+/* A healthy group is not stopped for a node on which it is likely to run worse. */
 static bool is_better_node_to_give_way(const struct cluster *c, const struct group_record *g,
                                        const struct node_record *n)
 {

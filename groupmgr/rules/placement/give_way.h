@@ -1,7 +1,7 @@
 /* GivesWay: separates groups of one anti-affinity class that have come to share a node.
  *
- * The moves come to an end. Each goes to a node with fewer rivals, and no rival follows it. A move
- * that fails returns, and its target is not tried again while the failure is remembered. */
+ * The moves terminate. Each goes to a node with fewer rivals, and no rival follows it. A move that
+ * fails returns, and its target is not tried again while the failure is remembered. */
 #ifndef HOLDFAST_GROUPMGR_RULES_GIVE_WAY_H
 #define HOLDFAST_GROUPMGR_RULES_GIVE_WAY_H
 

@@ -16,14 +16,14 @@
 #include "groupmgr/state/record.h"
 
 /* Limits on the groups that have a promise at once. They all start in the command that reports
- * their last victim's stop, which is why the queue takes small portions. The groups of a lost node
- * are more urgent. */
+ * their last victim's stop, which is why the queue works in small batches. The groups of a lost
+ * node are more urgent. */
 enum { PROMISES_MAX = 256, QUEUED_PROMISES_MAX = 4 };
 
 /* Take groups of lower priority offline so that `g` can go to some node; false if that would not
  * help, or not now. The groups taken offline wait for capacity in the queue. */
 bool preempt_for(struct cluster *c, struct group_record *g);
-/* As preempt_for(), at the turn of `g` in the queue, and only for capacity. */
+/* As preempt_for(), when the queue retries `g`, and only for capacity. */
 bool preempt_for_queued(struct cluster *c, struct group_record *g);
 /* Take `v`, which has no operation and no pending resource, offline for another group. */
 void preempt_victim(struct cluster *c, struct group_record *v);

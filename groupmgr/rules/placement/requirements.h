@@ -11,8 +11,8 @@
 
 #include "groupmgr/state/record.h"
 
-/* Call the first function before attributes of `n` change. Afterwards pass its result to the
- * second, which frees it. */
+/* Call requirements_capture() before attributes of `n` change. Afterwards pass its result to the
+ * function below, which frees it. */
 bool *requirements_capture(const struct cluster *c, const struct node_record *n);
 void requirements_apply_changes(struct cluster *c, struct node_record *n, bool *was_met);
 

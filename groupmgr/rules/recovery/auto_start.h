@@ -6,7 +6,7 @@
 
 #include "groupmgr/state/record.h"
 
-/* Start the resources of `g` that are wanted online: now, later (GroupStartDelay), or not at all
+/* Start the resources of `g` that are desired online: now, later (GroupStartDelay), or not at all
  * (Priority 0). The owner of `g` must be up. */
 void group_start(struct cluster *c, struct group_record *g, enum operation_kind kind,
                  enum cause cause);
@@ -17,7 +17,7 @@ bool start_admit(struct cluster *c, struct group_record *g, enum cause cause);
 /* Queue the start of `g`, which its owner cannot take now. The start replaces a queued move: what
  * matters is only that the group runs. */
 void start_wait(struct cluster *c, struct group_record *g, enum cause cause);
-/* True if the cluster would start the group's resources that are wanted online. */
+/* True if the cluster would start the group's resources that are desired online. */
 bool group_is_to_start(const struct group_record *g);
 void start_due(struct cluster *c, struct group_record *g);
 /* Take capacity for `g`, which does not run, on its owner, before a resource of it starts there. If

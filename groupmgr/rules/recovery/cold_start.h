@@ -2,13 +2,15 @@
  * (ClusterGroupWaitDelay), and some stay offline (ColdStartSetting,
  * IgnorePersistentStateOnStartup).
  *
- * After a power cut the state still calls hosts Up, since no majority was left to declare them
+ * After a power cut the state still shows hosts as Up, since no majority was left to declare them
  * down. But the state also shows that none of their leases was renewed in time. That is enough for
- * a cold start, and those hosts are *presumed down*: when their lives end, their groups wait and
- * are held back like the others. If one of them renews its lease after all, the cold start is over.
+ * a cold start, and those hosts are *presumed down*: when their incarnations end, their groups wait
+ * and are held back like the others. If one of them renews its lease after all, the cold start is
+ * over.
  *
- * Invariant: the presumption ends no life and starts nothing; it only delays or prevents starts. So
- * it is safe to base it on the stamps of the log, although they come from a wall clock. */
+ * Invariant: the presumption ends no incarnation and starts nothing; it only delays or prevents
+ * starts. So it is safe to base it on the stamps of the log, although they come from a wall
+ * clock. */
 #ifndef HOLDFAST_GROUPMGR_RULES_COLD_START_H
 #define HOLDFAST_GROUPMGR_RULES_COLD_START_H
 
@@ -16,8 +18,8 @@
 
 /* Return whether a cold start begins if the host `id` comes up now. */
 bool cold_start_is_due(const struct cluster *c, uint32_t id);
-/* Mark the groups that must stay offline. Call this when the first host is up, before its groups
- * start. */
+/* Hold back the groups that must stay offline. Call this when the first host is up, before its
+ * groups start. */
 void cold_start_begin(struct cluster *c);
 /* Note that `n` got a lease: it has come up, or a renewal was accepted. */
 void cold_start_note_lease(struct cluster *c, const struct node_record *n);

@@ -9,9 +9,8 @@
  * CAUSE_FAILED, CAUSE_CANNOT_ONLINE_HERE or CAUSE_CANNOT_ONLINE_ANYWHERE. */
 void resource_fails(struct cluster *c, struct resource_record *r, enum cause cause, uint32_t code,
                     const char *text);
-/* Recover `r` from a failure during its maintenance, which has just ended. `r` must not be pending.
- * If it is Failed, stop what depends on it and, unless something is planned for `r` already, handle
- * the failure now. */
+/* Recover `r` from a failure during its maintenance, which has just ended. If it is Failed, stop
+ * what depends on it and, unless something is planned for `r` already, handle the failure now. */
 void resource_recover(struct cluster *c, struct resource_record *r);
 /* Stop and start again the dependents of `r` that have no other provider, and then their
  * dependents. If a dependent still has another provider, it is checked again when that provider

@@ -3,13 +3,13 @@
  * Invariant: a group does not leave a lost node on which one of its disks had the guard `wait`,
  * until that node is known to run nothing. An instance has that guard until its node reports
  * another one, unless its start order allows only one guard. The terms are stored with each start,
- * so later settings do not count. placement.c enforces the wait, and group_change_owner() asserts
- * it.
+ * so later settings do not count. placement.c enforces the wait, and group_change_owner() checks it
+ * in debug builds.
  *
  * Invariant: while a node that was lost under a reservation may still run, each start of the
  * resource must take the reservation, with a higher token than that node has. The disk is not
- * released, and double_run.h guards the resource, its Device and the node's membership. This lasts
- * beyond the takeover, since a release would let the lost node write again. */
+ * released, and double_run.h protects the resource, its Device and the node's membership. This
+ * lasts beyond the takeover, since a release would let the lost node write again. */
 #ifndef HOLDFAST_GROUPMGR_RULES_LOST_DISK_H
 #define HOLDFAST_GROUPMGR_RULES_LOST_DISK_H
 
@@ -21,9 +21,11 @@ bool disks_need_fencing(const struct node_record *n);
  * and before group_mark_resources_lost(). */
 void disks_on_owner_lost(struct cluster *c, struct group_record *g);
 /* Note the locked disks that `n`, whose lease has expired, may have been testing. It may be paused
- * before it writes a block back, to a disk that is not proven to refuse it. So the lock stays. */
+ * before it writes a block back, to a disk that is not proven to refuse that write. So the lock
+ * stays. */
 void disks_on_tester_lost(struct cluster *c, const struct node_record *n);
-/* Note that the lost incarnation of `n` runs nothing any more. Returns whether that is news. */
+/* Note that the lost incarnation of `n` runs nothing any more. Returns whether that changes
+ * anything. */
 bool disks_forget_node(struct cluster *c, const struct node_record *n);
 /* Get the first resource whose reservation keeps `n` out; NULL: none. Visits all groups. */
 const struct resource *disk_reserved_against(const struct cluster *c, const struct node_record *n);

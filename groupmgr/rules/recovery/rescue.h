@@ -18,7 +18,7 @@ void groups_fail_over_from(struct cluster *c, struct node_record *n, enum cause 
 /* Place `g`, which does not run, on a node that can host it, and start it there: its owner cannot
  * host groups. If no node can take `g`, it waits, on a paused node if there is one. */
 void group_rescue(struct cluster *c, struct group_record *g, enum cause cause);
-/* Start the resources of `g` that the administrator wants online. The owner of `g` is up. */
+/* Start the resources of `g` that are desired online. The owner of `g` is up. */
 void group_restore(struct cluster *c, struct group_record *g);
 /* Call group_restore() for all groups of `n`, which is up again. If there are thousands, they start
  * a few hundred at a time. */

@@ -54,7 +54,7 @@ bool failed_after_hung_start(const struct resource_record *r)
     return r->start_failed && r->last_try_ms >= STABLE_RUN_MS;
 }
 
-/* A node has killed what it had suspended once it is back, or confirmed off. */
+/* The processes that a lost node has suspended are gone once it is back, or confirmed off. */
 static bool some_node_was_away(const struct cluster *c, uint64_t at_ms)
 {
     for (unsigned i = 0; i < c->node_count; i++) {
@@ -77,7 +77,7 @@ bool failure_may_be_from_suspended_run(const struct cluster *c, const struct res
         return false;
     for (unsigned i = 0; res->original != NULL && (copy = copy_at(res->original, i)) != NULL; i++)
         until_ms = max_duration_ms(until_ms, copy->lingers_ms);
-    /* A later end than SuspendTimeout allows is from before the clock was set back. */
+    /* A deadline beyond SuspendTimeout dates from before the clock was set back. */
     return began_ms < until_ms && until_ms - began_ms <= res->suspend_timeout_ms &&
            some_node_was_away(c, began_ms);
 }
@@ -164,7 +164,7 @@ void retry_note_failure(struct cluster *c, struct resource_record *r, enum cause
 }
 
 /* The last try of a round may be the one that finds the fault repaired. If it has run and is then
- * killed, it must not pay for the tries before it. Only every second retry is spared the backoff,
+ * killed, the earlier tries must not lengthen its delay. Only every second retry skips the backoff,
  * so the delay also grows for a service that always crashes after some seconds. */
 static uint64_t next_early_retry_delay_ms(struct resource_record *r)
 {
@@ -256,7 +256,7 @@ void retry_on_startable(struct cluster *c, struct resource_record *r, const stru
         return;
     tried_nodes_outdate(c, g, n->node.id);
     retry_bring_forward(c, r, n);
-    /* The next start may still come too soon, as when a switch has links but does not forward. */
+    /* The next start may still be too early, as when a switch has links but does not forward. */
     r->retry_waited_ms = 0;
     digest_touch(c, &r->tracked);
 }

@@ -33,11 +33,12 @@ bool retry_continues_round(const struct resource_record *r);
  * use alone. Nor is the provider of another resource, unless it runs a server or is locked. */
 bool group_still_serves(const struct group_record *g);
 
-/* These three judge the last failure of `r`, from BACKOFF_LEVEL on. It has run for some seconds. */
+/* Return whether `r` ran for some seconds before its last failure. This function and the next two
+ * apply from BACKOFF_LEVEL on. */
 bool failed_after_running(const struct resource_record *r);
-/* The failed start of `r` has taken a minute or more. */
+/* Return whether the failed start of `r` has taken a minute or more. */
 bool failed_after_hung_start(const struct resource_record *r);
-/* A lost node may have kept its predecessor suspended, with locks that it needs. */
+/* Return whether a lost node may hold a suspended earlier run of `r`, with locks that `r` needs. */
 bool failure_may_be_from_suspended_run(const struct cluster *c, const struct resource_record *r);
 
 /* Note whether the failure of `r` is one of its start. Call it before `r` becomes Failed. */

@@ -81,7 +81,7 @@ bool election_redirects_move(struct cluster *c, struct group_record *g, struct d
     return true;
 }
 
-/* Send a move on that has arrived, but whose promote `p` has not begun. It keeps its id. */
+/* Redirect a move that has arrived, but whose promote `p` has not begun. The move keeps its id. */
 static void redirect_move_to_higher_score(struct cluster *c, struct resource_record *p)
 {
     struct group_record *g = group_record(p->resource.group);
@@ -218,7 +218,7 @@ static void reconcile_promotions(struct cluster *c, const struct resource *origi
          i++) {
         struct group_record *g = group_record(p->group);
 
-        /* Agents revise their scores when they hear that the primary is gone. */
+        /* Agents revise their scores when they are notified that the primary is gone. */
         if (role_has(p, ROLE_HELD) && resource_record(p)->plan == PLAN_START &&
             !c->effort.cut_off) {
             if (g->group.operation.kind == OPERATION_FAILOVER)
@@ -244,6 +244,6 @@ bool elections_run(struct cluster *c)
     if (!roles_run_woken(c, ROLE_WORK_ELECTION, reconcile_promotions) &&
         !roles_run_woken(c, ROLE_WORK_STEPS, reconcile_copies))
         return false;
-    effort_step(c, NULL); /* Even after a cut, no step may be left half done. */
+    effort_step(c, NULL); /* Even after a cut-off (effort.h), no step may be left half done. */
     return true;
 }

@@ -2,17 +2,17 @@
  *
  * Invariant: no more copies are promoted than the promotion has instances. A copy is promoted only
  * while its promotion runs there, and leases and budgets see to the rest. The exception is a copy
- * that was promoted before its start. The start demotes it, unless the promotion is wanted on that
- * node and has an instance to spare. In that case no promote begins until the start has finished.
- * From then on the copy counts as an instance, until the promotion has taken it over or it has
- * stopped. A copy whose node is lost during such a start counts as found promoted. */
+ * that was promoted before its start. The start demotes it, unless the promotion is desired online
+ * on that node and has an instance to spare. In that case no promote begins until the start has
+ * finished. From then on the copy counts as an instance, until the promotion has taken it over or
+ * it has stopped. A copy whose node is lost during such a start counts as found promoted. */
 #ifndef HOLDFAST_GROUPMGR_RULES_ELECTION_H
 #define HOLDFAST_GROUPMGR_RULES_ELECTION_H
 
 #include "groupmgr/rules/sets/scores.h"
 
-/* Run the elections that are due, or else one turn of the steps. Call this when the other rules
- * have come to rest. Returns true if they must run again. */
+/* Run the elections that are due, or else advance the steps by one phase. Call this when the other
+ * rules have nothing left to do. Returns true if they must run again. */
 bool elections_run(struct cluster *c);
 /* Note that the attribute `name` of a node has changed; NULL: any. */
 void elections_note_attribute(struct cluster *c, const char *name);
@@ -31,7 +31,7 @@ bool election_finds_better(struct cluster *c, const struct group_record *g,
  * target; never to its source, or past a target that a client has named. `ret` then gets the
  * decision, and a failback is given up. */
 bool election_redirects_move(struct cluster *c, struct group_record *g, struct decision *ret);
-/* Return whether scores keep `g` from a node that is otherwise in question. */
+/* Return whether scores keep `g` from a node that is otherwise eligible. */
 bool scores_exclude_a_node(const struct cluster *c, const struct group_record *g);
 /* Handle REPORT_FOUND_PROMOTED or REPORT_STOPPED_BY_DEMOTE. */
 void election_report(struct cluster *c, struct resource_record *copy, enum report_event event);

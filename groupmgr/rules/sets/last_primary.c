@@ -108,7 +108,7 @@ void last_primary_note_attribute(const struct cluster *c, const struct node_reco
         role_change(copy, 0, ROLE_CURRENT);
 }
 
-/* Return whether an agent or an operator has turned the last primary down. */
+/* Return whether an agent or an operator has rejected the last primary. */
 static bool last_primary_is_unfit(const struct resource *last)
 {
     int64_t score;

@@ -11,8 +11,8 @@
  * new one, until the last primary has turned out to be unfit or the copy has been confirmed. A stop
  * after a graceful demote does not count: the copy can have missed no write since.
  *
- * A standby that is found promoted was promoted by hand, and becomes the last primary even if it is
- * demoted again. A former primary, a new copy or a long absent one does not: it may simply have
+ * A standby that is found promoted was promoted manually, and becomes the last primary even if it
+ * is demoted again. A former primary, a new copy or a long absent one does not: it may simply have
  * started at boot. */
 #ifndef HOLDFAST_GROUPMGR_RULES_LAST_PRIMARY_H
 #define HOLDFAST_GROUPMGR_RULES_LAST_PRIMARY_H
@@ -25,7 +25,7 @@ void last_primary_update(const struct resource *original);
 /* Note that the start of `copy` is released now. */
 void last_primary_note_start(const struct resource *copy);
 /* Note that the attribute `name` of `n` is set by the agent on the node `writer`; 0: by an
- * operator. A score confirms a running copy, unless it is that copy's own opinion. With
+ * operator. A score confirms a running copy, unless it is that copy's own score. With
  * found-promoted-RESOURCE, the OCF driver reports that it has found its copy promoted. */
 void last_primary_note_attribute(const struct cluster *c, const struct node_record *n,
                                  const char *name, uint32_t writer);

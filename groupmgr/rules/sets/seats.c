@@ -22,8 +22,8 @@
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/transition.h"
 
-/* Members that fail everywhere must not take turns without a pause. But what has kept a copy from
- * starting often passes soon (retry.h). */
+/* Members that fail everywhere must not replace each other without a pause. But the reason for a
+ * failed start is often brief (retry.h). */
 enum { SPARE_RETRY_MS_MIN = 5000, START_RETRY_MS_MAX = 60 * 1000 };
 
 static struct group_record *member_at(const struct group_record *set, unsigned i)
@@ -84,7 +84,7 @@ void member_set_spare(struct cluster *c, struct group_record *member, enum cause
     INVARIANT(member->owner->slot_holders <= member->owner->member_count);
 }
 
-/* Get why `m` has no seat. With CAUSE_ENOUGH_COPIES it would take one. */
+/* Get why `m` has no slot. With CAUSE_ENOUGH_COPIES it would take one. */
 static enum cause spare_reason(const struct group_record *m)
 {
     if (!group_is_desired(m))
@@ -116,7 +116,7 @@ static void spare_stop(struct cluster *c, struct group_record *m)
     operation_drop(c, m, cause, ERROR_OPERATION_ABORTED);
     if (group_runs(m))
         operation_begin(c, m, OPERATION_OFFLINE, cause);
-    else if (m->touched) /* Its coming event is about what has stopped it. */
+    else if (m->touched) /* Its next event must name what has stopped it. */
         cause = m->touched_cause;
     plan_stop_all(c, m, cause);
 }
@@ -174,7 +174,7 @@ static bool keeps_slot(const struct cluster *c, const struct group_record *m)
     enum cause reason = spare_reason(m);
     if (reason == CAUSE_COPY_NODE_UNAVAILABLE && m->group.operation.cause == CAUSE_PROVIDER_BACK)
         return m->owner->node.state == NODE_PAUSED; /* group_returns_in_place() */
-    /* Retries go on where a pause only keeps new work away. */
+    /* Retries continue on a node that is only paused, not drained. */
     return reason == CAUSE_ENOUGH_COPIES ||
            (reason == CAUSE_COPY_NODE_UNAVAILABLE && !group_is_idle(m));
 }
@@ -290,7 +290,7 @@ static void assign_slot(struct cluster *c, struct group_record *m, bool start)
     }
 }
 
-/* A member that cannot start yet gets a seat, too, if no other can. It then waits in the queue,
+/* A member that cannot start yet gets a slot, too, if no other can. It then waits in the queue,
  * where it shows its reason and may preempt other groups. */
 static void assign_free_slots(struct cluster *c, struct group_record *set, bool start)
 {
@@ -349,7 +349,7 @@ bool member_is_outscored(const struct group_record *g)
     return false;
 }
 
-/* Free the seats of stuck and outscored members, as far as spares can use them. */
+/* Free the slots of stuck and outscored members, as far as spares can use them. */
 static void free_slots_of_stuck_members(struct cluster *c, struct group_record *set)
 {
     unsigned able = count_members(set, is_startable_spare);
@@ -452,7 +452,7 @@ static void update_set_operation_and_state(struct cluster *c, struct group_recor
         set->set_watches = true;
         return;
     }
-    /* The end of an operation frees seats, which may touch members. It also lets the next begin. */
+    /* The end of an operation frees slots, which may touch members. It also lets the next begin. */
     while (set_operation_update(c, set)) {
         set_update_state(c, set);
         withdraw_unneeded_slots(c, set);
@@ -470,7 +470,7 @@ static void reconcile_set(struct cluster *c, struct group_record *set)
     set->set_watches = c->effort.cut_off;
     sync_members_with_owners(c, set);
     withdraw_unneeded_slots(c, set);
-    /* After a cold start, the first nodes that are back must not take all seats. */
+    /* After a cold start, the first nodes that are back must not take all slots. */
     if (!c->effort.cut_off && (!has_fewer_slots_than_members(set) || c->forming_until_ms == 0)) {
         /* Whether a spare can start depends on much outside the set: ask after every command. */
         bool has_blocked_member =
@@ -487,8 +487,8 @@ static void reconcile_set(struct cluster *c, struct group_record *set)
         update_set_state_silently(c, set);
 }
 
-/* Get a number that changes with all that the rules here read, apart from the set and its members,
- * which wake the set through digest_touch(). */
+/* Get a fingerprint of everything that these rules read, apart from the set and its members, which
+ * wake the set through digest_touch(). */
 static uint64_t set_inputs_fingerprint(const struct cluster *c)
 {
     const bool flags[] = {c->forming_until_ms != 0, c->cold_start_index != 0,
@@ -520,7 +520,7 @@ bool sets_run(struct cluster *c)
 }
 
 /* COMPAT(level 4): nothing wakes the set when the last resource of a Failed member stops, so the
- * member loses its seat only at the set's next change. */
+ * member loses its slot only at the set's next change. */
 static bool loses_slot_late(const struct group_record *m)
 {
     return m->cluster->level < SET_OPERATION_LEVEL && m->group.state == GROUP_FAILED &&

@@ -35,7 +35,7 @@ void member_join_online(struct group_record *member)
     if (call->kind != OPERATION_ONLINE || call->code != 0 || !operation_runs(start) ||
         member->shown_operation != 0)
         return;
-    /* One turn for each, or members that fail everywhere would keep the operation running. */
+    /* Try each only once, or members that fail everywhere would keep the operation running. */
     for (unsigned i = 0; i < member->group.resource_count; i++)
         if (member->group.resources[i]->operation >= call->id)
             return;

@@ -18,8 +18,8 @@ struct copy_roster {
         const struct resource *copy, *promotion;
     } items[NODES_MAX];
     unsigned count;
-    uint32_t next_owner; /* The node that a wanted promotion is moving to; 0: none. */
-    bool listen;         /* A copy takes notifications. */
+    uint32_t next_owner; /* The node that a promotion that should run is moving to; 0: none. */
+    bool listen;         /* Some copy accepts notifications. */
     bool demote_is_planned, promote_is_held, take_over_is_possible;
     bool promote_runs, has_primary;
 };
@@ -101,8 +101,8 @@ static uint32_t planned_action_lists(const struct copy_roster *all, const struct
            (promotes ? ROLE_LISTED(STEP_PROMOTE) : 0);
 }
 
-/* Return whether one plan cannot say what happens to `copy`. A primary whose node has come back
- * may have had a successor, so it must not look like one that recovers in place. */
+/* Return whether one plan cannot describe what happens to `copy`. A primary whose node has come
+ * back may have had a successor, so it must not look like one that recovers in place. */
 static bool needs_new_step_plan(const struct resource *copy, uint32_t coming)
 {
     if (role_has(copy, ROLE_LOST) && (coming & ROLE_LISTED(STEP_START)) != 0)
@@ -231,8 +231,8 @@ static void begin_post_phase(const struct copy_roster *all, enum step_list actio
             role_change(all->items[i].copy, ROLE_POST_DUE(action), 0);
 }
 
-/* Let the actions run. If a copy has failed meanwhile, the agents have prepared for the wrong
- * lists, and the step is taken again later. */
+/* Let the actions of the step run. If a copy has failed meanwhile, the agents have prepared for the
+ * wrong lists, and the step is taken again later. */
 static void finish_pre_phase(const struct copy_roster *all, enum step_list action)
 {
     enum step_list unannounced;
@@ -289,7 +289,7 @@ static bool has_planned_actions(const struct copy_roster *all)
     return false;
 }
 
-/* Take one turn. Returns false if there is nothing to do now. */
+/* Advance the step by one phase. Returns false if there is nothing to do now. */
 static bool advance_step_phase(const struct copy_roster *all)
 {
     struct copy_step step = resource_step(all->original);
@@ -323,7 +323,7 @@ void steps_advance(const struct resource *original)
 
     gather_copies(original, &all);
     release_needless_demotes(&all);
-    /* The other rules run between two turns: the end of a step may allow an election. */
+    /* The other rules run between two phases: the end of a step may allow an election. */
     if (advance_step_phase(&all))
         role_wake(original);
 }
@@ -351,7 +351,8 @@ void steps_reset(const struct resource *original)
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
         bool started = resource_promotion(original) != NULL && copy->state == RESOURCE_ONLINE;
 
-        /* It could not report that it listens. If it does not, its node answers for it. */
+        /* The copy could not report that it accepts notifications. If it does not, its node answers
+         * for it. */
         role_change(copy, ROLE_FLAGS_ALL,
                     started ? ROLE_STARTED | ROLE_LISTENS | ROLE_LISTED(STEP_SLAVE) : 0);
         role_note_change(copy);

@@ -17,7 +17,7 @@
 
 #include "groupmgr/state/resources/role.h"
 
-/* Go on with the steps of `original`, once all other rules have come to rest. */
+/* Go on with the steps of `original`, once all other rules have nothing left to do. */
 void steps_advance(const struct resource *original);
 /* Handle REPORT_LISTENS or REPORT_NOTIFIED. */
 void steps_report(const struct resource *copy, const struct report *report);

@@ -28,7 +28,8 @@ uint64_t cluster_access_index(const struct cluster *c)
 
 /* ---------------------------------------------------------------- entries */
 
-/* Accept one spelling of each number, so that a denial and a grant cannot pass each other. */
+/* Accept one spelling of each number, so that a denial and a grant cannot name one user
+ * differently. */
 static bool number_parse(const char *text, uint32_t *ret)
 {
     uint64_t number = 0;

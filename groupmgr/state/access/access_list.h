@@ -5,8 +5,8 @@
  * Invariants (access_fault() checks them):
  * - no key is listed twice;
  * - no evicted or vacant node has a key;
- * - the maker of each unused invitation has full access, and called a node that is still a member,
- *   unless no member is up;
+ * - the creator of each unused invitation has full access, and called a node that is still a
+ *   member, unless no member is up;
  * - below ACCESS_LEVEL all lists are empty, and the cluster is open. */
 #ifndef HOLDFAST_GROUPMGR_STATE_ACCESS_LIST_H
 #define HOLDFAST_GROUPMGR_STATE_ACCESS_LIST_H
@@ -41,19 +41,20 @@ struct invitation *invitation_find(const struct cluster *c, const struct invitat
 /* Append a copy of `i`. Pointers to other invitations become invalid. */
 void invitation_insert(struct cluster *c, const struct invitation *i);
 void invitation_remove(struct cluster *c, struct invitation *i);
-/* Return whether calls through an evicted node count, because no member is up. That node then
- * leads, and may have the only replica: a member can come back only by its invitation. */
+/* Return whether calls through an evicted node are accepted, because no member is up. That node
+ * then leads, and may have the only replica: a member can come back only by its invitation. */
 bool access_allows_evicted_nodes(const struct cluster *c);
 /* Return whether `who` may have unused invitations. */
 bool author_may_invite(const struct cluster *c, const struct author *who);
-/* Remove the unused invitations whose makers may no longer invite. */
+/* Remove the unused invitations whose creators may no longer invite. */
 void invitations_revoke_unauthorized(struct cluster *c);
 
 /* Get what cluster_access_index() is after a change by the present command. A recovery may take the
- * log's index back, and vouchers and logins go by this number: so it is made as a fencing token. */
+ * log's index back, and signed endorsements and logins rely on this number: so it is built like a
+ * fencing token. */
 uint64_t access_index_now(const struct cluster *c);
 /* Note that an entry, a key of a node or `secured` has changed. Removes the unused invitations of
- * makers that have lost their right by the change. */
+ * creators that have lost their permission by the change. */
 void access_changed(struct cluster *c);
 /* Record an event of the cluster, with a text. */
 void access_event(struct cluster *c, enum cause cause, const char *format, ...)

@@ -1,4 +1,4 @@
-/* The permissions of an author, the name under which it is shown, and the words of a refusal. */
+/* The permissions of an author, the name under which it is shown, and the text of a refusal. */
 #include <stdio.h>
 #include <string.h>
 
@@ -194,7 +194,7 @@ struct author_text author_name(const struct cluster *c, const struct author *who
     return trim_partial_utf8(t);
 }
 
-/* Word the refusal of a web user that is not denied, or of holdfast-web itself. */
+/* Build the refusal message for a web user that is not denied, or of holdfast-web itself. */
 static void web_refusal(const struct cluster *c, const struct author *who, enum access needed,
                         struct author_text *ret)
 {

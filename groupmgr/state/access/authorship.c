@@ -7,7 +7,7 @@
 #include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/resources/members.h"
 
-/* A sweep visits all groups. Waiting for this many new records keeps its share of a command low. */
+/* A sweep visits all groups. Waiting for this many new records keeps the cost per command low. */
 enum { SWEEP_AFTER = 4096 };
 
 struct authorship_record {

@@ -7,7 +7,7 @@
 /* Get the record of an evicted node; NULL if no such node was evicted. */
 struct departed *departed_find(const struct cluster *c, uint32_t id);
 void departed_add(struct cluster *c, uint32_t id, bool removed);
-/* Mark the id as taken. */
+/* Record that a node id is taken. */
 void node_id_note(struct cluster *c, uint32_t id);
 
 #endif

@@ -92,7 +92,7 @@ bool ip_same_subnet(const struct ip_address *a, const struct ip_address *b)
     return a->prefix_length == b->prefix_length && ip_contains(a, b);
 }
 
-/* The name of an adapter has no blank. That keeps the names of all interfaces apart, whatever the
+/* The name of an adapter has no space. That keeps the names of all interfaces apart, whatever the
  * nodes are called. */
 bool interface_facts_are_valid(const struct interface_facts *f)
 {

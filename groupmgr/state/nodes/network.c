@@ -9,7 +9,7 @@
 #include "groupmgr/state/settings/registry_store.h"
 
 /* When a node comes or goes, this many of its interfaces and their networks get an event. The
- * others change without one, so that the story of the failover stays among the kept events. */
+ * others change without one, so that the events of the failover are not pushed out. */
 enum { REPORTED_INTERFACES_MAX = 4 };
 
 /* ----------------------------------------------------------------- states */

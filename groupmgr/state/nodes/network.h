@@ -40,7 +40,8 @@ void interface_note(struct cluster *c, struct net_interface *i, enum cause cause
 void network_note(struct cluster *c, struct network *n, enum cause cause, const char *text);
 void networks_release(struct cluster *c);
 
-/* Call these when `n` has entered a state, has got another name or id, or is being removed. */
+/* Update the interfaces of a node. Call these when `n` has entered a state, has got another name or
+ * id, or is being removed. */
 void networks_on_node_state(struct cluster *c, struct node_record *n, enum cause cause);
 void networks_on_node_renamed(struct cluster *c, struct node_record *n);
 void networks_on_node_renumbered(struct node_record *n);
@@ -52,7 +53,7 @@ enum network_state network_state_of(const struct network *n);
 bool network_name_is_allowed(const struct network *n, const char *name);
 /* Return whether `subnets`, a value of ClusterNetworks, has that of `n`. */
 bool network_is_listed(const struct strings *subnets, const struct network *n);
-/* Look-ups; NULL if there is none. */
+/* Find a network or interface; NULL if there is none. */
 struct network *find_network(const struct cluster *c, uint64_t id);
 struct network *find_network_by_subnet(const struct cluster *c, const struct ip_address *a);
 struct net_interface *find_interface(const struct cluster *c, uint64_t id);
@@ -64,14 +65,16 @@ bool interface_serves_clients(const struct cluster *c, const struct net_interfac
 /* Return whether `n` has an interface with a link that reaches no other node. */
 bool node_is_isolated(const struct node *n);
 /* Return whether `i`, which may be NULL, has a link but reaches no other node, while another node
- * is better off in its network: that one reaches a third node, or hears more from outside. */
+ * is better off in its network: that one reaches a third node, or has a better
+ * interface_hearing. */
 bool interface_is_dead_port(const struct net_interface *i);
 /* Like interface_is_dead_port(), with enough evidence to stop a running group. */
 bool interface_is_proven_dead(const struct net_interface *i);
 /* Return whether an address of `g` would come onto a dead port of `n`. False below
  * DEAD_PORT_LEVEL. */
 bool group_meets_dead_port(const struct group *g, const struct node *n);
-/* Return whether that is so, or an address would come onto an interface that is Failed. */
+/* Return whether group_meets_dead_port() is true, or an address would come onto an interface that
+ * is Failed. */
 bool group_lacks_link(const struct group *g, const struct node *n);
 
 /* network_snapshot.c */

@@ -198,7 +198,8 @@ bool node_is_isolated(const struct node *n)
     return false;
 }
 
-/* A node probes over one of its interfaces in a network, so its others there never complain. */
+/* A node probes over one of its interfaces in a network, so its others there are never reported as
+ * isolated. */
 static bool is_isolated_in(const struct network *in, uint32_t node)
 {
     for (unsigned k = 0; k < in->interface_count; k++)
@@ -207,9 +208,9 @@ static bool is_isolated_in(const struct network *in, uint32_t node)
     return false;
 }
 
-/* A single node without a complaint weighs less than a neighbour's answer. Nor is it proof: it may
- * not probe at all, as with a static ARP entry. But if its cluster address is in this network, its
- * lease shows that it reaches a third node. */
+/* A single node that reports no isolation weighs less than a neighbour's answer. Nor is it proof:
+ * it may not probe at all, as with a static ARP entry. But if its cluster address is in this
+ * network, its lease shows that it reaches a third node. */
 static bool is_dead_port(const struct net_interface *i, bool needs_proof)
 {
     uint32_t connected = 0;

@@ -1,4 +1,4 @@
-/* Groups that keep together, and groups that keep apart: by node, site and rack. */
+/* Affinity and anti-affinity of groups, by node, site and rack. */
 #ifndef HOLDFAST_GROUPMGR_STATE_AFFINITY_H
 #define HOLDFAST_GROUPMGR_STATE_AFFINITY_H
 

@@ -5,8 +5,8 @@
 
 #include "groupmgr/state/predicates.h"
 
-/* Limit on the groups renewed after each command. Most commands change fewer groups, and renewing
- * this many takes less than 1 ms. */
+/* Limit on the groups whose list positions are updated after each command. Most commands change
+ * fewer groups, and renewing this many takes less than 1 ms. */
 enum { RENEWED_PER_COMMAND_MAX = 256 };
 
 /* ------------------------------------------------------------------ places */
@@ -128,8 +128,8 @@ static void agenda_counters_add(const struct agenda_place *place, unsigned by)
     agenda_counter_add(place->back, offsetof(struct agenda, moves_back), by);
 }
 
-/* Give the group its new place. Do not touch the lists in which the group stays: most changes do
- * not move it. */
+/* Give the group its new place in the lists. Do not touch the lists in which the group stays: most
+ * changes do not move it. */
 static void agenda_place_set(struct group_record *g, const struct agenda_place *next)
 {
     struct agenda_place last = g->agenda;
@@ -172,7 +172,7 @@ static void agenda_unlink_invalid(struct cluster *c, struct group_record *g)
     g->agenda.prev = g->agenda.next = NULL;
 }
 
-/* Renew the places of at most `count` noted groups. */
+/* Update the list positions of at most `count` changed groups. */
 static void agenda_renew_invalid(struct cluster *c, unsigned count)
 {
     for (; count > 0 && c->noted != NULL; count--) {

@@ -44,7 +44,7 @@ struct agenda {
     unsigned moves_away; /* Moves under way by its drain, on this node or at their targets. */
     unsigned moves_back; /* Failbacks to the node under way. */
     uint64_t group_notes;               /* Changes of the groups that the node owns, so far. */
-    struct drain_inputs failed_under;   /* When its failed drain was last tried in vain. */
+    struct drain_inputs failed_under;   /* When its failed drain was last tried without success. */
     bool failed_for_online;             /* That was during a call that brings something online. */
 };
 
@@ -64,8 +64,9 @@ void agenda_invalidate_nodes(struct cluster *c);
 /* Bring all lists and counts up to date. They then stay as they are until the next call, whatever
  * changes, so they can be walked while groups are moved. */
 void agenda_renew(struct cluster *c);
-/* Renew some of the noted groups at the end of each command. Otherwise the next command that
- * needs the lists would pay for all changes since the last such command, which may be thousands. */
+/* Update the list positions of some changed groups at the end of each command. Otherwise the next
+ * command that needs the lists would pay for all changes since the last such command, which may be
+ * thousands. */
 void agenda_renew_some(struct cluster *c);
 /* Take an object out of the lists before it is freed. */
 void agenda_forget_group(struct cluster *c, struct group_record *g);

@@ -13,7 +13,7 @@ uint64_t need_of(const struct group_record *g, const struct quantity *quantity);
 void node_set_capacities(struct cluster *c, struct node_record *n, const struct strings *list);
 /* Free the offers of `n`, but not their quantities. */
 void offers_release(struct node_record *n);
-/* Book the group's needs on `n`, or take them off again. */
+/* Add the group's needs to the usage of `n`, or subtract them again. */
 void needs_account(const struct group_record *g, struct node_record *n, bool add);
 /* Get the offer of `quantity` by `n`; NULL: `n` does not limit it. */
 static inline struct offer *offer_find(const struct node_record *n, const struct quantity *quantity)
@@ -29,7 +29,7 @@ static inline struct offer *offer_find(const struct node_record *n, const struct
 unsigned first_unmet_need(const struct group_record *g, const struct node_record *n);
 /* Return whether these needs of a group that has no place on `n` fit there. */
 bool needs_fit(const struct need *needs, unsigned count, const struct node_record *n);
-/* Get the largest need of `quantity` that fits on `n` in that way. */
+/* Get the largest need of `quantity` that fits on `n` beside its groups. */
 uint64_t free_capacity_on(const struct quantity *quantity, const struct node_record *n);
 void quantities_release(struct cluster *c);
 const char *capacity_fault(const struct cluster *c);

@@ -9,7 +9,7 @@
 
 #include "groupmgr/state/record.h"
 
-/* `g` must have no promise. */
+/* Promise capacity on a node to `g`, which must have no promise yet. */
 void capacity_promise_add(struct cluster *c, struct group_record *g, struct node_record *n);
 /* End the promise to `g`, if it has one. */
 void capacity_promise_remove(struct cluster *c, struct group_record *g);

@@ -25,7 +25,7 @@ void refusing_list_add(struct cluster *c, struct resource_record *r);
 void refusing_list_remove(struct cluster *c, struct resource_record *r);
 /* Forget that `r` has refused `node`, if it has. */
 void refusal_remove(struct cluster *c, struct resource_record *r, uint32_t node);
-/* Undo a refusal whose reason has passed, and what it has cost the group. */
+/* Remove a refusal whose reason is gone, and undo its effects on the group. */
 void refusal_lift(struct cluster *c, struct resource_record *r, uint32_t node);
 /* Get the position of the first resource of `g` that has refused `node`; else resource_count. */
 unsigned group_first_refusing(const struct group *g, uint32_t node);

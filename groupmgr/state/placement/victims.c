@@ -11,13 +11,13 @@
 
 enum { BLOCK = 64, BLOCKS = PRIORITY_THOUSANDS * 1000 / BLOCK + 1 };
 
-/* Running sums in two tiers: a query adds two numbers, and a booking changes about a hundred. */
+/* Running sums in two tiers: a query adds two numbers, and an update changes about a hundred. */
 struct priority_sums {
     uint64_t before[BLOCKS];  /* Sum of all priorities below the block. */
     uint64_t *within[BLOCKS]; /* Sums of the lower priorities of the block; NULL: all are 0. */
 };
 
-/* The sums wrap round, so a negated `amount` takes a booking back. */
+/* The sums wrap round, so a negated `amount` undoes an addition. */
 static void priority_sums_add(struct offer *offer, uint32_t priority, uint64_t amount)
 {
     unsigned block = priority / BLOCK;
@@ -73,7 +73,7 @@ void victims_recount(struct node_record *n)
 
 /* ------------------------------------------------------------------- lists */
 
-/* Get the node on which `g` could be preempted now; NULL: it is spared. */
+/* Get the node on which `g` could be preempted now; NULL: it is no possible victim. */
 static struct node_record *victim_node(const struct group_record *g)
 {
     if (g->need_count == 0 || g->group.operation.kind != OPERATION_NONE || group_has_pending(g))

@@ -2,8 +2,8 @@
  * checked them. All of this is derived from the state; snapshots do not store it.
  *
  * A queued group is awake or asleep. The queue tries every group that is awake. A group is asleep
- * if a try is known to change nothing: rules/calls/queue_sleep.h. Any change of the group itself wakes
- * it, through digest_touch(). Private to groupmgr. */
+ * if a try is known to change nothing (rules/calls/queue_sleep.h). Any change of the group itself
+ * wakes it, through digest_touch(). Private to groupmgr. */
 #ifndef HOLDFAST_GROUPMGR_STATE_WAITING_H
 #define HOLDFAST_GROUPMGR_STATE_WAITING_H
 
@@ -118,7 +118,7 @@ void queue_note_victim(struct cluster *c, const struct group_record *g);
 /* Get a mask with a bit for each class. Different classes may share a bit. */
 uint64_t class_bits(const struct class_list *list);
 
-/* Mark a group in the list `changed` as one that cannot sleep. */
+/* Flag a group in the list `changed` as one that cannot sleep. */
 void waiter_stay_awake(struct cluster *c, struct group_record *g);
 /* Put the groups of these sleepers to sleep; they must be awake. Sorts `fresh` and copies it. */
 void sleepers_add(struct cluster *c, struct sleeper *fresh, unsigned count);

@@ -11,8 +11,9 @@ static struct cluster *cluster_of(const struct resource *r)
     return group_record(r->group)->cluster;
 }
 
-/* Get what the present walk knows of `r`. Without that memory a walk could take exponential time.
- * The walk does not use `visit`, since callers may be in the middle of a walk of their own. */
+/* Get the cached results of the present walk for `r`. Without the cache a walk could take
+ * exponential time. The walk does not use `visit`, since callers may be in the middle of a walk of
+ * their own. */
 static struct fit_memo *walk_cache_of(const struct resource *r)
 {
     struct fit_memo *memo = &resource_record(r)->fit;

@@ -13,7 +13,7 @@
 
 /* --------------------------------------------------------------- settings */
 
-/* The time tells apart clusters that one script has built. The tag is stored, so it outlasts the
+/* The time distinguishes clusters that one script has built. The tag is stored, so it outlasts the
  * cluster's name. */
 void disk_assign_group_tag(struct cluster *c, const struct resource_record *r)
 {

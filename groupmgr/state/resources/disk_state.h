@@ -18,13 +18,13 @@ void disk_on_settings_change(struct resource_record *r, const struct property_li
 /* Forget the tests of all disks that the new member `n` may own: they did not cover it. */
 void disks_reset_tests_for_node(struct cluster *c, const struct node *n);
 
-/* Store the terms of the start of `r` that begins now, after its `budget_ms` was set. */
+/* Store the disk settings for the start of `r` that begins now, after its `budget_ms` was set. */
 void disk_record_start(struct cluster *c, struct resource_record *r);
 /* Store a REPORT_DISK_GUARD about the present instance. `reason` may be NULL. */
 void disk_report(struct cluster *c, struct resource_record *r, uint32_t code, const char *reason);
 /* Record that the disk that `r` was started with, or else is set to, may have a reservation. */
 void disk_set_reserved(struct cluster *c, struct resource_record *r);
-/* Undo that, because the owner has removed the reservation. */
+/* Record that the owner has removed the reservation. */
 void disk_clear_reserved(struct cluster *c, struct resource_record *r);
 /* Return whether `device`, which may be NULL, is a spelling of the Device of `r`. */
 bool disk_matches_device(const struct resource *r, const char *device);

@@ -1,5 +1,5 @@
 /* Stores the dependencies between groups. Only plain groups and sets have any: a member uses those
- * of its set. The graph has no circle. */
+ * of its set. The graph has no cycle. */
 #ifndef HOLDFAST_GROUPMGR_STATE_GROUP_GRAPH_H
 #define HOLDFAST_GROUPMGR_STATE_GROUP_GRAPH_H
 
@@ -21,7 +21,8 @@ struct group_record *group_instance(const struct group *g, unsigned i);
 /* Get the member of the set `g` on `node`, which may be NULL, or else `g` wherever it is. */
 struct group_record *group_instance_for(const struct group *g, uint32_t node);
 
-/* NULL: `g` does not depend on `provider`. Valid until the dependencies of `g` change. */
+/* Get the dependency of `g` on `provider`; NULL: none. Valid until the dependencies of `g`
+ * change. */
 struct group_dependency *group_dependency_on(const struct group *g, const struct group *provider);
 /* Set the declared or the implied part of a dependency, which exists while it has either. Call
  * group_depend_check() before adding one. */

@@ -18,9 +18,9 @@ void lock_extend(struct cluster *c, struct resource_record *r, struct resource_l
 void lock_remove(struct cluster *c, struct resource_record *r, struct resource_lock *lock);
 /* Remove all locks, without events. */
 void locks_clear(struct cluster *c, struct resource_record *r);
-/* Keep the remaining time of each lock after the cluster's time was turned back by `back_ms`. */
+/* Keep the remaining time of each lock after the cluster's time was set back by `back_ms`. */
 void locks_on_clock_setback(struct cluster *c, struct resource_record *r, uint64_t back_ms);
-/* Date the driver's lock, on entering LOCKS_LEVEL. */
+/* Give the driver's lock a start time, on entering LOCKS_LEVEL. */
 void locks_migrate(struct cluster *c, struct resource_record *r);
 void locks_release(struct resource *r);
 

@@ -154,7 +154,7 @@ const struct resource *last_primary(const struct resource *original)
     return copy;
 }
 
-/* Take the flags `off` from all copies, and give `copy` the flags `on`. */
+/* Clear the flags `off` in all copies, and set the flags `on` in `copy`. */
 static void role_transfer_flags(const struct resource *copy, uint32_t off, uint32_t on)
 {
     const struct resource *other;

@@ -29,7 +29,7 @@ enum {
     ROLE_ACTS = 0x400000, /* The present step is about this start or stop. */
     /* Of a promotion: a score has changed during its last start. */
     ROLE_RESCORED = 0x800000,
-    /* Of a copy: the last check after the cluster's maintenance found it promoted by hand. */
+    /* Of a copy: the last check after the cluster's maintenance found it promoted manually. */
     ROLE_MANUAL = 0x1000000,
     /* Of a copy: rules/sets/last_primary.h. At most one copy has each of the first three. */
     ROLE_LAST = 0x2000000,        /* The last one that has been promoted. */
@@ -108,8 +108,8 @@ void role_note_primary(const struct resource *copy);
 
 /* Update the roles after `r` has changed its state. */
 void role_on_state_change(const struct resource *r, enum resource_state from);
-/* Have the elections and steps of an original, or of those that `g` takes part in, looked at before
- * the command ends. */
+/* Schedule the elections and steps of an original, or of those that `g` takes part in, to run
+ * before the command ends. */
 void role_wake(const struct resource *original);
 void roles_wake_group(const struct group_record *g);
 /* Call `work` for each original that has been woken since the last call. False: there was none. */

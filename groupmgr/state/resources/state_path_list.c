@@ -26,7 +26,7 @@ static void state_path_append(struct resource_record *r, const char *path)
     r->state_paths[r->state_path_count++] = xstrdup(path);
 }
 
-/* A full list loses its newest value, which was superseded before a stop could use it. Half of the
+/* A full list drops its newest value, which was superseded before a stop could use it. Half of the
  * space is kept for changes during a stop, so that they do not displace the value of that stop. */
 void state_paths_add(const struct cluster *c, struct resource_record *r)
 {

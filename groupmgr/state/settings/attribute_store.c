@@ -193,7 +193,7 @@ void attributes_expire(struct cluster *c, struct node_record *n)
     for (unsigned at = n->attributes.count; at-- > 0;)
         if (n->attributes.items[at].lifetime == ATTRIBUTE_REBOOT)
             store_remove(&n->attributes, at);
-    /* If the node is up again within this command, the queue's premises show no change. */
+    /* If the node is up again within this command, the queue's inputs show no change. */
     for (unsigned i = 0; i < c->requiring.count; i++)
         queue_note_group(c->requiring.groups[i]);
 }

@@ -11,7 +11,7 @@ const struct attribute *attribute_find(const struct cluster *c, const struct nod
                                        const char *name, enum attribute_lifetime lifetime);
 /* Store a copy of `a`. A new attribute must not exceed ATTRIBUTES_MAX. */
 void attribute_put(struct cluster *c, struct node_record *n, const struct attribute *a);
-/* The attribute need not exist. */
+/* Remove an attribute, if it exists. */
 void attribute_remove(struct cluster *c, struct node_record *n, const char *name,
                       enum attribute_lifetime lifetime);
 /* Remove the attributes that last only as long as the incarnation of `n`. */
@@ -25,7 +25,7 @@ void attribute_store_release(struct attribute_store *store);
 /* Get the first of `conditions` that `n` does not meet; NULL: it meets all. */
 const char *first_unmet_condition(const struct strings *conditions, const struct node_record *n);
 
-/* 0 if no attribute is stored. */
+/* Get the digest of all attributes; 0 if no attribute is stored. */
 uint64_t attributes_digest(const struct cluster *c);
 /* Write and read the field "attributes" of a snapshot. Reading needs the nodes. */
 void attributes_write(const struct cluster *c, struct field_writer *w);

@@ -18,12 +18,12 @@ void cluster_settings_changed(struct cluster *c);
 void node_settings_changed(struct cluster *c, struct node_record *n);
 void group_settings_changed(struct cluster *c, struct group_record *g);
 void resource_settings_changed(struct cluster *c, struct resource_record *r);
-/* Note a change of everything: when counting begins, and when a recovery may have undone any. */
+/* Note a change of all settings: when counting begins, and when a recovery may have undone any. */
 void all_settings_changed(struct cluster *c);
 
 /* Note that the name of a group is free again, since no object is left to record that. */
 void group_name_freed(struct cluster *c);
-/* Note a change of whether `g`, or a resource of it, is wanted online. */
+/* Note a change of the desired state of `g`, or of a resource of it. */
 void desired_state_changed(struct cluster *c, struct group_record *g);
 
 /* Read one of these indices from a snapshot, after the cluster's index, level and epoch. */

@@ -160,9 +160,9 @@ void key_reread(struct key_record *k, uint64_t first, uint64_t count)
     }
 }
 
-/* ------------------------------------------------------------------- rows */
+/* ----------------------------------------------------------------- arrays */
 
-/* Subkeys and values are rows of pointers to structs that begin with a name. */
+/* Subkeys and values are arrays of pointers to structs that begin with a name. */
 _Static_assert(offsetof(struct registry_key, name) == 0, "a key begins with its name");
 _Static_assert(offsetof(struct registry_value, name) == 0, "a value begins with its name");
 
@@ -174,7 +174,7 @@ static const char *array_item_name(const void *array, unsigned at)
     return *item;
 }
 
-/* Get the place of `name` in the row, or the place where it belongs. */
+/* Get the position of `name` in the array, or the position where it belongs. */
 static unsigned array_search_name(const void *array, unsigned count, const char *name)
 {
     unsigned low = 0, high = count;
@@ -190,7 +190,7 @@ static unsigned array_search_name(const void *array, unsigned count, const char 
     return low;
 }
 
-/* Make a gap at `at`. Returns the row, whose capacity is the next power of two. */
+/* Make a gap at `at`. Returns the array, whose capacity is the next power of two. */
 static void *array_open_gap(void *array, unsigned count, unsigned at)
 {
     const size_t size = sizeof(void *);

@@ -37,11 +37,11 @@ struct value_record *value_new(const struct registry_value *from);
 /* Free a key that is in no tree, with everything below it. */
 void key_free(struct key_record *k);
 
-/* Look-ups; NULL if there is none. `k` may be NULL. */
+/* Find a subkey or value by name; NULL if there is none. `k` may be NULL. */
 struct key_record *key_find(const struct key_record *k, const char *name);
 struct value_record *value_find(const struct key_record *k, const char *name);
 
-/* Put into the tree what has a name that is free there, or take it out without freeing it. */
+/* Add a key or value under a name that is free, or remove it from the tree without freeing it. */
 void key_attach(struct key_record *parent, struct key_record *k);
 void key_detach(struct key_record *k);
 void value_attach(struct key_record *k, struct value_record *v);
