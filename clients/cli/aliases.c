@@ -5,7 +5,7 @@
 /* Verbs of other tools (`there`), and the verbs of this command that do the same (`here`). If a
  * verb has several rows, take the first row with a `here` that is a verb of the noun. */
 static const struct {
-    const char *there, *here;
+    const char *foreign, *own;
 } aliases[] = {
     {"start", "online"},    {"enable", "online"}, {"up", "online"},      {"stop", "offline"},
     {"disable", "offline"}, {"down", "offline"},  {"status", "show"},    {"info", "show"},
@@ -25,7 +25,8 @@ struct found {
     bool drains; /* The typed verb moves groups away, which a pause alone does not. */
 };
 
-static void find_verb(struct arena *a, const char *noun, const char *verb, struct found *f)
+static void collect_matching_commands(struct arena *a, const char *noun, const char *verb,
+                                      struct found *f)
 {
     enum { NAMED_MAX = 3 };
 
@@ -47,7 +48,7 @@ static void find_verb(struct arena *a, const char *noun, const char *verb, struc
     }
 }
 
-const char *alias_text(struct arena *a, const char *noun, const char *word)
+const char *alias_suggestion(struct arena *a, const char *noun, const char *word)
 {
     struct found f = {.list = "",
                       .drains = strcmp(word, "drain") == 0 || strcmp(word, "standby") == 0};
@@ -58,9 +59,9 @@ const char *alias_text(struct arena *a, const char *noun, const char *word)
         return "; `holdfast resource owners RESOURCE remove NODE` keeps its group off a node";
     if (noun != NULL && strcmp(noun, "user") == 0) /* Users are entries of the list of access. */
         noun = strcmp(word, "add") == 0 || strcmp(word, "create") == 0 ? noun : "access";
-    find_verb(a, noun, word, &f);
+    collect_matching_commands(a, noun, word, &f);
     for (size_t i = 0; i < sizeof aliases / sizeof aliases[0] && f.count == 0; i++)
-        if (strcmp(aliases[i].there, word) == 0)
-            find_verb(a, noun, aliases[i].here, &f);
+        if (strcmp(aliases[i].foreign, word) == 0)
+            collect_matching_commands(a, noun, aliases[i].own, &f);
     return f.count == 0 ? "" : arena_printf(a, "; did you mean %s?", f.list);
 }

@@ -8,6 +8,6 @@
 /* Get "; did you mean `holdfast group offline`?", for the end of a message. Returns "" if no
  * command has the verb `word` or a verb that means the same. If `noun` is NULL, search the commands
  * of all nouns. */
-const char *alias_text(struct arena *a, const char *noun, const char *word);
+const char *alias_suggestion(struct arena *a, const char *noun, const char *word);
 
 #endif

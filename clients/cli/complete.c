@@ -70,7 +70,7 @@ static void offer_argument(struct completion *c, enum option_id id)
         c->prefix = comma + 1;
     }
     if (id == OPTION_SET && typed_name(c) != NULL) {
-        offer_words(c, property_instruction(typed_name(c)));
+        offer_words(c, instruction_named_values(typed_name(c)));
         return;
     }
     if (id == OPTION_SET)
@@ -122,7 +122,7 @@ static void offer_properties(struct completion *c)
 
     if (typed_name(c) != NULL) {
         if (c->reachable && c->cli->command->rest == REST_SETTINGS)
-            offer_words(c, candidates_words(&of, typed_name(c)));
+            offer_words(c, candidates_named_values(&of, typed_name(c)));
         return;
     }
     if (c->cli->command->rest == REST_SETTINGS)

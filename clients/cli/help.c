@@ -170,9 +170,9 @@ static void print_properties(FILE *to, const struct command *c)
           "default):\n",
           to);
     for (unsigned i = 0; property_at(noun, NULL, i, &info); i++)
-        fprintf(to, "  %s=%s\n        %s%s%s\n", info.name, property_values(&a, &info),
+        fprintf(to, "  %s=%s\n        %s%s%s\n", info.name, property_syntax_text(&a, &info),
                 info.description, info.kind == SETTING_DWORD ? "; default " : "",
-                info.kind == SETTING_DWORD ? property_preset(&a, &info) : "");
+                info.kind == SETTING_DWORD ? property_default_text(&a, &info) : "");
     if (strcmp(noun, "resource") == 0)
         fputs("For type-specific properties, see `holdfast type show TYPE`.\n", to);
     arena_release(&a);

@@ -123,7 +123,7 @@ static int take_words(struct cli *cli, int argc, char *const argv[], bool strict
  * to `word`. `noun` NULL: suggest a noun. */
 static const char *suggestion(struct cli *cli, const char *noun, const char *word)
 {
-    const char *alias = alias_text(&cli->arena, noun, word);
+    const char *alias = alias_suggestion(&cli->arena, noun, word);
     struct nearest n = {.word = word};
 
     if (alias[0] != '\0')
@@ -326,7 +326,7 @@ int cli_parse(struct cli *cli, int argc, char *const argv[])
     if (status == CLI_DONE)
         status = take_timeout(cli);
     if (status == CLI_DONE)
-        status = connect_take_address(cli);
+        status = connect_choose_addresses(cli);
     return status;
 }
 
@@ -334,5 +334,5 @@ bool cli_parse_leniently(struct cli *cli, int argc, char *const argv[], enum opt
 {
     cli->quiet = true;
     take_words(cli, argc, argv, false, ret_awaited);
-    return connect_take_address(cli) == CLI_DONE;
+    return connect_choose_addresses(cli) == CLI_DONE;
 }

@@ -153,7 +153,7 @@ static bool has_stayed_online(const struct value *resource)
            field_equals(resource, "cause", "stayed-online");
 }
 
-const struct value *outcome_stayed(const struct value *object)
+const struct value *find_unstopped_resource(const struct value *object)
 {
     const struct value *resources = value_get_array(object, "resources"), *found = NULL;
 
@@ -168,7 +168,7 @@ const struct value *outcome_stayed(const struct value *object)
     return found;
 }
 
-const char *text_stayed(struct arena *a, const struct value *resource)
+const char *text_failed_stop(struct arena *a, const struct value *resource)
 {
     const char *text = text_field(a, resource, "text");
 
@@ -184,7 +184,7 @@ bool state_is_pending(const char *state)
            strstr(state, "(unconfirmed)") != NULL;
 }
 
-bool old_is_at_rest(struct arena *a, const struct value *group)
+bool group_is_settled(struct arena *a, const struct value *group)
 {
     VALUE_EACH (resource, value_get(group, "resources"))
         if (state_is_pending(text_field(a, resource, "state")) &&

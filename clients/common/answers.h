@@ -31,13 +31,13 @@ const char *text_group_lock(struct arena *a, const struct value *group);
 
 /* Get the resource that stayed online and so made the last operation of `object` fail. `object` is
  * a group or that resource itself. NULL: the last operation did not fail in this way. */
-const struct value *outcome_stayed(const struct value *object);
+const struct value *find_unstopped_resource(const struct value *object);
 /* Get "resource vm could not be stopped, and is still running: no space for its state". */
-const char *text_stayed(struct arena *a, const struct value *resource);
+const char *text_failed_stop(struct arena *a, const struct value *resource);
 bool state_is_pending(const char *state);
 /* Return whether nothing in the group is pending. A resource may be pending even if the group is
  * Failed. */
-bool old_is_at_rest(struct arena *a, const struct value *group);
+bool group_is_settled(struct arena *a, const struct value *group);
 
 /* Find the mode `name`, such as "cluster-stopped", among the `modes` of `answer`; or NULL. */
 const struct value *cluster_mode(const struct value *answer, const char *name);

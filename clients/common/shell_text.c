@@ -10,7 +10,7 @@ const char *shell_text(struct arena *a, const char *word)
 
     if (strcmp(shell_word(word).text, word) == 0)
         return word;
-    for (const char *mark; (mark = strchr(word, '\'')) != NULL; word = mark + 1)
-        text = arena_printf(a, "%s%.*s'\\''", text, (int)(mark - word), word);
+    for (const char *quote; (quote = strchr(word, '\'')) != NULL; word = quote + 1)
+        text = arena_printf(a, "%s%.*s'\\''", text, (int)(quote - word), word);
     return arena_printf(a, "%s%s'", text, word);
 }

@@ -9,7 +9,7 @@ enum {
     PRINT_AFTER_MS = 2000,
 };
 
-static bool is_down(const struct value *node)
+static bool node_is_down(const struct value *node)
 {
     return field_equals(node, "state", "Down");
 }
@@ -21,7 +21,7 @@ static bool may_be_booting(const struct value *nodes, const struct value *node)
     VALUE_EACH (n, nodes) {
         uint64_t up_ms = value_number(n, "since_ms");
 
-        if (!is_down(n) && !value_is_true(n, "witness") &&
+        if (!node_is_down(n) && !value_is_true(n, "witness") &&
             (up_ms + BOOT_MS_MAX < clock_wall_ms() ||
              (was_stopped && up_ms < value_number(node, "since_ms"))))
             return false;
@@ -30,7 +30,7 @@ static bool may_be_booting(const struct value *nodes, const struct value *node)
 }
 
 /* After a power cut a node is Up until its lease expires, which would abort the starts there. */
-static bool is_alive(const struct value *node, const struct value *before)
+static bool has_renewed_lease(const struct value *node, const struct value *before)
 {
     return value_get(node, "renewal") == NULL || /* COMPAT(level 2) */
            value_number(node, "renewal") != value_number(before, "renewal") ||
@@ -38,7 +38,8 @@ static bool is_alive(const struct value *node, const struct value *before)
 }
 
 /* Get what to wait for, in `a`; NULL: nothing. `*first` keeps the first list of nodes. */
-static const char *find_awaited(struct routine *r, struct arena *a, const struct value **first)
+static const char *find_what_to_await(struct routine *r, struct arena *a,
+                                      const struct value **first)
 {
     struct call call;
 
@@ -53,8 +54,9 @@ static const char *find_awaited(struct routine *r, struct arena *a, const struct
         *first = nodes;
     VALUE_EACH (n, nodes)
         if (!value_is_true(n, "witness") &&
-            (is_down(n) ? may_be_booting(nodes, n)
-                        : !is_alive(n, tree_find_named(*first, value_text(n, "name")))))
+            (node_is_down(n)
+                 ? may_be_booting(nodes, n)
+                 : !has_renewed_lease(n, tree_find_named(*first, value_text(n, "name")))))
             return arena_printf(a, "node %s", text_field(a, n, "name"));
     return NULL;
 }
@@ -67,10 +69,10 @@ bool boot_wait(struct routine *r)
     struct arena a = {0};
 
     while (clock_boot_ms() - begun_ms < BOOT_MS_MAX &&
-           (awaited = find_awaited(r, &a, &first)) != NULL) {
+           (awaited = find_what_to_await(r, &a, &first)) != NULL) {
         if (clock_boot_ms() - begun_ms >= PRINT_AFTER_MS && strcmp(awaited, printed) != 0) {
             printed = arena_printf(r->arena, "%s", awaited);
-            routine_note(r, "waiting for %s, at most %s", awaited, text_duration(&a, BOOT_MS_MAX));
+            routine_print(r, "waiting for %s, at most %s", awaited, text_duration(&a, BOOT_MS_MAX));
         }
         if (!routine_pause(r, ROUTINE_POLL_MS)) {
             r->program->refuse(

@@ -7,7 +7,7 @@
 #include "clients/routines/hand_over.h"
 
 /* Make the call of `step`, and repeat it while its group is busy. */
-static struct setback make_call(struct routine *r, const struct value *step)
+static struct setback run_step_call(struct routine *r, const struct value *step)
 {
     const char *method = value_text(step, "method");
     uint64_t end_ms = clock_boot_ms() + ROUTINE_PATIENCE_MS;
@@ -23,7 +23,7 @@ static struct setback make_call(struct routine *r, const struct value *step)
             if (!value_is_str(&step->pairs[i].key, "method"))
                 sink_value(call_value(&call, step->pairs[i].key.str), &step->pairs[i].value);
         routine_call(r, &call, &a, &refusal);
-        if (refusal.code == ERROR_INVALID_STATE && routine_sees_operation(r, &a))
+        if (refusal.code == ERROR_INVALID_STATE && any_operation_is_running(r, &a))
             end_ms = clock_boot_ms() + ROUTINE_PATIENCE_MS;
         arena_release(&a);
     } while (refusal.code == ERROR_INVALID_STATE && clock_boot_ms() < end_ms &&
@@ -45,7 +45,7 @@ static struct setback await_online(struct routine *r, const char *name)
         const char *state = value_text(routine_read(r, "resource.get", name, &a), "state");
 
         is_online = strcmp(state, "Online") == 0;
-        idle_ms += is_online || routine_sees_operation(r, &a) ? 0 : ms;
+        idle_ms += is_online || any_operation_is_running(r, &a) ? 0 : ms;
         if (strcmp(state, "Failed") == 0 || idle_ms >= ROUTINE_PATIENCE_MS)
             failure = (struct setback){"not-adopted",
                                        arena_printf(r->arena,
@@ -58,7 +58,7 @@ static struct setback await_online(struct routine *r, const char *name)
 }
 
 /* The maintenance ends when each resource has been checked. */
-static struct setback await_recovery(struct routine *r)
+static struct setback await_maintenance_exit(struct routine *r)
 {
     struct setback failure = {0};
     bool probes = true;
@@ -78,21 +78,21 @@ static struct setback await_recovery(struct routine *r)
     return failure;
 }
 
-static struct setback finish(struct hand_over *h)
+static struct setback finish_adoption(struct hand_over *h)
 {
     struct routine *r = &h->schedule.routine;
 
     for (uint32_t i = 0; i < h->starts.len && routine_pause(r, 0); i++) {
-        struct setback refusal = make_call(r, &h->starts.items[i]);
+        struct setback refusal = run_step_call(r, &h->starts.items[i]);
 
         if (refusal.reason != NULL)
-            routine_note(r, "! %s; start it when that is fixed", refusal.text);
+            routine_print(r, "! %s; start it when that is fixed", refusal.text);
     }
     if (h->schedule.record.len > 0 && routine_pause(r, 0))
         stop_record_delete(r, 0);
-    if (!routine_pause(r, 0) || !hand_over_enter(h, "managed"))
+    if (!routine_pause(r, 0) || !hand_over_set_mode(h, "managed"))
         return (struct setback){0};
-    return await_recovery(r);
+    return await_maintenance_exit(r);
 }
 
 struct routine_result cluster_adopt_run(struct hand_over *h)
@@ -104,10 +104,10 @@ struct routine_result cluster_adopt_run(struct hand_over *h)
         const struct value *step = &h->steps.items[i];
 
         failure = field_equals(step, "method", "wait") ? await_online(r, value_text(step, "name"))
-                                                       : make_call(r, step);
+                                                       : run_step_call(r, step);
     }
     if (failure.reason == NULL)
-        failure = finish(h);
+        failure = finish_adoption(h);
     return (struct routine_result){
         .document = tree_map_of(r->arena, "outcome", tree_text(routine_outcome(r, &failure))),
         .success = arena_printf(r->arena,

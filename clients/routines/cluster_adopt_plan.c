@@ -8,13 +8,13 @@
 #include "groupmgr/command.h"
 #include "groupmgr/promotion.h"
 
-enum { REHEARSED_STEPS_MAX = 1024, REHEARSED_WAITS_MAX = 64 }; /* The limits of whatif.run. */
+enum { DRY_RUN_STEPS_MAX = 1024, DRY_RUN_WAITS_MAX = 64 }; /* The limits of whatif.run. */
 
 /* This attribute of the cluster is set until an adoption from a CIB has been finished. */
 #define NEEDS_CIB "holdfast-adopting-from-cib"
 
 /* What the plan knows of a group, a member or a set. */
-struct whereabouts {
+struct group_location {
     const char *node;          /* Where services of it await their adoption; NULL: nowhere. */
     bool is_managed;           /* Holdfast runs something of it already. */
     bool is_moved, is_desired; /* By a step so far. */
@@ -26,12 +26,12 @@ struct plan {
     struct arena *a;
     struct value nodes;
     struct value running;   /* Of the CIB: the nodes of each resource, sorted by its name. */
-    struct value wanted;    /* Of the CIB: true for each resource that Pacemaker wants. */
+    struct value desired;   /* Of the CIB: true for each resource that Pacemaker wants. */
     struct value known;     /* The names of the cluster's resources, as a map. */
-    struct whereabouts *of; /* By position in the schedule. */
+    struct group_location *of; /* By position in the schedule. */
 };
 
-static struct whereabouts *placement_of(const struct plan *p, const struct scheduled_group *g)
+static struct group_location *location_of(const struct plan *p, const struct scheduled_group *g)
 {
     return &p->of[g - p->s->groups];
 }
@@ -58,14 +58,15 @@ static const char *promoted_name(const struct value *r)
                : "";
 }
 
-static bool probe_is(const struct plan *p, const char *name, const char *node, const char *state)
+static bool probe_has_state(const struct plan *p, const char *name, const char *node,
+                            const char *state)
 {
     struct value probe = hand_over_find_probe(p->h, name, node);
 
     return field_equals(&probe, "state", state);
 }
 
-static bool cib_runs(const struct plan *p, const struct value *r, const char *node)
+static bool runs_by_cib(const struct plan *p, const struct value *r, const char *node)
 {
     struct value nodes = tree_find_sorted(&p->running, definition_name(r));
 
@@ -78,15 +79,15 @@ static bool is_managed(const struct value *r)
 }
 
 /* Return whether the service of `r` runs on `node` outside the cluster. */
-static bool is_found(const struct plan *p, const struct value *r, const char *node)
+static bool runs_unmanaged(const struct plan *p, const struct value *r, const char *node)
 {
     const char *name = definition_name(r), *copy = promoted_name(r);
 
-    if (probe_is(p, name, node, "running") || probe_is(p, name, node, "promoted") ||
-        probe_is(p, copy, node, "promoted"))
+    if (probe_has_state(p, name, node, "running") || probe_has_state(p, name, node, "promoted") ||
+        probe_has_state(p, copy, node, "promoted"))
         return true;
-    return probe_is(p, copy[0] != '\0' ? copy : name, node, "stateless") && !is_managed(r) &&
-           cib_runs(p, r, node);
+    return probe_has_state(p, copy[0] != '\0' ? copy : name, node, "stateless") && !is_managed(r) &&
+           runs_by_cib(p, r, node);
 }
 
 static bool is_desired(const struct scheduled_group *g, const struct value *r)
@@ -96,19 +97,19 @@ static bool is_desired(const struct scheduled_group *g, const struct value *r)
 }
 
 /* Return whether `r` should run, but nothing will start it: its node has restarted in a release. */
-static bool is_left_down(const struct plan *p, const struct scheduled_group *g,
-                         const struct value *r)
+static bool is_down_since_release(const struct plan *p, const struct scheduled_group *g,
+                                  const struct value *r)
 {
     return cluster_management_mode(p->s->status) != NULL && is_desired(g, r) &&
            field_equals(r, "state", "Offline") && value_text(g->view, "spare")[0] == '\0' &&
            !value_is_true(value_get(g->view, "operation"), "queued");
 }
 
-static bool is_wanted(const struct plan *p, const struct scheduled_group *g, const struct value *r)
+static bool should_run(const struct plan *p, const struct scheduled_group *g, const struct value *r)
 {
     if (tree_find_sorted(&p->running, definition_name(r)).type != VALUE_NIL)
-        return tree_find_sorted(&p->wanted, definition_name(r)).type != VALUE_NIL;
-    return field_equals(r, "at_cluster_start", "starts") || is_left_down(p, g, r);
+        return tree_find_sorted(&p->desired, definition_name(r)).type != VALUE_NIL;
+    return field_equals(r, "at_cluster_start", "starts") || is_down_since_release(p, g, r);
 }
 
 /* A resource that has failed in an earlier attempt has been stopped since the CIB was saved. */
@@ -121,13 +122,13 @@ static void compare_with_cib(struct plan *p, const struct value *r)
         const char *node = text_value(p->a, item);
         struct value probe = hand_over_find_probe(p->h, name, node);
 
-        if (!is_found(p, r, node) && field_equals(r, "state", "Offline") &&
+        if (!runs_unmanaged(p, r, node) && field_equals(r, "state", "Offline") &&
             !field_equals(&probe, "state", "unknown") && !field_equals(&probe, "state", "managed"))
-            hand_over_object(p->h,
-                             "By the CIB %s runs on %s, but it is not found there%s%s. Check its "
-                             "properties, and that the CIB is current.",
-                             name, node, value_text(&probe, "obstacle")[0] != '\0' ? ": " : "",
-                             value_text(&probe, "obstacle"));
+            hand_over_block(p->h,
+                            "By the CIB %s runs on %s, but it is not found there%s%s. Check its "
+                            "properties, and that the CIB is current.",
+                            name, node, value_text(&probe, "obstacle")[0] != '\0' ? ": " : "",
+                            value_text(&probe, "obstacle"));
     }
 }
 
@@ -140,41 +141,40 @@ static void check_probe(struct plan *p, const struct scheduled_group *g, const s
     const char *obstacle = value_text(&probe, "obstacle");
 
     if (field_equals(&probe, "state", "unknown") && value_is_true(&probe, "possible") &&
-        is_wanted(p, g, r) && (is_set(g) || !is_managed(r)))
-        hand_over_object(p->h, "Node %s cannot find out whether %s runs there: %s.", node, name,
-                         obstacle);
-    if (!is_found(p, r, node))
+        should_run(p, g, r) && (is_set(g) || !is_managed(r)))
+        hand_over_block(p->h, "Node %s cannot find out whether %s runs there: %s.", node, name,
+                        obstacle);
+    if (!runs_unmanaged(p, r, node))
         return;
     if (obstacle[0] != '\0')
-        hand_over_object(p->h, "Resource %s runs on %s, but cannot be adopted: %s.", name, node,
-                         obstacle);
+        hand_over_block(p->h, "Resource %s runs on %s, but cannot be adopted: %s.", name, node,
+                        obstacle);
     else if (!value_is_true(&probe, "possible"))
-        hand_over_object(p->h, "Resource %s runs on %s, which is not a possible owner.", name,
-                         node);
-    else if (tree_find_sorted(&p->running, name).type != VALUE_NIL && !cib_runs(p, r, node))
-        hand_over_object(p->h, "Resource %s runs on %s, but not by the CIB: save the CIB again.",
-                         name, node);
+        hand_over_block(p->h, "Resource %s runs on %s, which is not a possible owner.", name, node);
+    else if (tree_find_sorted(&p->running, name).type != VALUE_NIL && !runs_by_cib(p, r, node))
+        hand_over_block(p->h, "Resource %s runs on %s, but not by the CIB: save the CIB again.",
+                        name, node);
 }
 
-static void locate_on(struct plan *p, const struct scheduled_group *g, const struct value *r,
-                      const char *node)
+static void locate_resource_on(struct plan *p, const struct scheduled_group *g,
+                               const struct value *r, const char *node)
 {
-    struct whereabouts *at = placement_of(p, g);
+    struct group_location *at = location_of(p, g);
     const char *other = at->is_managed ? value_text(g->view, "owner") : at->node;
 
-    if (!is_found(p, r, node) || (g->set != NULL && !field_equals(g->view, "owner", node)))
+    if (!runs_unmanaged(p, r, node) || (g->set != NULL && !field_equals(g->view, "owner", node)))
         return;
     if (other != NULL && strcmp(other, node) != 0)
-        hand_over_object(p->h, "Resource %s runs on %s, but its group %s also runs on %s.",
-                         value_text(r, "name"), node, g->name, other);
+        hand_over_block(p->h, "Resource %s runs on %s, but its group %s also runs on %s.",
+                        value_text(r, "name"), node, g->name, other);
     else
         at->node = node;
 }
 
-static void locate(struct plan *p, const struct scheduled_group *g)
+static void locate_group(struct plan *p, const struct scheduled_group *g)
 {
     VALUE_EACH (resource, &g->resources)
-        placement_of(p, g)->is_managed |= is_managed(resource);
+        location_of(p, g)->is_managed |= is_managed(resource);
     VALUE_EACH (r, &g->resources) {
         tree_put(p->a, &p->known, value_text(r, "name"), tree_bool(true));
         if (g->set == NULL)
@@ -185,7 +185,7 @@ static void locate(struct plan *p, const struct scheduled_group *g)
             if (g->set == NULL)
                 check_probe(p, g, r, node);
             if (!is_set(g))
-                locate_on(p, g, r, node);
+                locate_resource_on(p, g, r, node);
         }
     }
 }
@@ -195,8 +195,8 @@ static void check_definition(struct plan *p)
     tree_sort(&p->known);
     for (uint32_t i = 0; i < p->running.len; i++)
         if (tree_find_sorted(&p->known, p->running.pairs[i].key.str).type == VALUE_NIL)
-            hand_over_object(p->h, "The cluster has no resource %s: apply the definition first.",
-                             p->running.pairs[i].key.str);
+            hand_over_block(p->h, "The cluster has no resource %s: apply the definition first.",
+                            p->running.pairs[i].key.str);
 }
 
 /* ------------------------------------------------------------------------ steps */
@@ -215,19 +215,19 @@ static struct value *add_step(struct plan *p, struct value *steps, const char *m
 static bool awaits_adoption(const struct plan *p, const struct scheduled_group *g,
                             const struct value *r)
 {
-    return placement_of(p, g)->node != NULL && is_found(p, r, placement_of(p, g)->node);
+    return location_of(p, g)->node != NULL && runs_unmanaged(p, r, location_of(p, g)->node);
 }
 
 /* Return whether an online of the whole group starts nothing that should stay stopped. */
-static bool is_wanted_whole(const struct plan *p, const struct scheduled_group *g)
+static bool whole_group_may_start(const struct plan *p, const struct scheduled_group *g)
 {
     VALUE_EACH (r, &g->resources)
-        if (!is_wanted(p, g, r) && !awaits_adoption(p, g, r) && !is_managed(r))
+        if (!should_run(p, g, r) && !awaits_adoption(p, g, r) && !is_managed(r))
             return false;
     return true;
 }
 
-static const struct value *found_promotion(const struct plan *p, const struct scheduled_group *g)
+static const struct value *running_promotion(const struct plan *p, const struct scheduled_group *g)
 {
     VALUE_EACH (resource, &g->resources)
         if (promoted_name(resource)[0] != '\0' && awaits_adoption(p, g, resource))
@@ -236,50 +236,51 @@ static const struct value *found_promotion(const struct plan *p, const struct sc
 }
 
 /* A group can only be moved to where its same-node providers are. */
-static void add_move(struct plan *p, const struct scheduled_group *g, const char *node)
+static void add_move_step(struct plan *p, const struct scheduled_group *g, const char *node)
 {
-    struct whereabouts *at = placement_of(p, g);
+    struct group_location *at = location_of(p, g);
 
     if (is_set(g) || g->set != NULL || at->is_moved || at->is_managed)
         return;
     at->is_moved = true;
     VALUE_EACH (need, value_get(g->view, "providers")) {
-        const struct scheduled_group *provider = schedule_group(p->s, value_text(need, "name"));
+        const struct scheduled_group *provider =
+            schedule_find_group(p->s, value_text(need, "name"));
 
         if (provider != NULL && field_equals(need, "kind", "same-node"))
-            add_move(p, provider,
-                     placement_of(p, provider)->node != NULL ? placement_of(p, provider)->node
-                                                             : node);
+            add_move_step(p, provider,
+                          location_of(p, provider)->node != NULL ? location_of(p, provider)->node
+                                                                 : node);
     }
     tree_put(p->a, add_step(p, &p->h->steps, "group.move", g->name), "node", tree_text(node));
 }
 
-static void add_onlines(struct plan *p, const struct scheduled_group *g)
+static void add_online_steps(struct plan *p, const struct scheduled_group *g)
 {
-    struct whereabouts *at = placement_of(p, g);
+    struct group_location *at = location_of(p, g);
 
-    add_move(p, g, at->node);
-    at->is_desired = is_wanted_whole(p, g);
+    add_move_step(p, g, at->node);
+    at->is_desired = whole_group_may_start(p, g);
     if (at->is_desired) {
         struct value *step = add_step(p, &p->h->steps, "group.online", g->name);
 
         /* The start of a promotion has to wait for its copy, and so cannot name a node. */
-        if (g->set == NULL && found_promotion(p, g) == NULL)
+        if (g->set == NULL && running_promotion(p, g) == NULL)
             tree_put(p->a, step, "node", tree_text(at->node));
         return;
     }
-    if (found_promotion(p, g) != NULL)
-        hand_over_object(p->h,
-                         "Group %s has a promotion, so its primary would be demoted unless all "
-                         "its resources may start. Move the stopped ones to another group.",
-                         g->name);
+    if (running_promotion(p, g) != NULL)
+        hand_over_block(p->h,
+                        "Group %s has a promotion, so its primary would be demoted unless all "
+                        "its resources may start. Move the stopped ones to another group.",
+                        g->name);
     VALUE_EACH (resource, &g->resources)
         if (awaits_adoption(p, g, resource))
             add_step(p, &p->h->steps, "resource.online", value_text(resource, "name"));
 }
 
 /* Only a node with a score may get the promotion. Scores go with their node's daemon. */
-static bool add_score(struct plan *p, const struct value *promotion, const char *node)
+static bool add_score_step(struct plan *p, const struct value *promotion, const char *node)
 {
     const char *name = arena_printf(p->a, SCORE_PREFIX "%s", promoted_name(promotion));
     struct routine *r = &p->s->routine;
@@ -304,40 +305,41 @@ static bool add_score(struct plan *p, const struct value *promotion, const char 
 static bool has_primary(const struct plan *p, const struct scheduled_group *member)
 {
     VALUE_EACH (resource, &member->resources)
-        if (probe_is(p, definition_name(resource), value_text(member->view, "owner"), "promoted"))
+        if (probe_has_state(p, definition_name(resource), value_text(member->view, "owner"),
+                            "promoted"))
             return true;
     return false;
 }
 
 /* An online of the set would choose its members again, unless all of them run. */
-static void add_set(struct plan *p, const struct scheduled_group *set)
+static void add_set_steps(struct plan *p, const struct scheduled_group *set)
 {
     const struct scheduled_group *end = p->s->groups + p->s->group_count;
     uint32_t members = tree_array_at(set->view, "members").len, whole = 0;
 
     for (const struct scheduled_group *m = p->s->groups; m < end; m++)
-        whole += m->set == set && placement_of(p, m)->node != NULL && is_wanted_whole(p, m) &&
-                 found_promotion(p, m) == NULL;
+        whole += m->set == set && location_of(p, m)->node != NULL && whole_group_may_start(p, m) &&
+                 running_promotion(p, m) == NULL;
     if (whole == members && members > 0 && members <= value_number(set->view, "copies")) {
-        placement_of(p, set)->is_desired = true;
+        location_of(p, set)->is_desired = true;
         add_step(p, &p->h->steps, "group.online", set->name);
         return;
     }
     for (int primaries = 1; primaries >= 0; primaries--)
         for (const struct scheduled_group *m = p->s->groups; m < end; m++)
-            if (m->set == set && placement_of(p, m)->node != NULL &&
-                found_promotion(p, m) == NULL && has_primary(p, m) == (primaries == 1))
-                add_onlines(p, m);
+            if (m->set == set && location_of(p, m)->node != NULL &&
+                running_promotion(p, m) == NULL && has_primary(p, m) == (primaries == 1))
+                add_online_steps(p, m);
 }
 
-static void add_waits(struct plan *p, const struct scheduled_group *g)
+static void add_wait_steps(struct plan *p, const struct scheduled_group *g)
 {
     VALUE_EACH (resource, &g->resources) {
         if (!awaits_adoption(p, g, resource))
             continue;
         add_step(p, &p->h->steps, "wait", value_text(resource, "name"));
-        routine_note(&p->s->routine, "  %s runs on %s", definition_name(resource),
-                     placement_of(p, g)->node);
+        routine_print(&p->s->routine, "  %s runs on %s", definition_name(resource),
+                      location_of(p, g)->node);
         p->h->adopted++;
     }
 }
@@ -348,7 +350,7 @@ static unsigned depth_of(const struct scheduled_group *g)
 }
 
 /* A copy stays promoted only if its promotion waits on that node before the copy starts. */
-static bool add_steps(struct plan *p)
+static bool add_adoption_steps(struct plan *p)
 {
     const struct scheduled_group *first = p->s->groups, *end = first + p->s->group_count;
     struct value calls = tree_array_at(p->h->expected, "calls");
@@ -366,27 +368,27 @@ static bool add_steps(struct plan *p)
         VALUE_EACH (resource, &g->resources)
             has_begun |= is_managed(resource) &&
                          tree_find_sorted(&p->running, definition_name(resource)).len > 0;
-        if (found_promotion(p, g) != NULL &&
-            !add_score(p, found_promotion(p, g), placement_of(p, g)->node))
+        if (running_promotion(p, g) != NULL &&
+            !add_score_step(p, running_promotion(p, g), location_of(p, g)->node))
             return false;
     }
     /* Once agents run under Holdfast, their attributes are newer than those of the CIB. */
     for (uint32_t i = 0; i < calls.len && !has_begun; i++)
         tree_append(p->a, &p->h->steps, calls.items[i]);
     for (const struct scheduled_group *g = first; g < end; g++)
-        if (found_promotion(p, g) != NULL)
-            add_onlines(p, g);
+        if (running_promotion(p, g) != NULL)
+            add_online_steps(p, g);
     for (unsigned depth = 1; depth <= depth_max; depth++) {
         for (const struct scheduled_group *g = first; g < end; g++) {
             if (g->depth == depth && is_set(g))
-                add_set(p, g);
-            else if (g->depth == depth && g->set == NULL && placement_of(p, g)->node != NULL &&
-                     found_promotion(p, g) == NULL)
-                add_onlines(p, g);
+                add_set_steps(p, g);
+            else if (g->depth == depth && g->set == NULL && location_of(p, g)->node != NULL &&
+                     running_promotion(p, g) == NULL)
+                add_online_steps(p, g);
         }
         for (const struct scheduled_group *g = first; g < end; g++)
             if (depth_of(g) == depth)
-                add_waits(p, g);
+                add_wait_steps(p, g);
     }
     return true;
 }
@@ -396,42 +398,42 @@ static bool add_steps(struct plan *p)
 static bool needs_start(const struct plan *p, const struct scheduled_group *g,
                         const struct value *r)
 {
-    return is_wanted(p, g, r) && !awaits_adoption(p, g, r) &&
+    return should_run(p, g, r) && !awaits_adoption(p, g, r) &&
            (!is_desired(g, r) || field_equals(r, "state", "Failed") ||
-            (!is_set(g) && is_left_down(p, g, r)));
+            (!is_set(g) && is_down_since_release(p, g, r)));
 }
 
 /* Return whether the start of `r` would also start a resource that should stay stopped. */
-static bool needs_stopped(const struct plan *p, const struct scheduled_group *g,
-                          const struct value *r)
+static bool needs_stopped_provider(const struct plan *p, const struct scheduled_group *g,
+                                   const struct value *r)
 {
     VALUE_EACH (provider, value_get(r, "providers")) {
         const struct value *below = tree_find_named(&g->resources, text_value(p->a, provider));
 
         if (!awaits_adoption(p, g, below) && !is_managed(below) &&
-            (!is_wanted(p, g, below) || needs_stopped(p, g, below)))
+            (!should_run(p, g, below) || needs_stopped_provider(p, g, below)))
             return true;
     }
     return false;
 }
 
-static void add_starts(struct plan *p, const struct scheduled_group *g)
+static void add_start_steps(struct plan *p, const struct scheduled_group *g)
 {
-    struct whereabouts *at = placement_of(p, g);
+    struct group_location *at = location_of(p, g);
     bool may_choose = !is_set(g) && g->set == NULL && at->node == NULL && !at->is_managed;
-    bool is_whole = is_wanted_whole(p, g);
+    bool is_whole = whole_group_may_start(p, g);
 
     /* A member needs a call of its own only if its set stays desired during a release. */
-    if (g->set != NULL && (!field_equals(g->set->view, "persistent", "Online") ||
-                           placement_of(p, g->set)->is_desired))
+    if (g->set != NULL &&
+        (!field_equals(g->set->view, "persistent", "Online") || location_of(p, g->set)->is_desired))
         return;
     for (uint32_t i = 0; i < g->resources.len && !at->is_desired; i++) {
         const struct value *r = &g->resources.items[i];
 
         if (g->set != NULL && count_at_cluster_start(g->view, "starts") == 0 &&
-            !is_left_down(p, g, r))
+            !is_down_since_release(p, g, r))
             continue;
-        if (!needs_start(p, g, r) || (!is_whole && needs_stopped(p, g, r)))
+        if (!needs_start(p, g, r) || (!is_whole && needs_stopped_provider(p, g, r)))
             continue;
         at->is_desired = is_whole;
         struct value *step =
@@ -442,36 +444,36 @@ static void add_starts(struct plan *p, const struct scheduled_group *g)
                      tree_uint(is_whole ? (unsigned)GROUP_ONLINE_BEST_POSSIBLE_NODE
                                         : (unsigned)RESOURCE_ONLINE_BEST_POSSIBLE_NODE));
         if (!is_set(g))
-            routine_note(&p->s->routine, "  %s does not run, and starts when it can",
-                         value_text(step, "name"));
+            routine_print(&p->s->routine, "  %s does not run, and starts when it can",
+                          value_text(step, "name"));
     }
 }
 
 /* ------------------------------------------------------ adopting without a CIB */
 
 /* `names` are the lasting attributes. A primary on another node proves that they are outdated. */
-static void check_attributes(struct plan *p, const char *names)
+static void check_outdated_attributes(struct plan *p, const char *names)
 {
     bool has_promotion = false;
 
     for (const struct scheduled_group *g = p->s->groups; g < p->s->groups + p->s->group_count;
          g++) {
-        const struct value *found = found_promotion(p, g);
+        const struct value *found = running_promotion(p, g);
 
         VALUE_EACH (resource, &g->resources)
             has_promotion |= promoted_name(resource)[0] != '\0';
-        if (found != NULL && !field_equals(g->view, "owner", placement_of(p, g)->node))
-            hand_over_object(p->h,
-                             "The primary of %s has moved since the release, so outdated "
-                             "attributes could get a stale copy promoted. Give a new CIB with "
-                             "--cib, or delete these: %s.",
-                             promoted_name(found), names);
+        if (found != NULL && !field_equals(g->view, "owner", location_of(p, g)->node))
+            hand_over_block(p->h,
+                            "The primary of %s has moved since the release, so outdated "
+                            "attributes could get a stale copy promoted. Give a new CIB with "
+                            "--cib, or delete these: %s.",
+                            promoted_name(found), names);
     }
     if (has_promotion && p->h->obstacles.len == 0)
-        routine_note(&p->s->routine,
-                     "! without --cib, these attributes stay as they were at the release; update "
-                     "them if another manager has run the agents since: %s",
-                     names);
+        routine_print(&p->s->routine,
+                      "! without --cib, these attributes stay as they were at the release; update "
+                      "them if another manager has run the agents since: %s",
+                      names);
 }
 
 static bool check_without_cib(struct plan *p)
@@ -486,14 +488,14 @@ static bool check_without_cib(struct plan *p)
         return false;
     struct value all = tree_array_at(answer, "attributes");
     if (tree_find_named(&all, NEEDS_CIB) != NULL)
-        hand_over_object(p->h, "An adoption from a CIB is unfinished, and only the CIB has the "
-                               "services that wait to start. Give it with --cib. If it is lost, "
-                               "run `holdfast attribute delete " NEEDS_CIB "`.");
+        hand_over_block(p->h, "An adoption from a CIB is unfinished, and only the CIB has the "
+                              "services that wait to start. Give it with --cib. If it is lost, "
+                              "run `holdfast attribute delete " NEEDS_CIB "`.");
     VALUE_EACH (item, &all)
-        if (hand_over_is_lasting(item) && !value_has_str(&names, value_text(item, "name")))
+        if (attribute_is_permanent(item) && !value_has_str(&names, value_text(item, "name")))
             tree_append(p->a, &names, tree_text(value_text(item, "name")));
     if (names.len > 0 && cluster_mode(p->s->status, "cluster-released") != NULL)
-        check_attributes(p, text_value(p->a, &names));
+        check_outdated_attributes(p, text_value(p->a, &names));
     return true;
 }
 
@@ -506,7 +508,7 @@ static bool is_refusal(uint64_t code)
            code != ERROR_INVALID_STATE;
 }
 
-static bool rehearse(struct plan *p)
+static bool simulate_steps(struct plan *p)
 {
     const struct value *all = &p->h->steps, *answer;
     struct routine *r = &p->s->routine;
@@ -514,11 +516,10 @@ static bool rehearse(struct plan *p)
     unsigned waits = 0;
     struct call call;
 
-    for (uint32_t i = 0; i < all->len && steps.len < REHEARSED_STEPS_MAX; i++) {
+    for (uint32_t i = 0; i < all->len && steps.len < DRY_RUN_STEPS_MAX; i++) {
         if (!field_equals(&all->items[i], "method", "wait"))
             tree_append(p->a, &steps, all->items[i]);
-        else if (!field_equals(&all->items[i - 1], "method", "wait") &&
-                 waits++ < REHEARSED_WAITS_MAX)
+        else if (!field_equals(&all->items[i - 1], "method", "wait") && waits++ < DRY_RUN_WAITS_MAX)
             tree_append(p->a, &steps, tree_map_of(p->a, "method", tree_text("wait")));
     }
     call_init(&call, "whatif.run", false);
@@ -530,10 +531,10 @@ static bool rehearse(struct plan *p)
         const struct value *reply = &replies.items[i];
 
         if (is_refusal(value_number(reply, "code")))
-            hand_over_object(p->h, "The call %s would be refused for %s: %s (%s).",
-                             value_text(&steps.items[i], "method"),
-                             value_text(&steps.items[i], "name"), value_text(reply, "message"),
-                             value_text(reply, "detail"));
+            hand_over_block(p->h, "The call %s would be refused for %s: %s (%s).",
+                            value_text(&steps.items[i], "method"),
+                            value_text(&steps.items[i], "name"), value_text(reply, "message"),
+                            value_text(reply, "detail"));
     }
     return true;
 }
@@ -559,21 +560,21 @@ bool cluster_adopt_plan(struct hand_over *h)
         return false;
     p.nodes = tree_array_at(s->status, "nodes");
     p.running = sorted_map(p.a, value_get_map(h->expected, "running"));
-    p.wanted = sorted_map(p.a, value_get_map(h->expected, "wanted"));
+    p.desired = sorted_map(p.a, value_get_map(h->expected, "wanted"));
     p.of = arena_alloc(p.a, (s->group_count + 1) * sizeof *p.of);
     if (h->expected == NULL && cluster_mode(s->status, "cluster-stopped") != NULL)
-        hand_over_object(h, "The cluster is stopped: run `holdfast cluster start`, or first "
-                            "`holdfast cluster release` if another manager runs the services.");
+        hand_over_block(h, "The cluster is stopped: run `holdfast cluster start`, or first "
+                           "`holdfast cluster release` if another manager runs the services.");
     for (unsigned i = 0; i < s->group_count; i++)
-        locate(&p, &s->groups[i]);
+        locate_group(&p, &s->groups[i]);
     check_definition(&p);
     if (h->expected == NULL && !check_without_cib(&p))
         return false;
-    if (h->obstacles.len == 0 && (!add_steps(&p) || !rehearse(&p)))
+    if (h->obstacles.len == 0 && (!add_adoption_steps(&p) || !simulate_steps(&p)))
         return false;
     for (unsigned i = 0; h->obstacles.len == 0 && i < s->group_count; i++)
-        add_starts(&p, &s->groups[i]);
+        add_start_steps(&p, &s->groups[i]);
     if (h->expected != NULL)
         add_step(&p, &h->starts, "attribute.delete", NEEDS_CIB);
-    return hand_over_is_clear(h, "adopted", "fix that, and repeat the command");
+    return hand_over_check_obstacles(h, "adopted", "fix that, and repeat the command");
 }

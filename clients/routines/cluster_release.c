@@ -16,42 +16,43 @@ bool cluster_release_plan(struct hand_over *h)
         const struct value *p = &h->probes.pairs[i].value;
 
         if (field_equals(p, "state", "managed") && value_text(p, "obstacle")[0] != '\0')
-            hand_over_object(h, "Resource %s on %s cannot be let go while it runs: %s.",
-                             value_text(p, "resource"), value_text(p, "node"),
-                             value_text(p, "obstacle"));
+            hand_over_block(h, "Resource %s on %s cannot be let go while it runs: %s.",
+                            value_text(p, "resource"), value_text(p, "node"),
+                            value_text(p, "obstacle"));
     }
-    if (!hand_over_is_clear(h, "released",
-                            "fix that: start all nodes, and take resources that cannot be let go "
-                            "offline"))
+    if (!hand_over_check_obstacles(
+            h, "released",
+            "fix that: start all nodes, and take resources that cannot be let go "
+            "offline"))
         return false;
     schedule_announce(s, "release");
     return true;
 }
 
 /* Probe again, which also removes the drop-ins from the nodes that ran nothing. */
-static void verify(struct hand_over *h)
+static void verify_release(struct hand_over *h)
 {
     struct routine *r = &h->schedule.routine;
     const struct value before = h->probes;
 
-    hand_over_note_probes(h, routine_read(r, "cluster.probe", NULL, r->arena), false);
+    hand_over_store_probes(h, routine_read(r, "cluster.probe", NULL, r->arena), false);
     for (uint32_t i = 0; i < h->probes.len; i++) {
         const struct value *p = &h->probes.pairs[i].value;
         const struct value was = tree_find_sorted(&before, h->probes.pairs[i].key.str);
         const char *name = value_text(p, "resource"), *node = value_text(p, "node");
 
         if (field_equals(p, "state", "managed"))
-            hand_over_object(h, "Holdfast still manages %s on %s.", name, node);
+            hand_over_block(h, "Holdfast still manages %s on %s.", name, node);
         else if (field_equals(p, "state", "stopped") && field_equals(&was, "state", "managed"))
-            routine_note(r, "! %s is not running on %s", name, node);
+            routine_print(r, "! %s is not running on %s", name, node);
         else if (field_equals(p, "state", "unknown") && value_is_true(p, "possible"))
-            routine_note(r, "! %s could not be checked on %s: %s", name, node,
-                         value_text(p, "obstacle"));
+            routine_print(r, "! %s could not be checked on %s: %s", name, node,
+                          value_text(p, "obstacle"));
     }
 }
 
 /* A stop leaves its reservation, which would keep another manager from moving the service. */
-static void free_disks(struct hand_over *h)
+static void release_reservations(struct hand_over *h)
 {
     struct routine *r = &h->schedule.routine;
     const char *last = ""; /* The probes are sorted by resource. */
@@ -67,12 +68,12 @@ static void free_disks(struct hand_over *h)
         call_init(&call, "disk.release", true);
         call_str(&call, "name", last);
         if (routine_call(r, &call, r->arena, &refusal) != NULL)
-            routine_note(r, "  the reservation of %s is removed", last);
+            routine_print(r, "  the reservation of %s is removed", last);
         else if (refusal.reason != NULL)
-            hand_over_object(h,
-                             "The disk of %s is still reserved: %s. Fix that, and run `holdfast "
-                             "disk release %s`.",
-                             last, refusal.text, shell_operand(last).text);
+            hand_over_block(h,
+                            "The disk of %s is still reserved: %s. Fix that, and run `holdfast "
+                            "disk release %s`.",
+                            last, refusal.text, shell_operand(last).text);
     }
 }
 
@@ -82,17 +83,17 @@ struct routine_result cluster_release_run(struct hand_over *h)
     struct value commands = TREE_ARRAY;
 
     s->routine.ignores_locks = true; /* A release interrupts no work. */
-    if (!hand_over_enter(h, "released"))
+    if (!hand_over_set_mode(h, "released"))
         return (struct routine_result){.document = TREE_NIL,
                                        .standing = "Nothing was released",
                                        .advice = "holdfast cluster status"};
     if (cluster_stop_take_offline(s, "released") && s->routine.halt.reason == NULL) {
-        verify(h);
+        verify_release(h);
         if (h->obstacles.len == 0)
-            free_disks(h);
+            release_reservations(h);
         commands = pacemaker_commands_show(h);
     }
-    struct routine_result result = schedule_end(
+    struct routine_result result = schedule_finish(
         s, "release",
         "all services are released, and holdfastd can be stopped; `holdfast cluster adopt` takes "
         "them back",

@@ -42,8 +42,8 @@ static struct setback primary_unavailable(struct schedule *s, const struct sched
 static const char *former_node(struct schedule *s, struct scheduled_group *g, uint64_t id)
 {
     /* An offline of the group's other resources has not made another copy the primary. */
-    bool may_have_run =
-        schedule_is_touched(s, g) && !field_equals(find_promotion(g), "at_cluster_start", "starts");
+    bool may_have_run = schedule_changed_since_stop(s, g) &&
+                        !field_equals(find_promotion(g), "at_cluster_start", "starts");
 
     if (g->set != NULL || may_have_run || !field_equals(g->view, "state", "Offline"))
         return NULL;
@@ -56,17 +56,17 @@ static const char *former_node(struct schedule *s, struct scheduled_group *g, ui
     return NULL;
 }
 
-static bool is_up(const struct schedule *s, const char *node)
+static bool node_is_up(const struct schedule *s, const char *node)
 {
     struct value nodes = tree_array_at(s->status, "nodes");
 
     return field_equals(tree_find_named(&nodes, node), "state", "Up");
 }
 
-static void add_if_recorded(struct schedule *s, struct scheduled_group *g,
-                            const struct value *object)
+static void schedule_if_recorded(struct schedule *s, struct scheduled_group *g,
+                                 const struct value *object)
 {
-    struct value owner = tree_find_sorted(&s->record, schedule_entry(s, g, object));
+    struct value owner = tree_find_sorted(&s->record, schedule_record_key(s, g, object));
 
     if (owner.type != VALUE_UINT || schedule_keeps_offline(s, g, object))
         return;
@@ -89,44 +89,44 @@ bool cluster_start_plan(struct schedule *s)
         struct scheduled_group *g = &s->groups[i];
 
         if (g->resources.len > 0)
-            add_if_recorded(s, g, g->view);
+            schedule_if_recorded(s, g, g->view);
         VALUE_EACH (resource, &g->resources)
-            add_if_recorded(s, g, resource);
+            schedule_if_recorded(s, g, resource);
     }
     return ok;
 }
 
 /* Warn of the nodes that are down, and return whether there are any. */
-static bool warn_of_nodes(struct schedule *s)
+static bool warn_of_down_nodes(struct schedule *s)
 {
     bool any = false;
 
     VALUE_EACH (n, value_get(s->status, "nodes")) {
         if (value_is_true(n, "witness") || !field_equals(n, "state", "Down"))
             continue;
-        routine_note(&s->routine,
-                     "! node %s is Down: its groups would start elsewhere, but a primary that was "
-                     "stopped there would stay offline",
-                     value_text(n, "name"));
+        routine_print(&s->routine,
+                      "! node %s is Down: its groups would start elsewhere, but a primary that was "
+                      "stopped there would stay offline",
+                      value_text(n, "name"));
         any = true;
     }
     return any;
 }
 
-static bool has_entry(const struct schedule *s, const struct scheduled_group *g,
-                      const struct value *object)
+static bool record_has_entry(const struct schedule *s, const struct scheduled_group *g,
+                             const struct value *object)
 {
-    return tree_find_sorted(&s->record, schedule_entry(s, g, object)).type == VALUE_UINT;
+    return tree_find_sorted(&s->record, schedule_record_key(s, g, object)).type == VALUE_UINT;
 }
 
 /* Return whether the record asks for the start of `resource`. Otherwise it was offline before this
  * stop, and what keeps it offline is the mark from an earlier stop. */
-static bool is_recorded(const struct schedule *s, const struct scheduled_group *g,
-                        const struct value *resource)
+static bool is_start_recorded(const struct schedule *s, const struct scheduled_group *g,
+                              const struct value *resource)
 {
     const struct scheduled_group *set = g->set;
 
-    if (has_entry(s, g, g->view) || has_entry(s, g, resource))
+    if (record_has_entry(s, g, g->view) || record_has_entry(s, g, resource))
         return true;
     if (set == NULL)
         return false;
@@ -135,20 +135,20 @@ static bool is_recorded(const struct schedule *s, const struct scheduled_group *
                        !field_equals(set->view, "persistent", "Online");
     const char *original = value_text(resource, "original");
 
-    return follows_set && is_recorded(s, set, tree_find_named(&set->resources, original));
+    return follows_set && is_start_recorded(s, set, tree_find_named(&set->resources, original));
 }
 
-static void warn_of_offlines(struct schedule *s, const struct scheduled_group *g)
+static void warn_of_kept_offline(struct schedule *s, const struct scheduled_group *g)
 {
     bool is_whole = schedule_keeps_offline(s, g, g->view);
 
     VALUE_EACH (resource, &g->resources) {
         const struct value *object = is_whole ? g->view : resource;
 
-        if (!schedule_keeps_offline(s, g, object) || !is_recorded(s, g, resource))
+        if (!schedule_keeps_offline(s, g, object) || !is_start_recorded(s, g, resource))
             continue;
-        routine_note(&s->routine, "! %s %s was taken offline after the stop, and stays offline",
-                     is_whole ? "group" : "resource", value_text(object, "name"));
+        routine_print(&s->routine, "! %s %s was taken offline after the stop, and stays offline",
+                      is_whole ? "group" : "resource", value_text(object, "name"));
         if (is_whole)
             return;
     }
@@ -159,14 +159,14 @@ bool cluster_start_announce(struct schedule *s)
     schedule_announce(s, "start");
     for (const struct scheduled_group *g = s->groups; g < s->groups + s->group_count; g++)
         if (g->set == NULL || !schedule_keeps_offline(s, g->set, g->set->view))
-            warn_of_offlines(s, g);
+            warn_of_kept_offline(s, g);
     if (value_get_map(s->status, "cluster_maintenance") != NULL)
-        routine_note(&s->routine,
-                     "! nothing is monitored until `holdfast cluster maintenance off`");
-    return s->call_count > 0 && warn_of_nodes(s);
+        routine_print(&s->routine,
+                      "! nothing is monitored until `holdfast cluster maintenance off`");
+    return s->call_count > 0 && warn_of_down_nodes(s);
 }
 
-static void explain_primary(struct schedule *s, struct scheduled_call *call)
+static void explain_primary_failure(struct schedule *s, struct scheduled_call *call)
 {
     struct action *action = &call->action;
     const char *why = arena_printf(s->routine.arena, "%s cannot be the primary again (%s)",
@@ -176,7 +176,7 @@ static void explain_primary(struct schedule *s, struct scheduled_call *call)
 }
 
 /* Return whether a primary returns only with `member`. A spare would keep that member's place. */
-static bool carries_primary(const struct schedule *s, const struct scheduled_group *member)
+static bool primary_needs_member(const struct schedule *s, const struct scheduled_group *member)
 {
     if (member->set->calls > 0 && !field_equals(member->set->view, "persistent", "Offline"))
         return false; /* The operator has started the set. */
@@ -192,16 +192,16 @@ static bool carries_primary(const struct schedule *s, const struct scheduled_gro
 }
 
 /* Return whether the start of a set or spare is held back, lest a spare replace such a member. */
-static bool hold_spares(struct schedule *s, struct scheduled_call *call)
+static bool hold_back_spares(struct schedule *s, struct scheduled_call *call)
 {
     const struct scheduled_group *set = call->group;
 
     if (set->set != NULL && tree_find_sorted(&s->record, call->entry).uint == 0 &&
         value_number(set->set->view, "copies") < tree_array_at(set->set->view, "members").len &&
-        !schedule_is_touched(s, set))
+        !schedule_changed_since_stop(s, set))
         set = set->set;
     for (const struct scheduled_group *m = s->groups; m < s->groups + s->group_count; m++) {
-        if (m->set != set || m->setback.reason == NULL || !carries_primary(s, m))
+        if (m->set != set || m->setback.reason == NULL || !primary_needs_member(s, m))
             continue;
         const char *why = arena_printf(
             s->routine.arena, "a spare would replace %s on the former primary's node", m->name);
@@ -212,8 +212,8 @@ static bool hold_spares(struct schedule *s, struct scheduled_call *call)
 }
 
 /* Find a provider for which the start of `g` would be queued. Returns its view in `a`, or NULL. */
-static const struct value *find_awaited(struct schedule *s, const struct scheduled_group *g,
-                                        struct arena *a)
+static const struct value *find_missing_provider(struct schedule *s,
+                                                 const struct scheduled_group *g, struct arena *a)
 {
     VALUE_EACH (need, value_get(routine_read_group(&s->routine, g->name, a), "providers")) {
         const struct value *provider = routine_read_group(&s->routine, value_text(need, "name"), a);
@@ -229,10 +229,10 @@ static const struct value *find_awaited(struct schedule *s, const struct schedul
 
 /* A queued start forgets its node, so a primary must not be queued. Returns whether the call is
  * held back; *ret_is_coming says whether the provider is starting. */
-static bool hold_primary(struct schedule *s, struct scheduled_call *call, bool *ret_is_coming)
+static bool hold_back_primary(struct schedule *s, struct scheduled_call *call, bool *ret_is_coming)
 {
     struct arena a = {0};
-    const struct value *provider = find_awaited(s, call->group, &a);
+    const struct value *provider = find_missing_provider(s, call->group, &a);
     bool is_held = provider != NULL;
 
     *ret_is_coming = field_equals(provider, "state", "Pending");
@@ -248,7 +248,7 @@ static bool hold_primary(struct schedule *s, struct scheduled_call *call, bool *
 }
 
 /* The set has enough copies, so only restore the desired state of the member or its resource. */
-static void restore_spare(struct schedule *s, struct action *action)
+static void restore_desired_state(struct schedule *s, struct action *action)
 {
     struct call call;
 
@@ -270,44 +270,45 @@ static bool begin_start(struct schedule *s, struct scheduled_call *call, uint64_
         action->setback = g->setback;
         return true;
     }
-    if (hold_spares(s, call))
+    if (hold_back_spares(s, call))
         return true;
-    if (is_primary(g) && action->node != NULL && hold_primary(s, call, &is_coming))
+    if (is_primary(g) && action->node != NULL && hold_back_primary(s, call, &is_coming))
         return !is_coming || waited_ms >= SCORE_MS_MAX;
     if (action_begin(&s->routine, action) || s->routine.halt.reason != NULL)
         return true;
     if (action->setback.code == ERROR_CANCELLED) { /* A client has taken it offline. */
-        routine_note(&s->routine, "! %s stays offline: %s", action->name, action->setback.text);
+        routine_print(&s->routine, "! %s stays offline: %s", action->name, action->setback.text);
         action->setback = (struct setback){0};
         return true;
     }
     if (action->setback.code == ERROR_INVALID_STATE)
         return waited_ms >= BUSY_MS_MAX;
     if (action->setback.code == ERROR_INVALID_PARAMETER && g->set != NULL && g->set->calls == 0) {
-        restore_spare(s, action);
+        restore_desired_state(s, action);
         return true;
     }
     if (is_primary(g) && waited_ms < SCORE_MS_MAX &&
-        is_up(s, action->node != NULL ? action->node : value_text(g->view, "owner")))
+        node_is_up(s, action->node != NULL ? action->node : value_text(g->view, "owner")))
         return false;
-    if (g->set != NULL && g->set->calls > 0 && !carries_primary(s, g)) {
-        routine_note(&s->routine, "! group %s cannot start, so a spare may take its place: %s",
-                     g->name, action->setback.text);
+    if (g->set != NULL && g->set->calls > 0 && !primary_needs_member(s, g)) {
+        routine_print(&s->routine, "! group %s cannot start, so a spare may take its place: %s",
+                      g->name, action->setback.text);
         action->setback = (struct setback){0};
     } else if (action->node != NULL && is_primary(g)) {
-        explain_primary(s, call);
+        explain_primary_failure(s, call);
     } else if (action->node != NULL) {
-        routine_note(&s->routine, "! group %s cannot return to %s: %s", g->name, action->node,
-                     action->setback.text);
+        routine_print(&s->routine, "! group %s cannot return to %s: %s", g->name, action->node,
+                      action->setback.text);
         action->node = NULL;
         action->setback = (struct setback){0};
-        return strcmp(action->method, "group.move") == 0 && is_up(s, value_text(g->view, "owner"));
+        return strcmp(action->method, "group.move") == 0 &&
+               node_is_up(s, value_text(g->view, "owner"));
     }
     return true;
 }
 
 /* Keep only the entries whose start has failed, for the next attempt. */
-static void forget_started(struct schedule *s)
+static void remove_started_entries(struct schedule *s)
 {
     struct value started = TREE_MAP;
 
@@ -334,9 +335,9 @@ struct routine_result cluster_start_run(struct schedule *s)
         s->run = stop_record_claim(&s->routine);
         schedule_run(s, begin_start, "started");
         if (s->routine.halt.reason == NULL)
-            forget_started(s);
+            remove_started_entries(s);
     }
-    return schedule_end(
+    return schedule_finish(
         s, "start",
         s->call_count > 0
             ? "the stop has ended, and the groups that waited for that are online again"

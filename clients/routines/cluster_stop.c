@@ -6,16 +6,17 @@
 #include "clients/routines/routines.h"
 #include "groupmgr/promotion.h"
 
-enum extent { WHOLE, BY_RESOURCE, BY_MEMBER };
+enum granularity { WHOLE, BY_RESOURCE, BY_MEMBER };
 
-static bool is_desired(const struct value *object)
+static bool is_desired_online(const struct value *object)
 {
     return field_equals(object, "persistent", "Online");
 }
 
-static bool is_wanted(const struct scheduled_group *g, const struct value *resource)
+static bool resource_should_run(const struct scheduled_group *g, const struct value *resource)
 {
-    return is_desired(field_equals(resource, "persistent", "inherited") ? g->view : resource);
+    return is_desired_online(field_equals(resource, "persistent", "inherited") ? g->view
+                                                                               : resource);
 }
 
 static bool is_offline(const struct value *object)
@@ -23,61 +24,63 @@ static bool is_offline(const struct value *object)
     return field_equals(object, "state", "Offline") && !value_is_true(object, "may_still_run");
 }
 
-static unsigned count_wanted(const struct scheduled_group *g)
+static unsigned count_desired(const struct scheduled_group *g)
 {
     unsigned count = 0;
 
     VALUE_EACH (resource, &g->resources)
-        count += is_wanted(g, resource);
+        count += resource_should_run(g, resource);
     return count;
 }
 
 /* Calls for the resources of a set leave out a member that a client has taken offline. */
-static enum extent extent_for_member(const struct scheduled_group *m)
+static enum granularity granularity_for_member(const struct scheduled_group *m)
 {
-    if (is_desired(m->set->view) && !is_desired(m->view) && count_wanted(m) == 0)
+    if (is_desired_online(m->set->view) && !is_desired_online(m->view) && count_desired(m) == 0)
         return BY_RESOURCE;
     VALUE_EACH (copy, &m->resources)
-        if (is_wanted(m, copy) !=
-            is_wanted(m->set, tree_find_named(&m->set->resources, value_text(copy, "original"))))
+        if (resource_should_run(m, copy) !=
+            resource_should_run(m->set,
+                                tree_find_named(&m->set->resources, value_text(copy, "original"))))
             return BY_MEMBER;
     return WHOLE;
 }
 
-static enum extent extent_of(const struct schedule *s, const struct scheduled_group *g)
+static enum granularity granularity_of(const struct schedule *s, const struct scheduled_group *g)
 {
-    enum extent extent =
-        count_wanted(g) == (is_desired(g->view) ? g->resources.len : 0) ? WHOLE : BY_RESOURCE;
+    enum granularity granularity =
+        count_desired(g) == (is_desired_online(g->view) ? g->resources.len : 0) ? WHOLE
+                                                                                : BY_RESOURCE;
 
     VALUE_EACH (member, value_get(g->view, "members")) {
-        const struct scheduled_group *m = schedule_group(s, value_text(member, "name"));
-        enum extent needed = m != NULL && m->set == g ? extent_for_member(m) : WHOLE;
+        const struct scheduled_group *m = schedule_find_group(s, value_text(member, "name"));
+        enum granularity needed = m != NULL && m->set == g ? granularity_for_member(m) : WHOLE;
 
-        extent = needed > extent ? needed : extent;
+        granularity = needed > granularity ? needed : granularity;
     }
-    return extent;
+    return granularity;
 }
 
 /* Get the objects of `g` that `cluster start` must bring online. Leave out a resource that is
  * offline because of a provider's desired state: its start would start the provider, too. */
-static struct value wanted_resources(struct arena *a, const struct scheduled_group *g)
+static struct value resources_to_restart(struct arena *a, const struct scheduled_group *g)
 {
-    struct value wanted = TREE_ARRAY;
+    struct value desired = TREE_ARRAY;
 
     VALUE_EACH (r, &g->resources) {
         bool is_blocked = false;
 
         VALUE_EACH (provider, value_get(r, "providers"))
-            is_blocked |= tree_find_named(&wanted, text_value(a, provider)) == NULL;
-        if (is_wanted(g, r) && !(is_blocked && is_offline(r)))
-            tree_append(a, &wanted, *r);
+            is_blocked |= tree_find_named(&desired, text_value(a, provider)) == NULL;
+        if (resource_should_run(g, r) && !(is_blocked && is_offline(r)))
+            tree_append(a, &desired, *r);
     }
-    return wanted;
+    return desired;
 }
 
 /* Get the node that runs `group`, or "". A node that only owns it may lack a primary's data.
  * A primary still runs if another resource has made its group Failed. */
-static const char *running_on(const struct value *group)
+static const char *node_running_group(const struct value *group)
 {
     bool runs = state_is_running(value_text(group, "state"));
 
@@ -88,31 +91,33 @@ static const char *running_on(const struct value *group)
 }
 
 /* `node` is where the group runs; "" if it does not. */
-static void add_entries(const struct schedule *s, const struct scheduled_group *g,
-                        enum extent extent, const char *node, struct value *entries)
+static void add_record_entries(const struct schedule *s, const struct scheduled_group *g,
+                               enum granularity granularity, const char *node,
+                               struct value *entries)
 {
     struct arena *a = s->routine.arena;
-    struct value nodes = tree_array_at(s->status, "nodes"), wanted = wanted_resources(a, g);
+    struct value nodes = tree_array_at(s->status, "nodes"), desired = resources_to_restart(a, g);
     struct value id = tree_uint(value_number(tree_find_named(&nodes, node), "id"));
 
-    if (extent == WHOLE && wanted.len > 0)
-        tree_put(a, entries, schedule_entry(s, g, g->view), id);
-    for (uint32_t i = 0; extent == BY_RESOURCE && i < wanted.len; i++)
-        tree_put(a, entries, schedule_entry(s, g, &wanted.items[i]), id);
+    if (granularity == WHOLE && desired.len > 0)
+        tree_put(a, entries, schedule_record_key(s, g, g->view), id);
+    for (uint32_t i = 0; granularity == BY_RESOURCE && i < desired.len; i++)
+        tree_put(a, entries, schedule_record_key(s, g, &desired.items[i]), id);
 }
 
 /* Groups that do not run go first. Otherwise they would start on the capacity that others free. */
-static void add_calls(struct schedule *s, struct scheduled_group *g, enum extent extent)
+static void add_offline_calls(struct schedule *s, struct scheduled_group *g,
+                              enum granularity granularity)
 {
-    struct value wanted = wanted_resources(s->routine.arena, g);
+    struct value desired = resources_to_restart(s->routine.arena, g);
     unsigned stage = is_offline(g->view) ? 0 : UINT32_MAX - g->depth;
 
-    if (extent == WHOLE && (wanted.len > 0 || !is_offline(g->view)))
+    if (granularity == WHOLE && (desired.len > 0 || !is_offline(g->view)))
         schedule_add(s, g, g->view, "offline", stage);
-    for (uint32_t i = g->resources.len; extent == BY_RESOURCE && i-- > 0;) {
+    for (uint32_t i = g->resources.len; granularity == BY_RESOURCE && i-- > 0;) {
         const struct value *r = &g->resources.items[i];
 
-        if (!is_offline(r) || tree_find_named(&wanted, value_text(r, "name")) != NULL)
+        if (!is_offline(r) || tree_find_named(&desired, value_text(r, "name")) != NULL)
             schedule_add(s, g, r, "offline", stage);
     }
 }
@@ -125,15 +130,16 @@ bool cluster_stop_plan(struct schedule *s)
     s->entries = TREE_MAP;
     for (unsigned i = 0; ok && i < s->group_count; i++) {
         struct scheduled_group *g = &s->groups[i];
-        enum extent of_set = g->set != NULL ? extent_of(s, g->set) : BY_MEMBER;
+        enum granularity of_set = g->set != NULL ? granularity_of(s, g->set) : BY_MEMBER;
 
         if (of_set == BY_MEMBER) {
-            add_entries(s, g, extent_of(s, g), running_on(g->view), &s->entries);
-            add_calls(s, g, extent_of(s, g));
+            add_record_entries(s, g, granularity_of(s, g), node_running_group(g->view),
+                               &s->entries);
+            add_offline_calls(s, g, granularity_of(s, g));
         } else if (!is_offline(g->view) && value_number(g->set->view, "copies") <
                                                tree_array_at(g->set->view, "members").len) {
             /* These members have the data, and spares do not. */
-            add_entries(s, g, of_set, running_on(g->view), &s->entries);
+            add_record_entries(s, g, of_set, node_running_group(g->view), &s->entries);
         }
     }
     return ok;
@@ -171,36 +177,37 @@ void cluster_stop_announce(struct schedule *s)
 
     schedule_announce(s, "stop");
     if (cluster_mode(s->status, "roll-running") != NULL)
-        routine_note(&s->routine, "! a roll is running, and goes on");
+        routine_print(&s->routine, "! a roll is running, and goes on");
     if (tree_array_at(s->status, "maintenance").len > 0)
-        routine_note(&s->routine, "! the stop ends the maintenance of %s",
-                     text_field(a, s->status, "maintenance"));
+        routine_print(&s->routine, "! the stop ends the maintenance of %s",
+                      text_field(a, s->status, "maintenance"));
     if (value_get_map(s->status, "cluster_maintenance") != NULL)
-        routine_note(&s->routine, "! the cluster is in maintenance, and stays so");
+        routine_print(&s->routine, "! the cluster is in maintenance, and stays so");
 }
 
 /* Add to `changes` the deletion of the older entries of `g`, if a client has decided otherwise
  * since. A group that is partly wanted keeps those of its resources: a start was interrupted. */
-static void drop_outdated(struct schedule *s, const struct scheduled_group *g,
-                          struct value *changes)
+static void drop_outdated_entries(struct schedule *s, const struct scheduled_group *g,
+                                  struct value *changes)
 {
     uint32_t count_before = changes->len;
     bool has_calls = g->calls > 0 || (g->set != NULL && g->set->calls > 0);
 
-    if (has_calls ? !schedule_is_touched(s, g) : !schedule_keeps_offline(s, g, g->view))
+    if (has_calls ? !schedule_changed_since_stop(s, g) : !schedule_keeps_offline(s, g, g->view))
         return;
-    bool keeps_resources = count_wanted(g) > 0 && extent_of(s, g) == BY_RESOURCE;
+    bool keeps_resources = count_desired(g) > 0 && granularity_of(s, g) == BY_RESOURCE;
     for (uint32_t i = 0; i <= (keeps_resources ? 0 : g->resources.len); i++) {
-        const char *entry = schedule_entry(s, g, i == 0 ? g->view : &g->resources.items[i - 1]);
+        const char *entry =
+            schedule_record_key(s, g, i == 0 ? g->view : &g->resources.items[i - 1]);
 
         if (tree_find_sorted(&s->record, entry).type != VALUE_NIL)
             tree_put(s->routine.arena, changes, entry, TREE_NIL);
     }
     if (changes->len > count_before && g->calls == 0 && g->set == NULL)
-        routine_note(&s->routine,
-                     "! group %s was taken offline manually since the last stop, so `holdfast "
-                     "cluster start` will leave it offline",
-                     g->name);
+        routine_print(&s->routine,
+                      "! group %s was taken offline manually since the last stop, so `holdfast "
+                      "cluster start` will leave it offline",
+                      g->name);
 }
 
 static void write_record(struct schedule *s)
@@ -208,8 +215,8 @@ static void write_record(struct schedule *s)
     struct value changes = TREE_MAP;
 
     for (const struct scheduled_group *g = s->groups; g < s->groups + s->group_count; g++) {
-        drop_outdated(s, g, &changes);
-        tree_put(s->routine.arena, &changes, schedule_seen(s, g),
+        drop_outdated_entries(s, g, &changes);
+        tree_put(s->routine.arena, &changes, schedule_index_key(s, g),
                  tree_uint(value_number(g->view, "wanted_index")));
     }
     if (stop_record_write(&s->routine, s->run, &changes) != 0)
@@ -218,7 +225,7 @@ static void write_record(struct schedule *s)
 
 /* Record the present `wanted_index` of `g` and its members, or without `is_known` delete it. It is
  * absent during the stop's own call, so that a repeat never takes that call for a client's. */
-static void note_seen(struct schedule *s, const struct scheduled_group *g, bool is_known)
+static void record_desired_index(struct schedule *s, const struct scheduled_group *g, bool is_known)
 {
     struct value changes = TREE_MAP;
     struct arena a = {0};
@@ -227,7 +234,7 @@ static void note_seen(struct schedule *s, const struct scheduled_group *g, bool 
         if (m != g && m->set != g)
             continue;
         const struct value *now = is_known ? routine_read_group(&s->routine, m->name, &a) : NULL;
-        tree_put(&a, &changes, schedule_seen(s, m),
+        tree_put(&a, &changes, schedule_index_key(s, m),
                  now != NULL ? tree_uint(value_number(now, "wanted_index")) : TREE_NIL);
     }
     stop_record_write(&s->routine, s->run, &changes);
@@ -251,14 +258,15 @@ static const char *find_running_dependent(struct schedule *s, const struct sched
 
 /* A group may fail over while its dependents stop. A start on its former node would then promote
  * an outdated copy. If the stop has `waited`, the entries may have changed once already. */
-static void follow_owner(struct schedule *s, const struct scheduled_group *g, bool waited)
+static void record_current_owner(struct schedule *s, const struct scheduled_group *g, bool waited)
 {
     struct value changes = TREE_MAP;
     struct arena a = {0};
     const struct value *now = routine_read_group(&s->routine, g->name, &a);
 
-    if (now != NULL && (strcmp(running_on(now), running_on(g->view)) != 0 || waited))
-        add_entries(s, g, extent_of(s, g), running_on(now), &changes);
+    if (now != NULL &&
+        (strcmp(node_running_group(now), node_running_group(g->view)) != 0 || waited))
+        add_record_entries(s, g, granularity_of(s, g), node_running_group(now), &changes);
     arena_release(&a);
     for (uint32_t i = 0; i < changes.len; i++)
         tree_put(s->routine.arena, &s->entries, changes.pairs[i].key.str, changes.pairs[i].value);
@@ -281,28 +289,28 @@ static bool begin_stop(struct schedule *s, struct scheduled_call *call, uint64_t
         return true;
     }
     if (call->group->calls_done == 0)
-        follow_owner(s, call->group, waited);
+        record_current_owner(s, call->group, waited);
     action->flags = s->routine.ignores_locks ? FLAG_IGNORE_LOCKED : 0;
-    note_seen(s, call->group, false);
+    record_desired_index(s, call->group, false);
     bool is_accepted = action_begin(&s->routine, action);
     if (s->routine.halt.code != ERROR_TIMEOUT) /* Otherwise the call may yet be applied. */
-        note_seen(s, call->group, true);
+        record_desired_index(s, call->group, true);
     if (action->setback.code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS &&
         s->routine.waits_for_locks) { /* The lock is newer than the plan. */
         if (!waited)
-            routine_note(&s->routine, "waiting: %s", action->setback.text);
+            routine_print(&s->routine, "waiting: %s", action->setback.text);
         return false;
     }
     return is_accepted || action->setback.code != ERROR_INVALID_STATE || waited_ms >= BUSY_MS_MAX;
 }
 
 /* The operator is about to cut the power, so do not rely on the outcomes alone. */
-static void verify(struct schedule *s)
+static void verify_all_offline(struct schedule *s)
 {
     struct arena *a = s->routine.arena;
 
     VALUE_EACH (now, value_get(routine_read(&s->routine, "cluster.status", NULL, a), "groups")) {
-        struct scheduled_group *g = schedule_group(s, value_text(now, "name"));
+        struct scheduled_group *g = schedule_find_group(s, value_text(now, "name"));
         struct setback *setback = g != NULL ? &g->setback : &s->routine.halt;
 
         if (!is_offline(now) && setback->reason == NULL && value_get(now, "set") == NULL)
@@ -324,7 +332,7 @@ bool cluster_stop_take_offline(struct schedule *s, const char *done)
         return false;
     schedule_run(s, begin_stop, done);
     if (r->halt.reason == NULL)
-        verify(s);
+        verify_all_offline(s);
     if (stop_record_write(r, s->run, &TREE_MAP) == 0 && s->entries.len > 0)
         stop_record_write(r, 0, &s->entries);
     return true;
@@ -334,7 +342,7 @@ struct routine_result cluster_stop_run(struct schedule *s)
 {
     if (!cluster_stop_take_offline(s, "stopped"))
         return (struct routine_result){.document = TREE_NIL, .standing = "Nothing was stopped"};
-    return schedule_end(
+    return schedule_finish(
         s, "stop",
         "all groups are offline, and stay so until `holdfast cluster start`; the nodes can be "
         "powered off",

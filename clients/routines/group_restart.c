@@ -72,26 +72,27 @@ static void find_dependents(struct restart *s, const struct value *group)
 void group_restart_announce(struct restart *s)
 {
     VALUE_EACH (resource, &s->resources)
-        routine_note(&s->routine, "resource %s stops and starts again on %s",
-                     value_text(resource, "name"), text_owner(s->routine.arena, resource));
+        routine_print(&s->routine, "resource %s stops and starts again on %s",
+                      value_text(resource, "name"), text_owner(s->routine.arena, resource));
     find_dependents(s, s->before);
     VALUE_EACH (dependent, &s->dependents)
-        routine_note(&s->routine, "! group %s depends on it, and may be interrupted",
-                     value_text(dependent, "name"));
+        routine_print(&s->routine, "! group %s depends on it, and may be interrupted",
+                      value_text(dependent, "name"));
 }
 
-static void fail(struct restart *s, struct setback setback)
+static void record_failure(struct restart *s, struct setback setback)
 {
     if (s->failure.reason == NULL)
         s->failure = setback;
 }
 
-static void operate(struct restart *s, const char *method, const char *resource, uint32_t flags)
+static void run_operation(struct restart *s, const char *method, const char *resource,
+                          uint32_t flags)
 {
     struct action action = {.method = method, .name = resource, .group = s->name, .flags = flags};
 
     if (!action_begin(&s->routine, &action) || !action_await(&s->routine, &action))
-        fail(s, action.setback);
+        record_failure(s, action.setback);
 }
 
 /* Return whether a root that was stopped could be started again: a paused node refuses that. */
@@ -106,21 +107,23 @@ static bool can_start_roots(struct restart *s)
 
 /* Fail if another client has changed desired states during the restart, and return whether
  * `resource` is now to stay offline. */
-static bool is_overruled(struct restart *s, const struct value *group, const struct value *resource)
+static bool desired_state_was_changed(struct restart *s, const struct value *group,
+                                      const struct value *resource)
 {
     bool inherits = field_equals(resource, "persistent", "inherited");
 
     if (value_number(group, "wanted_index") == value_number(s->before, "wanted_index"))
         return false;
-    fail(s, (struct setback){"superseded",
-                             "another client has stopped or started the group's resources",
-                             ERROR_OPERATION_ABORTED});
+    record_failure(s,
+                   (struct setback){"superseded",
+                                    "another client has stopped or started the group's resources",
+                                    ERROR_OPERATION_ABORTED});
     return field_equals(inherits ? group : resource, "persistent", "Offline");
 }
 
 /* Start what ran before and is Offline now. After a failure, the cluster recovers the dependents.
  */
-static void start_stopped(struct restart *s)
+static void start_stopped_resources(struct restart *s)
 {
     const struct value *group = NULL;
 
@@ -131,10 +134,10 @@ static void start_stopped(struct restart *s)
             group = routine_read_group(&s->routine, s->name, s->routine.arena);
         struct value all = tree_array_at(group, "resources");
         const struct value *now = tree_find_named(&all, name);
-        if (!field_equals(now, "state", "Offline") || is_overruled(s, group, now) ||
+        if (!field_equals(now, "state", "Offline") || desired_state_was_changed(s, group, now) ||
             (s->failure.reason != NULL && !value_has_str(&s->roots, name)))
             continue;
-        operate(s, "resource.online", name, FLAG_ONLINE_TEMPORARY);
+        run_operation(s, "resource.online", name, FLAG_ONLINE_TEMPORARY);
         group = NULL;
     }
 }
@@ -151,16 +154,16 @@ static void restart_roots(struct restart *s)
         const char *root = text_value(s->routine.arena, &s->roots.items[i]);
 
         if (together && i > 0)
-            operate(s, "resource.offline", root, flags | FLAG_OFFLINE_TEMPORARY);
+            run_operation(s, "resource.offline", root, flags | FLAG_OFFLINE_TEMPORARY);
         else
-            operate(s, "resource.restart", root, flags);
+            run_operation(s, "resource.restart", root, flags);
     }
-    start_stopped(s);
+    start_stopped_resources(s);
     s->routine.first_signal = NULL;
 }
 
 /* Read a group again, and fail unless it runs as it did. Returns {name, state, owner}. */
-static struct value check(struct restart *s, const struct value *before)
+static struct value verify_group_runs(struct restart *s, const struct value *before)
 {
     struct arena *a = s->routine.arena;
     const char *name = value_text(before, "name");
@@ -170,16 +173,17 @@ static struct value check(struct restart *s, const struct value *before)
     tree_put(a, &entry, "state", tree_or_nil(value_get(now, "state")));
     tree_put(a, &entry, "owner", tree_or_nil(value_get(now, "owner")));
     if (!group_runs_as_before(now, before))
-        fail(s, (struct setback){"not-running", arena_printf(a, "group %s has not come back", name),
-                                 ERROR_RESOURCE_FAILED});
+        record_failure(s, (struct setback){"not-running",
+                                           arena_printf(a, "group %s has not come back", name),
+                                           ERROR_RESOURCE_FAILED});
     else if (before == s->before &&
              strcmp(value_text(now, "owner"), value_text(before, "owner")) != 0)
-        fail(s, (struct setback){"moved", "the group did not restart in place",
-                                 ERROR_HOST_NODE_NOT_AVAILABLE});
+        record_failure(s, (struct setback){"moved", "the group did not restart in place",
+                                           ERROR_HOST_NODE_NOT_AVAILABLE});
     return entry;
 }
 
-static const char *text_place(struct arena *a, const struct value *entry)
+static const char *text_placement(struct arena *a, const struct value *entry)
 {
     const char *owner = value_text(entry, "owner"), *state = value_text(entry, "state");
 
@@ -187,19 +191,19 @@ static const char *text_place(struct arena *a, const struct value *entry)
                         owner[0] != '\0' ? " on " : "", owner);
 }
 
-static struct routine_result report(struct restart *s, uint64_t elapsed_ms)
+static struct routine_result build_result(struct restart *s, uint64_t elapsed_ms)
 {
     struct arena *a = s->routine.arena;
-    struct value result = check(s, s->before), dependents = TREE_ARRAY;
+    struct value result = verify_group_runs(s, s->before), dependents = TREE_ARRAY;
 
     VALUE_EACH (item, &s->dependents)
-        tree_append(a, &dependents, check(s, item));
+        tree_append(a, &dependents, verify_group_runs(s, item));
     tree_put(a, &result, "outcome", tree_text(routine_outcome(&s->routine, &s->failure)));
     tree_put(a, &result, "elapsed_ms", tree_uint(elapsed_ms));
     tree_put(a, &result, "dependents", dependents);
     VALUE_EACH (dependent, &dependents)
-        routine_note(&s->routine, "  dependent group %s is %s", value_text(dependent, "name"),
-                     text_place(a, dependent));
+        routine_print(&s->routine, "  dependent group %s is %s", value_text(dependent, "name"),
+                      text_placement(a, dependent));
 
     bool is_abandoned = s->routine.halt.reason != NULL && s->roots.len > 1;
     const char *rest = is_abandoned ? ", and its stopped resources may stay offline"
@@ -209,10 +213,10 @@ static struct routine_result report(struct restart *s, uint64_t elapsed_ms)
     return (struct routine_result){
         .document = result,
         .success = arena_printf(a, "%s: restarted, and %s after %s", s->about,
-                                text_place(a, &result), text_duration(a, elapsed_ms)),
+                                text_placement(a, &result), text_duration(a, elapsed_ms)),
         .failure = s->failure,
         .about = s->about,
-        .standing = arena_printf(a, "Group %s is %s%s", s->name, text_place(a, &result), rest),
+        .standing = arena_printf(a, "Group %s is %s%s", s->name, text_placement(a, &result), rest),
         .advice = arena_printf(a, is_abandoned ? "holdfast group online %s" : "holdfast why %s",
                                shell_operand(s->name).text)};
 }
@@ -225,5 +229,5 @@ struct routine_result group_restart_run(struct restart *s)
     restart_roots(s);
     if (s->failure.reason == NULL)
         routine_await_groups(&s->routine, &s->dependents, false);
-    return report(s, clock_boot_ms() - begun_ms);
+    return build_result(s, clock_boot_ms() - begun_ms);
 }

@@ -13,26 +13,26 @@ static const char *probe_key(struct arena *a, const char *resource, const char *
     return arena_printf(a, "%s\n%s", resource, node);
 }
 
-void hand_over_note_probes(struct hand_over *h, const struct value *answer, bool minds_pacemaker)
+void hand_over_store_probes(struct hand_over *h, const struct value *answer, bool pacemaker_blocks)
 {
     struct arena *a = h->schedule.routine.arena;
 
     h->probes = TREE_MAP;
     h->obstacles = TREE_ARRAY;
     VALUE_EACH (f, value_get(answer, "findings"))
-        if (minds_pacemaker || !field_equals(f, "reason", "pacemaker-runs"))
-            hand_over_object(h, "%s %s", value_text(f, "text"), value_text(f, "fix"));
+        if (pacemaker_blocks || !field_equals(f, "reason", "pacemaker-runs"))
+            hand_over_block(h, "%s %s", value_text(f, "text"), value_text(f, "fix"));
     VALUE_EACH (p, value_get(answer, "probes")) {
         if (field_equals(p, "state", "unreleased"))
-            hand_over_object(h, "Holdfast's drop-ins may still keep %s from starting on %s: %s.",
-                             value_text(p, "resource"), value_text(p, "node"),
-                             value_text(p, "obstacle"));
+            hand_over_block(h, "Holdfast's drop-ins may still keep %s from starting on %s: %s.",
+                            value_text(p, "resource"), value_text(p, "node"),
+                            value_text(p, "obstacle"));
         tree_put(a, &h->probes, probe_key(a, value_text(p, "resource"), value_text(p, "node")), *p);
     }
     tree_sort(&h->probes);
 }
 
-bool hand_over_probe(struct hand_over *h, bool minds_pacemaker)
+bool hand_over_probe(struct hand_over *h, bool pacemaker_blocks)
 {
     struct routine *r = &h->schedule.routine;
     const struct value *answer;
@@ -47,7 +47,7 @@ bool hand_over_probe(struct hand_over *h, bool minds_pacemaker)
     call_init(&call, "cluster.probe", false);
     if (!r->program->read(r, &call, &answer))
         return false;
-    hand_over_note_probes(h, answer, minds_pacemaker);
+    hand_over_store_probes(h, answer, pacemaker_blocks);
     return true;
 }
 
@@ -60,7 +60,7 @@ struct value hand_over_find_probe(const struct hand_over *h, const char *resourc
     return probe;
 }
 
-void hand_over_object(struct hand_over *h, const char *format, ...)
+void hand_over_block(struct hand_over *h, const char *format, ...)
 {
     struct arena *a = h->schedule.routine.arena;
     char line[ROUTINE_LINE_BYTES];
@@ -86,7 +86,7 @@ const char *hand_over_obstacles(struct hand_over *h)
     return text;
 }
 
-bool hand_over_is_clear(struct hand_over *h, const char *verb, const char *advice)
+bool hand_over_check_obstacles(struct hand_over *h, const char *verb, const char *advice)
 {
     struct routine *r = &h->schedule.routine;
 
@@ -97,7 +97,7 @@ bool hand_over_is_clear(struct hand_over *h, const char *verb, const char *advic
     return h->obstacles.len == 0;
 }
 
-bool hand_over_enter(struct hand_over *h, const char *mode)
+bool hand_over_set_mode(struct hand_over *h, const char *mode)
 {
     struct routine *r = &h->schedule.routine;
     struct call call;
@@ -107,7 +107,7 @@ bool hand_over_enter(struct hand_over *h, const char *mode)
     return routine_call(r, &call, r->arena, NULL) != NULL;
 }
 
-bool hand_over_is_lasting(const struct value *attribute)
+bool attribute_is_permanent(const struct value *attribute)
 {
     return field_equals(attribute, "lifetime", "forever") &&
            strncmp(value_text(attribute, "name"), "holdfast-", strlen("holdfast-")) != 0;

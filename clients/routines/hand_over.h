@@ -29,23 +29,23 @@ struct routine_result cluster_adopt_run(struct hand_over *h);
 /* ------------------------------------------------- shared by the two routines */
 
 /* For a plan: probe all nodes. A node without an answer is an obstacle, and so is a running
- * Pacemaker if `minds_pacemaker`. */
-bool hand_over_probe(struct hand_over *h, bool minds_pacemaker);
+ * Pacemaker if `pacemaker_blocks`. */
+bool hand_over_probe(struct hand_over *h, bool pacemaker_blocks);
 /* Take the probes from an answer to cluster.probe instead. */
-void hand_over_note_probes(struct hand_over *h, const struct value *answer, bool minds_pacemaker);
+void hand_over_store_probes(struct hand_over *h, const struct value *answer, bool pacemaker_blocks);
 /* Get the Probe of a resource or original; nil if the node has none. */
 struct value hand_over_find_probe(const struct hand_over *h, const char *resource,
                                   const char *node);
-void hand_over_object(struct hand_over *h, const char *format, ...)
+void hand_over_block(struct hand_over *h, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Get the obstacles as one text; NULL: there are none. */
 const char *hand_over_obstacles(struct hand_over *h);
 /* For a plan: refuse it if there are obstacles. `verb` is "adopted" or "released". */
-bool hand_over_is_clear(struct hand_over *h, const char *verb, const char *advice);
+bool hand_over_check_obstacles(struct hand_over *h, const char *verb, const char *advice);
 /* Call cluster.management. A failure halts the routine. */
-bool hand_over_enter(struct hand_over *h, const char *mode);
+bool hand_over_set_mode(struct hand_over *h, const char *mode);
 /* Return whether an item of attribute.list lasts, and is one that another manager keeps too. */
-bool hand_over_is_lasting(const struct value *attribute);
+bool attribute_is_permanent(const struct value *attribute);
 
 /* pacemaker_commands.c: show the commands, after the last probe of a release, and return them. */
 struct value pacemaker_commands_show(struct hand_over *h);

@@ -14,8 +14,8 @@
 enum { PRIMARY_SCORE = 100000 };
 
 /* An empty `node` stands for the cluster, and a NULL `value` for a deletion. */
-static struct value command(struct arena *a, const char *node, const char *lifetime,
-                            const char *name, const char *value)
+static struct value crm_attribute_command(struct arena *a, const char *node, const char *lifetime,
+                                          const char *name, const char *value)
 {
     const char *place =
         node[0] != '\0' ? arena_printf(a, "--node=%s --lifetime=%s", shell_text(a, node), lifetime)
@@ -26,7 +26,8 @@ static struct value command(struct arena *a, const char *node, const char *lifet
                                   value != NULL ? shell_text(a, value) : ""));
 }
 
-static bool has(const struct value *all, const char *node, const char *name, bool is_temporary)
+static bool has_attribute(const struct value *all, const char *node, const char *name,
+                          bool is_temporary)
 {
     VALUE_EACH (item, all)
         if (field_equals(item, "name", name) && field_equals(item, "node", node) &&
@@ -36,7 +37,7 @@ static bool has(const struct value *all, const char *node, const char *name, boo
 }
 
 /* A node that lacks an attribute of the others may have lost it since the adoption. */
-static void add_lasting(struct hand_over *h, const struct value *all, struct value *to)
+static void add_permanent_attributes(struct hand_over *h, const struct value *all, struct value *to)
 {
     struct value names = TREE_ARRAY;
     struct arena *a = h->schedule.routine.arena;
@@ -44,35 +45,36 @@ static void add_lasting(struct hand_over *h, const struct value *all, struct val
     VALUE_EACH (one, all) {
         const char *node = value_text(one, "node"), *name = value_text(one, "name");
 
-        if (!hand_over_is_lasting(one))
+        if (!attribute_is_permanent(one))
             continue;
-        tree_append(a, to, command(a, node, "forever", name, value_text(one, "value")));
+        tree_append(a, to,
+                    crm_attribute_command(a, node, "forever", name, value_text(one, "value")));
         if (node[0] == '\0' || value_has_str(&names, name))
             continue;
         tree_append(a, &names, tree_text(name));
         VALUE_EACH (item, value_get(h->schedule.status, "nodes")) {
             const char *other = value_text(item, "name");
 
-            if (!value_is_true(item, "witness") && !has(all, other, name, false))
-                tree_append(a, to, command(a, other, "forever", name, NULL));
+            if (!value_is_true(item, "witness") && !has_attribute(all, other, name, false))
+                tree_append(a, to, crm_attribute_command(a, other, "forever", name, NULL));
         }
     }
 }
 
 /* A temporary score would hide the lasting one, and so the agent's later changes of that. */
-static struct value keep_primary(struct arena *a, const struct value *all,
-                                 const struct value *probe)
+static struct value primary_score_command(struct arena *a, const struct value *all,
+                                          const struct value *probe)
 {
     const char *name = arena_printf(a, SCORE_PREFIX "%s", value_text(probe, "resource"));
     const char *node = value_text(probe, "node");
-    bool lasts = has(all, node, name, false) && !has(all, node, name, true);
+    bool lasts = has_attribute(all, node, name, false) && !has_attribute(all, node, name, true);
     int64_t highest = lasts ? 0 : PRIMARY_SCORE, score;
 
     VALUE_EACH (item, all)
         if (field_equals(item, "name", name) && attribute_number(value_text(item, "value"), &score))
             highest = MAX(highest, score);
-    return command(a, node, lasts ? "forever" : "reboot", name,
-                   arena_printf(a, "%" PRId64, highest));
+    return crm_attribute_command(a, node, lasts ? "forever" : "reboot", name,
+                                 arena_printf(a, "%" PRId64, highest));
 }
 
 struct value pacemaker_commands_show(struct hand_over *h)
@@ -84,20 +86,20 @@ struct value pacemaker_commands_show(struct hand_over *h)
 
     if (r->halt.reason != NULL)
         return commands;
-    add_lasting(h, &all, &commands);
+    add_permanent_attributes(h, &all, &commands);
     for (uint32_t i = 0; i < h->probes.len; i++)
         if (field_equals(&h->probes.pairs[i].value, "state", "promoted"))
             tree_append(r->arena, &commands,
-                        keep_primary(r->arena, &all, &h->probes.pairs[i].value));
+                        primary_score_command(r->arena, &all, &h->probes.pairs[i].value));
     if (commands.len > 0)
-        routine_note(r, "! if Pacemaker takes over, run these commands before you end its "
-                        "maintenance mode, or it may demote a primary or promote a stale copy:");
+        routine_print(r, "! if Pacemaker takes over, run these commands before you end its "
+                         "maintenance mode, or it may demote a primary or promote a stale copy:");
     VALUE_EACH (item, &commands) {
         const char *line = arena_printf(r->arena, "    %s", item->str);
         bool is_exact = strlen(line) < ROUTINE_LINE_BYTES &&
                         strcmp(text_clean(r->arena, line, strlen(line)), line) == 0;
 
-        routine_note(r, "%s", is_exact ? line : "! only --json can show one of the commands");
+        routine_print(r, "%s", is_exact ? line : "! only --json can show one of the commands");
     }
     return commands;
 }

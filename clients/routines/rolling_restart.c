@@ -22,7 +22,7 @@ static struct value read_roles(struct routine *r, const struct value *resource, 
 }
 
 /* Only the sum counts, because some agents pass a single score from standby to standby. */
-static unsigned strength(const struct value *roles)
+static unsigned redundancy_score(const struct value *roles)
 {
     unsigned sum = 0;
 
@@ -34,7 +34,7 @@ static unsigned strength(const struct value *roles)
 
 /* Get the running plain groups that need the set of `resource` on their own node. A promotion
  * stays with its copy, since a switchover is a risk of its own. */
-static struct value read_followers(struct routine *r, const struct value *resource)
+static struct value read_colocated_groups(struct routine *r, const struct value *resource)
 {
     const char *set = value_text(resource, "group");
     struct value followers = TREE_ARRAY;
@@ -51,17 +51,17 @@ static struct value read_followers(struct routine *r, const struct value *resour
     return followers;
 }
 
-static bool is_beside(const struct value *group, const char *copy)
+static bool is_on_node_of_copy(const struct value *group, const char *copy)
 {
     return field_equals(group, "owner", strchr(copy, '@') + 1);
 }
 
 /* Move the followers of the copy at `at` to a copy before it, which has restarted, or else to any.
  * A group that the cluster refuses to move stops and starts with its copy. */
-static struct setback move_followers(struct routine *r, const struct value *resource,
-                                     const struct value *copies, uint32_t at)
+static struct setback move_colocated_groups(struct routine *r, const struct value *resource,
+                                            const struct value *copies, uint32_t at)
 {
-    const struct value followers = read_followers(r, resource);
+    const struct value followers = read_colocated_groups(r, resource);
 
     VALUE_EACH (follower, &followers) {
         const char *name = value_text(follower, "name");
@@ -69,14 +69,14 @@ static struct setback move_followers(struct routine *r, const struct value *reso
                               .flags =
                                   FLAG_MOVE_RETURN | (r->ignores_locks ? FLAG_IGNORE_LOCKED : 0)};
 
-        if (!is_beside(follower, copies->items[at].str))
+        if (!is_on_node_of_copy(follower, copies->items[at].str))
             continue;
         for (uint32_t k = 0; k <= at && move.index == 0; k++) {
             move.node = k < at ? strchr(copies->items[at - 1 - k].str, '@') + 1 : NULL;
             action_begin(r, &move);
         }
-        routine_note(r, move.index != 0 ? "moving %s" : "! %s cannot move, and stops with its copy",
-                     name);
+        routine_print(
+            r, move.index != 0 ? "moving %s" : "! %s cannot move, and stops with its copy", name);
         if (move.index != 0 && !action_await(r, &move))
             return move.setback;
     }
@@ -84,7 +84,7 @@ static struct setback move_followers(struct routine *r, const struct value *reso
 }
 
 /* A copy is Online before its health check has run. Wait until that passes, or fails the copy. */
-static struct setback await_health(struct routine *r, struct action *restart)
+static struct setback await_health_check(struct routine *r, struct action *restart)
 {
     const struct value *started = routine_read(r, "resource.get", restart->name, r->arena);
     bool lasts = true;
@@ -105,7 +105,8 @@ static struct setback await_health(struct routine *r, struct action *restart)
         ERROR_RESOURCE_FAILED};
 }
 
-static struct setback restart(struct routine *r, const struct value *resource, const char *copy)
+static struct setback restart_copy(struct routine *r, const struct value *resource,
+                                   const char *copy)
 {
     const struct value before = read_roles(r, resource, r->arena);
     const char *member =
@@ -114,10 +115,10 @@ static struct setback restart(struct routine *r, const struct value *resource, c
                             .flags = r->ignores_locks ? FLAG_IGNORE_LOCKED : 0, .notice = ""};
     const char *fault = NULL;
 
-    routine_note(r, "restarting %s", copy);
+    routine_print(r, "restarting %s", copy);
     if (!action_begin(r, &action) || !action_await(r, &action))
         return action.setback;
-    const struct setback health = await_health(r, &action);
+    const struct setback health = await_health_check(r, &action);
     if (health.reason != NULL)
         return health;
     uint64_t end_ms = clock_boot_ms() + SCORE_WAIT_MS;
@@ -125,7 +126,7 @@ static struct setback restart(struct routine *r, const struct value *resource, c
         struct arena a = {0};
         const struct value now = read_roles(r, resource, &a);
 
-        waits = strength(&now) < strength(&before);
+        waits = redundancy_score(&now) < redundancy_score(&before);
         if (waits && (clock_boot_ms() >= end_ms || has_role(&now, copy, "stopped")))
             fault = arena_printf(r->arena, "a score is missing since the restart of %s", copy);
         if (!waits && has_role(&before, copy, "promoted") && !has_role(&now, copy, "promoted"))
@@ -137,15 +138,15 @@ static struct setback restart(struct routine *r, const struct value *resource, c
 
 /* Get the names of the running copies: those with followers late, and the promoted ones last. A
  * copy that only may still run, on a lost node, cannot be restarted. */
-static struct value list_copies(struct routine *r, const struct value *resource)
+static struct value order_copies(struct routine *r, const struct value *resource)
 {
     enum { FREE, FOLLOWED, PROMOTED };
     struct arena *a = r->arena;
     struct value copies = TREE_ARRAY;
     const struct value roles = tree_array_at(resource, "roles");
-    const struct value followers = read_followers(r, resource);
+    const struct value followers = read_colocated_groups(r, resource);
 
-    for (int turn = FREE; turn <= PROMOTED; turn++)
+    for (int pass = FREE; pass <= PROMOTED; pass++)
         VALUE_EACH (item, value_get(resource, "runs_on")) {
             const char *node = text_value(a, item);
             const char *copy = arena_printf(a, "%s@%s", value_text(resource, "name"), node);
@@ -153,8 +154,8 @@ static struct value list_copies(struct routine *r, const struct value *resource)
             int rank = FREE;
 
             VALUE_EACH (follower, &followers)
-                rank = is_beside(follower, copy) ? FOLLOWED : rank;
-            if ((has_role(&roles, copy, "promoted") ? PROMOTED : rank) == turn &&
+                rank = is_on_node_of_copy(follower, copy) ? FOLLOWED : rank;
+            if ((has_role(&roles, copy, "promoted") ? PROMOTED : rank) == pass &&
                 !value_is_true(routine_read_group(r, member, a), "may_still_run"))
                 tree_append(a, &copies, tree_text(copy));
         }
@@ -162,7 +163,8 @@ static struct value list_copies(struct routine *r, const struct value *resource)
 }
 
 /* A standby cannot lower some limits before its primary has, and its report may be late. */
-static void add_pending(struct routine *r, const struct value *resource, struct value *copies)
+static void add_second_restarts(struct routine *r, const struct value *resource,
+                                struct value *copies)
 {
     struct value roles = read_roles(r, resource, r->arena);
     const struct value *last = tree_find_named(&roles, copies->items[copies->len - 1].str);
@@ -180,7 +182,7 @@ struct routine_result rolling_restart_run(struct routine *r, const struct value 
 {
     struct arena *a = r->arena;
     const char *name = value_text(resource, "name");
-    struct value copies = list_copies(r, resource), left = TREE_ARRAY;
+    struct value copies = order_copies(r, resource), left = TREE_ARRAY;
     struct routine_result result = {.document = tree_map_of(a, "name", tree_text(name))};
 
     if (copies.len == 0)
@@ -193,13 +195,13 @@ struct routine_result rolling_restart_run(struct routine *r, const struct value 
                                           ERROR_CLUSTER_RESOURCE_LOCKED_STATUS};
     for (uint32_t i = 0, first_round = copies.len; i < copies.len; i++) {
         if (result.failure.reason == NULL && r->halt.reason == NULL)
-            result.failure = move_followers(r, resource, &copies, i);
+            result.failure = move_colocated_groups(r, resource, &copies, i);
         if (result.failure.reason == NULL && r->halt.reason == NULL)
-            result.failure = restart(r, resource, copies.items[i].str);
+            result.failure = restart_copy(r, resource, copies.items[i].str);
         if (result.failure.reason != NULL || r->halt.reason != NULL)
             tree_append(a, &left, copies.items[i]);
         else if (i + 1 == first_round)
-            add_pending(r, resource, &copies);
+            add_second_restarts(r, resource, &copies);
     }
     tree_put(a, &result.document, "outcome", tree_text(routine_outcome(r, &result.failure)));
     tree_put(a, &result.document, "left", left);

@@ -14,7 +14,7 @@ const char *routine_outcome(const struct routine *r, const struct setback *failu
     return failure->reason != NULL ? "failed" : "done";
 }
 
-void routine_note(struct routine *r, const char *format, ...)
+void routine_print(struct routine *r, const char *format, ...)
 {
     char line[ROUTINE_LINE_BYTES];
     va_list args;
@@ -44,8 +44,8 @@ const char *routine_failure_text(struct routine *r, const struct setback *s, con
                         standing);
 }
 
-static struct setback setback_of(struct routine *r, const char *reason, const char *text,
-                                 uint32_t code)
+static struct setback setback_copy(struct routine *r, const char *reason, const char *text,
+                                   uint32_t code)
 {
     struct arena *a = r->arena;
 
@@ -71,13 +71,13 @@ const struct value *routine_call(struct routine *r, struct call *call, struct ar
             : arena_printf(a, "%s%s%s", error_text(o->code), detail[0] != '\0' ? ": " : "", detail);
 
     if (!o->from_node || o->code == ERROR_TIMEOUT || code_is_of_node_state(o->code))
-        r->halt = setback_of(
+        r->halt = setback_copy(
             r, o->code == ERROR_TIMEOUT && r->deadline_ms != 0 ? "timeout" : "unreachable", text,
             o->code);
     else if (refusal != NULL)
-        *refusal = setback_of(r, o->reason.word, text, o->code);
+        *refusal = setback_copy(r, o->reason.word, text, o->code);
     else if (r->halt.reason == NULL)
-        r->halt = setback_of(r, o->reason.word, text, o->code);
+        r->halt = setback_copy(r, o->reason.word, text, o->code);
     return NULL;
 }
 
@@ -122,13 +122,13 @@ bool action_begin(struct routine *r, struct action *action)
 }
 
 /* Return whether the action waits for something that may never come, and note that. */
-static bool is_stuck(struct routine *r, struct action *action, const struct value *operation,
-                     struct arena *a)
+static bool action_is_stuck(struct routine *r, struct action *action, const struct value *operation,
+                            struct arena *a)
 {
     if (action->group == NULL || clock_boot_ms() - action->begun_ms < ROUTINE_PATIENCE_MS)
         return false;
     if (value_is_true(operation, "queued"))
-        action->setback = setback_of(
+        action->setback = setback_copy(
             r, value_text(operation, "wait"),
             arena_printf(a, "the start is queued: %s", value_text(operation, "wait_text")),
             ERROR_IO_PENDING);
@@ -139,22 +139,23 @@ static bool is_stuck(struct routine *r, struct action *action, const struct valu
 }
 
 /* Return whether an action whose outcome the node does not have is over, going by the state. */
-static bool is_over_by_state(struct routine *r, struct action *action, struct arena *a)
+static bool action_is_over_by_state(struct routine *r, struct action *action, struct arena *a)
 {
     if (action->group == NULL)
         return !field_equals(routine_read(r, "node.get", action->name, a), "drain", "in-progress");
     const struct value *group = routine_read_group(r, action->group, a);
-    if (!old_is_at_rest(a, group) || value_get_map(group, "operation") != NULL)
-        return is_stuck(r, action, value_get_map(group, "operation"), a);
-    if (outcome_stayed(group) != NULL)
-        action->setback = setback_of(r, "stayed-online", text_stayed(a, outcome_stayed(group)),
-                                     ERROR_RESOURCE_FAILED);
+    if (!group_is_settled(a, group) || value_get_map(group, "operation") != NULL)
+        return action_is_stuck(r, action, value_get_map(group, "operation"), a);
+    if (find_unstopped_resource(group) != NULL)
+        action->setback =
+            setback_copy(r, "stayed-online", text_failed_stop(a, find_unstopped_resource(group)),
+                         ERROR_RESOURCE_FAILED);
     else if (field_equals(group, "state", "Failed"))
         action->setback = (struct setback){"failed", "the group is Failed", ERROR_RESOURCE_FAILED};
     return true;
 }
 
-static bool is_over(struct routine *r, struct action *action, struct arena *a)
+static bool action_is_over(struct routine *r, struct action *action, struct arena *a)
 {
     struct setback missing;
     struct call call;
@@ -166,13 +167,13 @@ static bool is_over(struct routine *r, struct action *action, struct arena *a)
     enum outcome_stage stage = outcome_stage(answer);
 
     if (stage == STAGE_MISSING || (action->group == NULL && !outcome_is_of_drain(answer)))
-        return is_over_by_state(r, action, a);
+        return action_is_over_by_state(r, action, a);
     if (stage != STAGE_DECIDED)
-        return is_stuck(r, action, answer, a);
+        return action_is_stuck(r, action, answer, a);
     if (value_number(answer, "code") != 0)
         action->setback =
-            setback_of(r, value_text(answer, "outcome"), value_text(answer, "message"),
-                       (uint32_t)value_number(answer, "code"));
+            setback_copy(r, value_text(answer, "outcome"), value_text(answer, "message"),
+                         (uint32_t)value_number(answer, "code"));
     return true;
 }
 
@@ -185,7 +186,7 @@ void action_show_notice(struct routine *r, struct action *action, const struct v
           field_equals(resource, "state", "OnlinePending")))
         return;
     action->notice = arena_printf(r->arena, "%s", text);
-    routine_note(r, "waiting for %s: %s", action->name, text);
+    routine_print(r, "waiting for %s: %s", action->name, text);
 }
 
 bool action_await(struct routine *r, struct action *action)
@@ -196,7 +197,7 @@ bool action_await(struct routine *r, struct action *action)
     for (unsigned ms = 0; !over && routine_pause(r, ms); ms = ROUTINE_POLL_MS) {
         struct arena a = {0};
 
-        over = is_over(r, action, &a);
+        over = action_is_over(r, action, &a);
         if (!over && action->notice != NULL)
             action_show_notice(r, action, routine_read(r, "resource.get", action->name, &a));
         arena_release(&a);
@@ -216,7 +217,7 @@ bool group_runs_as_before(const struct value *group, const struct value *before)
     return strcmp(state, "Online") == 0 || field_equals(before, "state", state);
 }
 
-bool routine_sees_operation(struct routine *r, struct arena *a)
+bool any_operation_is_running(struct routine *r, struct arena *a)
 {
     VALUE_EACH (operation, routine_read(r, "operation.list", NULL, a))
         if (!value_is_true(operation, "queued"))
@@ -224,7 +225,8 @@ bool routine_sees_operation(struct routine *r, struct arena *a)
     return false;
 }
 
-static bool is_awaited(const struct value *group, const struct value *before, bool same_owner)
+static bool group_is_not_back(const struct value *group, const struct value *before,
+                              bool same_owner)
 {
     const char *state = value_text(group, "state");
 
@@ -246,11 +248,11 @@ void routine_await_groups(struct routine *r, const struct value *before, bool sa
         const struct value *was = &before->items[i];
         const struct value *group = routine_read_group(r, value_text(was, "name"), &a);
 
-        if (is_awaited(group, was, same_owner)) {
+        if (group_is_not_back(group, was, same_owner)) {
             bool starts =
                 field_equals(group, "state", "Pending") && !value_is_true(group, "may_still_run");
 
-            idle_ms += starts || routine_sees_operation(r, &a) ? 0 : ROUTINE_POLL_MS;
+            idle_ms += starts || any_operation_is_running(r, &a) ? 0 : ROUTINE_POLL_MS;
             passed = 0;
             routine_pause(r, ROUTINE_POLL_MS);
         } else {

@@ -91,7 +91,8 @@ const char *routine_outcome(const struct routine *r, const struct setback *failu
 const char *routine_failure_text(struct routine *r, const struct setback *s, const char *standing);
 
 /* Have the program show a line of progress. */
-void routine_note(struct routine *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void routine_print(struct routine *r, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 /* Sleep for `ms`. Returns false if the routine is halted. */
 bool routine_pause(struct routine *r, unsigned ms);
 /* Make `call` even after a halt, and release it. Returns the answer in `a`, or NULL. A refusal goes
@@ -113,7 +114,7 @@ bool action_await(struct routine *r, struct action *action);
 void action_show_notice(struct routine *r, struct action *action, const struct value *resource);
 
 /* Return whether an operation runs anywhere in the cluster. The answer is read into `a`. */
-bool routine_sees_operation(struct routine *r, struct arena *a);
+bool any_operation_is_running(struct routine *r, struct arena *a);
 /* Return whether `state` is Online or PartialOnline. */
 bool state_is_running(const char *state);
 /* Return whether `group` runs as fully as it did in `before`. Both are answers about one group. */

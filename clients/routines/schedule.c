@@ -8,20 +8,20 @@
 
 enum { RETRY_MS = 250 };
 
-struct scheduled_group *schedule_group(const struct schedule *s, const char *name)
+struct scheduled_group *schedule_find_group(const struct schedule *s, const char *name)
 {
     struct value position = tree_find_sorted(&s->positions, name);
 
     return position.type == VALUE_UINT ? &s->groups[position.uint] : NULL;
 }
 
-static unsigned find_depth(const struct schedule *s, struct scheduled_group *g)
+static unsigned dependency_depth(const struct schedule *s, struct scheduled_group *g)
 {
     if (g == NULL || g->depth != 0)
         return g != NULL ? g->depth : 0;
     g->depth = 1;
     VALUE_EACH (provider, value_get(g->view, "providers")) {
-        unsigned below = find_depth(s, schedule_group(s, value_text(provider, "name")));
+        unsigned below = dependency_depth(s, schedule_find_group(s, value_text(provider, "name")));
 
         g->depth = below >= g->depth ? below + 1 : g->depth;
     }
@@ -80,27 +80,27 @@ bool schedule_read(struct schedule *s)
     }
     tree_sort(&s->positions);
     for (struct scheduled_group *g = s->groups; g < s->groups + s->group_count; g++) {
-        g->set = schedule_group(s, value_text(g->view, "set"));
-        find_depth(s, g);
+        g->set = schedule_find_group(s, value_text(g->view, "set"));
+        dependency_depth(s, g);
     }
     return stop_record_read(&s->routine, &s->record);
 }
 
-const char *schedule_entry(const struct schedule *s, const struct scheduled_group *g,
-                           const struct value *object)
+const char *schedule_record_key(const struct schedule *s, const struct scheduled_group *g,
+                                const struct value *object)
 {
     return arena_printf(s->routine.arena, "%s %" PRIu64, object == g->view ? "group" : "resource",
                         value_number(object, "id"));
 }
 
-const char *schedule_seen(const struct schedule *s, const struct scheduled_group *g)
+const char *schedule_index_key(const struct schedule *s, const struct scheduled_group *g)
 {
     return arena_printf(s->routine.arena, "seen %" PRIu64, value_number(g->view, "id"));
 }
 
-bool schedule_is_touched(const struct schedule *s, const struct scheduled_group *g)
+bool schedule_changed_since_stop(const struct schedule *s, const struct scheduled_group *g)
 {
-    struct value seen = tree_find_sorted(&s->record, schedule_seen(s, g));
+    struct value seen = tree_find_sorted(&s->record, schedule_index_key(s, g));
 
     return seen.type == VALUE_UINT && value_number(g->view, "wanted_index") != seen.uint;
 }
@@ -109,7 +109,7 @@ bool schedule_keeps_offline(const struct schedule *s, const struct scheduled_gro
                             const struct value *object)
 {
     if (value_get(s->status, "modes") == NULL) /* COMPAT(978ad1f4): the daemon does not know. */
-        return schedule_is_touched(s, g) && field_equals(g->view, "state", "Offline") &&
+        return schedule_changed_since_stop(s, g) && field_equals(g->view, "state", "Offline") &&
                field_equals(g->view, "persistent", "Offline");
     if (object != g->view)
         return field_equals(object, "at_cluster_start", "stays-offline");
@@ -127,9 +127,9 @@ void schedule_announce(struct schedule *s, const char *verb)
         if (g->calls > 0 && ++count <= NAMED_MAX)
             names = arena_printf(s->routine.arena, "%s%s%s", names, count > 1 ? ", " : "", g->name);
     if (count > 0)
-        routine_note(&s->routine, "cluster %s has %u group%s to %s: %s%s",
-                     value_text(s->status, "name"), count, count == 1 ? "" : "s", verb, names,
-                     count > NAMED_MAX ? ", ..." : "");
+        routine_print(&s->routine, "cluster %s has %u group%s to %s: %s%s",
+                      value_text(s->status, "name"), count, count == 1 ? "" : "s", verb, names,
+                      count > NAMED_MAX ? ", ..." : "");
 }
 
 struct scheduled_call *schedule_add(struct schedule *s, struct scheduled_group *g,
@@ -144,8 +144,8 @@ struct scheduled_call *schedule_add(struct schedule *s, struct scheduled_group *
                    .name = value_text(object, "name"),
                    .group = g->name},
         .group = g,
-        .entry = schedule_entry(s, g, object),
-        .turn = (uint64_t)stage << 32 | g->calls++};
+        .entry = schedule_record_key(s, g, object),
+        .batch = (uint64_t)stage << 32 | g->calls++};
     return &s->calls[s->call_count++];
 }
 
@@ -154,8 +154,8 @@ static int compare_calls(const void *left, const void *right)
 {
     const struct scheduled_call *a = left, *b = right;
 
-    if (a->turn != b->turn)
-        return a->turn < b->turn ? -1 : 1;
+    if (a->batch != b->batch)
+        return a->batch < b->batch ? -1 : 1;
     uint64_t of_a = value_number(a->group->view, "Priority");
     uint64_t of_b = value_number(b->group->view, "Priority");
     return of_a != of_b ? (of_a > of_b ? -1 : 1) : strcmp(a->group->name, b->group->name);
@@ -175,13 +175,13 @@ static void finish_call(struct schedule *s, struct scheduled_call *call, const c
         return;
     const char *owner = text_owner(&a, routine_read_group(&s->routine, g->name, &a));
     if (value_get(g->view, "members") != NULL || !text_is_known(owner))
-        routine_note(&s->routine, "  group %s %s", g->name, done);
+        routine_print(&s->routine, "  group %s %s", g->name, done);
     else
-        routine_note(&s->routine, "  group %s %s on %s", g->name, done, owner);
+        routine_print(&s->routine, "  group %s %s on %s", g->name, done, owner);
     arena_release(&a);
 }
 
-static void begin_turn(struct schedule *s, schedule_begin *begin, unsigned first, unsigned end)
+static void begin_batch(struct schedule *s, schedule_begin *begin, unsigned first, unsigned end)
 {
     bool *is_begun = arena_alloc(s->routine.arena, (end - first) * sizeof *is_begun), waits = true;
     uint64_t begun_ms = clock_boot_ms();
@@ -202,9 +202,9 @@ void schedule_run(struct schedule *s, schedule_begin *begin, const char *done)
     if (s->call_count > 0)
         qsort(s->calls, s->call_count, sizeof *s->calls, compare_calls);
     for (unsigned first = 0, end = 0; first < s->call_count; first = end) {
-        while (end < s->call_count && s->calls[end].turn == s->calls[first].turn)
+        while (end < s->call_count && s->calls[end].batch == s->calls[first].batch)
             end++;
-        begin_turn(s, begin, first, end);
+        begin_batch(s, begin, first, end);
         for (unsigned i = first; i < end; i++)
             finish_call(s, &s->calls[i], done);
     }
@@ -220,8 +220,8 @@ void schedule_run(struct schedule *s, schedule_begin *begin, const char *done)
     }
 }
 
-struct routine_result schedule_end(struct schedule *s, const char *verb, const char *success,
-                                   const char *standing, const char *advice)
+struct routine_result schedule_finish(struct schedule *s, const char *verb, const char *success,
+                                      const char *standing, const char *advice)
 {
     struct arena *a = s->routine.arena;
     struct value groups = TREE_ARRAY;
@@ -234,7 +234,7 @@ struct routine_result schedule_end(struct schedule *s, const char *verb, const c
         if (g->calls == 0 && reason == NULL)
             continue;
         if (reason != NULL)
-            routine_note(&s->routine, "! group %s: %s", g->name, g->setback.text);
+            routine_print(&s->routine, "! group %s: %s", g->name, g->setback.text);
         else if (g->calls_done < g->calls)
             reason = "unfinished";
         failed += reason != NULL;

@@ -22,7 +22,7 @@ struct scheduled_call {
     struct action action;
     struct scheduled_group *group;
     const char *entry; /* The object's name in the record. */
-    uint64_t turn;
+    uint64_t batch;
 };
 
 struct schedule {
@@ -41,15 +41,15 @@ struct schedule {
 /* Read the groups and the record, and forget all calls. For a plan. */
 bool schedule_read(struct schedule *s);
 /* Find a group by name; NULL if there is none. */
-struct scheduled_group *schedule_group(const struct schedule *s, const char *name);
+struct scheduled_group *schedule_find_group(const struct schedule *s, const char *name);
 /* Get the name in the record of `object`, which is the view of `g` or one of its resources. */
-const char *schedule_entry(const struct schedule *s, const struct scheduled_group *g,
-                           const struct value *object);
+const char *schedule_record_key(const struct schedule *s, const struct scheduled_group *g,
+                                const struct value *object);
 /* Get the name under which the record has the `wanted_index` of `g`. */
-const char *schedule_seen(const struct schedule *s, const struct scheduled_group *g);
+const char *schedule_index_key(const struct schedule *s, const struct scheduled_group *g);
 /* Return whether anything but `cluster stop` has changed a desired state in `g` since a stop. */
-bool schedule_is_touched(const struct schedule *s, const struct scheduled_group *g);
-/* Return whether `object`, as in schedule_entry(), was taken offline after the stop. */
+bool schedule_changed_since_stop(const struct schedule *s, const struct scheduled_group *g);
+/* Return whether `object`, as in schedule_record_key(), was taken offline after the stop. */
 bool schedule_keeps_offline(const struct schedule *s, const struct scheduled_group *g,
                             const struct value *object);
 /* Name the groups that have calls, which `verb` them ("stop"). */
@@ -64,7 +64,7 @@ typedef bool schedule_begin(struct schedule *s, struct scheduled_call *call, uin
 /* Make the calls and wait for their outcomes. Prints each group that is `done` ("stopped"). */
 void schedule_run(struct schedule *s, schedule_begin *begin, const char *done);
 /* Print the groups that had a setback. The result lists all that had calls. */
-struct routine_result schedule_end(struct schedule *s, const char *verb, const char *success,
-                                   const char *standing, const char *advice);
+struct routine_result schedule_finish(struct schedule *s, const char *verb, const char *success,
+                                      const char *standing, const char *advice);
 
 #endif

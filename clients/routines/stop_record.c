@@ -9,7 +9,7 @@
 
 enum { TYPE_QWORD = 11, STEPS_MAX = 1000 };
 
-static bool is_absent(uint32_t code)
+static bool is_missing_key(uint32_t code)
 {
     return code == ERROR_FILE_NOT_FOUND;
 }
@@ -21,10 +21,10 @@ bool stop_record_read(struct routine *r, struct value *ret)
 
     call_init(&call, "registry.get", false);
     call_str(&call, "key", CLUSTER_STOP_KEY);
-    call.tolerates = is_absent;
+    call.tolerates = is_missing_key;
     *ret = TREE_MAP;
     if (!r->program->read(r, &call, &answer))
-        return call.outcome.from_node && is_absent(call.outcome.code);
+        return call.outcome.from_node && is_missing_key(call.outcome.code);
     VALUE_EACH (item, value_get(answer, "values")) {
         const uint8_t *data;
         uint64_t number;
@@ -66,7 +66,7 @@ static struct sink *begin_write(struct call *call, uint64_t run, uint32_t count)
     return s;
 }
 
-static uint64_t commit(struct routine *r, struct call *call)
+static uint64_t commit_write(struct routine *r, struct call *call)
 {
     uint64_t index = value_number(routine_call(r, call, r->arena, NULL), "index");
 
@@ -97,7 +97,7 @@ uint64_t stop_record_write(struct routine *r, uint64_t run, const struct value *
         for (; i < end; i++)
             write_step(s, changes->pairs[i].value.type == VALUE_NIL ? "delete" : "set",
                        changes->pairs[i].key.str, changes->pairs[i].value);
-        index = commit(r, &call);
+        index = commit_write(r, &call);
     } while (index != 0 && i < changes->len);
     return index;
 }
@@ -107,5 +107,5 @@ void stop_record_delete(struct routine *r, uint64_t run)
     struct call call;
 
     write_step(begin_write(&call, run, 1), "delete-key", NULL, TREE_NIL);
-    commit(r, &call);
+    commit_write(r, &call);
 }

@@ -202,7 +202,7 @@ int cli_call(struct cli *cli, struct call *call, const char *about, struct arena
     return outcome.code == 0 ? CLI_DONE : exit_status_report(cli, about, &outcome);
 }
 
-void cli_tell_silent(const struct cli *cli)
+void cli_warn_of_silent_nodes(const struct cli *cli)
 {
     char text[300];
 

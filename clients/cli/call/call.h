@@ -42,7 +42,7 @@ int cli_read_list(struct cli *cli, const struct list_call *l, const struct value
 int cli_read(struct cli *cli, const char *method, const char *name, const char *about,
              const struct value **ret);
 /* Say on standard error which of the addresses given did not answer, though another one did. */
-void cli_tell_silent(const struct cli *cli);
+void cli_warn_of_silent_nodes(const struct cli *cli);
 
 /* Read the resource `words`, NAME or GROUP/NAME. Fails if it is not in GROUP. Returns as
  * cli_call(). */
@@ -77,7 +77,7 @@ const struct value *cli_read_events_quietly(struct cli *cli, uint64_t index);
  * is. */
 void cli_print_staleness(struct cli *cli);
 /* Set cli->outdated, before states are shown. Asks the node only with --stale. */
-void cli_note_outdated(struct cli *cli);
+void cli_check_staleness(struct cli *cli);
 
 /* --------------------------------------------------------------- settings */
 

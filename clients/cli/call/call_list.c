@@ -4,8 +4,8 @@
 #include "clients/cli/call/call.h"
 #include "groupmgr/sets.h"
 
-static int read_page(struct cli *cli, const struct list_call *l, bool sets, const char *after,
-                     const struct value **ret)
+static int read_list_page(struct cli *cli, const struct list_call *l, bool sets, const char *after,
+                          const struct value **ret)
 {
     struct call call;
 
@@ -22,8 +22,8 @@ static int read_page(struct cli *cli, const struct list_call *l, bool sets, cons
     return cli_call(cli, &call, l->about, &cli->arena, ret);
 }
 
-static int read_pages(struct cli *cli, const struct list_call *l, bool sets,
-                      const struct value **ret)
+static int read_all_pages(struct cli *cli, const struct list_call *l, bool sets,
+                          const struct value **ret)
 {
     struct value *list = arena_alloc(&cli->arena, sizeof *list);
     const struct value *page = NULL;
@@ -31,7 +31,7 @@ static int read_pages(struct cli *cli, const struct list_call *l, bool sets,
 
     *list = TREE_ARRAY;
     do {
-        int status = read_page(cli, l, sets, after, &page);
+        int status = read_list_page(cli, l, sets, after, &page);
 
         if (status != CLI_DONE)
             return status;
@@ -44,10 +44,10 @@ static int read_pages(struct cli *cli, const struct list_call *l, bool sets,
 /* COMPAT(level 3): older nodes refuse `sets`. So ask for them only if the list ends with copies. */
 int cli_read_list(struct cli *cli, const struct list_call *l, const struct value **ret)
 {
-    int status = read_pages(cli, l, false, ret);
+    int status = read_all_pages(cli, l, false, ret);
 
     if (status != CLI_DONE || (*ret)->len == 0 ||
         value_number(&(*ret)->items[(*ret)->len - 1], "id") < COPY_ID_MIN)
         return status;
-    return read_pages(cli, l, true, ret);
+    return read_all_pages(cli, l, true, ret);
 }

@@ -7,37 +7,38 @@
 #include "clients/cli/call/properties.h"
 #include "clients/cli/output/output.h"
 
-enum { PATIENCE_MS = 500 };
+enum { TIMEOUT_MS = 500 };
 
-static void limit_time(struct cli *cli)
+static void limit_lookup_time(struct cli *cli)
 {
     uint64_t now_ms = clock_boot_ms();
 
-    if (cli->deadline_ms == 0 || cli->deadline_ms > now_ms + PATIENCE_MS)
-        cli->deadline_ms = now_ms + PATIENCE_MS;
-    cli->timeout_ms = PATIENCE_MS;
+    if (cli->deadline_ms == 0 || cli->deadline_ms > now_ms + TIMEOUT_MS)
+        cli->deadline_ms = now_ms + TIMEOUT_MS;
+    cli->timeout_ms = TIMEOUT_MS;
 }
 
-static const struct value *ask(const struct candidates *c, const char *method, const char *name)
+static const struct value *read_stale(const struct candidates *c, const char *method,
+                                      const char *name)
 {
-    limit_time(c->cli);
+    limit_lookup_time(c->cli);
     return cli_read_stale_quietly(c->cli, method, name);
 }
 
 /* Read only names, and only those that begin with `prefix`: fast enough for completion even with
  * tens of thousands of objects. */
-static const struct value *ask_list(const struct candidates *c, const char *method,
-                                    const char *prefix)
+static const struct value *read_name_list(const struct candidates *c, const char *method,
+                                          const char *prefix)
 {
     const struct value *list = NULL;
     struct list_call call = {.method = method, .prefix = prefix, .detail = "name", .stale = true};
 
-    limit_time(c->cli);
+    limit_lookup_time(c->cli);
     return cli_read_list(c->cli, &call, &list) == CLI_DONE ? list : NULL;
 }
 
 /* Offer the text that each item of `list` has under `key`. */
-static void take_each(const struct candidates *c, const struct value *list, const char *key)
+static void offer_each_field(const struct candidates *c, const struct value *list, const char *key)
 {
     VALUE_EACH (item, list) {
         const char *word;
@@ -47,13 +48,14 @@ static void take_each(const struct candidates *c, const struct value *list, cons
 }
 
 /* Offer resources as NAME, or as GROUP/NAME once a slash has been typed. */
-static void take_resources(const struct candidates *c)
+static void offer_resources(const struct candidates *c)
 {
     const char *slash = strrchr(c->prefix, '/'); /* The last slash: GROUP may contain some, too. */
-    const struct value *list = ask_list(c, "resource.list", slash != NULL ? slash + 1 : c->prefix);
+    const struct value *list =
+        read_name_list(c, "resource.list", slash != NULL ? slash + 1 : c->prefix);
 
     if (slash == NULL)
-        take_each(c, list, "name");
+        offer_each_field(c, list, "name");
     for (uint32_t i = 0; slash != NULL && list != NULL && i < list->len; i++) {
         const char *name, *group;
         if (value_get_str(&list->items[i], "name", SIZE_MAX, &name) &&
@@ -62,9 +64,9 @@ static void take_resources(const struct candidates *c)
     }
 }
 
-static void take_operations(const struct candidates *c)
+static void offer_operations(const struct candidates *c)
 {
-    VALUE_EACH (operation, ask(c, "operation.list", NULL))
+    VALUE_EACH (operation, read_stale(c, "operation.list", NULL))
         c->take(text_field(&c->cli->arena, operation, "id"), c->data);
 }
 
@@ -75,30 +77,30 @@ void candidates_of_kind(const struct candidates *c, enum word_kind kind)
     switch (kind) {
     case WORD_GROUP:
     case WORD_NEW_RESOURCE:
-        take_each(c, ask_list(c, "group.list", c->prefix), "name");
+        offer_each_field(c, read_name_list(c, "group.list", c->prefix), "name");
         break;
     case WORD_RESOURCE:
-        take_resources(c);
+        offer_resources(c);
         break;
     case WORD_NODE:
-        take_each(c, ask(c, "node.list", NULL), "name");
+        offer_each_field(c, read_stale(c, "node.list", NULL), "name");
         break;
     case WORD_NETWORK:
-        take_each(c, ask(c, "network.list", NULL), "name");
+        offer_each_field(c, read_stale(c, "network.list", NULL), "name");
         break;
     case WORD_TYPE:
-        list = ask(c, "type.list", NULL);
-        take_each(c, list, "name");
-        take_each(c, list, "alias");
+        list = read_stale(c, "type.list", NULL);
+        offer_each_field(c, list, "name");
+        offer_each_field(c, list, "alias");
         break;
     case WORD_OPERATION:
-        take_operations(c);
+        offer_operations(c);
         break;
     case WORD_ACCESS:
-        take_each(c, value_get_array(ask(c, "access.list", NULL), "entries"), "name");
+        offer_each_field(c, value_get_array(read_stale(c, "access.list", NULL), "entries"), "name");
         break;
     case WORD_INVITATION:
-        take_each(c, ask(c, "invitation.list", NULL), "id");
+        offer_each_field(c, read_stale(c, "invitation.list", NULL), "id");
         break;
     case WORD_ANYTHING:
         candidates_of_kind(c, WORD_GROUP);
@@ -114,23 +116,23 @@ void candidates_of_kind(const struct candidates *c, enum word_kind kind)
 
 void candidates_fence_devices(const struct candidates *c)
 {
-    take_each(c, value_get_array(ask(c, "fence.list", NULL), "devices"), "name");
+    offer_each_field(c, value_get_array(read_stale(c, "fence.list", NULL), "devices"), "name");
 }
 
 /* Offer the fence agents of the node that the command talks to. */
 void candidates_fence_agents(const struct candidates *c)
 {
-    take_each(c, ask(c, "fence.agents", NULL), "name");
+    offer_each_field(c, read_stale(c, "fence.agents", NULL), "name");
 }
 
 /* ------------------------------------------------------------------- registry */
 
-static const struct value *ask_key(const struct candidates *c, const char *key)
+static const struct value *read_registry_key(const struct candidates *c, const char *key)
 {
     const struct value *result = NULL;
     struct call call;
 
-    limit_time(c->cli);
+    limit_lookup_time(c->cli);
     call_init(&call, "registry.get", false);
     call_str(&call, "key", key);
     sink_bool(call_value(&call, "data"), false);
@@ -144,23 +146,24 @@ void candidates_registry_keys(const struct candidates *c)
     const char *last = strrchr(c->prefix, '\\'), *name;
     const char *parent = arena_strndup(a, c->prefix, last != NULL ? (size_t)(last - c->prefix) : 0);
 
-    VALUE_EACH (subkey, value_get(ask_key(c, parent), "subkeys"))
+    VALUE_EACH (subkey, value_get(read_registry_key(c, parent), "subkeys"))
         if (value_get_str(subkey, "name", SIZE_MAX, &name))
             c->take(arena_printf(a, "%s%s%s", parent, last != NULL ? "\\" : "", name), c->data);
 }
 
 void candidates_registry_values(const struct candidates *c, const char *key)
 {
-    take_each(c, value_get_array(ask_key(c, key), "values"), "name");
+    offer_each_field(c, value_get_array(read_registry_key(c, key), "values"), "name");
 }
 
 /* ----------------------------------------------------------------- properties */
 
 /* Offer the properties of a type, except those in `set`. If `set` is NULL, also offer the
  * properties that all resources have. */
-static void take_type(const struct candidates *c, const char *type, const struct value *set)
+static void offer_type_properties(const struct candidates *c, const char *type,
+                                  const struct value *set)
 {
-    const struct value *answer = ask(c, "type.get", type);
+    const struct value *answer = read_stale(c, "type.get", type);
     const struct value *common = value_get_array(answer, "common");
 
     VALUE_EACH (property, value_get(answer, "properties")) {
@@ -172,7 +175,7 @@ static void take_type(const struct candidates *c, const char *type, const struct
         c->take(text_value(&c->cli->arena, &common->items[i]), c->data);
 }
 
-static void take_known(const struct candidates *c)
+static void offer_builtin_properties(const struct candidates *c)
 {
     struct property_info info;
 
@@ -187,36 +190,36 @@ void candidates_properties(const struct candidates *c)
     const char *type;
 
     if (cli_has(cli, OPTION_TYPE)) {
-        take_type(c, cli->options[OPTION_TYPE], NULL);
+        offer_type_properties(c, cli->options[OPTION_TYPE], NULL);
         return;
     }
     if (strcmp(cli->noun, "cluster") == 0)
-        object = ask(c, "cluster.get", NULL);
+        object = read_stale(c, "cluster.get", NULL);
     else if (strcmp(cli->noun, "node") == 0)
-        object = ask(c, "node.get", cli->operand);
+        object = read_stale(c, "node.get", cli->operand);
     else if (strcmp(cli->noun, "network") == 0)
-        object = ask(c, "network.get", cli->operand);
+        object = read_stale(c, "network.get", cli->operand);
     else if (strcmp(cli->noun, "resource") == 0)
-        object = ask(c, "resource.get", resource_plain_name(cli->operand));
+        object = read_stale(c, "resource.get", resource_plain_name(cli->operand));
     else
-        object = ask(c, "group.get", cli->operand);
+        object = read_stale(c, "group.get", cli->operand);
     properties = value_get_map(object, "properties");
     if (properties == NULL)
-        take_known(c);
+        offer_builtin_properties(c);
     for (uint32_t i = 0; properties != NULL && i < properties->len; i++)
         c->take(text_value(&c->cli->arena, &properties->pairs[i].key), c->data);
     if (properties != NULL && strcmp(cli->noun, "resource") == 0 &&
         value_get_str(object, "type", SIZE_MAX, &type))
-        take_type(c, type, properties);
+        offer_type_properties(c, type, properties);
 }
 
-const struct measure *candidates_words(const struct candidates *c, const char *property)
+const struct measure *candidates_named_values(const struct candidates *c, const char *property)
 {
     const char *noun = properties_noun(c->cli);
     struct property_info *info = arena_alloc(&c->cli->arena, sizeof *info);
 
     if (!property_find(noun, NULL, property, info)) {
-        limit_time(c->cli);
+        limit_lookup_time(c->cli);
         if (!property_may_need_type(property) ||
             !property_find(noun, properties_type(c->cli), property, info))
             return NULL;

@@ -27,6 +27,6 @@ void candidates_registry_values(const struct candidates *c, const char *key);
  * yet, find the properties that it will have. */
 void candidates_properties(const struct candidates *c);
 /* Get the words that this property may have instead of a number; NULL if it has none. */
-const struct measure *candidates_words(const struct candidates *c, const char *property);
+const struct measure *candidates_named_values(const struct candidates *c, const char *property);
 
 #endif

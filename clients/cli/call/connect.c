@@ -19,7 +19,7 @@ enum {
     CONNECT_FIRST_MS = 300,
 };
 
-void cli_begin_with_first(struct cli *cli)
+void cli_reset_address_order(struct cli *cli)
 {
     char text[300];
 
@@ -40,20 +40,20 @@ static bool environment_has_hosts(struct cli *cli, const char *path)
 
 /* Take the addresses of the login `name`, or (NULL) of the user's only one. Returns whether there
  * is such a login; if not, cli->no_login says why. */
-static bool take_login(struct cli *cli, const char *name)
+static bool use_saved_login(struct cli *cli, const char *name)
 {
     char *why = NULL;
     uint32_t code = login_choose(name, &cli->login, &cli->addresses, &why);
 
     if (code == 0)
-        cli_begin_with_first(cli);
+        cli_reset_address_order(cli);
     else if (name != NULL || code != ERROR_FILE_NOT_FOUND)
         cli->no_login = text_clean(&cli->arena, why, strlen(why));
     free(why);
     return code == 0;
 }
 
-int connect_take_address(struct cli *cli)
+int connect_choose_addresses(struct cli *cli)
 {
     const char *path = cli->options[OPTION_SOCKET];
     const char *connect = cli->options[OPTION_CONNECT];
@@ -62,13 +62,13 @@ int connect_take_address(struct cli *cli)
     if (path != NULL && connect != NULL)
         return cli_usage(cli, "--socket and --connect cannot be used together");
     if (named != NULL && login_named_in(named) != NULL)
-        return take_login(cli, login_named_in(named))
+        return use_saved_login(cli, login_named_in(named))
                    ? CLI_DONE
                    : cli_usage(cli, "%s: %s", named, cli->no_login);
     if (path == NULL && connect == NULL) {
         bool is_named = named != NULL && named[0] != '\0';
 
-        if (!is_named && login_is_default(SOCKET_DEFAULT) && take_login(cli, NULL))
+        if (!is_named && login_is_default(SOCKET_DEFAULT) && use_saved_login(cli, NULL))
             return CLI_DONE;
         path = is_named ? named : SOCKET_DEFAULT;
     }
@@ -88,7 +88,7 @@ int connect_take_address(struct cli *cli)
         *local = (struct address){.is_unix = true};
         memcpy(local->host, path, len + 1);
     }
-    cli_begin_with_first(cli);
+    cli_reset_address_order(cli);
     return CLI_DONE;
 }
 
@@ -120,7 +120,7 @@ void cli_learn_addresses(struct cli *cli, const struct value *nodes)
         list->count += is_new;
     }
     cli_disconnect(cli);
-    cli_begin_with_first(cli);
+    cli_reset_address_order(cli);
 }
 
 static unsigned at_most(unsigned ms, unsigned most)
@@ -131,8 +131,8 @@ static unsigned at_most(unsigned ms, unsigned most)
 /* Try to connect to the node cli->asked. On failure, append the reason to *ret_why (in `a`).
  * *ret_late says whether `timeout_ms` ran out. It is false if the node refuses the connection,
  * since a refusal comes at once. */
-static uint32_t connect_to_one(struct cli *cli, unsigned timeout_ms, struct arena *a,
-                               const char **ret_why, bool *ret_late)
+static uint32_t connect_to_address(struct cli *cli, unsigned timeout_ms, struct arena *a,
+                                   const char **ret_why, bool *ret_late)
 {
     uint64_t begun_ms = clock_boot_ms();
     char *why = NULL;
@@ -164,7 +164,7 @@ uint32_t connect_to_node(struct cli *cli, unsigned timeout_ms, unsigned besides,
     *ret_why = "";
     if (count == 1) {
         bool late;
-        return connect_to_one(cli, at_most(timeout_ms, CONNECT_ONLY_MS), a, ret_why, &late);
+        return connect_to_address(cli, at_most(timeout_ms, CONNECT_ONLY_MS), a, ret_why, &late);
     }
     for (unsigned round = 0; round < 2; round++) {
         for (unsigned i = 0; i < count && cli->client == NULL; i++) {
@@ -174,7 +174,7 @@ uint32_t connect_to_node(struct cli *cli, unsigned timeout_ms, unsigned besides,
             cli->asked = (first + i) % count;
             if ((besides >> cli->asked & 1) != 0)
                 continue;
-            code = connect_to_one(cli, at_most(timeout_ms, limits_ms[round]), a, &why, &late);
+            code = connect_to_address(cli, at_most(timeout_ms, limits_ms[round]), a, &why, &late);
             if (code != 0 && late && round == 0)
                 continue;
             besides |= 1U << cli->asked;

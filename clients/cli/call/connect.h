@@ -9,7 +9,7 @@
 /* Take the addresses from --connect, --socket or $HOLDFAST_SOCKET. If none of them is given, use
  * the socket of this machine's node; on a machine that is no node, the user's only login. Returns
  * an exit status. */
-int connect_take_address(struct cli *cli);
+int connect_choose_addresses(struct cli *cli);
 /* Connect to the first node that can be reached, beginning with the one asked last. Skips the nodes
  * whose bits are set in `besides`. If several nodes are known, each gets only a short time in a
  * first round, so that a node that is gone costs little. */
@@ -18,7 +18,7 @@ uint32_t connect_to_node(struct cli *cli, unsigned timeout_ms, unsigned besides,
 void cli_disconnect(struct cli *cli);
 /* Let the next call begin with the first of cli->addresses, and set cli->where to all addresses as
  * text. */
-void cli_begin_with_first(struct cli *cli);
+void cli_reset_address_order(struct cli *cli);
 /* Add the addresses of `nodes`, the answer to node.list or NULL, to those that are asked. */
 void cli_learn_addresses(struct cli *cli, const struct value *nodes);
 

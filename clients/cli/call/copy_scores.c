@@ -23,7 +23,7 @@ bool copy_is_behind(const struct value *copy)
 }
 
 /* Return whether two names are equal up to their "@NODE". */
-static bool have_same_stem(const char *first, const char *second)
+static bool have_same_original(const char *first, const char *second)
 {
     size_t len = strcspn(first, "@");
 
@@ -34,7 +34,7 @@ bool copy_is_outscored(const struct value *resources, const struct value *copy)
 {
     VALUE_EACH (other, resources)
         if (is_standby(other) && copy_score(other) > copy_score(copy) &&
-            have_same_stem(value_text(other, "name"), value_text(copy, "name")))
+            have_same_original(value_text(other, "name"), value_text(copy, "name")))
             return true;
     return false;
 }
@@ -43,7 +43,8 @@ static bool set_is_outscored(const struct value *resources, const char *set, con
 {
     VALUE_EACH (copy, resources)
         if (is_standby(copy) && name_equal(value_text(copy, "owner"), node) &&
-            have_same_stem(value_text(copy, "group"), set) && copy_is_outscored(resources, copy))
+            have_same_original(value_text(copy, "group"), set) &&
+            copy_is_outscored(resources, copy))
             return true;
     return false;
 }

@@ -39,7 +39,7 @@ static const char *refusal_text(struct arena *a, const char *about, const struct
 }
 
 /* Returns whether neither the command line nor the environment names a node to ask. */
-static bool asks_default_socket(const struct cli *cli)
+static bool uses_default_socket(const struct cli *cli)
 {
     const char *socket = cli->io->socket;
 
@@ -47,13 +47,13 @@ static bool asks_default_socket(const struct cli *cli)
            (socket == NULL || socket[0] == '\0');
 }
 
-static const char *advice_if_unreached(const struct cli *cli, uint32_t code)
+static const char *advice_if_unreachable(const struct cli *cli, uint32_t code)
 {
     if (code == ERROR_ACCESS_DENIED && !cli->addresses.items[0].is_unix)
         return ""; /* A login has refused the node, and its message has the remedy. */
     if (code != RPC_S_SERVER_UNAVAILABLE && code != RPC_S_CALL_FAILED)
         return NULL;
-    if (!asks_default_socket(cli) || cli->login.folder[0] != '\0')
+    if (!uses_default_socket(cli) || cli->login.folder[0] != '\0')
         return error_advice(RPC_S_SERVER_UNAVAILABLE);
     if (cli->no_login != NULL)
         return "";
@@ -164,7 +164,7 @@ static void report_refusal(struct cli *cli, const char *about, const struct call
 
     if (cli->quiet || !blockers_explain(cli, &o->reason, &text, &advice)) {
         text = arena_printf(a, "%s%s", refusal_text(a, about, o),
-                            suggest_after(cli, about, o->code, &o->reason));
+                            suggest_for_refusal(cli, about, o->code, &o->reason));
         advice = advice_if_refused(cli, o);
     }
     cli_report_refusal(cli, about, o, text, advice);
@@ -193,6 +193,6 @@ int exit_status_report(struct cli *cli, const char *about, const struct call_out
     cli_report(cli, NULL, o->code,
                why[0] == '\0' ? arena_printf(a, "no cluster reached at %s", cli->where)
                               : arena_printf(a, "no cluster reached: %s", why),
-               advice_if_unreached(cli, o->code));
+               advice_if_unreachable(cli, o->code));
     return CLI_NO_CLUSTER;
 }

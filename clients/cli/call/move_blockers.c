@@ -24,7 +24,7 @@ struct obstacles {
 /* ------------------------------------------------------------------- finding */
 
 /* Find what keeps the node from taking any group. */
-static bool find_in_node(struct arena *a, const struct value *node, struct obstacle *o)
+static bool find_node_obstacle(struct arena *a, const struct value *node, struct obstacle *o)
 {
     const char *resume = arena_printf(a, "`holdfast node resume %s`", shell_operand(o->node).text);
 
@@ -55,8 +55,8 @@ const char *blockers_refusal_remedy(struct arena *a, const char *group, const ch
 
 /* Find a resource of `group`, which may be NULL, that must not or cannot run on the node.
  * `refusals`: count a failed start, too. */
-static bool find_in_resources(struct arena *a, const struct value *group, bool refusals,
-                              struct obstacle *o)
+static bool find_resource_obstacle(struct arena *a, const struct value *group, bool refusals,
+                                   struct obstacle *o)
 {
     const struct value *resources = value_get_array(group, "resources");
 
@@ -80,7 +80,7 @@ static bool find_in_resources(struct arena *a, const struct value *group, bool r
 }
 
 /* Rehearse a move that ignores locks. Returns the cluster's reply; NULL: no answer. */
-static const struct value *rehearse_move(struct cli *cli, const char *group, const char *node)
+static const struct value *simulate_move(struct cli *cli, const char *group, const char *node)
 {
     enum { IGNORE_LOCKED = 0x1 };
     const struct value *replies;
@@ -102,10 +102,10 @@ static const struct value *rehearse_move(struct cli *cli, const char *group, con
 
 /* Find obstacles that depend on other groups or on the owner. Only the cluster's rules know these
  * obstacles, so rehearse the move. */
-static void find_by_rehearsal(struct cli *cli, const struct value *group, struct obstacle *o)
+static void find_obstacle_by_dry_run(struct cli *cli, const struct value *group, struct obstacle *o)
 {
     struct arena *a = &cli->arena;
-    const struct value *reply = rehearse_move(cli, text_field(a, group, "name"), o->node);
+    const struct value *reply = simulate_move(cli, text_field(a, group, "name"), o->node);
     uint32_t code = 0;
 
     if (!value_get_u32(reply, "code", &code))
@@ -124,29 +124,30 @@ static void find_by_rehearsal(struct cli *cli, const struct value *group, struct
         o->text = "has to wait, since the group is busy";
     /* A refusal comes last: from functional level 4 on it only explains a move that has returned.
      */
-    else if (!find_in_resources(a, group, true, o) && code != 0 && code != ERROR_IO_PENDING)
+    else if (!find_resource_obstacle(a, group, true, o) && code != 0 && code != ERROR_IO_PENDING)
         o->text = arena_printf(a, "is refused: %s", text_field(a, reply, "message"));
 }
 
 /* Find the first obstacle. Check for lasting obstacles first: resuming a node does not help if the
  * node is not a possible owner. */
-static struct obstacle find_one(struct cli *cli, const struct value *group,
-                                const struct value *node)
+static struct obstacle find_first_obstacle(struct cli *cli, const struct value *group,
+                                           const struct value *node)
 {
     struct arena *a = &cli->arena;
     struct obstacle o = {.node = text_field(a, node, "name")};
 
     if (value_is_true(node, "witness"))
         o.text = "is a witness";
-    else if (!find_in_resources(a, group, false, &o) && !find_in_node(a, node, &o) && group != NULL)
-        find_by_rehearsal(cli, group, &o);
+    else if (!find_resource_obstacle(a, group, false, &o) && !find_node_obstacle(a, node, &o) &&
+             group != NULL)
+        find_obstacle_by_dry_run(cli, group, &o);
     return o;
 }
 
 /* For each node except `owner`, find what keeps it from taking `group`. If `group` is NULL, find
  * what keeps it from taking any group. Returns false if the nodes cannot be read. */
-static bool find_all(struct cli *cli, const struct value *group, const char *owner,
-                     struct obstacles *ret)
+static bool find_obstacles(struct cli *cli, const struct value *group, const char *owner,
+                           struct obstacles *ret)
 {
     const struct value *nodes = cli_read_quietly(cli, "node.list", NULL);
 
@@ -155,7 +156,7 @@ static bool find_all(struct cli *cli, const struct value *group, const char *own
     *ret = (struct obstacles){.items = arena_alloc(&cli->arena, nodes->len * sizeof *ret->items)};
     VALUE_EACH (node, nodes)
         if (!name_equal(text_field(&cli->arena, node, "name"), owner))
-            ret->items[ret->count++] = find_one(cli, group, node);
+            ret->items[ret->count++] = find_first_obstacle(cli, group, node);
     return true;
 }
 
@@ -167,7 +168,7 @@ static const char *obstacle_text(const struct obstacle *o)
 }
 
 /* "n1 is paused; n2 is down" */
-static const char *list_texts(struct arena *a, const struct obstacles *all)
+static const char *list_obstacles(struct arena *a, const struct obstacles *all)
 {
     const char *list = all->count == 0 ? "there is no other node" : "";
 
@@ -194,11 +195,12 @@ static const char *list_remedies(struct arena *a, const struct obstacles *all)
     return list;
 }
 
-static bool find_for_group(struct cli *cli, const char *name, struct obstacles *ret)
+static bool find_group_obstacles(struct cli *cli, const char *name, struct obstacles *ret)
 {
     const struct value *group = cli_read_quietly(cli, "group.get", name);
 
-    return group != NULL && find_all(cli, group, text_field(&cli->arena, group, "owner"), ret);
+    return group != NULL &&
+           find_obstacles(cli, group, text_field(&cli->arena, group, "owner"), ret);
 }
 
 bool blockers_explain(struct cli *cli, const struct reason *reason, const char **ret_text,
@@ -215,8 +217,8 @@ bool blockers_explain(struct cli *cli, const struct reason *reason, const char *
                                              : "no other node can take %s",
                                     text_clean(&cli->arena, name, strlen(name)));
     *ret_text = said;
-    if (is_drain ? find_all(cli, NULL, name, &all) : find_for_group(cli, name, &all)) {
-        *ret_text = arena_printf(&cli->arena, "%s: %s", said, list_texts(&cli->arena, &all));
+    if (is_drain ? find_obstacles(cli, NULL, name, &all) : find_group_obstacles(cli, name, &all)) {
+        *ret_text = arena_printf(&cli->arena, "%s: %s", said, list_obstacles(&cli->arena, &all));
         remedies = list_remedies(&cli->arena, &all);
     }
     *ret_advice = remedies != NULL ? remedies : "holdfast cluster status";
@@ -230,7 +232,7 @@ bool blockers_of_target(struct cli *cli, const char *name, const char *node, con
     struct obstacle o = {.node = text_field(&cli->arena, target, "name")};
 
     if (target == NULL ||
-        !find_in_resources(&cli->arena, cli_read_quietly(cli, "group.get", name), true, &o))
+        !find_resource_obstacle(&cli->arena, cli_read_quietly(cli, "group.get", name), true, &o))
         return false;
     *ret_text = arena_printf(&cli->arena, "%s %s", o.node, o.text);
     *ret_remedy = o.remedy;
@@ -239,12 +241,12 @@ bool blockers_of_target(struct cli *cli, const char *name, const char *node, con
 
 /* Get the reason why a drain leaves the group in place even if another node could
  * take it: "app is locked; ", or "". */
-static const char *text_held(struct arena *a, const struct value *group)
+static const char *text_why_group_stays(struct arena *a, const struct value *group)
 {
     const struct value *placed = value_get_map(value_get_map(group, "placement"), "why");
 
-    if (outcome_stayed(group) != NULL)
-        return arena_printf(a, "%s; ", text_stayed(a, outcome_stayed(group)));
+    if (find_unstopped_resource(group) != NULL)
+        return arena_printf(a, "%s; ", text_failed_stop(a, find_unstopped_resource(group)));
     VALUE_EACH (resource, value_get(group, "resources"))
         if (value_is_true(resource, "locked"))
             return arena_printf(a, "%s is %s; ", text_field(a, resource, "name"),
@@ -261,9 +263,9 @@ bool blockers_of_drain(struct cli *cli, const char *name, const char **ret_text,
     const struct value *group = cli_read_quietly(cli, "group.get", name);
     struct obstacles all;
 
-    if (group == NULL || !find_all(cli, group, text_field(a, group, "owner"), &all))
+    if (group == NULL || !find_obstacles(cli, group, text_field(a, group, "owner"), &all))
         return false;
-    *ret_text = arena_printf(a, "%s%s", text_held(a, group), list_texts(a, &all));
+    *ret_text = arena_printf(a, "%s%s", text_why_group_stays(a, group), list_obstacles(a, &all));
     *ret_remedy = list_remedies(a, &all);
     return true;
 }

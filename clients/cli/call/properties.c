@@ -17,7 +17,7 @@ bool property_may_need_type(const char *name)
 }
 
 /* Get the short names of the types that have a property `name`: "dummy or process"; NULL: none. */
-static const char *types_with(struct arena *a, const char *name)
+static const char *types_with_property(struct arena *a, const char *name)
 {
     const char *list = NULL;
 
@@ -28,8 +28,8 @@ static const char *types_with(struct arena *a, const char *name)
     return list;
 }
 
-const char *property_elsewhere(struct arena *a, const char *noun, const char *verb,
-                               const char *name)
+const char *property_owner_hint(struct arena *a, const char *noun, const char *verb,
+                                const char *name)
 {
     static const struct {
         const char *noun, *whose, *operand;
@@ -37,7 +37,7 @@ const char *property_elsewhere(struct arena *a, const char *noun, const char *ve
                   {"group", "groups", " GROUP"},
                   {"node", "nodes", " NODE"},
                   {"cluster", "the cluster", ""}};
-    const char *types = types_with(a, name), *list = NULL;
+    const char *types = types_with_property(a, name), *list = NULL;
     struct property_info info;
 
     if (property_find(noun, NULL, name, &info)) /* The node or its functional level is too old. */
@@ -55,7 +55,7 @@ const char *property_elsewhere(struct arena *a, const char *noun, const char *ve
     return list == NULL ? "" : arena_printf(a, "; %s is a property of %s", name, list);
 }
 
-const struct measure *property_instruction(const char *type)
+const struct measure *instruction_named_values(const char *type)
 {
     const struct type *t = type_find(type);
 
@@ -65,7 +65,7 @@ const struct measure *property_instruction(const char *type)
 /* -------------------------------------------------------- their values */
 
 /* Returns whether every number that the property may have has a word. */
-static bool is_choice(const struct property_info *info)
+static bool has_only_named_values(const struct property_info *info)
 {
     uint64_t number = info->min;
 
@@ -74,7 +74,7 @@ static bool is_choice(const struct property_info *info)
     return number > info->max;
 }
 
-const char *property_values(struct arena *a, const struct property_info *info)
+const char *property_syntax_text(struct arena *a, const struct property_info *info)
 {
     const char *words = measure_words(a, &info->measure, "|");
 
@@ -82,13 +82,13 @@ const char *property_values(struct arena *a, const struct property_info *info)
         return "TEXT";
     if (info->kind == SETTING_MULTI_SZ)
         return info->assignments ? "NAME=VALUE" : "TEXT,...";
-    if (is_choice(info))
+    if (has_only_named_values(info))
         return words;
     return arena_printf(a, "%s%s%s", words, words[0] != '\0' ? "|" : "",
                         info->measure.unit != UNIT_NONE ? "TIME" : "N");
 }
 
-const char *property_preset(struct arena *a, const struct property_info *info)
+const char *property_default_text(struct arena *a, const struct property_info *info)
 {
     if (info->preset_text[0] != '\0')
         return info->preset_text;

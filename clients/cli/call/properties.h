@@ -13,16 +13,16 @@ bool property_may_need_type(const char *name);
 /* Get a hint that says which other objects have the property `name`, which `noun` lacks:
  * "; Priority is a property of groups (`holdfast group set GROUP`)". `verb` is "set" or "get".
  * Returns "" if no other object has it. */
-const char *property_elsewhere(struct arena *a, const char *noun, const char *verb,
-                               const char *name);
+const char *property_owner_hint(struct arena *a, const char *noun, const char *verb,
+                                const char *name);
 /* Get the words for the values that --set takes for resources of `type`. NULL if the type is
  * unknown. */
-const struct measure *property_instruction(const char *type);
+const struct measure *instruction_named_values(const char *type);
 
 /* Get the values allowed after PROP=, for help: "none|restart|failover", "never|TIME", "TEXT". */
-const char *property_values(struct arena *a, const struct property_info *info);
+const char *property_syntax_text(struct arena *a, const struct property_info *info);
 /* Get the default, for people; "-" if there is none. */
-const char *property_preset(struct arena *a, const struct property_info *info);
+const char *property_default_text(struct arena *a, const struct property_info *info);
 
 /* ------------------------------------------------------- of one object */
 
@@ -43,8 +43,8 @@ struct property_field {
 
 /* List all properties of `object`, an answer to NOUN.get, in the run's arena. Returns their
  * number. */
-unsigned properties_of(struct cli *cli, const char *noun, const struct value *object,
-                       const struct property_field *fields, struct property_shown **ret);
+unsigned properties_collect(struct cli *cli, const char *noun, const struct value *object,
+                            const struct property_field *fields, struct property_shown **ret);
 /* Print a line for each property. */
 void properties_print(const struct cli *cli, struct arena *a, const char *indent,
                       const struct property_shown *list, unsigned count);

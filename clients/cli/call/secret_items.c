@@ -5,42 +5,43 @@
 #include "base/error.h"
 #include "base/text.h"
 
-static bool is_item(const struct setting *s)
+static bool is_secret_item(const struct setting *s)
 {
     return name_equal(s->name, SECRETS_PROPERTY) && strchr(s->text, '=') != NULL;
 }
 
-static const char *value_of(const struct setting *item)
+static const char *secret_value(const struct setting *item)
 {
     return strchr(item->text, '=') + 1;
 }
 
-static bool has_name_of(const struct value *shown, const struct setting *item)
+static bool secret_names_match(const struct value *shown, const struct setting *item)
 {
     return shown->type == VALUE_STR &&
-           strncmp(shown->str, item->text, (size_t)(value_of(item) - item->text)) == 0;
+           strncmp(shown->str, item->text, (size_t)(secret_value(item) - item->text)) == 0;
 }
 
-static bool changes_single_items(const struct cli *cli, const struct setting *all, unsigned count)
+static bool changes_single_secrets(const struct cli *cli, const struct setting *all, unsigned count)
 {
     bool some = false;
 
     for (const struct setting *s = all; s < all + count; s++) {
-        if (name_equal(s->name, SECRETS_PROPERTY) && (!is_item(s) || s->kind == SETTING_MULTI_SZ))
+        if (name_equal(s->name, SECRETS_PROPERTY) &&
+            (!is_secret_item(s) || s->kind == SETTING_MULTI_SZ))
             return false;
-        some |= is_item(s);
+        some |= is_secret_item(s);
     }
     return some && strcmp(cli->command->noun, "resource") == 0 &&
            strcmp(cli->command->verb, "set") == 0;
 }
 
-static bool is_conflict(uint32_t code)
+static bool is_revision_conflict(uint32_t code)
 {
     return code == ERROR_REVISION_MISMATCH;
 }
 
 /* Get the items that the resource has, masked, as an array. */
-static int read_present(struct cli *cli, struct call *call, struct value *ret)
+static int read_current_secrets(struct cli *cli, struct call *call, struct value *ret)
 {
     const struct value *resource, *v;
     int status = cli_read_resource(cli, cli->operand, &resource);
@@ -49,7 +50,7 @@ static int read_present(struct cli *cli, struct call *call, struct value *ret)
         return status;
     if (!cli_has(cli, OPTION_EXPECT) && value_number(resource, "changed_index") != 0) {
         call_uint(call, "expect", value_number(resource, "changed_index"));
-        call->tolerates = is_conflict;
+        call->tolerates = is_revision_conflict;
     }
     v = value_get(value_get_map(resource, "properties"), SECRETS_PROPERTY);
     if (v != NULL && v->type == VALUE_ARRAY)
@@ -60,44 +61,44 @@ static int read_present(struct cli *cli, struct call *call, struct value *ret)
 }
 
 /* Returns whether `s` may be a password in base64 that has lost its NAME: those end in = or ==. */
-static bool lacks_name(const struct setting *s, const struct value *present)
+static bool is_nameless_secret(const struct setting *s, const struct value *present)
 {
     VALUE_EACH (shown, present)
-        if (has_name_of(shown, s))
+        if (secret_names_match(shown, s))
             return false;
-    return strcmp(value_of(s), "") == 0 || strcmp(value_of(s), "=") == 0;
+    return strcmp(secret_value(s), "") == 0 || strcmp(secret_value(s), "=") == 0;
 }
 
-static bool is_named(const struct value *shown, const struct setting *all, unsigned count)
+static bool is_secret_given(const struct value *shown, const struct setting *all, unsigned count)
 {
     for (const struct setting *s = all; s < all + count; s++)
-        if (is_item(s) && has_name_of(shown, s))
+        if (is_secret_item(s) && secret_names_match(shown, s))
             return true;
     return false;
 }
 
 int secret_items_complete(struct cli *cli, struct call *call, struct setting **all, unsigned *count)
 {
-    bool merges = changes_single_items(cli, *all, *count);
+    bool merges = changes_single_secrets(cli, *all, *count);
     struct value present = {.type = VALUE_ARRAY};
-    int status = merges ? read_present(cli, call, &present) : CLI_DONE;
+    int status = merges ? read_current_secrets(cli, call, &present) : CLI_DONE;
     struct setting *list = arena_alloc(&cli->arena, (*count + present.len + 1) * sizeof *list);
     unsigned len = 0, items = 0;
 
     if (status != CLI_DONE)
         return status;
     for (const struct setting *s = *all; s < *all + *count; s++) {
-        if (is_item(s) && lacks_name(s, &present))
+        if (is_secret_item(s) && is_nameless_secret(s, &present))
             return cli_usage(
                 cli,
                 "write a secret as Secrets=NAME=VALUE; Secrets=NAME= removes an existing secret");
-        if (is_item(s) && value_of(s)[0] == '\0')
+        if (is_secret_item(s) && secret_value(s)[0] == '\0')
             continue;
-        items += is_item(s);
+        items += is_secret_item(s);
         list[len++] = *s;
     }
     VALUE_EACH (shown, &present) {
-        if (shown->type != VALUE_STR || is_named(shown, *all, *count))
+        if (shown->type != VALUE_STR || is_secret_given(shown, *all, *count))
             continue;
         items++;
         list[len++] = (struct setting){.name = SECRETS_PROPERTY, .text = shown->str};

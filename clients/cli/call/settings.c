@@ -315,7 +315,7 @@ int settings_add(struct cli *cli, struct call *call, struct setting *all)
  * An instruction has the name of the type that it is for. */
 static bool take_instruction(struct cli *cli, struct setting *s)
 {
-    const struct measure *m = property_instruction(s->name);
+    const struct measure *m = instruction_named_values(s->name);
 
     return is_for_cluster(s) || m == NULL || m->words == NULL || take_measure(cli, s, m);
 }
@@ -340,7 +340,7 @@ static void warn_unknown_type(struct cli *cli, const char *type)
 {
     struct nearest n = {.word = type};
 
-    if (property_instruction(type) != NULL)
+    if (instruction_named_values(type) != NULL)
         return;
     property_types(nearest_take, &n);
     if (nearest_text(&cli->arena, &n)[0] == '\0')

@@ -5,7 +5,7 @@
 
 enum { SETTLE_MS = 10000 };
 
-int settle_take(struct cli *cli, uint64_t timeout_ms, uint64_t *ret_ms)
+int settle_time_parse(struct cli *cli, uint64_t timeout_ms, uint64_t *ret_ms)
 {
     const char *settle = cli->options[OPTION_SETTLE];
     uint64_t ms = SETTLE_MS;

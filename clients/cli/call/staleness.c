@@ -5,7 +5,7 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
-bool replica_is_old(const struct value *copy)
+bool replica_is_stale(const struct value *copy)
 {
     return value_get_bool(copy, "quorum", &(bool){false}) && !value_is_true(copy, "quorum");
 }
@@ -15,9 +15,9 @@ bool replica_runs_services(const struct value *copy)
     return value_is_true(copy, "runs_services");
 }
 
-bool replica_is_unread(const struct value *copy)
+bool replica_is_not_loaded(const struct value *copy)
 {
-    return replica_is_old(copy) && value_number(copy, "as_of_ms") == 0;
+    return replica_is_stale(copy) && value_number(copy, "as_of_ms") == 0;
 }
 
 const char *replica_age(struct arena *a, const struct value *copy)
@@ -27,7 +27,7 @@ const char *replica_age(struct arena *a, const struct value *copy)
     return arena_printf(a, "%s, at %s", text_ago(a, clock_wall_ms(), ms), text_time(a, ms));
 }
 
-const char *replica_services(struct arena *a, const struct value *copy)
+const char *replica_services_text(struct arena *a, const struct value *copy)
 {
     const char *node = text_field(a, copy, "node");
     uint64_t ended_ms = value_number(copy, "ended_by_ms");
@@ -58,9 +58,9 @@ const char *replica_services(struct arena *a, const struct value *copy)
 
 void replica_print(const struct cli *cli, struct arena *a, const struct value *copy, FILE *to)
 {
-    if (!replica_is_old(copy))
+    if (!replica_is_stale(copy))
         return;
-    if (replica_is_unread(copy)) {
+    if (replica_is_not_loaded(copy)) {
         fprintf(to,
                 "! no quorum: node %s has not loaded the cluster state since it started: see "
                 "`holdfast cluster status --stale`\n",
@@ -71,7 +71,7 @@ void replica_print(const struct cli *cli, struct arena *a, const struct value *c
             style_text(cli, a, to == cli->io->out ? STYLE_BAD : STYLE_PLAIN,
                        arena_printf(a, "! no quorum: this is what node %s knew %s",
                                     text_field(a, copy, "node"), replica_age(a, copy))));
-    fprintf(to, "! %s\n", replica_services(a, copy));
+    fprintf(to, "! %s\n", replica_services_text(a, copy));
 }
 
 void cli_print_staleness(struct cli *cli)
@@ -81,10 +81,10 @@ void cli_print_staleness(struct cli *cli)
     replica_print(cli, &cli->arena, value_get_map(settings, "copy"), cli->io->err);
 }
 
-void cli_note_outdated(struct cli *cli)
+void cli_check_staleness(struct cli *cli)
 {
     if (!cli_has(cli, OPTION_STALE))
         return;
     const struct value *settings = cli_read_quietly(cli, "cluster.get", NULL);
-    cli->outdated = replica_is_old(value_get_map(settings, "copy"));
+    cli->outdated = replica_is_stale(value_get_map(settings, "copy"));
 }

@@ -10,10 +10,10 @@
 
 /* Get what takes the place of Pacemaker's meta attribute `word`, or of its type `word` such as
  * "lsb:nginx", for the end of a message. Both return "" for any other word. */
-static const char *alias_of_property(const char *word)
+static const char *hint_for_meta_attribute(const char *word)
 {
     static const struct {
-        const char *there, *text;
+        const char *name, *text;
     } attributes[] = {
         {"allow-migrate",
          "; OCF agents cannot live-migrate in Holdfast; use the type `vm` with LiveMigration=on"},
@@ -27,12 +27,12 @@ static const char *alias_of_property(const char *word)
     };
 
     for (size_t i = 0; i < sizeof attributes / sizeof attributes[0]; i++)
-        if (name_equal(word, attributes[i].there))
+        if (name_equal(word, attributes[i].name))
             return attributes[i].text;
     return "";
 }
 
-static const char *alias_of_type(struct arena *a, const char *word)
+static const char *hint_for_agent_class(struct arena *a, const char *word)
 {
     static const char *const classes[] = {"lsb:", "service:"};
 
@@ -48,7 +48,7 @@ static const char *alias_of_type(struct arena *a, const char *word)
 }
 
 /* Get the unknown word of a refusal: its subject, or else the name in `about`. */
-static const char *wrong_word(const char *about, uint32_t code, const struct reason *r)
+static const char *unknown_word(const char *about, uint32_t code, const struct reason *r)
 {
     if (r->subject[0] != '\0' || about == NULL || code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND)
         return r->subject;
@@ -56,7 +56,7 @@ static const char *wrong_word(const char *about, uint32_t code, const struct rea
 }
 
 /* Take a type. An agent also matches by the last part of its name: IPaddr2. */
-static void take_type(const char *candidate, void *nearest)
+static void consider_type_name(const char *candidate, void *nearest)
 {
     struct nearest *n = nearest;
     const char *colon = strrchr(candidate, ':');
@@ -67,7 +67,7 @@ static void take_type(const char *candidate, void *nearest)
         nearest_take(candidate, n);
 }
 
-static void take_all(const struct candidates *c, uint32_t code, const struct reason *r)
+static void collect_candidates(const struct candidates *c, uint32_t code, const struct reason *r)
 {
     const struct command *command = c->cli->command;
 
@@ -93,7 +93,7 @@ static void take_all(const struct candidates *c, uint32_t code, const struct rea
 
 /* Get a hint on how to rename the object, for a user who tried to set a property called "name".
  * Returns "" if `word` is another property. */
-static const char *text_renaming(const struct cli *cli, const char *word)
+static const char *hint_for_renaming(const struct cli *cli, const char *word)
 {
     static const struct {
         const char *noun, *text;
@@ -113,19 +113,20 @@ static const char *text_renaming(const struct cli *cli, const char *word)
 }
 
 /* Get a hint if `word`, which was refused as a property, is set in another way; else "". */
-static const char *text_set_otherwise(struct cli *cli, const char *word)
+static const char *hint_for_unknown_property(struct cli *cli, const char *word)
 {
-    const char *renaming = text_renaming(cli, word), *alias = alias_of_property(word);
+    const char *renaming = hint_for_renaming(cli, word), *alias = hint_for_meta_attribute(word);
 
     if (alias[0] != '\0')
         return alias;
-    return renaming[0] != '\0' ? renaming
-                               : property_elsewhere(&cli->arena, properties_noun(cli), "set", word);
+    return renaming[0] != '\0'
+               ? renaming
+               : property_owner_hint(&cli->arena, properties_noun(cli), "set", word);
 }
 
 /* Get a hint if `word` was given as a group but names a resource, or the other way round; else
  * "". */
-static const char *text_other_kind(struct cli *cli, uint32_t code, const char *word)
+static const char *hint_for_wrong_kind(struct cli *cli, uint32_t code, const char *word)
 {
     struct nearest n = {.word = word};
     const struct candidates c = {.cli = cli, .prefix = "", .take = nearest_take, .data = &n};
@@ -139,13 +140,14 @@ static const char *text_other_kind(struct cli *cli, uint32_t code, const char *w
     return arena_printf(&cli->arena, "; %s is a %s", word, is_group ? "group" : "resource");
 }
 
-const char *suggest_after(struct cli *cli, const char *about, uint32_t code, const struct reason *r)
+const char *suggest_for_refusal(struct cli *cli, const char *about, uint32_t code,
+                                const struct reason *r)
 {
-    struct nearest n = {.word = wrong_word(about, code, r)};
+    struct nearest n = {.word = unknown_word(about, code, r)};
     bool is_type = code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
     const struct candidates c = {
-        .cli = cli, .prefix = "", .take = is_type ? take_type : nearest_take, .data = &n};
-    const char *alias = is_type ? alias_of_type(&cli->arena, n.word) : "";
+        .cli = cli, .prefix = "", .take = is_type ? consider_type_name : nearest_take, .data = &n};
+    const char *alias = is_type ? hint_for_agent_class(&cli->arena, n.word) : "";
     uint64_t deadline_ms = cli->deadline_ms;
     unsigned timeout_ms = cli->timeout_ms;
     const char *other_kind;
@@ -155,13 +157,13 @@ const char *suggest_after(struct cli *cli, const char *about, uint32_t code, con
     if (alias[0] != '\0')
         return alias;
     if (reason_is(r, "unknown-property")) {
-        const char *hint = text_set_otherwise(cli, n.word);
+        const char *hint = hint_for_unknown_property(cli, n.word);
         if (hint[0] != '\0')
             return hint;
     }
     cli->quiet = true;
-    take_all(&c, code, r);
-    other_kind = n.word[0] == '\0' ? "" : text_other_kind(cli, code, n.word);
+    collect_candidates(&c, code, r);
+    other_kind = n.word[0] == '\0' ? "" : hint_for_wrong_kind(cli, code, n.word);
     cli->quiet = false;
     cli->deadline_ms = deadline_ms;
     cli->timeout_ms = timeout_ms;

@@ -8,7 +8,7 @@
 
 /* Get the suggestion for a call that a node refused with `code` for `r`. If a name in the call
  * is unknown, this asks the cluster for the existing names. `about` is as in cli_report(). */
-const char *suggest_after(struct cli *cli, const char *about, uint32_t code,
-                          const struct reason *r);
+const char *suggest_for_refusal(struct cli *cli, const char *about, uint32_t code,
+                                const struct reason *r);
 
 #endif

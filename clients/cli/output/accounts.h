@@ -8,7 +8,7 @@
 
 /* Turn "uid:carol" into "uid:2003", and likewise "gid:"; take any other `name` as it is. Returns
  * CLI_DONE, or CLI_USAGE after reporting what is wrong. */
-int account_number(struct cli *cli, const char *name, const char **ret);
+int account_resolve_id(struct cli *cli, const char *name, const char **ret);
 /* Get "carol" for "uid:2003", and likewise for "gid:"; NULL if there is no such name. */
 const char *account_name(const struct cli *cli, struct arena *a, const char *name);
 /* Get "uid:2003 (carol)"; or `name` itself, if account_name() has nothing for it. */

@@ -7,7 +7,7 @@
 /* Get "2 of 3 Online (Copies=all)". */
 const char *text_copies(struct arena *a, const struct value *set);
 /* Return whether `group` is a member that its set's row in a table accounts for. */
-bool member_is_unremarkable(const struct value *group);
+bool member_needs_no_row(const struct value *group);
 /* Print the members of a set, each with the reason why it does not run. */
 void show_members(const struct cli *cli, struct arena *a, const struct value *set);
 /* Print the `roles` of all `count` objects as one table, after an empty line, if they have any. */

@@ -3,7 +3,7 @@
 #include "base/format/shell_quote.h"
 #include "clients/cli/output/output.h"
 
-bool outcome_has_ended(const struct value *resource)
+bool resource_stopped_itself(const struct value *resource)
 {
     return value_is_str(value_get(resource, "state"), "Offline") &&
            value_is_str(value_get(resource, "cause"), "ended-itself");

@@ -38,7 +38,7 @@ const char *text_age(const struct cli *cli, struct arena *a, const struct value 
  * there is neither. */
 const char *text_failure(struct arena *a, const struct value *v);
 /* Returns whether the resource is Offline because it has stopped by itself. */
-bool outcome_has_ended(const struct value *resource);
+bool resource_stopped_itself(const struct value *resource);
 /* Get what an operator can do about `resource`, whose end on `node` waits for something. */
 const char *text_obstacle_remedy(struct arena *a, const char *resource, const char *node);
 /* Get the notice of a running resource, with "warning: " before a warning; "" if it has none. */
@@ -149,15 +149,15 @@ const char *text_providers(struct arena *a, const struct value *group);
 
 /* A node answers from its copy of the state. `copy` tells how old that copy is. It is a field in
  * the answers to cluster.status, cluster.get and why.get; nodes of older versions do not send it.
- * replica_is_old(): the copy is from before the majority was lost. replica_is_unread(): the copy is
- * old, and the node was restarted and has not read its log to the end. */
-bool replica_is_old(const struct value *copy);
-bool replica_is_unread(const struct value *copy);
+ * replica_is_stale(): the copy is from before the majority was lost. replica_is_not_loaded(): the
+ * copy is old, and the node was restarted and has not read its log to the end. */
+bool replica_is_stale(const struct value *copy);
+bool replica_is_not_loaded(const struct value *copy);
 bool replica_runs_services(const struct value *copy); /* The answering node runs services now. */
 /* Get how old the copy is: "25 s ago, at 2026-01-31 12:00:00.123". */
 const char *replica_age(struct arena *a, const struct value *copy);
 /* Get what the node itself runs: "node n1 itself ended its services by 2026-01-31 12:00:02.123". */
-const char *replica_services(struct arena *a, const struct value *copy);
+const char *replica_services_text(struct arena *a, const struct value *copy);
 /* Print age and services, a line each, if the copy is old. */
 void replica_print(const struct cli *cli, struct arena *a, const struct value *copy, FILE *to);
 

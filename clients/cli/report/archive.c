@@ -23,7 +23,7 @@ _Static_assert(sizeof(struct header) == BLOCK_BYTES, "a header is one block");
 static const uint8_t zeros[2 * BLOCK_BYTES];
 
 /* zlib fails here only for lack of memory, which aborts as in base/memory.h. */
-static void put(struct archive *a, const void *data, size_t len, int flush)
+static void deflate_bytes(struct archive *a, const void *data, size_t len, int flush)
 {
     enum { GZIP_WINDOW = 16 + MAX_WBITS, MEMORY_LEVEL = 8, STEP_BYTES = 64 << 10 };
     z_stream *z = &a->stream;
@@ -47,7 +47,8 @@ void archive_release(struct archive *a)
     bytes_release(&a->bytes);
 }
 
-static void add_entry(struct archive *a, char type, const char *name, const void *data, size_t len)
+static void add_tar_entry(struct archive *a, char type, const char *name, const void *data,
+                          size_t len)
 {
     struct header h = {
         .mode = "0000600", .uid = "0000000", .gid = "0000000", .type = type, .magic = "ustar  "};
@@ -60,20 +61,20 @@ static void add_entry(struct archive *a, char type, const char *name, const void
     for (size_t i = 0; i < sizeof h; i++)
         sum += ((const uint8_t *)&h)[i];
     snprintf(h.checksum, sizeof h.checksum, "%06o", sum & 0777777);
-    put(a, &h, sizeof h, Z_NO_FLUSH);
-    put(a, data, len, Z_NO_FLUSH);
-    put(a, zeros, -len % BLOCK_BYTES, Z_NO_FLUSH);
+    deflate_bytes(a, &h, sizeof h, Z_NO_FLUSH);
+    deflate_bytes(a, data, len, Z_NO_FLUSH);
+    deflate_bytes(a, zeros, -len % BLOCK_BYTES, Z_NO_FLUSH);
 }
 
 void archive_add(struct archive *a, const char *name, const struct bytes *content)
 {
     if (strlen(name) >= sizeof((struct header){0}).name)
-        add_entry(a, LONG_NAME, "././@LongLink", name, strlen(name) + 1);
-    add_entry(a, REGULAR_FILE, name, content->data, content->len);
+        add_tar_entry(a, LONG_NAME, "././@LongLink", name, strlen(name) + 1);
+    add_tar_entry(a, REGULAR_FILE, name, content->data, content->len);
 }
 
 /* NFS lacks RENAME_NOREPLACE, and FAT lacks links. */
-static bool publish(const char *temporary, const char *path, bool replaces)
+static bool move_into_place(const char *temporary, const char *path, bool replaces)
 {
     if (replaces)
         return rename(temporary, path) == 0;
@@ -87,12 +88,12 @@ int archive_save(struct archive *a, const char *path, bool replaces)
     sigset_t all, before;
     int error = 0;
 
-    put(a, zeros, sizeof zeros, Z_FINISH);
+    deflate_bytes(a, zeros, sizeof zeros, Z_FINISH);
     sigfillset(&all); /* Ctrl-C must not leave the temporary file. */
     pthread_sigmask(SIG_BLOCK, &all, &before);
     int fd = mkostemp(temporary, O_CLOEXEC);
     if (fd < 0 || !file_write_all(fd, a->bytes.data, a->bytes.len) || fsync(fd) != 0 ||
-        !publish(temporary, path, replaces))
+        !move_into_place(temporary, path, replaces))
         error = errno;
     if (fd >= 0) {
         close(fd);

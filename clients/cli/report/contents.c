@@ -10,25 +10,25 @@
 #include "clients/definition/toml.h"
 #include "net/msgpack.h"
 
-static struct value kept_text(struct bug_report *r, const char *text)
+static struct value copy_text(struct bug_report *r, const char *text)
 {
     return tree_text(text != NULL ? arena_printf(&r->cli->arena, "%s", text) : NULL);
 }
 
-static void note(struct bug_report *r, const char *node, const char *reason, const char *subject,
-                 const char *text)
+static void add_missing(struct bug_report *r, const char *node, const char *reason,
+                        const char *subject, const char *text)
 {
     struct arena *a = &r->cli->arena;
-    struct value item = tree_map_of(a, "node", kept_text(r, node));
+    struct value item = tree_map_of(a, "node", copy_text(r, node));
 
-    tree_put(a, &item, "reason", kept_text(r, reason));
-    tree_put(a, &item, "subject", kept_text(r, subject));
-    tree_put(a, &item, "text", kept_text(r, text));
+    tree_put(a, &item, "reason", copy_text(r, reason));
+    tree_put(a, &item, "subject", copy_text(r, subject));
+    tree_put(a, &item, "text", copy_text(r, text));
     tree_append(a, &r->missing, item);
 }
 
 /* Percent-encode `name`, so that no name from a node leads out of the archive's directory. */
-static const char *safe_name(struct arena *a, const char *name, const char *allowed)
+static const char *escape_file_name(struct arena *a, const char *name, const char *allowed)
 {
     char *safe = arena_alloc(a, 3 * strlen(name) + 1), *to = safe;
 
@@ -44,7 +44,7 @@ static const char *safe_name(struct arena *a, const char *name, const char *allo
     return safe;
 }
 
-static bool unpack(const struct value *record, const char *key, struct bytes *out)
+static bool decompress_field(const struct value *record, const char *key, struct bytes *out)
 {
     const uint8_t *packed;
     size_t len;
@@ -55,7 +55,7 @@ static bool unpack(const struct value *record, const char *key, struct bytes *ou
 }
 
 /* Every other file may have text that a program or a person has written. */
-static bool is_vouched_for(const char *file)
+static bool is_free_of_secrets(const char *file)
 {
     return strcmp(file, "holdfast.conf") == 0 || strcmp(file, "machine.txt") == 0 ||
            strcmp(file, "state/node.metrics.json") == 0;
@@ -66,11 +66,11 @@ static void add_file(struct bug_report *r, const char *path, const struct bytes 
 {
     archive_add(&r->archive, arena_printf(&r->cli->arena, "%s/%s", r->name, path), content);
     if (needs_review)
-        tree_append(&r->cli->arena, &r->review, kept_text(r, path));
+        tree_append(&r->cli->arena, &r->review, copy_text(r, path));
 }
 
 /* COMPAT(level 4): such a node sends arguments and the services' logs unasked. */
-static bool is_unwanted(const struct bug_report *r, const struct value *record)
+static bool is_unrequested_file(const struct bug_report *r, const struct value *record)
 {
     const char *file = value_text(record, "file");
 
@@ -88,34 +88,36 @@ static void add_record(struct bug_report *r, const char *node, const struct valu
     struct bytes content = BYTES_INIT;
     const struct value *tree;
 
-    if (file[0] != '\0' && unpack(record, "packed", &content)) {
-        add_file(
-            r, arena_printf(a, "nodes/%s/%s", safe_name(a, node, ".-"), safe_name(a, file, ".-~/")),
-            &content, !is_vouched_for(file));
+    if (file[0] != '\0' && decompress_field(record, "packed", &content)) {
+        add_file(r,
+                 arena_printf(a, "nodes/%s/%s", escape_file_name(a, node, ".-"),
+                              escape_file_name(a, file, ".-~/")),
+                 &content, !is_free_of_secrets(file));
     } else if (file[0] != '\0') {
-        note(r, node, "unreadable", file, "The node has sent damaged data.");
-    } else if (!r->has_definition && unpack(record, "definition", &content) &&
+        add_missing(r, node, "unreadable", file, "The node has sent damaged data.");
+    } else if (!r->has_definition && decompress_field(record, "definition", &content) &&
                msgpack_read(content.data, content.len, a, &tree) == 0 && tree->type == VALUE_MAP) {
         bytes_clear(&content);
         toml_write(tree, &content);
         add_file(r, "definition.toml", &content, cli_has(r->cli, OPTION_WITH_ARGUMENTS));
         r->has_definition = true;
     } else if (value_get(record, "reason") != NULL) {
-        note(r, node, value_text(record, "reason"), value_text(record, "subject"),
-             value_text(record, "text"));
+        add_missing(r, node, value_text(record, "reason"), value_text(record, "subject"),
+                    value_text(record, "text"));
     }
     bytes_release(&content);
 }
 
 /* Without a daemon, only the configuration file shows which nodes are missing. */
-static void add_unasked_peers(struct bug_report *r, const struct value *head)
+static void add_peers_as_absent(struct bug_report *r, const struct value *head)
 {
-    note(r, NULL, "local-only", "nodes",
-         "Only this machine was read. For the other nodes, run `holdfast report` on one whose "
-         "daemon runs this release.");
+    add_missing(
+        r, NULL, "local-only", "nodes",
+        "Only this machine was read. For the other nodes, run `holdfast report` on one whose "
+        "daemon runs this release.");
     VALUE_EACH (peer, value_get(head, "peers"))
         if (peer->type == VALUE_STR)
-            tree_put(&r->cli->arena, &r->absent, kept_text(r, peer->str).str,
+            tree_put(&r->cli->arena, &r->absent, copy_text(r, peer->str).str,
                      tree_uint(ERROR_HOST_NODE_NOT_AVAILABLE));
 }
 
@@ -132,8 +134,8 @@ static const struct value *next_record(const struct bytes *part, size_t *at, str
     return record;
 }
 
-void contents_add_part(struct bug_report *r, const char *node, const struct bytes *part,
-                       bool is_plain)
+void report_add_node_part(struct bug_report *r, const char *node, const struct bytes *part,
+                          bool is_plain)
 {
     struct arena a = {0};
     size_t at = 0;
@@ -141,46 +143,51 @@ void contents_add_part(struct bug_report *r, const char *node, const struct byte
     bool selects = value_is_true(record, "selects");
 
     if (node == NULL && r->nodes.len == 0 && r->absent.len == 0)
-        add_unasked_peers(r, record);
+        add_peers_as_absent(r, record);
     if (node == NULL)
         node = value_text(record, "node");
     if (!value_has_str(&r->nodes, node)) {
-        tree_append(&r->cli->arena, &r->nodes, kept_text(r, node));
+        tree_append(&r->cli->arena, &r->nodes, copy_text(r, node));
         if (selects && is_plain)
-            note(r, node, "withheld", node,
-                 "The contacted node's release cannot pass on --with-arguments or --with-output. "
-                 "Ask an upgraded node with --connect.");
+            add_missing(
+                r, node, "withheld", node,
+                "The contacted node's release cannot pass on --with-arguments or --with-output. "
+                "Ask an upgraded node with --connect.");
         if (!selects && !cli_has(r->cli, OPTION_WITH_ARGUMENTS))
-            note(r, node, "withheld", "state/resource.list.json",
-                 "The node's release does not mask the arguments of commands. So this file is left "
-                 "out, and the node's logs and events may quote arguments.");
+            add_missing(
+                r, node, "withheld", "state/resource.list.json",
+                "The node's release does not mask the arguments of commands. So this file is left "
+                "out, and the node's logs and events may quote arguments.");
         for (; record != NULL && !value_is_true(record, "end"); record = next_record(part, &at, &a))
-            if (selects || !is_unwanted(r, record))
+            if (selects || !is_unrequested_file(r, record))
                 add_record(r, node, record, &a);
         if (record == NULL)
-            note(r, node, "interrupted", node,
-                 "The node has delivered only some of its files. Check that its disks respond, and "
-                 "try again with a shorter span.");
+            add_missing(
+                r, node, "interrupted", node,
+                "The node has delivered only some of its files. Check that its disks respond, and "
+                "try again with a shorter span.");
     }
     arena_release(&a);
 }
 
-static void note_absent(struct bug_report *r, const char *node, uint32_t code)
+static void add_absent_node(struct bug_report *r, const char *node, uint32_t code)
 {
     if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 3) */
-        note(r, node, "older-release", node,
-             "The node's release cannot send a report. Upgrade it, or copy its logs manually.");
+        add_missing(
+            r, node, "older-release", node,
+            "The node's release cannot send a report. Upgrade it, or copy its logs manually.");
     else if (code == ERROR_HOST_NODE_NOT_AVAILABLE)
-        note(r, node, "unreachable", node,
-             "The node was not reached. Run `holdfast report` there, even if its daemon is down.");
+        add_missing(
+            r, node, "unreachable", node,
+            "The node was not reached. Run `holdfast report` there, even if its daemon is down.");
     else
-        note(r, node, "failed", node,
-             arena_printf(&r->cli->arena,
-                          "The node has sent nothing: %s. Run `holdfast report` there.",
-                          error_text(code)));
+        add_missing(r, node, "failed", node,
+                    arena_printf(&r->cli->arena,
+                                 "The node has sent nothing: %s. Run `holdfast report` there.",
+                                 error_text(code)));
 }
 
-struct value contents_finish(struct bug_report *r)
+struct value report_add_manifest(struct bug_report *r)
 {
     struct arena *a = &r->cli->arena;
     struct value manifest = tree_map_of(a, "version", tree_text(HOLDFAST_VERSION));
@@ -189,11 +196,12 @@ struct value contents_finish(struct bug_report *r)
 
     for (uint32_t i = 0; i < r->absent.len; i++)
         if (!value_has_str(&r->nodes, r->absent.pairs[i].key.str))
-            note_absent(r, r->absent.pairs[i].key.str, (uint32_t)r->absent.pairs[i].value.uint);
+            add_absent_node(r, r->absent.pairs[i].key.str, (uint32_t)r->absent.pairs[i].value.uint);
     if (!r->has_definition)
-        note(r, NULL, "no-state", "definition.toml",
-             "The contacted node could not supply the definition, or its release cannot mask it. "
-             "Try another node.");
+        add_missing(
+            r, NULL, "no-state", "definition.toml",
+            "The contacted node could not supply the definition, or its release cannot mask it. "
+            "Try another node.");
     tree_sort(&r->nodes);
     tree_put(a, &manifest, "since_ms", tree_uint(r->since_ms));
     tree_put(a, &manifest, "until_ms", tree_uint(r->until_ms != 0 ? r->until_ms : clock_wall_ms()));

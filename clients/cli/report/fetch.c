@@ -24,8 +24,8 @@ enum {
 };
 
 /* Make a call with a time limit of its own, so that a hung daemon leaves time for the rest. */
-static uint32_t ask(struct bug_report *r, struct call *call, struct arena *a,
-                    const struct value **ret)
+static uint32_t call_with_own_timeout(struct bug_report *r, struct call *call, struct arena *a,
+                                      const struct value **ret)
 {
     uint64_t now_ms = clock_boot_ms();
     uint64_t half_ms = now_ms < r->deadline_ms ? (r->deadline_ms - now_ms) / 2 : 0;
@@ -41,24 +41,24 @@ static uint32_t ask(struct bug_report *r, struct call *call, struct arena *a,
 
 /* ------------------------------------------------------------- the definition */
 
-static bool on_call(struct remote *remote, struct remote_call *wanted, struct arena *a,
-                    const struct value **ret)
+static bool on_export_call(struct remote *remote, struct remote_call *request, struct arena *a,
+                           const struct value **ret)
 {
     struct call call;
 
-    call_init(&call, wanted->method, false);
-    for (uint32_t i = 0; i < wanted->params.len; i++)
-        sink_value(call_value(&call, wanted->params.pairs[i].key.str),
-                   &wanted->params.pairs[i].value);
-    uint32_t code = ask(remote->data, &call, a, ret);
-    if (wanted->tolerates != NULL && wanted->tolerates(code))
-        wanted->refused = code;
+    call_init(&call, request->method, false);
+    for (uint32_t i = 0; i < request->params.len; i++)
+        sink_value(call_value(&call, request->params.pairs[i].key.str),
+                   &request->params.pairs[i].value);
+    uint32_t code = call_with_own_timeout(remote->data, &call, a, ret);
+    if (request->tolerates != NULL && request->tolerates(code))
+        request->refused = code;
     return code == 0;
 }
 
 /* The manifest notes that the definition is missing. */
-static void on_refusal(struct remote *remote, const char *about, uint32_t code, const char *cause,
-                       const char *remedy)
+static void on_export_refusal(struct remote *remote, const char *about, uint32_t code,
+                              const char *cause, const char *remedy)
 {
     (void)remote;
     (void)about;
@@ -69,8 +69,11 @@ static void on_refusal(struct remote *remote, const char *about, uint32_t code, 
 
 static void export_definition(struct bug_report *r)
 {
-    struct remote remote = {
-        .call = on_call, .refuse = on_refusal, .data = r, .arena = &r->cli->arena, .stale = true};
+    struct remote remote = {.call = on_export_call,
+                            .refuse = on_export_refusal,
+                            .data = r,
+                            .arena = &r->cli->arena,
+                            .stale = true};
     struct message plain;
     struct value tree;
 
@@ -106,8 +109,8 @@ static void add_transfer(struct bug_report *r, struct transfer *t, const char *n
 }
 
 /* Any node may know members that the contacted one does not. */
-static void take_piece(struct bug_report *r, struct transfer *first, struct transfer *t,
-                       const struct value *answer)
+static void store_chunk(struct bug_report *r, struct transfer *first, struct transfer *t,
+                        const struct value *answer)
 {
     const uint8_t *data;
     size_t len;
@@ -124,7 +127,7 @@ static void take_piece(struct bug_report *r, struct transfer *first, struct tran
     t->is_over = !has_data || value_is_true(answer, "done") || t->part.len > REPORT_PART_BYTES_MAX;
 }
 
-static uint32_t ask_piece(struct bug_report *r, struct transfer *first, struct transfer *t)
+static uint32_t request_chunk(struct bug_report *r, struct transfer *first, struct transfer *t)
 {
     uint64_t asked_ms = clock_boot_ms();
     const struct value *answer;
@@ -148,9 +151,9 @@ static uint32_t ask_piece(struct bug_report *r, struct transfer *first, struct t
         call_true(&call, "with_output");
     if (t->node == NULL && r->definition.len > 0)
         sink_bin(call_value(&call, "definition"), r->definition.data, r->definition.len);
-    uint32_t code = ask(r, &call, &a, &answer);
+    uint32_t code = call_with_own_timeout(r, &call, &a, &answer);
     if (code == 0) {
-        take_piece(r, first, t, answer);
+        store_chunk(r, first, t, answer);
     } else if (code == ERROR_INVALID_PARAMETER && !t->is_plain) {
         t->is_plain = true;
     } else if (code == ERROR_HOST_NODE_NOT_AVAILABLE) {
@@ -163,10 +166,10 @@ static uint32_t ask_piece(struct bug_report *r, struct transfer *first, struct t
     return code;
 }
 
-static void finish(struct bug_report *r, struct transfer *t, uint32_t code)
+static void finish_transfer(struct bug_report *r, struct transfer *t, uint32_t code)
 {
     if (t->part.len > 0)
-        contents_add_part(r, t->node, &t->part, t->is_plain);
+        report_add_node_part(r, t->node, &t->part, t->is_plain);
     else
         tree_put(&r->cli->arena, &r->absent, t->node,
                  tree_uint(code != 0 ? code : ERROR_GEN_FAILURE));
@@ -174,7 +177,7 @@ static void finish(struct bug_report *r, struct transfer *t, uint32_t code)
 }
 
 /* All nodes collect at the same time, and are asked in turn for one piece each. */
-static uint32_t transfer_all(struct bug_report *r)
+static uint32_t transfer_from_all_nodes(struct bug_report *r)
 {
     struct transfer first = {.id = request_new_client_id()};
 
@@ -186,13 +189,13 @@ static uint32_t transfer_all(struct bug_report *r)
             if (t->is_over)
                 continue;
             size_t before = t->part.len;
-            uint32_t code = ask_piece(r, &first, t);
+            uint32_t code = request_chunk(r, &first, t);
             has_progress |= t->part.len > before;
             waits |= !t->is_over;
             if (t->is_over && t->node == NULL)
                 return code;
             if (t->is_over)
-                finish(r, t, code);
+                finish_transfer(r, t, code);
         }
         if (waits && !has_progress)
             sleep_ms(POLL_MS);
@@ -200,25 +203,25 @@ static uint32_t transfer_all(struct bug_report *r)
     return 0;
 }
 
-uint32_t fetch_cluster(struct bug_report *r)
+uint32_t report_fetch_cluster(struct bug_report *r)
 {
     const struct value *settings;
     struct call call;
 
     call_init(&call, "cluster.get", false);
     call_true(&call, "stale");
-    uint32_t code = ask(r, &call, &r->cli->arena, &settings);
+    uint32_t code = call_with_own_timeout(r, &call, &r->cli->arena, &settings);
     if (code != 0)
         return code;
     /* An unread replica would give an empty definition. */
-    if (!replica_is_unread(value_get(settings, "copy")))
+    if (!replica_is_not_loaded(value_get(settings, "copy")))
         export_definition(r);
-    return transfer_all(r);
+    return transfer_from_all_nodes(r);
 }
 
 /* --------------------------------------------------------------- this machine */
 
-static bool write_request(const struct bug_report *r, int fd)
+static bool write_collector_request(const struct bug_report *r, int fd)
 {
     struct message m;
     struct sink *s = message_begin_map(&m);
@@ -250,7 +253,7 @@ static int await_collector(pid_t pid, uint64_t deadline_ms)
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-uint32_t fetch_local(struct bug_report *r, const char *holdfastd, const char *config)
+uint32_t report_fetch_local(struct bug_report *r, const char *holdfastd, const char *config)
 {
     int input = memfd_create("request", MFD_CLOEXEC), output = memfd_create("part", MFD_CLOEXEC);
     const char *const argv[] = {holdfastd, "--report", "--config", config, NULL};
@@ -261,15 +264,15 @@ uint32_t fetch_local(struct bug_report *r, const char *holdfastd, const char *co
                                       .keeps_stderr = true};
     struct bytes part = BYTES_INIT;
     pid_t pid = 0;
-    bool started =
-        input >= 0 && output >= 0 && write_request(r, input) && process_spawn(&plan, &pid) == 0;
+    bool started = input >= 0 && output >= 0 && write_collector_request(r, input) &&
+                   process_spawn(&plan, &pid) == 0;
     int status = started ? await_collector(pid, r->deadline_ms) : -1;
     uint32_t code = status == EX_NOPERM ? ERROR_ACCESS_DENIED : ERROR_GEN_FAILURE;
 
     if (started && lseek(output, 0, SEEK_SET) == 0)
         file_load_fd(output, REPORT_PART_BYTES_MAX, &part);
     if (part.len > 0) {
-        contents_add_part(r, NULL, &part, false);
+        report_add_node_part(r, NULL, &part, false);
         code = 0;
     }
     bytes_release(&part);

@@ -22,14 +22,14 @@ struct bug_report {
 
 /* contents.c. `node` NULL: the part is of this machine, and names its node. `is_plain`: the
  * options --with-... have not reached the node. */
-void contents_add_part(struct bug_report *r, const char *node, const struct bytes *part,
-                       bool is_plain);
+void report_add_node_part(struct bug_report *r, const char *node, const struct bytes *part,
+                          bool is_plain);
 /* Complete `missing`, add the manifest to the archive, and return the manifest. */
-struct value contents_finish(struct bug_report *r);
+struct value report_add_manifest(struct bug_report *r);
 
-/* fetch.c. Both report nothing. fetch_cluster() returns 0, or the error of the contacted node.
- * fetch_local() returns 0, or why the collector has delivered nothing. */
-uint32_t fetch_cluster(struct bug_report *r);
-uint32_t fetch_local(struct bug_report *r, const char *holdfastd, const char *config);
+/* fetch.c. Both report nothing. report_fetch_cluster() returns 0, or the error of the contacted
+ * node. report_fetch_local() returns 0, or why the collector has delivered nothing. */
+uint32_t report_fetch_cluster(struct bug_report *r);
+uint32_t report_fetch_local(struct bug_report *r, const char *holdfastd, const char *config);
 
 #endif

@@ -15,7 +15,7 @@
 
 enum { SPAN_MS = 24 * 3600 * 1000, TIMEOUT_MS = 120000, NOTES_SHOWN = 20 };
 
-static bool read_time(struct cli *cli, enum option_id id, uint64_t *ret_ms)
+static bool parse_time_option(struct cli *cli, enum option_id id, uint64_t *ret_ms)
 {
     struct moment m;
 
@@ -30,17 +30,17 @@ static bool read_time(struct cli *cli, enum option_id id, uint64_t *ret_ms)
     return false;
 }
 
-static int read_span(struct bug_report *r)
+static int parse_time_span(struct bug_report *r)
 {
     uint64_t now_ms = clock_wall_ms(), end_ms = now_ms;
 
-    if (!read_time(r->cli, OPTION_UNTIL, &end_ms))
+    if (!parse_time_option(r->cli, OPTION_UNTIL, &end_ms))
         return CLI_USAGE;
     /* Without --until the span is open, since a node's clock may be ahead. */
     r->until_ms = cli_has(r->cli, OPTION_UNTIL) ? end_ms : 0;
     end_ms = end_ms < now_ms ? end_ms : now_ms;
     r->since_ms = end_ms > SPAN_MS ? end_ms - SPAN_MS : 0;
-    if (!read_time(r->cli, OPTION_SINCE, &r->since_ms))
+    if (!parse_time_option(r->cli, OPTION_SINCE, &r->since_ms))
         return CLI_USAGE;
     return r->since_ms < end_ms
                ? CLI_DONE
@@ -48,7 +48,7 @@ static int read_span(struct bug_report *r)
                            "the span is empty: --since must be in the past, before --until");
 }
 
-static int refuse_path(struct cli *cli, const char *path, int error)
+static int report_bad_path(struct cli *cli, const char *path, int error)
 {
     const char *why = error == EINVAL ? "the path is not a regular file" : strerror(error);
 
@@ -60,17 +60,17 @@ static int refuse_path(struct cli *cli, const char *path, int error)
 }
 
 /* Refuse before the nodes do any work. Even --force never replaces a device or a link. */
-static int check_path(struct cli *cli, const char *path)
+static int check_output_path(struct cli *cli, const char *path)
 {
     struct stat st;
     bool exists = lstat(path, &st) == 0;
 
     if (strcmp(path, "-") == 0 || (exists && !S_ISREG(st.st_mode)))
-        return refuse_path(cli, path, EINVAL);
+        return report_bad_path(cli, path, EINVAL);
     if (exists && !cli_has(cli, OPTION_FORCE))
-        return refuse_path(cli, path, EEXIST);
+        return report_bad_path(cli, path, EEXIST);
     if (access(dirname(arena_printf(&cli->arena, "%s", path)), W_OK) != 0)
-        return refuse_path(cli, path, errno);
+        return report_bad_path(cli, path, errno);
     return CLI_DONE;
 }
 
@@ -91,7 +91,7 @@ static bool find_local_node(struct cli *cli, struct join *local)
              strcmp(asked->host, local->socket != NULL ? local->socket : SOCKET_DEFAULT) == 0));
 }
 
-static int refuse(struct cli *cli, uint32_t code)
+static int report_collection_error(struct cli *cli, uint32_t code)
 {
     if (code == ERROR_ACCESS_DENIED)
         cli_report(cli, NULL, code, "a report needs full access",
@@ -109,7 +109,7 @@ static int refuse(struct cli *cli, uint32_t code)
     return code == ERROR_TIMEOUT ? CLI_TIMED_OUT : CLI_FAILED;
 }
 
-static int gather(struct bug_report *r)
+static int collect_from_nodes(struct bug_report *r)
 {
     struct cli *cli = r->cli;
     struct join local = {.cli = cli};
@@ -120,19 +120,19 @@ static int gather(struct bug_report *r)
     if (cli_has(cli, OPTION_CONFIG) && !cli_has(cli, OPTION_SOCKET) &&
         !cli_has(cli, OPTION_CONNECT)) {
         cli->options[OPTION_SOCKET] = local.socket;
-        has_address = local.socket != NULL && connect_take_address(cli) == CLI_DONE;
+        has_address = local.socket != NULL && connect_choose_addresses(cli) == CLI_DONE;
     }
-    uint32_t code = has_address ? fetch_cluster(r) : RPC_S_SERVER_UNAVAILABLE;
+    uint32_t code = has_address ? report_fetch_cluster(r) : RPC_S_SERVER_UNAVAILABLE;
     bool lacks_local = code != 0 || (local.name != NULL ? value_get(&r->absent, local.name) != NULL
                                                         : r->absent.len > 0);
     if (is_node && lacks_local && code != ERROR_ACCESS_DENIED && clock_boot_ms() < r->deadline_ms)
-        code = fetch_local(r, local.holdfastd, local.config);
+        code = report_fetch_local(r, local.holdfastd, local.config);
     if (r->nodes.len > 0)
         return CLI_DONE;
-    return refuse(cli, code != 0 ? code : (uint32_t)r->absent.pairs[0].value.uint);
+    return report_collection_error(cli, code != 0 ? code : (uint32_t)r->absent.pairs[0].value.uint);
 }
 
-static void print_what_to_read(const struct cli *cli)
+static void print_secrets_warning(const struct cli *cli)
 {
     FILE *out = cli->io->out;
 
@@ -173,16 +173,16 @@ static void print_summary(const struct bug_report *r, const char *path)
     fprintf(r->cli->io->out, "Wrote %s (%zu KiB) with node%s %s, since %s.\n", path,
             (r->archive.bytes.len + 1023) >> 10, plural_s(r->nodes.len), text_value(a, &r->nodes),
             text_time(a, r->since_ms));
-    print_what_to_read(r->cli);
+    print_secrets_warning(r->cli);
 }
 
-static int save(struct bug_report *r, const char *path)
+static int save_archive(struct bug_report *r, const char *path)
 {
-    struct value manifest = contents_finish(r);
+    struct value manifest = report_add_manifest(r);
     int error = archive_save(&r->archive, path, cli_has(r->cli, OPTION_FORCE));
 
     if (error != 0)
-        return refuse_path(r->cli, path, error);
+        return report_bad_path(r->cli, path, error);
     tree_put(&r->cli->arena, &manifest, "file", tree_text(path));
     if (cli_has(r->cli, OPTION_JSON))
         return json_print_value(r->cli, &manifest);
@@ -207,13 +207,13 @@ int run_report(struct cli *cli)
     strftime(name, sizeof name, "holdfast-report-%Y%m%dT%H%M%SZ", gmtime_r(&now, &(struct tm){0}));
     if (path == NULL)
         path = arena_printf(&cli->arena, "%s.tar.gz", name);
-    int status = read_span(&r);
+    int status = parse_time_span(&r);
     if (status == CLI_DONE)
-        status = check_path(cli, path);
+        status = check_output_path(cli, path);
     if (status == CLI_DONE)
-        status = gather(&r);
+        status = collect_from_nodes(&r);
     if (status == CLI_DONE)
-        status = save(&r, path);
+        status = save_archive(&r, path);
     archive_release(&r.archive);
     bytes_release(&r.definition);
     return status;

@@ -8,7 +8,7 @@
 #include "clients/cli/roll/keeper.h"
 #include "clients/cli/roll/private.h"
 
-enum { STOP_MS = 2 * KEEPER_STOP_MS, STOP_POLL_MS = 20 };
+enum { STOP_MS = 2 * SUBREAPER_STOP_MS, STOP_POLL_MS = 20 };
 
 static bool program_exists(struct arena *a, const char *name)
 {
@@ -26,7 +26,7 @@ static bool program_exists(struct arena *a, const char *name)
     return false;
 }
 
-static bool mentions(const struct cli *cli, const char *text)
+static bool command_mentions(const struct cli *cli, const char *text)
 {
     for (unsigned i = 0; i < cli->rest_count; i++)
         if (strstr(cli->rest[i], text) != NULL)
@@ -37,7 +37,8 @@ static bool mentions(const struct cli *cli, const char *text)
 int roll_check_command(struct cli *cli)
 {
     /* `roll -- reboot` would reboot this machine while another one is drained. */
-    if (!mentions(cli, "{node}") && !mentions(cli, "{address}") && !mentions(cli, "HOLDFAST_ROLL_"))
+    if (!command_mentions(cli, "{node}") && !command_mentions(cli, "{address}") &&
+        !command_mentions(cli, "HOLDFAST_ROLL_"))
         return cli_usage(cli, "the command runs on this machine, so it must name the node with "
                               "{node} or {address}, as in `ssh {address} reboot`");
     if (!program_exists(&cli->arena, cli->rest[0]))
@@ -46,7 +47,7 @@ int roll_check_command(struct cli *cli)
     return CLI_DONE;
 }
 
-static const char *host_of(struct arena *a, const struct value *node)
+static const char *node_host(struct arena *a, const struct value *node)
 {
     struct address address = {0};
 
@@ -54,7 +55,8 @@ static const char *host_of(struct arena *a, const struct value *node)
     return arena_printf(a, "%s", address.host);
 }
 
-static char *replace(struct arena *a, const char *text, const char *placeholder, const char *by)
+static char *replace_placeholder(struct arena *a, const char *text, const char *placeholder,
+                                 const char *by)
 {
     const char *head = "";
 
@@ -64,13 +66,13 @@ static char *replace(struct arena *a, const char *text, const char *placeholder,
 }
 
 /* A placeholder may be inside a line of shell, here or behind ssh, where no quoting is right. */
-static bool can_insert(struct roll *r, const char *placeholder, const char *text)
+static bool check_shell_safe(struct roll *r, const char *placeholder, const char *text)
 {
-    if (!mentions(r->cli, placeholder) || strcmp(shell_operand(text).text, text) == 0)
+    if (!command_mentions(r->cli, placeholder) || strcmp(shell_operand(text).text, text) == 0)
         return true;
-    return roll_find(
-        r, (struct roll_finding){
-               FINDING_STOPS, "name-unsafe", text,
+    return roll_block(
+        r, (struct roll_blocker){
+               BLOCKER_FATAL, "name-unsafe", text,
                arena_printf(&r->poll, "a shell could misread \"%s\" as %s", text, placeholder),
                "use \"$HOLDFAST_ROLL_NODE\" or \"$HOLDFAST_ROLL_ADDRESS\" within sh -c '...'"});
 }
@@ -78,13 +80,14 @@ static bool can_insert(struct roll *r, const char *placeholder, const char *text
 char **roll_command_for(struct roll *r, const struct value *node)
 {
     struct arena *a = &r->poll;
-    const char *name = value_text(node, "name"), *host = host_of(a, node);
+    const char *name = value_text(node, "name"), *host = node_host(a, node);
     char **words = arena_alloc(a, (r->cli->rest_count + 1) * sizeof *words);
 
-    if (!can_insert(r, "{node}", name) || !can_insert(r, "{address}", host))
+    if (!check_shell_safe(r, "{node}", name) || !check_shell_safe(r, "{address}", host))
         return NULL;
     for (unsigned i = 0; i < r->cli->rest_count; i++)
-        words[i] = replace(a, replace(a, r->cli->rest[i], "{node}", name), "{address}", host);
+        words[i] = replace_placeholder(a, replace_placeholder(a, r->cli->rest[i], "{node}", name),
+                                       "{address}", host);
     return words;
 }
 
@@ -98,9 +101,9 @@ bool roll_child_start(struct roll *r, const struct value *node)
     signal(SIGCHLD, SIG_DFL); /* If it is ignored, the exit status is lost. */
     pid_t pid = fork();
     if (pid < 0)
-        return roll_find(
-            r, (struct roll_finding){
-                   FINDING_STOPS, "command-failed", r->record.node.name,
+        return roll_block(
+            r, (struct roll_blocker){
+                   BLOCKER_FATAL, "command-failed", r->record.node.name,
                    arena_printf(&r->poll, "the command cannot start: %s", strerror(errno)), NULL});
     r->child = pid;
     if (pid > 0)
@@ -108,8 +111,8 @@ bool roll_child_start(struct roll *r, const struct value *node)
     if (cli_has(r->cli, OPTION_JSON))
         dup2(STDERR_FILENO, STDOUT_FILENO);
     setenv("HOLDFAST_ROLL_NODE", value_text(node, "name"), 1);
-    setenv("HOLDFAST_ROLL_ADDRESS", host_of(&r->poll, node), 1);
-    keeper_run(parent, &r->signals, r->cli->rest[0], words);
+    setenv("HOLDFAST_ROLL_ADDRESS", node_host(&r->poll, node), 1);
+    subreaper_run(parent, &r->signals, r->cli->rest[0], words);
 }
 
 int roll_child_poll(struct roll *r)
@@ -119,7 +122,7 @@ int roll_child_poll(struct roll *r)
     if (waitpid(r->child, &status, WNOHANG) != r->child)
         return -1;
     r->child = 0;
-    return keeper_exit_status(status);
+    return shell_exit_status(status);
 }
 
 void roll_child_stop(struct roll *r)

@@ -10,7 +10,7 @@ static const char blocking_kinds[] =
     "cluster-maintenance,refused-by,node-deviant,node-trouble,nodes-apart,network-lost,node-disk,"
     "node-quarantined,cluster-released,adoption-unfinished";
 
-bool roll_lists(const char *list, const char *name)
+bool comma_list_has(const char *list, const char *name)
 {
     while (list != NULL && *list != '\0') {
         size_t len = strcspn(list, ",");
@@ -23,23 +23,23 @@ bool roll_lists(const char *list, const char *name)
 }
 
 /* Return true if --ignore names the finding's reason. Otherwise set the finding. */
-static bool is_ignored(struct roll *r, struct roll_finding f)
+static bool block_unless_ignored(struct roll *r, struct roll_blocker f)
 {
-    if (roll_lists(r->cli->options[OPTION_IGNORE], f.reason))
+    if (comma_list_has(r->cli->options[OPTION_IGNORE], f.reason))
         return true;
     f.advice = arena_printf(&r->poll, "%s%sto accept this, add --ignore %s", f.advice,
                             f.advice[0] != '\0' ? "; " : "", f.reason);
-    return roll_find(r, f);
+    return roll_block(r, f);
 }
 
 /* Get a finding whose text is "KIND NAME REST", with the advice to ask `why`. */
-static struct roll_finding about(struct roll *r, const char *reason, const char *kind,
-                                 const struct value *object, const char *rest)
+static struct roll_blocker blocker_for(struct roll *r, const char *reason, const char *kind,
+                                       const struct value *object, const char *rest)
 {
     const char *name = value_text(object, "name");
 
-    return (struct roll_finding){
-        FINDING_WAITS, reason, name, arena_printf(&r->poll, "%s %s %s", kind, name, rest),
+    return (struct roll_blocker){
+        BLOCKER_TRANSIENT, reason, name, arena_printf(&r->poll, "%s %s %s", kind, name, rest),
         arena_printf(&r->poll, "`holdfast why %s`", shell_operand(name).text)};
 }
 
@@ -51,45 +51,47 @@ static bool node_is_healthy(struct roll *r, const struct value *node)
 
     if (roll_node_is_up(node))
         return !field_equals(node, "drain", "in-progress") ||
-               roll_find(r, about(r, "node-draining", "node", node, "is being drained"));
-    struct roll_finding f = about(r, "node-down", "node", node, "is not up");
+               roll_block(r, blocker_for(r, "node-draining", "node", node, "is being drained"));
+    struct roll_blocker f = blocker_for(r, "node-down", "node", node, "is not up");
     /* A disk witness is down while it moves away from a drained node. */
-    if (node == roll_current(r) || field_equals(value_get(r->status, "witness"), "node", name))
-        return roll_find(r, f);
-    f.weight = FINDING_LASTS;
+    if (node == roll_current_node(r) || field_equals(value_get(r->status, "witness"), "node", name))
+        return roll_block(r, f);
+    f.severity = BLOCKER_LASTING;
     if (!value_has_str(&r->record.pending, name))
-        return is_ignored(r, f);
+        return block_unless_ignored(r, f);
     f.advice = "start holdfastd there, or leave the node out with --nodes";
-    return roll_find(r, f);
+    return roll_block(r, f);
 }
 
-static bool item_is_harmless(struct roll *r, const struct value *item)
+static bool attention_is_harmless(struct roll *r, const struct value *item)
 {
     const char *kind = value_text(item, "kind");
     struct value names = tree_array_at(item, "names");
     /* A set may need the drained node to reach its number of copies. */
     bool is_expected = field_equals(item, "kind", "copies-missing") &&
-                       r->record.step != ROLL_RESUME && value_is_true(roll_current(r), "paused");
+                       r->record.step != ROLL_RESUME &&
+                       value_is_true(roll_current_node(r), "paused");
 
     if (field_equals(item, "kind", "copy-behind") || /* copy_is_current() waits for such a copy. */
         (!field_equals(item, "severity", "critical") &&
-         (is_expected || !roll_lists(blocking_kinds, kind))))
+         (is_expected || !comma_list_has(blocking_kinds, kind))))
         return true;
     const char *subject = names.len > 0 ? text_value(&r->poll, &names.items[0]) : NULL;
-    return is_ignored(r,
-                      (struct roll_finding){FINDING_LASTS, kind, subject, value_text(item, "text"),
-                                            value_text(item, "advice")});
+    return block_unless_ignored(r, (struct roll_blocker){BLOCKER_LASTING, kind, subject,
+                                                         value_text(item, "text"),
+                                                         value_text(item, "advice")});
 }
 
-static bool group_is_at_rest(struct roll *r, const struct value *group)
+static bool group_is_not_pending(struct roll *r, const struct value *group)
 {
     return !field_equals(group, "state", "Pending") ||
-           is_ignored(r, about(r, "group-pending", "group", group, "is starting or stopping"));
+           block_unless_ignored(
+               r, blocker_for(r, "group-pending", "group", group, "is starting or stopping"));
 }
 
 /* The agent ocf:heartbeat:pgsql gives only its synchronous standby a score. Its primary reports the
  * other standbys that stream in the attribute RESOURCE-status, which each start resets. */
-static bool copy_streams(struct roll *r, const struct value *copy)
+static bool standby_is_streaming(struct roll *r, const struct value *copy)
 {
     const char *name = value_text(copy, "name");
     const char *key = arena_printf(&r->poll, "%.*s-status", (int)strcspn(name, "@"), name);
@@ -98,7 +100,7 @@ static bool copy_streams(struct roll *r, const struct value *copy)
 
     VALUE_EACH (item, value_get(roll_call(r, "attribute.list", false, params), "attributes"))
         if (value_is_true(item, "in_effect"))
-            return roll_lists("HS:potential,HS:async", value_text(item, "value"));
+            return comma_list_has("HS:potential,HS:async", value_text(item, "value"));
     return false;
 }
 
@@ -106,14 +108,15 @@ static bool copy_is_current(struct roll *r, const struct value *copy)
 {
     const char *score = value_text(copy, "score");
 
-    if (!copy_is_behind(copy) || (copy_is_outscored(&r->resources, copy) && copy_streams(r, copy)))
+    if (!copy_is_behind(copy) ||
+        (copy_is_outscored(&r->resources, copy) && standby_is_streaming(r, copy)))
         return true;
     const char *rest = arena_printf(&r->poll, "could not be promoted: its score is %s", score);
-    return is_ignored(r, about(r, "copy-behind", "copy", copy, rest));
+    return block_unless_ignored(r, blocker_for(r, "copy-behind", "copy", copy, rest));
 }
 
-static bool all(struct roll *r, const struct value *list,
-                bool (*check)(struct roll *, const struct value *))
+static bool all_pass(struct roll *r, const struct value *list,
+                     bool (*check)(struct roll *, const struct value *))
 {
     VALUE_EACH (item, list)
         if (!check(r, item))
@@ -123,8 +126,10 @@ static bool all(struct roll *r, const struct value *list,
 
 bool roll_is_healthy(struct roll *r)
 {
-    return all(r, &r->nodes, node_is_healthy) && all(r, &r->groups, group_is_at_rest) &&
-           all(r, &r->attention, item_is_harmless) && all(r, &r->resources, copy_is_current);
+    return all_pass(r, &r->nodes, node_is_healthy) &&
+           all_pass(r, &r->groups, group_is_not_pending) &&
+           all_pass(r, &r->attention, attention_is_harmless) &&
+           all_pass(r, &r->resources, copy_is_current);
 }
 
 /* A group that fails on the changed node is soon Online on another, and the cluster looks healthy.
@@ -144,11 +149,11 @@ bool roll_had_no_failure(struct roll *r)
 
         if (!is_changed || !event_is_failure(e))
             continue;
-        struct roll_finding f =
-            about(r, "resource-failed", "resource", e,
-                  arena_printf(&r->poll, "has failed on %s after the command", node));
-        f.weight = FINDING_STOPS;
-        return is_ignored(r, f);
+        struct roll_blocker f =
+            blocker_for(r, "resource-failed", "resource", e,
+                        arena_printf(&r->poll, "has failed on %s after the command", node));
+        f.severity = BLOCKER_FATAL;
+        return block_unless_ignored(r, f);
     }
     if (events != NULL)
         r->record.index = value_number(r->status, "index");
@@ -157,7 +162,7 @@ bool roll_had_no_failure(struct roll *r)
 
 /* ----------------------------------------------------------------- quorum */
 
-bool roll_can_spare(struct roll *r, const struct value *node)
+bool roll_check_quorum(struct roll *r, const struct value *node)
 {
     unsigned voters = (unsigned)value_number(r->status, "voters"), left = 0, standbys = 0;
 
@@ -170,61 +175,63 @@ bool roll_can_spare(struct roll *r, const struct value *node)
     }
     if (left > voters / 2)
         return true;
-    struct roll_finding f =
-        about(r, "quorum-at-risk", "node", node,
-              arena_printf(&r->poll, "is needed for quorum: %u of %u voters would be left", left,
-                           voters));
-    f.weight = FINDING_LASTS;
+    struct roll_blocker f =
+        blocker_for(r, "quorum-at-risk", "node", node,
+                    arena_printf(&r->poll, "is needed for quorum: %u of %u voters would be left",
+                                 left, voters));
+    f.severity = BLOCKER_LASTING;
     f.advice = "bring the other voters back, or add a node or a witness";
     if (voters > 1 || standbys == 0 ||
         !field_equals(roll_call(r, "cluster.get", false, NULL), "voters", "automatic"))
-        return roll_find(r, f);
+        return roll_block(r, f);
     f.reason = "sole-voter";
     f.text = arena_printf(&r->poll,
                           "node %s is the only voter: all services stop unless the command begins "
                           "with `systemctl stop holdfastd`, which hands the vote over",
                           f.subject);
     f.advice = "add a witness";
-    return is_ignored(r, f);
+    return block_unless_ignored(r, f);
 }
 
 /* ------------------------------------------------------------------ drain */
 
-static bool runs_on(const struct value *group, const struct value *node)
+static bool group_runs_on(const struct value *group, const struct value *node)
 {
     return field_equals(group, "owner", value_text(node, "name")) &&
            !field_equals(group, "state", "Offline");
 }
 
-static bool find_staying(struct roll *r, const struct value *group, const struct value *node)
+static bool block_on_unmoved_group(struct roll *r, const struct value *group,
+                                   const struct value *node)
 {
     const char *why = value_text(group, "stays");
-    struct roll_finding f =
-        about(r, "group-stays", "group", group,
-              arena_printf(&r->poll, "cannot leave %s%s%s", value_text(node, "name"),
-                           why[0] != '\0' ? ": " : "", why));
+    struct roll_blocker f =
+        blocker_for(r, "group-stays", "group", group,
+                    arena_printf(&r->poll, "cannot leave %s%s%s", value_text(node, "name"),
+                                 why[0] != '\0' ? ": " : "", why));
 
-    f.weight = FINDING_LASTS;
+    f.severity = BLOCKER_LASTING;
     f.advice = arena_printf(
         &r->poll, "%s; %stake the group offline, or leave the node out with --nodes", f.advice,
         object_is_locked(tree_find_named(&r->groups, f.subject)) ? "add --wait-for-locks, " : "");
-    return roll_find(r, f);
+    return roll_block(r, f);
 }
 
 /* A drain stops a group that it preempts, and a dependent that cannot follow its provider. */
-static bool keeps_running(struct roll *r, const struct value *group, const struct value *after,
-                          const struct value *node)
+static bool group_survives_drain(struct roll *r, const struct value *group,
+                                 const struct value *after, const struct value *node)
 {
     if (!field_equals(after, "state", "Offline") || value_get(group, "set") != NULL ||
         !(field_equals(group, "state", "Online") || field_equals(group, "state", "PartialOnline")))
         return true;
     const char *name = value_text(node, "name");
-    struct roll_finding f = about(r, "group-offline", "group", group,
-                                  arena_printf(&r->poll, "would stop if %s were drained", name));
+    struct roll_blocker f =
+        blocker_for(r, "group-offline", "group", group,
+                    arena_printf(&r->poll, "would stop if %s were drained", name));
 
-    f.weight = FINDING_LASTS;
+    f.severity = BLOCKER_LASTING;
     f.advice = "take the group offline, or leave the node out with --nodes";
-    return is_ignored(r, f);
+    return block_unless_ignored(r, f);
 }
 
 bool roll_can_drain(struct roll *r, const struct value *node)
@@ -248,9 +255,9 @@ bool roll_can_drain(struct roll *r, const struct value *node)
         const struct value *group = &r->groups.items[i];
         const struct value *after = tree_find_named(&effects, value_text(group, "name"));
 
-        if (runs_on(group, node) && (after == NULL || runs_on(after, node)))
-            return find_staying(r, after != NULL ? after : group, node);
-        if (!keeps_running(r, group, after, node))
+        if (group_runs_on(group, node) && (after == NULL || group_runs_on(after, node)))
+            return block_on_unmoved_group(r, after != NULL ? after : group, node);
+        if (!group_survives_drain(r, group, after, node))
             return false;
     }
     return answer != NULL;
@@ -264,13 +271,13 @@ bool roll_awaits_no_lock(struct roll *r, const struct value *node)
         return true;
     /* COMPAT(978ad1f4): an older node shows only which groups are locked. */
     for (uint32_t i = 0; lock[0] == '\0' && i < r->groups.len; i++)
-        if (runs_on(&r->groups.items[i], node) && object_is_locked(&r->groups.items[i]))
+        if (group_runs_on(&r->groups.items[i], node) && object_is_locked(&r->groups.items[i]))
             lock = text_group_lock(&r->poll, &r->groups.items[i]);
     return lock[0] == '\0' ||
-           roll_find(r,
-                     (struct roll_finding){FINDING_WAITS, "group-locked", r->record.node.name, lock,
-                                           "raise --timeout, or release the lock with `holdfast "
-                                           "resource unlock`"});
+           roll_block(r, (struct roll_blocker){
+                             BLOCKER_TRANSIENT, "group-locked", r->record.node.name, lock,
+                             "raise --timeout, or release the lock with `holdfast "
+                             "resource unlock`"});
 }
 
 /* An offline group that cannot move fails the drain, but loses nothing in a reboot. */
@@ -279,15 +286,17 @@ bool roll_is_drained(struct roll *r, const struct value *node)
     const struct value *witness = value_get_map(r->status, "witness");
 
     if (!value_is_true(node, "paused") && !value_is_true(node, "witness")) {
-        struct roll_finding f = about(r, "node-resumed", "node", node, "was resumed meanwhile");
+        struct roll_blocker f =
+            blocker_for(r, "node-resumed", "node", node, "was resumed meanwhile");
 
-        f.weight = FINDING_STOPS;
-        return roll_find(r, f);
+        f.severity = BLOCKER_FATAL;
+        return roll_block(r, f);
     }
     VALUE_EACH (group, &r->groups)
-        if (runs_on(group, node))
-            return find_staying(r, group, node);
+        if (group_runs_on(group, node))
+            return block_on_unmoved_group(r, group, node);
     if (value_is_true(witness, "member") && field_equals(witness, "host", value_text(node, "name")))
-        return roll_find(r, about(r, "witness-moving", "node", node, "still runs the witness"));
+        return roll_block(r,
+                          blocker_for(r, "witness-moving", "node", node, "still runs the witness"));
     return true;
 }

@@ -12,13 +12,13 @@
 #include <sys/types.h>
 
 /* After SIGTERM, the keeper exits within about this time. */
-enum { KEEPER_STOP_MS = 6000 };
+enum { SUBREAPER_STOP_MS = 6000 };
 
 /* Run `program` in a new child of this process, which `parent` has just forked. Exits with the
  * program's status. `signals` are blocked; they and SIGTERM stop the program. */
-_Noreturn void keeper_run(pid_t parent, const sigset_t *signals, const char *program,
-                          char *const words[]);
+_Noreturn void subreaper_run(pid_t parent, const sigset_t *signals, const char *program,
+                             char *const words[]);
 /* Convert a status of waitpid() to an exit status, as a shell does. */
-int keeper_exit_status(int status);
+int shell_exit_status(int status);
 
 #endif

@@ -7,7 +7,7 @@
 const struct value *roll_call(struct roll *r, const char *method, bool changing,
                               const struct value *params)
 {
-    struct roll_finding f = {.reason = "no-answer", .advice = "holdfast cluster status --stale"};
+    struct roll_blocker f = {.reason = "no-answer", .advice = "holdfast cluster status --stale"};
     struct cli *cli = r->cli;
     const struct value *answer;
     struct call call;
@@ -22,20 +22,20 @@ const struct value *roll_call(struct roll *r, const char *method, bool changing,
         return answer;
     f.text = arena_printf(&r->poll, "no node answers at %s", cli->where);
     if (cli->refused != 0) {
-        f.weight = FINDING_LASTS;
+        f.severity = BLOCKER_LASTING;
         f.reason = "call-refused";
         f.subject = method;
         f.text = arena_printf(&r->poll, "%s was refused: %s", method, error_text(cli->refused));
     }
     if (cli->refused == ERROR_ACCESS_DENIED) {
-        f.weight = FINDING_STOPS;
+        f.severity = BLOCKER_FATAL;
         f.advice = "a roll needs full access: `holdfast whoami` shows yours";
     }
-    roll_find(r, f);
+    roll_block(r, f);
     return NULL;
 }
 
-bool roll_observe(struct roll *r)
+bool roll_read_cluster(struct roll *r)
 {
     const struct value *answer;
     bool has_sets = false;
@@ -60,7 +60,7 @@ bool roll_observe(struct roll *r)
 }
 
 /* Without `begin`, fence.watchdog only reports the boot id. A node refuses it for itself. */
-const char *roll_boot_of(struct roll *r, const char *node)
+const char *roll_read_boot_id(struct roll *r, const char *node)
 {
     struct cli *cli = r->cli;
     const char *boot = "";
@@ -81,12 +81,12 @@ const char *roll_boot_of(struct roll *r, const char *node)
     if (boot[0] != '\0' && strcmp(boot, "unknown") != 0)
         return boot;
     const char *text = arena_printf(&r->poll, "no other node reports the boot id of %s", node);
-    roll_find(r, (struct roll_finding){FINDING_LASTS, "boot-unknown", node, text,
-                                       "give --connect two nodes that this machine can reach"});
+    roll_block(r, (struct roll_blocker){BLOCKER_LASTING, "boot-unknown", node, text,
+                                        "give --connect two nodes that this machine can reach"});
     return NULL;
 }
 
-const struct value *roll_current(const struct roll *r)
+const struct value *roll_current_node(const struct roll *r)
 {
     return tree_find_named(&r->nodes, r->record.node.name);
 }

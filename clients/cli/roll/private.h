@@ -42,9 +42,9 @@ struct roll_record {
     } node;
 };
 
-/* Why a roll cannot go on. The texts last until the next roll_observe(). */
-struct roll_finding {
-    enum { FINDING_WAITS, FINDING_LASTS, FINDING_STOPS } weight;
+/* Why a roll cannot go on. The texts last until the next roll_read_cluster(). */
+struct roll_blocker {
+    enum { BLOCKER_TRANSIENT, BLOCKER_LASTING, BLOCKER_FATAL } severity;
     const char *reason, *subject, *text, *advice; /* `subject` and `advice` may be NULL. */
 };
 
@@ -64,7 +64,7 @@ struct roll {
     struct arena poll; /* Holds the answers of one poll: a roll may take hours. */
     const struct value *status;
     struct value nodes, groups, attention, resources; /* Arrays; `resources` only with sets. */
-    struct roll_finding finding;
+    struct roll_blocker blocker;
 };
 
 /* A function below that returns bool and takes a changeable roll sets r->finding if it returns
@@ -73,12 +73,12 @@ struct roll {
 /* --------------------------------------------------------------- report.c */
 
 /* Set r->finding, and return false. */
-bool roll_find(struct roll *r, struct roll_finding finding);
+bool roll_block(struct roll *r, struct roll_blocker blocker);
 /* Print a line of progress. `finding` may be NULL. */
-void roll_print(struct roll *r, const char *event, const struct roll_finding *finding,
+void roll_print(struct roll *r, const char *event, const struct roll_blocker *blocker,
                 const char *text);
 /* Report r->finding as the command's error. Returns `status`. */
-int roll_report(struct roll *r, int status);
+int roll_report_error(struct roll *r, int status);
 
 /* -------------------------------------------------------------- observe.c */
 
@@ -86,11 +86,11 @@ int roll_report(struct roll *r, int status);
 const struct value *roll_call(struct roll *r, const char *method, bool changing,
                               const struct value *params);
 /* Free the last poll, and read the state of the cluster. */
-bool roll_observe(struct roll *r);
+bool roll_read_cluster(struct roll *r);
 /* Get the boot id of a node's machine. Returns NULL with a finding if it is unknown. */
-const char *roll_boot_of(struct roll *r, const char *node);
+const char *roll_read_boot_id(struct roll *r, const char *node);
 /* Get the observed node that the record names, or NULL. */
-const struct value *roll_current(const struct roll *r);
+const struct value *roll_current_node(const struct roll *r);
 bool roll_node_is_up(const struct value *node);
 
 /* --------------------------------------------------------------- record.c */
@@ -102,22 +102,22 @@ bool roll_load(struct roll *r);
 /* Replace the record by `next` (NULL: delete it), unless another process has changed it. */
 bool roll_save(struct roll *r, const struct roll_record *next);
 /* Check that no other process has changed the record. */
-bool roll_is_ours(struct roll *r);
+bool roll_record_is_ours(struct roll *r);
 /* Show the cluster that this process still runs the roll, if that is due. May change r->finding. */
 void roll_send_heartbeat(struct roll *r);
 /* Describe this process, as a record's holder. */
-struct value roll_holder(struct roll *r);
+struct value roll_describe_holder(struct roll *r);
 /* Check that the record's holder has certainly stopped. Needs an observation. */
-bool roll_is_free(struct roll *r);
+bool roll_holder_is_gone(struct roll *r);
 
 /* --------------------------------------------------------------- health.c */
 
 /* Return whether `name` is in the comma-separated `list`, which may be NULL. */
-bool roll_lists(const char *list, const char *name);
+bool comma_list_has(const char *list, const char *name);
 /* Check that the observed nodes, groups and copies are healthy. */
 bool roll_is_healthy(struct roll *r);
 /* Check that the cluster would keep its quorum without `node`. */
-bool roll_can_spare(struct roll *r, const struct value *node);
+bool roll_check_quorum(struct roll *r, const struct value *node);
 /* Check by a dry run that a drain would leave nothing running on `node`, and stop no service. */
 bool roll_can_drain(struct roll *r, const struct value *node);
 /* With --wait-for-locks, check that no lock keeps a group on `node`, which is being drained. */
@@ -141,10 +141,10 @@ void roll_child_stop(struct roll *r);
 /* ---------------------------------------------------------------- steps.c */
 
 /* Get the observed node of `pending` that goes first; NULL if none is a member. */
-const struct value *roll_next(const struct roll *r, const struct value *pending);
+const struct value *roll_next_node(const struct roll *r, const struct value *pending);
 /* Get the names of the observed machines that are not done: all, or those of `list` (--nodes). */
-struct value roll_remaining(const struct roll *r, struct arena *a, const char *list);
-struct value roll_without(struct arena *a, const struct value *names, const char *name);
+struct value roll_remaining_nodes(const struct roll *r, struct arena *a, const char *list);
+struct value names_without(struct arena *a, const struct value *names, const char *name);
 /* Run the roll from its record, which this process holds. Returns an enum cli_exit. */
 int roll_run(struct roll *r);
 

@@ -36,7 +36,7 @@ static struct value copy_bytes(struct arena *a, const void *data, size_t len)
                           .bin = memcpy(arena_alloc(a, len + 1), len > 0 ? data : "", len)};
 }
 
-static struct value encode(struct arena *a, const struct roll_record *record)
+static struct value encode_record(struct arena *a, const struct roll_record *record)
 {
     struct bytes json = BYTES_INIT, wide = BYTES_INIT;
     struct value map = TREE_MAP;
@@ -69,7 +69,7 @@ static struct value encode(struct arena *a, const struct roll_record *record)
     return data;
 }
 
-static bool decode(struct arena *a, const struct value *data, struct roll_record *ret)
+static bool decode_record(struct arena *a, const struct value *data, struct roll_record *ret)
 {
     size_t len = proplist_text_len(data->bin, data->len, PROPLIST_UTF16);
     const char *json = proplist_text_to_utf8(data->bin, len, PROPLIST_UTF16, a), *why;
@@ -105,7 +105,7 @@ static bool decode(struct arena *a, const struct value *data, struct roll_record
 /* --------------------------------------------------------------- registry */
 
 /* Read the record's bytes into r->poll; nil if there are none. */
-static bool read_data(struct roll *r, struct value *ret)
+static bool read_record_bytes(struct roll *r, struct value *ret)
 {
     const struct value reads = {.type = VALUE_ARRAY, .len = 1, .items = TREE_OF(PLACE)};
     const struct value *answer =
@@ -122,47 +122,48 @@ static bool read_data(struct roll *r, struct value *ret)
     return true;
 }
 
-static bool adopt(struct roll *r, const struct value *data)
+static bool use_stored_record(struct roll *r, const struct value *data)
 {
     struct arena *a = &r->cli->arena;
 
     r->stored = data->type == VALUE_NIL ? TREE_NIL : copy_bytes(a, data->bin, data->len);
-    return data->type == VALUE_NIL || decode(a, data, &r->record) ||
-           roll_find(r, (struct roll_finding){FINDING_STOPS, "record-invalid", NULL,
-                                              "this version cannot read the record of the roll",
-                                              "holdfast cluster roll --abort --force"});
+    return data->type == VALUE_NIL || decode_record(a, data, &r->record) ||
+           roll_block(r, (struct roll_blocker){BLOCKER_FATAL, "record-invalid", NULL,
+                                               "this version cannot read the record of the roll",
+                                               "holdfast cluster roll --abort --force"});
 }
 
 bool roll_load(struct roll *r)
 {
     struct value data;
 
-    return read_data(r, &data) && adopt(r, &data);
+    return read_record_bytes(r, &data) && use_stored_record(r, &data);
 }
 
-static bool find_taken(struct roll *r)
+static bool block_on_takeover(struct roll *r)
 {
-    return roll_find(r, (struct roll_finding){FINDING_STOPS, "roll-taken", NULL,
-                                              "another process has taken over or aborted the roll",
-                                              "`holdfast cluster roll` shows its progress"});
+    return roll_block(r, (struct roll_blocker){BLOCKER_FATAL, "roll-taken", NULL,
+                                               "another process has taken over or aborted the roll",
+                                               "`holdfast cluster roll` shows its progress"});
 }
 
-static bool is_same(const struct value *a, const struct value *b)
+static bool bytes_are_equal(const struct value *a, const struct value *b)
 {
     return a->type == b->type && a->len == b->len &&
            (a->len == 0 || memcmp(a->bin, b->bin, a->len) == 0);
 }
 
-bool roll_is_ours(struct roll *r)
+bool roll_record_is_ours(struct roll *r)
 {
     struct value data;
 
-    return read_data(r, &data) && (is_same(&data, &r->stored) || find_taken(r));
+    return read_record_bytes(r, &data) &&
+           (bytes_are_equal(&data, &r->stored) || block_on_takeover(r));
 }
 
 bool roll_save(struct roll *r, const struct roll_record *next)
 {
-    const struct value data = next != NULL ? encode(&r->poll, next) : TREE_NIL;
+    const struct value data = next != NULL ? encode_record(&r->poll, next) : TREE_NIL;
     const char *condition = r->stored.type == VALUE_NIL ? "absent" : "equal";
     const struct value items[] = {
         *TREE_OF(TREE_PAIR("do", tree_text(condition)), PLACE, TREE_PAIR("data", r->stored)),
@@ -173,12 +174,13 @@ bool roll_save(struct roll *r, const struct roll_record *next)
     struct value found;
 
     if (roll_call(r, "registry.write", true, TREE_OF(TREE_PAIR("steps", steps))) != NULL)
-        return adopt(r, &data);
+        return use_stored_record(r, &data);
     if (r->cli->refused == ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED)
-        return find_taken(r);
+        return block_on_takeover(r);
     /* Only the answer may have been lost. If the write is applied even later, this process takes it
      * for another's and stops, which is safe. */
-    return read_data(r, &found) && is_same(&found, &data) && adopt(r, &data);
+    return read_record_bytes(r, &found) && bytes_are_equal(&found, &data) &&
+           use_stored_record(r, &data);
 }
 
 /* ----------------------------------------------------------------- holder */
@@ -202,7 +204,7 @@ void roll_send_heartbeat(struct roll *r)
 }
 
 /* Identify the kernel and the namespace in which process ids have their meaning. */
-static const char *pid_space(struct roll *r)
+static const char *pid_namespace_id(struct roll *r)
 {
     struct stat s;
 
@@ -210,7 +212,7 @@ static const char *pid_space(struct roll *r)
                         stat("/proc/self/ns/pid", &s) == 0 ? (unsigned long long)s.st_ino : 0);
 }
 
-struct value roll_holder(struct roll *r)
+struct value roll_describe_holder(struct roll *r)
 {
     struct arena *a = &r->cli->arena;
     char *host = arena_alloc(a, HOST_NAME_MAX + 2);
@@ -218,14 +220,14 @@ struct value roll_holder(struct roll *r)
 
     gethostname(host, HOST_NAME_MAX + 1);
     tree_put(a, &holder, "host", tree_text(host));
-    tree_put(a, &holder, "space", tree_text(pid_space(r)));
+    tree_put(a, &holder, "space", tree_text(pid_namespace_id(r)));
     tree_put(a, &holder, "pid", tree_number(getpid()));
     tree_put(a, &holder, "heartbeat", tree_bool(true));
     return holder;
 }
 
 /* A hold has no expiry: a holder that is silent may still be running the command. */
-bool roll_is_free(struct roll *r)
+bool roll_holder_is_gone(struct roll *r)
 {
     const struct value *holder = &r->record.holder;
     const struct roll_node *node = &r->record.node;
@@ -233,18 +235,18 @@ bool roll_is_free(struct roll *r)
 
     if (holder->type == VALUE_NIL)
         return true;
-    if (strcmp(value_text(holder, "space"), pid_space(r)) == 0) {
+    if (strcmp(value_text(holder, "space"), pid_namespace_id(r)) == 0) {
         if (kill(pid, 0) != 0 && errno == ESRCH)
             return true;
     } else if (node->is_local) {
-        const char *boot = roll_boot_of(r, node->name);
+        const char *boot = roll_read_boot_id(r, node->name);
 
         if (boot != NULL && strcmp(boot, node->boot) != 0)
             return true;
     }
     const char *text = arena_printf(&r->poll, "process %d on %s is running a roll", (int)pid,
                                     value_text(holder, "host"));
-    return roll_find(
-        r, (struct roll_finding){FINDING_STOPS, "roll-running", value_text(holder, "host"), text,
+    return roll_block(
+        r, (struct roll_blocker){BLOCKER_FATAL, "roll-running", value_text(holder, "host"), text,
                                  "wait for that process, or stop it; if it is gone, add --force"});
 }

@@ -2,13 +2,13 @@
 #include "base/error.h"
 #include "clients/cli/roll/private.h"
 
-bool roll_find(struct roll *r, struct roll_finding finding)
+bool roll_block(struct roll *r, struct roll_blocker blocker)
 {
-    r->finding = finding;
+    r->blocker = blocker;
     return false;
 }
 
-void roll_print(struct roll *r, const char *event, const struct roll_finding *finding,
+void roll_print(struct roll *r, const char *event, const struct roll_blocker *blocker,
                 const char *text)
 {
     const char *node = r->record.node.name;
@@ -22,8 +22,8 @@ void roll_print(struct roll *r, const char *event, const struct roll_finding *fi
         tree_put(a, &line, "step", tree_text(roll_step_names[r->record.step]));
         tree_put(a, &line, "done", r->record.done);
         tree_put(a, &line, "pending", r->record.pending);
-        tree_put(a, &line, "reason", tree_text(finding != NULL ? finding->reason : NULL));
-        tree_put(a, &line, "subject", tree_text(finding != NULL ? finding->subject : NULL));
+        tree_put(a, &line, "reason", tree_text(blocker != NULL ? blocker->reason : NULL));
+        tree_put(a, &line, "subject", tree_text(blocker != NULL ? blocker->subject : NULL));
         tree_put(a, &line, "text", tree_text(text));
         json_print(out, JSON_STYLE_SPACED, &line);
     } else {
@@ -33,9 +33,9 @@ void roll_print(struct roll *r, const char *event, const struct roll_finding *fi
     fflush(out);
 }
 
-int roll_report(struct roll *r, int status)
+int roll_report_error(struct roll *r, int status)
 {
-    const struct roll_finding *f = &r->finding;
+    const struct roll_blocker *f = &r->blocker;
     const char *advice = f->advice != NULL ? f->advice : "";
     struct call_outcome o = {.code =
                                  status == CLI_TIMED_OUT ? ERROR_TIMEOUT : ERROR_OPERATION_ABORTED};

@@ -16,13 +16,13 @@ enum {
 
 static const char *const failback_names[] = {"none", "now", "policy", NULL};
 
-static int refuse(struct roll *r, const char *reason, const char *text, const char *advice)
+static int refuse_roll(struct roll *r, const char *reason, const char *text, const char *advice)
 {
-    roll_find(r, (struct roll_finding){FINDING_STOPS, reason, NULL, text, advice});
-    return roll_report(r, CLI_FAILED);
+    roll_block(r, (struct roll_blocker){BLOCKER_FATAL, reason, NULL, text, advice});
+    return roll_report_error(r, CLI_FAILED);
 }
 
-static int take_options(struct roll *r)
+static int parse_roll_options(struct roll *r)
 {
     struct cli *cli = r->cli;
     const char *until = cli->options[OPTION_UNTIL], *failback = cli->options[OPTION_FAILBACK];
@@ -42,7 +42,7 @@ static int take_options(struct roll *r)
         return cli_usage(cli, "--until %s: must be reboot, restart or exit", until);
     if (failback != NULL && roll_name_index(failback_names, failback) < 0)
         return cli_usage(cli, "--failback %s: must be none, now or policy", failback);
-    int status = settle_take(cli, r->step_ms, &r->settle_ms);
+    int status = settle_time_parse(cli, r->step_ms, &r->settle_ms);
     return status == CLI_DONE ? roll_check_command(cli) : status;
 }
 
@@ -63,23 +63,23 @@ static void print_progress(struct roll *r, const char *event, const char *state)
                             text_value(a, &record->pending)));
 }
 
-static int show(struct roll *r)
+static int show_roll_status(struct roll *r)
 {
     if (r->stored.type == VALUE_NIL)
         roll_print(r, "none", NULL, "none is under way");
-    else if (roll_is_free(r))
+    else if (roll_holder_is_gone(r))
         print_progress(r, "stopped", "the roll has stopped");
     else
-        print_progress(r, "running", r->finding.text);
+        print_progress(r, "running", r->blocker.text);
     return CLI_DONE;
 }
 
 static int abort_roll(struct roll *r)
 {
     if (!roll_save(r, NULL))
-        return roll_report(r, CLI_FAILED);
+        return roll_report_error(r, CLI_FAILED);
     print_progress(r, "aborted", "the roll was given up");
-    if (value_is_true(roll_current(r), "paused") && !r->record.node.was_paused)
+    if (value_is_true(roll_current_node(r), "paused") && !r->record.node.was_paused)
         roll_print(r, "paused", NULL,
                    arena_printf(&r->poll,
                                 "the node stays paused. When it is fit and no reboot is due, run "
@@ -102,17 +102,17 @@ static int select_nodes(struct roll *r)
         if (tree_find_named(&r->nodes, name) == NULL || strcasecmp(name, witness) == 0)
             return cli_usage(r->cli, "--nodes: `%s` is no machine of this cluster", name);
     }
-    if (list != NULL && roll_current(r) != NULL && !roll_lists(list, record->node.name))
+    if (list != NULL && roll_current_node(r) != NULL && !comma_list_has(list, record->node.name))
         return cli_usage(r->cli, "--nodes lacks %s, which the roll has begun: add it, or --abort",
                          record->node.name);
     record->takes_all = list == NULL;
-    record->pending = roll_remaining(r, a, list);
+    record->pending = roll_remaining_nodes(r, a, list);
     return CLI_DONE;
 }
 
 /* Choose the step at which this process continues. A command whose exit nobody saw runs again,
  * unless its own reboot has killed the roll. */
-static void rewind_step(struct roll_record *record)
+static void choose_resume_step(struct roll_record *record)
 {
     if (record->step == ROLL_COMMAND) {
         record->step = record->node.is_local ? ROLL_RETURN : ROLL_DRAIN;
@@ -124,7 +124,7 @@ static void rewind_step(struct roll_record *record)
 }
 
 /* Fill r->record from the command line, for a new roll or one that continues. */
-static int prepare(struct roll *r)
+static int prepare_record(struct roll *r)
 {
     struct roll_record *record = &r->record;
     bool is_new = r->stored.type == VALUE_NIL;
@@ -134,22 +134,22 @@ static int prepare(struct roll *r)
     for (unsigned i = 0; i < cli->rest_count; i++)
         checksum = (31 * checksum + digest_bytes(cli->rest[i], strlen(cli->rest[i]))) & UINT16_MAX;
     if (is_new && cli_has(cli, OPTION_CONTINUE))
-        return refuse(r, "no-roll", "there is no roll to continue", "leave out --continue");
+        return refuse_roll(r, "no-roll", "there is no roll to continue", "leave out --continue");
     if (checksum != record->checksum && !cli_has(cli, OPTION_CONTINUE) &&
         (record->done.len > 0 || record->step >= ROLL_COMMAND))
-        return refuse(r, "other-command", "an unfinished roll has run a different command",
-                      "add --continue to run this one for the remaining nodes, or first run "
-                      "`holdfast cluster roll --abort`");
+        return refuse_roll(r, "other-command", "an unfinished roll has run a different command",
+                           "add --continue to run this one for the remaining nodes, or first run "
+                           "`holdfast cluster roll --abort`");
     if (checksum != record->checksum) /* This command may reboot, even if the last did not. */
         record->until = UNTIL_REBOOT;
     record->checksum = checksum;
-    record->holder = roll_holder(r);
+    record->holder = roll_describe_holder(r);
     if (cli_has(cli, OPTION_UNTIL))
         record->until =
             (enum roll_until)roll_name_index(roll_until_names, cli->options[OPTION_UNTIL]);
     if (cli_has(cli, OPTION_FAILBACK))
         record->failback = (unsigned)roll_name_index(failback_names, cli->options[OPTION_FAILBACK]);
-    rewind_step(record);
+    choose_resume_step(record);
     record->node.is_local = strcmp(record->node.boot, r->boot) == 0;
     return is_new || record->takes_all || cli_has(cli, OPTION_NODES) ? select_nodes(r) : CLI_DONE;
 }
@@ -161,21 +161,21 @@ static void find_own_node(struct roll *r)
 
         if (!value_has_str(&r->record.pending, name) || !roll_node_is_up(&r->nodes.items[i]))
             continue;
-        const char *boot = roll_boot_of(r, name);
+        const char *boot = roll_read_boot_id(r, name);
         if (boot != NULL && strcmp(boot, r->boot) == 0)
             r->own_node = arena_printf(&r->cli->arena, "%s", name);
     }
 }
 
 /* Check all pending nodes, so that a roll that cannot finish does not begin. */
-static bool can_finish(struct roll *r)
+static bool check_all_pending_nodes(struct roll *r)
 {
     if (!roll_is_healthy(r) &&
-        (r->finding.weight != FINDING_WAITS || cli_has(r->cli, OPTION_DRY_RUN)))
+        (r->blocker.severity != BLOCKER_TRANSIENT || cli_has(r->cli, OPTION_DRY_RUN)))
         return false;
     VALUE_EACH (node, &r->nodes)
         if (value_has_str(&r->record.pending, value_text(node, "name")) &&
-            (!roll_can_spare(r, node) || !roll_can_drain(r, node) ||
+            (!roll_check_quorum(r, node) || !roll_can_drain(r, node) ||
              roll_command_for(r, node) == NULL))
             return false;
     return true;
@@ -184,28 +184,28 @@ static bool can_finish(struct roll *r)
 static int print_plan(struct roll *r)
 {
     struct value left = r->record.pending;
-    const struct value *node = roll_current(r);
+    const struct value *node = roll_current_node(r);
     struct arena *a = &r->poll;
 
     if (r->record.step > ROLL_COMMAND) {
         roll_print(r, "plan", NULL, "would be finished without running the command again");
-        left = roll_without(a, &left, r->record.node.name);
+        left = names_without(a, &left, r->record.node.name);
         node = NULL;
     }
-    for (node = node != NULL ? node : roll_next(r, &left); node != NULL;
-         node = roll_next(r, &left)) {
+    for (node = node != NULL ? node : roll_next_node(r, &left); node != NULL;
+         node = roll_next_node(r, &left)) {
         const char *text = arena_printf(a, "would drain %s, and run:", text_group_count(a, node));
 
         for (char **word = roll_command_for(r, node); word != NULL && *word != NULL; word++)
             text = arena_printf(a, strchr(*word, ' ') != NULL ? "%s '%s'" : "%s %s", text, *word);
         r->record.node.name = value_text(node, "name");
         roll_print(r, "plan", NULL, text);
-        left = roll_without(a, &left, r->record.node.name);
+        left = names_without(a, &left, r->record.node.name);
     }
     return CLI_DONE;
 }
 
-static int hold_and_run(struct roll *r)
+static int claim_and_run_roll(struct roll *r)
 {
     static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
     bool continues = r->stored.type != VALUE_NIL;
@@ -220,39 +220,40 @@ static int hold_and_run(struct roll *r)
     bool holds = roll_save(r, &r->record);
     if (holds && continues)
         print_progress(r, "continued", "the roll continues");
-    int status = holds ? roll_run(r) : roll_report(r, CLI_FAILED);
+    int status = holds ? roll_run(r) : roll_report_error(r, CLI_FAILED);
     sigprocmask(SIG_SETMASK, &before, NULL);
     return status;
 }
 
-static int dispatch(struct roll *r)
+static int run_requested_action(struct roll *r)
 {
     struct cli *cli = r->cli;
     bool aborts = cli_has(cli, OPTION_ABORT), forces = cli_has(cli, OPTION_FORCE);
 
-    if (!roll_observe(r))
-        return roll_report(r, CLI_FAILED);
+    if (!roll_read_cluster(r))
+        return roll_report_error(r, CLI_FAILED);
     if (!cli->addresses.items[0].is_unix)
         cli_learn_addresses(cli, &r->nodes);
     if (!roll_load(r) && !(aborts && forces && r->stored.type != VALUE_NIL))
-        return roll_report(r, CLI_FAILED);
+        return roll_report_error(r, CLI_FAILED);
     if (cli->rest_count == 0 && (!aborts || r->stored.type == VALUE_NIL))
-        return show(r);
-    if (!forces && !roll_is_free(r))
-        return roll_report(r, CLI_FAILED);
+        return show_roll_status(r);
+    if (!forces && !roll_holder_is_gone(r))
+        return roll_report_error(r, CLI_FAILED);
     if (aborts)
         return abort_roll(r);
-    int status = prepare(r);
+    int status = prepare_record(r);
     if (status != CLI_DONE)
         return status;
-    if ((r->stored.type == VALUE_NIL || cli_has(cli, OPTION_DRY_RUN)) && !can_finish(r))
-        return roll_report(r, CLI_FAILED);
+    if ((r->stored.type == VALUE_NIL || cli_has(cli, OPTION_DRY_RUN)) &&
+        !check_all_pending_nodes(r))
+        return roll_report_error(r, CLI_FAILED);
     find_own_node(r);
     if (cluster_mode(r->status, "cluster-stopped") != NULL)
         roll_print(r, "cluster-stopped", NULL,
                    "the cluster is stopped and stays so until `holdfast cluster start`. The roll "
                    "cannot check that its services still work");
-    return cli_has(cli, OPTION_DRY_RUN) ? print_plan(r) : hold_and_run(r);
+    return cli_has(cli, OPTION_DRY_RUN) ? print_plan(r) : claim_and_run_roll(r);
 }
 
 int run_cluster_roll(struct cli *cli)
@@ -265,7 +266,7 @@ int run_cluster_roll(struct cli *cli)
                                 .done = TREE_ARRAY,
                                 .node = {.name = "", .boot = ""}}};
     const struct value *cluster;
-    int status = take_options(&r);
+    int status = parse_roll_options(&r);
 
     if (status == CLI_DONE)
         status = cli_read(cli, "cluster.get", NULL, NULL, &cluster);
@@ -273,10 +274,10 @@ int run_cluster_roll(struct cli *cli)
         return status;
     boot_id(r.boot);
     if (value_number(cluster, "level") >= ROLL_LEVEL)
-        status = dispatch(&r);
+        status = run_requested_action(&r);
     else /* COMPAT(level 2) */
-        status = refuse(&r, "level-too-low", "a roll needs functional level 3",
-                        "drain and upgrade each node manually: see docs/how-to/upgrade.md");
+        status = refuse_roll(&r, "level-too-low", "a roll needs functional level 3",
+                             "drain and upgrade each node manually: see docs/how-to/upgrade.md");
     arena_release(&r.poll);
     return status;
 }

@@ -18,25 +18,26 @@ enum {
 };
 
 /* What this process knows of the present step. Times are of clock_boot_ms(). */
-struct attempt {
+struct step_state {
     uint64_t begun_ms;
     bool acted;      /* The drain was requested, or the command was started. */
     int exit_status; /* Of the command, once it has exited. */
     bool unchanged;  /* At the last poll the node was up, and had not rebooted. */
 
-    uint64_t calm_ms; /* Since when the cluster has been healthy and unchanged; 0: it is not. */
+    uint64_t
+        stable_since_ms; /* Since when the cluster has been healthy and unchanged; 0: it is not. */
     uint64_t changes; /* A number that differs after any change of a node or group. */
     struct {
         uint64_t last;
         unsigned count;
     } renewals[NODES_MAX];
 
-    char waits_for[1024]; /* The reason and subject of the last finding. */
-    uint64_t waits_ms;   /* Since when these have been the same. */
+    char blocker_key[1024];    /* The reason and subject of the last finding. */
+    uint64_t blocked_since_ms; /* Since when these have been the same. */
     bool printed;
 };
 
-const struct value *roll_next(const struct roll *r, const struct value *pending)
+const struct value *roll_next_node(const struct roll *r, const struct value *pending)
 {
     const struct value *best = NULL;
     int best_rank = 0;
@@ -56,7 +57,7 @@ const struct value *roll_next(const struct roll *r, const struct value *pending)
     return best;
 }
 
-struct value roll_remaining(const struct roll *r, struct arena *a, const char *list)
+struct value roll_remaining_nodes(const struct roll *r, struct arena *a, const char *list)
 {
     const char *witness = value_text(value_get(r->status, "witness"), "node");
     struct value names = TREE_ARRAY;
@@ -64,14 +65,14 @@ struct value roll_remaining(const struct roll *r, struct arena *a, const char *l
     VALUE_EACH (node, &r->nodes) {
         const char *name = arena_printf(a, "%s", value_text(node, "name"));
 
-        if ((list == NULL || roll_lists(list, name)) && strcmp(name, witness) != 0 &&
+        if ((list == NULL || comma_list_has(list, name)) && strcmp(name, witness) != 0 &&
             !value_has_str(&r->record.done, name))
             tree_append(a, &names, tree_text(name));
     }
     return names;
 }
 
-struct value roll_without(struct arena *a, const struct value *names, const char *name)
+struct value names_without(struct arena *a, const struct value *names, const char *name)
 {
     struct value rest = TREE_ARRAY;
 
@@ -81,26 +82,26 @@ struct value roll_without(struct arena *a, const struct value *names, const char
     return rest;
 }
 
-static bool waits(struct roll *r, const char *reason, const char *text, const char *advice)
+static bool wait_because(struct roll *r, const char *reason, const char *text, const char *advice)
 {
-    return roll_find(
-        r, (struct roll_finding){FINDING_WAITS, reason, r->record.node.name, text, advice});
+    return roll_block(
+        r, (struct roll_blocker){BLOCKER_TRANSIENT, reason, r->record.node.name, text, advice});
 }
 
-static bool stops(struct roll *r, const char *reason, const char *text, const char *advice)
+static bool stop_because(struct roll *r, const char *reason, const char *text, const char *advice)
 {
-    return roll_find(
-        r, (struct roll_finding){FINDING_STOPS, reason, r->record.node.name, text, advice});
+    return roll_block(
+        r, (struct roll_blocker){BLOCKER_FATAL, reason, r->record.node.name, text, advice});
 }
 
-static bool found(const struct roll *r, const char *reason)
+static bool is_blocked_by(const struct roll *r, const char *reason)
 {
-    return strcmp(r->finding.reason, reason) == 0;
+    return strcmp(r->blocker.reason, reason) == 0;
 }
 
 /* A dead node is Up until its lease expires, so each must renew it twice: one renewal may be old.
  */
-static bool are_alive(struct roll *r, struct attempt *t)
+static bool all_leases_renewed(struct roll *r, struct step_state *t)
 {
     /* An idle cluster records renewals only while node.list is polled. */
     bool all = roll_call(r, "node.list", false, NULL) != NULL;
@@ -116,26 +117,26 @@ static bool are_alive(struct roll *r, struct attempt *t)
 }
 
 /* Check that nothing has changed for --settle, and before a command that all nodes are alive. */
-static bool has_settled(struct roll *r, struct attempt *t)
+static bool cluster_has_settled(struct roll *r, struct step_state *t)
 {
-    bool groups_count = !roll_lists(r->cli->options[OPTION_IGNORE], "group-pending");
+    bool groups_count = !comma_list_has(r->cli->options[OPTION_IGNORE], "group-pending");
     uint64_t now_ms = clock_boot_ms(), changes = 0;
 
     VALUE_EACH (node, &r->nodes)
         changes += value_number(node, "incarnation");
     for (uint32_t i = 0; groups_count && i < r->groups.len; i++)
         changes += value_number(&r->groups.items[i], "since_ms");
-    if (t->calm_ms == 0 || changes != t->changes) {
-        t->calm_ms = now_ms;
+    if (t->stable_since_ms == 0 || changes != t->changes) {
+        t->stable_since_ms = now_ms;
         t->changes = changes;
         memset(t->renewals, 0, sizeof t->renewals);
     }
-    return (now_ms - t->calm_ms >= r->settle_ms &&
-            (r->record.step != ROLL_DRAIN || are_alive(r, t))) ||
-           waits(r, "settling",
-                 arena_printf(&r->poll, "the cluster must stay healthy for %s",
-                              text_duration(&r->poll, r->settle_ms)),
-                 "`holdfast events` shows what keeps changing");
+    return (now_ms - t->stable_since_ms >= r->settle_ms &&
+            (r->record.step != ROLL_DRAIN || all_leases_renewed(r, t))) ||
+           wait_because(r, "settling",
+                        arena_printf(&r->poll, "the cluster must stay healthy for %s",
+                                     text_duration(&r->poll, r->settle_ms)),
+                        "`holdfast events` shows what keeps changing");
 }
 
 static bool resume_node(struct roll *r, unsigned failback)
@@ -145,16 +146,16 @@ static bool resume_node(struct roll *r, unsigned failback)
                              TREE_PAIR("flags", tree_uint(failback)))) != NULL;
 }
 
-static bool avoid_node(struct roll *r)
+static bool set_avoid_placement(struct roll *r)
 {
     return roll_call(r, "node.pause", true,
                      TREE_OF(TREE_PAIR("name", tree_text(r->record.node.name)),
                              TREE_PAIR("flags", tree_uint(PAUSE_AVOID)))) != NULL;
 }
 
-static bool restore_avoidance(struct roll *r)
+static bool restore_avoid_placement(struct roll *r)
 {
-    return !r->record.node.was_avoided || avoid_node(r);
+    return !r->record.node.was_avoided || set_avoid_placement(r);
 }
 
 /* Only a resume cancels a failback, and only a paused or avoided node can be resumed. */
@@ -171,10 +172,10 @@ static bool cancel_outscored_failback(struct roll *r)
             roll_call(r, "group.get", false, TREE_OF(TREE_PAIR("name", tree_text(name))));
         if (group != NULL && !field_equals(group, "drained_from", node))
             continue;
-        if (group == NULL || !avoid_node(r) || !resume_node(r, RESUME_FAILBACK_NONE))
+        if (group == NULL || !set_avoid_placement(r) || !resume_node(r, RESUME_FAILBACK_NONE))
             return false;
         roll_print(
-            r, "stays", &(struct roll_finding){.reason = "outscored", .subject = name},
+            r, "stays", &(struct roll_blocker){.reason = "outscored", .subject = name},
             arena_printf(
                 &r->poll,
                 "group %s stays on %s, since another standby has a higher promotion score than %s",
@@ -183,7 +184,7 @@ static bool cancel_outscored_failback(struct roll *r)
     return true;
 }
 
-static void leave_node(struct roll_record *record)
+static void clear_current_node(struct roll_record *record)
 {
     record->step = ROLL_CHOOSE;
     record->node = (struct roll_node){.name = "", .boot = ""};
@@ -196,8 +197,8 @@ static bool step_choose(struct roll *r)
     struct roll_record next = r->record;
 
     if (next.takes_all)
-        next.pending = roll_remaining(r, &r->poll, NULL);
-    const struct value *node = roll_next(r, &next.pending);
+        next.pending = roll_remaining_nodes(r, &r->poll, NULL);
+    const struct value *node = roll_next_node(r, &next.pending);
     if (node == NULL)
         return roll_save(r, NULL);
     next.step = ROLL_DRAIN;
@@ -234,12 +235,12 @@ static bool request_drain(struct roll *r, const struct value *node)
     return true;
 }
 
-static bool step_drain(struct roll *r, struct attempt *t, const struct value *node)
+static bool step_drain(struct roll *r, struct step_state *t, const struct value *node)
 {
     struct roll_record next = r->record;
 
     if (!roll_had_no_failure(r) || (t->acted && !roll_awaits_no_lock(r, node)) ||
-        !roll_is_healthy(r) || !roll_can_spare(r, node))
+        !roll_is_healthy(r) || !roll_check_quorum(r, node))
         return false;
     if (!t->acted && next.node.was_paused && !value_is_true(node, "paused")) {
         next.node.was_paused = false; /* The operator has resumed it since. */
@@ -247,11 +248,11 @@ static bool step_drain(struct roll *r, struct attempt *t, const struct value *no
     }
     if (!t->acted) {
         t->acted = request_drain(r, node);
-        return t->acted && waits(r, "node-draining", "the node is being drained", NULL);
+        return t->acted && wait_because(r, "node-draining", "the node is being drained", NULL);
     }
-    if (!roll_is_drained(r, node) || !has_settled(r, t))
+    if (!roll_is_drained(r, node) || !cluster_has_settled(r, t))
         return false;
-    next.node.boot = next.until == UNTIL_REBOOT ? roll_boot_of(r, next.node.name) : "";
+    next.node.boot = next.until == UNTIL_REBOOT ? roll_read_boot_id(r, next.node.name) : "";
     if (next.node.boot == NULL)
         return false;
     next.step = ROLL_COMMAND;
@@ -261,7 +262,7 @@ static bool step_drain(struct roll *r, struct attempt *t, const struct value *no
 }
 
 /* This step needs no answer from the cluster until the command has succeeded. */
-static bool step_command(struct roll *r, struct attempt *t)
+static bool step_command(struct roll *r, struct step_state *t)
 {
     struct roll_record next = r->record;
 
@@ -270,16 +271,16 @@ static bool step_command(struct roll *r, struct attempt *t)
                    next.node.is_local ? "running the command, which reboots this machine. Repeat "
                                         "the roll afterwards, so that it resumes the node"
                                       : "running the command");
-        if (!roll_child_start(r, roll_current(r))) /* As step_drain() has just observed it. */
+        if (!roll_child_start(r, roll_current_node(r))) /* As step_drain() has just observed it. */
             return false;
         t->acted = true;
     }
     if (r->child != 0)
         t->exit_status = roll_child_poll(r);
     if (r->child != 0) {
-        if (roll_observe(r) && !roll_is_ours(r) && r->finding.weight == FINDING_STOPS)
+        if (roll_read_cluster(r) && !roll_record_is_ours(r) && r->blocker.severity == BLOCKER_FATAL)
             return false;
-        return waits(r, "command-running", "the command has not exited", "raise --timeout");
+        return wait_because(r, "command-running", "the command has not exited", "raise --timeout");
     }
     next.step = ROLL_RETURN;
     next.node.stays_up = t->exit_status == STATUS_STAYS_UP && next.until != UNTIL_EXIT;
@@ -288,27 +289,28 @@ static bool step_command(struct roll *r, struct attempt *t)
         (next.node.is_local && (t->exit_status == 128 + SIGTERM || t->exit_status == 128 + SIGHUP));
     if (t->exit_status == 0 || next.node.stays_up || next.node.is_cut)
         return roll_save(r, &next);
-    return stops(r, "command-failed",
-                 arena_printf(&r->poll, "the command for %s exited with status %d", next.node.name,
-                              t->exit_status),
-                 NULL);
+    return stop_because(r, "command-failed",
+                        arena_printf(&r->poll, "the command for %s exited with status %d",
+                                     next.node.name, t->exit_status),
+                        NULL);
 }
 
-static bool has_restarted(struct roll *r, struct attempt *t, const struct value *node)
+static bool node_has_restarted(struct roll *r, struct step_state *t, const struct value *node)
 {
     const struct roll_node *before = &r->record.node;
     enum roll_until until = r->record.until;
     struct arena *a = &r->poll;
 
-    if (until == UNTIL_EXIT || before->stays_up || t->calm_ms != 0)
+    if (until == UNTIL_EXIT || before->stays_up || t->stable_since_ms != 0)
         return true;
     if (!roll_node_is_up(node))
-        return waits(r, "node-down", arena_printf(a, "node %s is not back yet", before->name),
-                     "check that the machine has booted, and that holdfastd runs there");
+        return wait_because(r, "node-down",
+                            arena_printf(a, "node %s is not back yet", before->name),
+                            "check that the machine has booted, and that holdfastd runs there");
     if (value_number(node, "incarnation") != before->incarnation) {
         if (until == UNTIL_RESTART)
             return true;
-        const char *boot = roll_boot_of(r, before->name);
+        const char *boot = roll_read_boot_id(r, before->name);
         if (boot == NULL)
             return false;
         if (before->boot[0] != '\0' && strcmp(boot, before->boot) != 0)
@@ -316,27 +318,27 @@ static bool has_restarted(struct roll *r, struct attempt *t, const struct value 
     }
     t->unchanged = true;
     if (before->is_cut)
-        return (clock_boot_ms() - t->begun_ms < CUT_MS ? waits : stops)(
+        return (clock_boot_ms() - t->begun_ms < CUT_MS ? wait_because : stop_because)(
             r, "no-reboot",
             arena_printf(a, "the command lost its connection or had none, and %s has not rebooted",
                          before->name),
             "read the command's output");
-    return waits(r, until == UNTIL_REBOOT ? "no-reboot" : "no-restart",
-                 arena_printf(a, "node %s has not %sed; if it need not, see --until", before->name,
-                              roll_until_names[until]),
-                 "holdfast cluster roll --help");
+    return wait_because(r, until == UNTIL_REBOOT ? "no-reboot" : "no-restart",
+                        arena_printf(a, "node %s has not %sed; if it need not, see --until",
+                                     before->name, roll_until_names[until]),
+                        "holdfast cluster roll --help");
 }
 
-static bool step_return(struct roll *r, struct attempt *t, const struct value *node)
+static bool step_return(struct roll *r, struct step_state *t, const struct value *node)
 {
     struct roll_record next = r->record;
 
     next.step = ROLL_RESUME;
-    if (!has_restarted(r, t, node) || !roll_had_no_failure(r))
+    if (!node_has_restarted(r, t, node) || !roll_had_no_failure(r))
         return false;
     /* The groups of another node that is down may need this one. The next step waits for both. */
-    bool is_fit = roll_is_healthy(r) || (found(r, "node-down") && roll_node_is_up(node));
-    if (!is_fit || !has_settled(r, t) || !roll_save(r, &next))
+    bool is_fit = roll_is_healthy(r) || (is_blocked_by(r, "node-down") && roll_node_is_up(node));
+    if (!is_fit || !cluster_has_settled(r, t) || !roll_save(r, &next))
         return false;
     roll_print(r, "back", NULL,
                arena_printf(&r->poll, "up with version %s%s", text_field(&r->poll, node, "version"),
@@ -352,11 +354,11 @@ static bool finish_node(struct roll *r, bool is_done)
     struct roll_record next = r->record;
     const struct roll_node node = next.node;
 
-    next.pending = roll_without(&r->poll, &next.pending, node.name);
-    next.done = roll_without(&r->poll, &next.done, node.name);
+    next.pending = names_without(&r->poll, &next.pending, node.name);
+    next.done = names_without(&r->poll, &next.done, node.name);
     if (is_done)
         tree_append(&r->poll, &next.done, tree_text(node.name));
-    leave_node(&next);
+    clear_current_node(&next);
     if (!roll_save(r, &next))
         return false;
     r->record.node = node;
@@ -364,37 +366,37 @@ static bool finish_node(struct roll *r, bool is_done)
         roll_print(r, "done", NULL, node.was_paused ? "done; it stays paused as before" : "done");
     else
         roll_print(r, "skipped", NULL, "skipped, since it is no longer a member");
-    leave_node(&r->record);
+    clear_current_node(&r->record);
     return true;
 }
 
-static bool step_resume(struct roll *r, struct attempt *t, const struct value *node)
+static bool step_resume(struct roll *r, struct step_state *t, const struct value *node)
 {
     if (!t->acted && value_is_true(node, "paused") && !r->record.node.was_paused) {
         t->acted = resume_node(r, r->record.failback);
         if (t->acted)
             roll_print(r, "resume", NULL, "resumed");
-        return t->acted && waits(r, "node-resuming", "the node is being resumed", NULL);
+        return t->acted && wait_because(r, "node-resuming", "the node is being resumed", NULL);
     }
     t->acted = true; /* A later pause is the operator's. */
-    return roll_had_no_failure(r) && roll_is_healthy(r) && has_settled(r, t) &&
+    return roll_had_no_failure(r) && roll_is_healthy(r) && cluster_has_settled(r, t) &&
            (value_is_true(node, "paused") ||
-            (cancel_outscored_failback(r) && restore_avoidance(r))) &&
+            (cancel_outscored_failback(r) && restore_avoid_placement(r))) &&
            finish_node(r, true);
 }
 
-static bool poll_step(struct roll *r, struct attempt *t)
+static bool poll_step(struct roll *r, struct step_state *t)
 {
     enum roll_step step = r->record.step;
 
     t->unchanged = false;
     if (step == ROLL_COMMAND)
         return step_command(r, t);
-    if (!roll_observe(r) || !roll_is_ours(r))
+    if (!roll_read_cluster(r) || !roll_record_is_ours(r))
         return false;
     if (step == ROLL_CHOOSE)
         return step_choose(r);
-    const struct value *node = roll_current(r);
+    const struct value *node = roll_current_node(r);
     if (node == NULL)
         return finish_node(r, false);
     if (step == ROLL_DRAIN)
@@ -405,29 +407,31 @@ static bool poll_step(struct roll *r, struct attempt *t)
 /* ---------------------------------------------------------------- waiting */
 
 /* Print the finding once it has lasted a while. Returns for how long it has. */
-static uint64_t note_finding(struct roll *r, struct attempt *t)
+static uint64_t print_lasting_blocker(struct roll *r, struct step_state *t)
 {
-    const struct roll_finding *f = &r->finding;
-    const char *detail = found(r, "group-locked") ? f->text : f->subject; /* Print each lock. */
+    const struct roll_blocker *f = &r->blocker;
+    const char *detail =
+        is_blocked_by(r, "group-locked") ? f->text : f->subject; /* Print each lock. */
     const char *key = arena_printf(&r->poll, "%s %s", f->reason, detail != NULL ? detail : "");
     uint64_t now_ms = clock_boot_ms();
 
-    if (!found(r, "settling"))
-        t->calm_ms = 0;
-    if (strcmp(key, t->waits_for) != 0) {
-        snprintf(t->waits_for, sizeof t->waits_for, "%s", key);
-        t->waits_ms = now_ms;
+    if (!is_blocked_by(r, "settling"))
+        t->stable_since_ms = 0;
+    if (strcmp(key, t->blocker_key) != 0) {
+        snprintf(t->blocker_key, sizeof t->blocker_key, "%s", key);
+        t->blocked_since_ms = now_ms;
         t->printed = r->child != 0;
     }
-    if (!t->printed && (now_ms - t->waits_ms >= PRINT_AFTER_MS || cli_has(r->cli, OPTION_JSON))) {
+    if (!t->printed &&
+        (now_ms - t->blocked_since_ms >= PRINT_AFTER_MS || cli_has(r->cli, OPTION_JSON))) {
         roll_print(r, "waiting", f, arena_printf(&r->poll, "waiting: %s", f->text));
         t->printed = true;
     }
-    return now_ms - t->waits_ms;
+    return now_ms - t->blocked_since_ms;
 }
 
 /* Sleep. Returns false with a finding if a signal arrives. */
-static bool pause_for(struct roll *r, uint64_t ms)
+static bool sleep_unless_signalled(struct roll *r, uint64_t ms)
 {
     struct timespec time = {(time_t)(ms / 1000), (long)(ms % 1000) * 1000000};
     int signal = sigtimedwait(&r->signals, NULL, &time);
@@ -435,23 +439,23 @@ static bool pause_for(struct roll *r, uint64_t ms)
     if (signal <= 0)
         return true;
     r->signal = signal;
-    return stops(r, "interrupted", "the roll was interrupted", NULL);
+    return stop_because(r, "interrupted", "the roll was interrupted", NULL);
 }
 
-static int run_step(struct roll *r, struct attempt *t)
+static int run_step(struct roll *r, struct step_state *t)
 {
-    for (uint64_t pause_ms = 0; pause_for(r, pause_ms);) {
+    for (uint64_t pause_ms = 0; sleep_unless_signalled(r, pause_ms);) {
         roll_send_heartbeat(r);
         uint64_t polled_ms = clock_boot_ms();
 
         if (poll_step(r, t))
             return CLI_DONE;
-        if (r->finding.weight == FINDING_STOPS)
+        if (r->blocker.severity == BLOCKER_FATAL)
             break;
         /* After the command a problem may clear as the node recovers. Before it, waiting would only
          * keep a healthy node paused while the cluster needs it. */
-        uint64_t lasted_ms = note_finding(r, t), now_ms = clock_boot_ms();
-        if (r->finding.weight == FINDING_LASTS && r->record.step <= ROLL_DRAIN &&
+        uint64_t lasted_ms = print_lasting_blocker(r, t), now_ms = clock_boot_ms();
+        if (r->blocker.severity == BLOCKER_LASTING && r->record.step <= ROLL_DRAIN &&
             lasted_ms >= LASTS_MS + r->settle_ms)
             break;
         if (now_ms - t->begun_ms >= r->step_ms)
@@ -466,43 +470,43 @@ static int run_step(struct roll *r, struct attempt *t)
  * which may be able to run nowhere else. */
 static bool undo_drain(struct roll *r)
 {
-    bool is_down = found(r, "group-offline") || found(r, "group-failed");
+    bool is_down = is_blocked_by(r, "group-offline") || is_blocked_by(r, "group-failed");
 
     if (!resume_node(r, is_down ? RESUME_FAILBACK_NOW : RESUME_FAILBACK_NONE) &&
         r->cli->refused != ERROR_CLUSTER_NODE_NOT_PAUSED)
         return false;
-    return restore_avoidance(r);
+    return restore_avoid_placement(r);
 }
 
 /* Leave the record to the next process, and report why the roll has stopped. */
-static int stop(struct roll *r, const struct attempt *t, int status)
+static int stop_roll(struct roll *r, const struct step_state *t, int status)
 {
-    const struct roll_finding finding = r->finding;
+    const struct roll_blocker blocker = r->blocker;
     struct roll_record next = r->record;
     bool shuts_down = next.node.is_local && t->acted && r->signal != 0 && r->signal != SIGINT;
     const char *state = "";
 
     roll_child_stop(r);
-    if (found(r, "roll-taken"))
-        return roll_report(r, status);
+    if (is_blocked_by(r, "roll-taken"))
+        return roll_report_error(r, status);
     if ((next.step == ROLL_COMMAND && !shuts_down) || (t->unchanged && r->signal == 0))
         next.step = ROLL_DRAIN; /* The command must run again. */
     if (next.step == ROLL_DRAIN && next.node.incarnation == 0 && r->signal == 0 &&
         (next.node.was_paused || undo_drain(r)))
-        leave_node(&next);
-    if (next.step != ROLL_CHOOSE && value_is_true(roll_current(r), "paused"))
+        clear_current_node(&next);
+    if (next.step != ROLL_CHOOSE && value_is_true(roll_current_node(r), "paused"))
         state = ", and the node stays paused";
-    if (strcmp(finding.reason, "resource-failed") == 0) /* Each failure stops the roll once. */
+    if (strcmp(blocker.reason, "resource-failed") == 0) /* Each failure stops the roll once. */
         next.index = value_number(roll_call(r, "cluster.get", false, NULL), "index");
     next.holder = TREE_NIL;
     roll_save(r, &next); /* If this fails, the record is that of a killed process. */
-    r->finding = finding;
-    roll_print(r, "stopped", &finding,
+    r->blocker = blocker;
+    roll_print(r, "stopped", &blocker,
                arena_printf(&r->poll,
                             "the roll has stopped%s. Repeat it to continue, or give it up with "
                             "`holdfast cluster roll --abort`",
                             state));
-    return roll_report(r, status);
+    return roll_report_error(r, status);
 }
 
 int roll_run(struct roll *r)
@@ -510,11 +514,11 @@ int roll_run(struct roll *r)
     struct arena *a = &r->poll;
 
     while (r->stored.type != VALUE_NIL) {
-        struct attempt t = {.begun_ms = clock_boot_ms()};
+        struct step_state t = {.begun_ms = clock_boot_ms()};
         int status = run_step(r, &t);
 
         if (status != CLI_DONE)
-            return stop(r, &t, status);
+            return stop_roll(r, &t, status);
     }
     roll_print(r, "finished", NULL, arena_printf(a, "finished %s", text_value(a, &r->record.done)));
     if (value_number(r->status, "level_possible") > value_number(r->status, "level"))

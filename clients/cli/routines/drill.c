@@ -26,7 +26,7 @@ enum { FAILURE_POLL_MS = 200 };
 struct drill {
     struct cli *cli;
     struct routine routine;
-    const char *name, *about, *way_back;
+    const char *name, *about, *undo_command;
     const struct value *node;
     const struct value *loss, *plan; /* whatif.run of the node's loss, and of the drain. */
     /* Arrays in one order: the running groups concerned before the drill, and after the drain. */
@@ -44,14 +44,14 @@ struct drill {
 
 /* -------------------------------------------------------------- preparing */
 
-static int refuse(const struct drill *d, uint32_t code, const char *why, const char *advice)
+static int refuse_drill(const struct drill *d, uint32_t code, const char *why, const char *advice)
 {
     cli_report(d->cli, d->about, code,
                arena_printf(&d->cli->arena, "the drill has not begun: %s", why), advice);
     return CLI_FAILED;
 }
 
-static int rehearse(const struct drill *d, const struct value *step, const struct value **ret)
+static int simulate_step(const struct drill *d, const struct value *step, const struct value **ret)
 {
     struct call call;
 
@@ -62,8 +62,8 @@ static int rehearse(const struct drill *d, const struct value *step, const struc
     return cli_call(d->cli, &call, d->about, &d->cli->arena, ret);
 }
 
-static const struct value *find_in(const struct value *map, const char *list,
-                                   const struct value *group)
+static const struct value *find_group_in(const struct value *map, const char *list,
+                                         const struct value *group)
 {
     struct value items = tree_array_at(map, list);
 
@@ -81,25 +81,27 @@ static int check_node(const struct drill *d, const struct value *status)
     const char *why = arena_printf(&d->cli->arena, "holdfast why %s", shell_operand(d->name).text);
 
     if (field_equals(d->node, "state", "Paused"))
-        return refuse(d, ERROR_CLUSTER_NODE_PAUSED, "the node is already paused", d->way_back);
+        return refuse_drill(d, ERROR_CLUSTER_NODE_PAUSED, "the node is already paused",
+                            d->undo_command);
     if (!field_equals(d->node, "state", "Up") || value_is_true(d->node, "leaving"))
-        return refuse(d, ERROR_CLUSTER_NODE_DOWN, "the node is down or shutting down", why);
+        return refuse_drill(d, ERROR_CLUSTER_NODE_DOWN, "the node is down or shutting down", why);
     if (value_number(d->node, "quarantined_until_ms") != 0)
-        return refuse(d, ERROR_INVALID_STATE, "the node is in quarantine", why);
+        return refuse_drill(d, ERROR_INVALID_STATE, "the node is in quarantine", why);
     if (cluster_management_mode(status) != NULL)
-        return refuse(d, ERROR_INVALID_STATE, "the cluster does not manage its services",
-                      "holdfast cluster adopt");
+        return refuse_drill(d, ERROR_INVALID_STATE, "the cluster does not manage its services",
+                            "holdfast cluster adopt");
     if (cluster_mode(status, "cluster-stopped") != NULL)
-        return refuse(d, ERROR_INVALID_STATE, "the cluster is stopped", "holdfast cluster start");
+        return refuse_drill(d, ERROR_INVALID_STATE, "the cluster is stopped",
+                            "holdfast cluster start");
     if (cluster_mode(status, "roll-running") != NULL)
-        return refuse(d, ERROR_INVALID_STATE, "a roll is running", "holdfast cluster roll");
+        return refuse_drill(d, ERROR_INVALID_STATE, "a roll is running", "holdfast cluster roll");
     if (value_get_map(status, "cluster_maintenance") != NULL)
-        return refuse(d, ERROR_INVALID_STATE, "the cluster is in maintenance",
-                      "holdfast cluster maintenance off");
+        return refuse_drill(d, ERROR_INVALID_STATE, "the cluster is in maintenance",
+                            "holdfast cluster maintenance off");
     return CLI_DONE;
 }
 
-static int find_groups(struct drill *d, const struct value *status)
+static int find_affected_groups(struct drill *d, const struct value *status)
 {
     struct value groups = tree_array_at(status, "groups");
     struct value replies = tree_array_at(d->plan, "replies");
@@ -109,25 +111,27 @@ static int find_groups(struct drill *d, const struct value *status)
     d->groups = groups;
     d->before = TREE_ARRAY;
     VALUE_EACH (g, &groups) {
-        const struct value *planned = find_in(d->plan, "groups", g);
+        const struct value *planned = find_group_in(d->plan, "groups", g);
         const char *name = value_text(g, "name"), *state = value_text(g, "state");
         bool is_unsettled = !state_is_running(state) && strcmp(state, "Offline") != 0;
 
         if (value_is_true(planned, "ends_maintenance") || (is_on_node(d, g) && is_unsettled))
-            return refuse(d, ERROR_INVALID_STATE,
-                          arena_printf(a, "group %s is %s", name,
-                                       is_unsettled ? state : "in maintenance, which a move ends"),
-                          arena_printf(a, "holdfast why %s", shell_operand(name).text));
+            return refuse_drill(
+                d, ERROR_INVALID_STATE,
+                arena_printf(a, "group %s is %s", name,
+                             is_unsettled ? state : "in maintenance, which a move ends"),
+                arena_printf(a, "holdfast why %s", shell_operand(name).text));
         if (state_is_running(state) && value_get(g, "members") == NULL &&
-            (is_on_node(d, g) || planned != NULL || find_in(d->loss, "groups", g) != NULL))
+            (is_on_node(d, g) || planned != NULL || find_group_in(d->loss, "groups", g) != NULL))
             tree_append(a, &d->before, *g);
     }
     if (code != 0 && code != ERROR_IO_PENDING)
-        return refuse(d, code, text_field(a, &replies.items[0], "detail"), "holdfast node list");
+        return refuse_drill(d, code, text_field(a, &replies.items[0], "detail"),
+                            "holdfast node list");
     return CLI_DONE;
 }
 
-static int prepare(struct drill *d)
+static int prepare_drill(struct drill *d)
 {
     const struct value_pair name = TREE_PAIR("name", tree_text(d->name));
     const struct value *cluster = NULL;
@@ -140,14 +144,15 @@ static int prepare(struct drill *d)
     if (status == CLI_DONE)
         status = check_node(d, cluster);
     if (status == CLI_DONE)
-        status = rehearse(d, TREE_OF(TREE_PAIR("method", tree_text("node.down")), name), &d->loss);
+        status =
+            simulate_step(d, TREE_OF(TREE_PAIR("method", tree_text("node.down")), name), &d->loss);
     if (status == CLI_DONE)
-        status = rehearse(d,
-                          TREE_OF(TREE_PAIR("method", tree_text("node.pause")), name,
-                                  TREE_PAIR("drain", tree_bool(true)),
-                                  TREE_PAIR("flags", tree_uint(flags))),
-                          &d->plan);
-    return status == CLI_DONE ? find_groups(d, cluster) : status;
+        status = simulate_step(d,
+                               TREE_OF(TREE_PAIR("method", tree_text("node.pause")), name,
+                                       TREE_PAIR("drain", tree_bool(true)),
+                                       TREE_PAIR("flags", tree_uint(flags))),
+                               &d->plan);
+    return status == CLI_DONE ? find_affected_groups(d, cluster) : status;
 }
 
 /* A dry run assumes that fence devices work, but a drill can ask them. */
@@ -158,7 +163,7 @@ static void test_fence_devices(struct drill *d)
 }
 
 /* Get {state, owner, may_still_run, after_fencing} of `group`; nil if that is not known. */
-static struct value place_of(struct arena *a, const struct value *group)
+static struct value placement_of(struct arena *a, const struct value *group)
 {
     if (value_get(group, "state") == NULL)
         return TREE_NIL;
@@ -172,25 +177,25 @@ static struct value place_of(struct arena *a, const struct value *group)
 static bool lacks_fencing(const struct drill *d, const struct value *group)
 {
     return d->fence_fault != NULL &&
-           value_is_true(find_in(d->loss, "groups", group), "needs_fencing");
+           value_is_true(find_group_in(d->loss, "groups", group), "needs_fencing");
 }
 
-/* Get place_of() `group` after a real loss of the node. */
-static struct value predicted(const struct drill *d, const struct value *group)
+/* Get placement_of() `group` after a real loss of the node. */
+static struct value predict_placement(const struct drill *d, const struct value *group)
 {
-    const struct value *effect = find_in(d->loss, "groups", group);
+    const struct value *effect = find_group_in(d->loss, "groups", group);
     struct arena *a = &d->cli->arena;
 
     if (lacks_fencing(d, group))
-        return place_of(a, TREE_OF(TREE_PAIR("state", tree_text("Offline")),
-                                   TREE_PAIR("owner", tree_find(group, "owner")),
-                                   TREE_PAIR("may_still_run", tree_bool(true))));
-    return place_of(a, effect != NULL ? effect : group);
+        return placement_of(a, TREE_OF(TREE_PAIR("state", tree_text("Offline")),
+                                       TREE_PAIR("owner", tree_find(group, "owner")),
+                                       TREE_PAIR("may_still_run", tree_bool(true))));
+    return placement_of(a, effect != NULL ? effect : group);
 }
 
-static const char *text_planned(const struct drill *d, const struct value *group)
+static const char *text_planned_move(const struct drill *d, const struct value *group)
 {
-    const struct value *effect = find_in(d->plan, "groups", group);
+    const struct value *effect = find_group_in(d->plan, "groups", group);
     struct arena *a = &d->cli->arena;
 
     if (effect == NULL)
@@ -216,36 +221,36 @@ static void print_prediction(const struct drill *d)
 
     table_init(&t, a, columns, 4);
     VALUE_EACH (g, &d->before) {
-        const struct value after_loss = predicted(d, g);
+        const struct value after_loss = predict_placement(d, g);
 
         table_add(&t, text_field(a, g, "name"));
         table_add(&t, text_predicted(a, g));
         table_add(&t, text_predicted(a, &after_loss));
-        table_add(&t, text_planned(d, g));
+        table_add(&t, text_planned_move(d, g));
     }
     if (d->before.len > 0)
         table_print(&t, d->cli);
     if (d->fence_fault != NULL)
-        routine_say(d->cli, "! %s could not be fenced, because %s", d->name, d->fence_fault);
+        progress_print(d->cli, "! %s could not be fenced, because %s", d->name, d->fence_fault);
     else
         predicted_fencing_print(a, d->loss, d->cli->io->out);
     disk_guards_print(a, d->loss, "\ndisk guards\n", d->cli->io->out);
     value_get_bool(d->loss, "quorum", &quorum);
     if (!quorum)
-        routine_say(d->cli, "! without %s, quorum would be lost and all services would stop",
-                    d->name);
+        progress_print(d->cli, "! without %s, quorum would be lost and all services would stop",
+                       d->name);
 }
 
 /* ----------------------------------------------------------------- moving */
 
-static bool has_left(const struct drill *d, uint32_t i)
+static bool group_has_moved(const struct drill *d, uint32_t i)
 {
-    return find_in(&d->drained, "stayed", &d->before.items[i]) == NULL;
+    return find_group_in(&d->drained, "stayed", &d->before.items[i]) == NULL;
 }
 
 /* Stay for the settling time. A group that has failed is down because of the drill, so it ends the
  * stay at once. */
-static void stay_away(struct drill *d)
+static void watch_moved_groups(struct drill *d)
 {
     uint64_t end_ms = clock_boot_ms() + d->settle_ms;
 
@@ -254,42 +259,42 @@ static void stay_away(struct drill *d)
 
         failure_watch_update(&d->failures, &d->routine);
         for (uint32_t i = 0; i < d->before.len; i++) {
-            is_away |= has_left(d, i);
-            has_failed |= has_left(d, i) && d->failures.of[i].number != 0;
+            is_away |= group_has_moved(d, i);
+            has_failed |= group_has_moved(d, i) && d->failures.of[i].number != 0;
         }
         if (!is_away || clock_boot_ms() >= end_ms)
             return;
         d->is_cut_short = has_failed;
         if (polls == 0 && !has_failed)
-            routine_say(d->cli, "watching the groups without %s for %s", d->name,
-                        text_duration(&d->cli->arena, d->settle_ms));
+            progress_print(d->cli, "watching the groups without %s for %s", d->name,
+                           text_duration(&d->cli->arena, d->settle_ms));
         if (has_failed || !routine_pause(&d->routine, FAILURE_POLL_MS))
             return;
     }
 }
 
 /* Wait for the groups that the drain does not wait for, such as dependents on other nodes. */
-static void observe_away(struct drill *d)
+static void observe_after_drain(struct drill *d)
 {
     struct value expected = TREE_ARRAY;
     struct arena *a = &d->cli->arena;
 
     VALUE_EACH (group, &d->before)
-        if (state_is_running(value_text(find_in(d->plan, "groups", group), "state")))
+        if (state_is_running(value_text(find_group_in(d->plan, "groups", group), "state")))
             tree_append(a, &expected, *group);
     routine_await_groups(&d->routine, &expected, false);
     if (d->routine.halt.reason != NULL)
         return;
     d->drained = drain_report_read(d->cli, d->name, NULL, NULL);
-    stay_away(d);
+    watch_moved_groups(d);
     for (uint32_t i = 0; i < d->before.len && d->routine.halt.reason == NULL; i++) {
         const char *name = value_text(&d->before.items[i], "name");
 
-        tree_append(a, &d->away, place_of(a, routine_read_group(&d->routine, name, a)));
+        tree_append(a, &d->away, placement_of(a, routine_read_group(&d->routine, name, a)));
     }
 }
 
-static void avoid_node(struct drill *d)
+static void set_avoid_placement(struct drill *d)
 {
     struct call call;
 
@@ -317,7 +322,7 @@ static bool has_copies(const struct drill *d)
     return false;
 }
 
-static unsigned count_behind(const struct value *resources)
+static unsigned count_lagging_copies(const struct value *resources)
 {
     unsigned count = 0;
 
@@ -327,11 +332,11 @@ static unsigned count_behind(const struct value *resources)
 }
 
 /* Return whether a copy on the node has lost its score in the drill. `group` NULL: in any group. */
-static bool has_fallen_behind(const struct drill *d, const struct value *resources,
-                              const char *group)
+static bool copy_has_fallen_behind(const struct drill *d, const struct value *resources,
+                                   const char *group)
 {
     /* Some agents give only one standby a score, and that may now be another. */
-    if (count_behind(resources) <= count_behind(&d->resources_before))
+    if (count_lagging_copies(resources) <= count_lagging_copies(&d->resources_before))
         return false;
     VALUE_EACH (copy, resources)
         if (is_on_node(d, copy) && copy_is_behind(copy) &&
@@ -341,24 +346,25 @@ static bool has_fallen_behind(const struct drill *d, const struct value *resourc
     return false;
 }
 
-static void await_copies(struct drill *d)
+static void await_copies_current(struct drill *d)
 {
     routine_await_groups(&d->routine, &d->before, false);
     for (uint64_t end_ms = clock_boot_ms() + CATCH_UP_MS, polls = 0; clock_boot_ms() < end_ms;) {
         struct arena a = {0};
         struct value resources = read_resources(d, &a);
-        bool is_behind = has_fallen_behind(d, &resources, NULL);
+        bool is_behind = copy_has_fallen_behind(d, &resources, NULL);
 
         arena_release(&a);
         if (!is_behind || !routine_pause(&d->routine, SCORE_POLL_MS))
             break;
         if (polls++ == 0)
-            routine_say(d->cli, "waiting until the copies on %s could be promoted again", d->name);
+            progress_print(d->cli, "waiting until the copies on %s could be promoted again",
+                           d->name);
     }
     d->resources = read_resources(d, &d->cli->arena);
 }
 
-static bool is_outscored(const struct drill *d, const struct value *before)
+static bool group_is_outscored(const struct drill *d, const struct value *before)
 {
     return is_on_node(d, before) &&
            failback_is_outscored(&d->groups, &d->resources, before, d->name);
@@ -373,7 +379,7 @@ static void cancel_failback(struct drill *d)
 
     if (!field_equals(node, "state", "Up") || value_number(node, "quarantined_until_ms") != 0)
         return;
-    avoid_node(d);
+    set_avoid_placement(d);
     call_init(&call, "node.resume", true);
     call_str(&call, "name", d->name);
     call_uint(&call, "flags", 0);
@@ -385,7 +391,7 @@ static void await_failback(struct drill *d)
     struct value returning = TREE_ARRAY;
 
     VALUE_EACH (group, &d->before)
-        if (!is_outscored(d, group))
+        if (!group_is_outscored(d, group))
             tree_append(&d->cli->arena, &returning, *group);
     routine_await_groups(&d->routine, &returning, true);
     if (returning.len == d->before.len || d->routine.halt.reason != NULL)
@@ -403,21 +409,22 @@ static void move_away_and_back(struct drill *d)
     if (!action_begin(r, &d->drain))
         return;
     failure_watch_init(&d->failures, &d->cli->arena, &d->before, &d->groups, d->drain.index);
-    routine_say(d->cli, "draining %s%s; if the drill is interrupted, run `%s`", d->name,
-                cli_has(d->cli, OPTION_WAIT_FOR_LOCKS) ? " as its locks end" : "", d->way_back);
+    progress_print(d->cli, "draining %s%s; if the drill is interrupted, run `%s`", d->name,
+                   cli_has(d->cli, OPTION_WAIT_FOR_LOCKS) ? " as its locks end" : "",
+                   d->undo_command);
     action_await(r, &d->drain);
-    observe_away(d);
+    observe_after_drain(d);
     if (!action_begin(r, &d->resume))
         return;
-    routine_say(d->cli, "%s is resumed; its groups move back", d->name);
+    progress_print(d->cli, "%s is resumed; its groups move back", d->name);
     if (has_copies(d))
-        await_copies(d);
+        await_copies_current(d);
     await_failback(d);
     /* A failback has no outcome. Give a service that is Online once spawned the time to fail. */
-    routine_pause(r, OLD_MOVE_PROOF_MS);
+    routine_pause(r, MOVE_WATCH_MS);
     failure_watch_update(&d->failures, r);
     if (value_number(value_get_map(d->node, "properties"), "AvoidPlacement") != 0)
-        avoid_node(d); /* A resume clears it. */
+        set_avoid_placement(d); /* A resume clears it. */
 }
 
 /* -------------------------------------------------------------- reporting */
@@ -425,7 +432,7 @@ static void move_away_and_back(struct drill *d)
 /* Get why a group that has moved in the drill would not run after a real loss; NULL: it would. */
 static const char *obstacle_to_failover(const struct drill *d, const struct value *before)
 {
-    const struct value after = predicted(d, before);
+    const struct value after = predict_placement(d, before);
     struct arena *a = &d->cli->arena;
     bool quorum = true;
 
@@ -446,12 +453,12 @@ static const char *obstacle_to_failover(const struct drill *d, const struct valu
 }
 
 /* Get what has become of a group. The code is 0 if that is what a drill should do. */
-static struct setback assess(const struct drill *d, uint32_t i, const struct value *away,
-                             const struct value *now)
+static struct setback assess_group(const struct drill *d, uint32_t i, const struct value *away,
+                                   const struct value *now)
 {
     const struct value *before = &d->before.items[i];
     const char *failure = d->failures.of[i].text;
-    const struct value *stayed = find_in(&d->drained, "stayed", before);
+    const struct value *stayed = find_group_in(&d->drained, "stayed", before);
     bool is_copy = value_get(before, "set") != NULL && is_on_node(d, before);
 
     if (d->resume.index == 0 || d->routine.halt.reason != NULL)
@@ -467,11 +474,11 @@ static struct setback assess(const struct drill *d, uint32_t i, const struct val
             failure != NULL ? arena_printf(&d->cli->arena, "it does not run again; %s", failure)
                             : "it does not run again",
             ERROR_RESOURCE_FAILED};
-    if (has_fallen_behind(d, &d->resources, value_text(before, "name")))
+    if (copy_has_fallen_behind(d, &d->resources, value_text(before, "name")))
         return (struct setback){"copy-behind", "it runs again, but could not be promoted yet",
                                 ERROR_OPERATION_ABORTED};
     bool is_back = name_equal(value_text(now, "owner"), value_text(before, "owner"));
-    if (!is_back && !is_outscored(d, before))
+    if (!is_back && !group_is_outscored(d, before))
         return (struct setback){
             "not-back",
             value_text(now, "drained_from")[0] != '\0'
@@ -496,22 +503,22 @@ static struct setback assess(const struct drill *d, uint32_t i, const struct val
         0};
 }
 
-static struct value result_of(struct drill *d, uint32_t i, const struct value *events)
+static struct value group_result(struct drill *d, uint32_t i, const struct value *events)
 {
     struct arena *a = &d->cli->arena;
     const struct value *before = &d->before.items[i];
     const struct value *away = i < d->away.len ? &d->away.items[i] : NULL;
     const struct value *now = routine_read_group(&d->routine, value_text(before, "name"), a);
     uint64_t id = value_number(before, "id"), back = d->resume.index;
-    struct setback verdict = assess(d, i, away, now);
+    struct setback verdict = assess_group(d, i, away, now);
     struct value result = tree_map_of(a, "name", tree_find(before, "name"));
 
     tree_put(a, &result, "ok", tree_bool(verdict.code == 0));
     tree_put(a, &result, "reason", tree_text(verdict.reason));
     tree_put(a, &result, "text", tree_text(verdict.text));
-    tree_put(a, &result, "predicted", predicted(d, before));
+    tree_put(a, &result, "predicted", predict_placement(d, before));
     tree_put(a, &result, "away", tree_or_nil(away));
-    tree_put(a, &result, "now", place_of(a, now));
+    tree_put(a, &result, "now", placement_of(a, now));
     tree_put(a, &result, "downtime_away_ms",
              downtime_of(events, id, d->drain.index, back != 0 ? back : UINT64_MAX));
     tree_put(a, &result, "downtime_back_ms",
@@ -545,17 +552,18 @@ static void print_results(struct cli *cli, const struct value *results)
     }
     fputc('\n', cli->io->out);
     table_print(&t, cli);
-    routine_say(cli, "A real loss adds the time until the node's lease expires, and any fencing.");
+    progress_print(cli,
+                   "A real loss adds the time until the node's lease expires, and any fencing.");
     VALUE_EACH (g, results)
         if (value_text(g, "text")[0] != '\0')
-            routine_say(cli, "%c group %s%s: %s", value_is_true(g, "ok") ? ' ' : '!',
-                        value_text(g, "name"), field_equals(g, "reason", "stayed") ? " stayed" : "",
-                        value_text(g, "text"));
+            progress_print(
+                cli, "%c group %s%s: %s", value_is_true(g, "ok") ? ' ' : '!', value_text(g, "name"),
+                field_equals(g, "reason", "stayed") ? " stayed" : "", value_text(g, "text"));
 }
 
 /* Get the command that helps with a group that has not passed. */
-static const char *advice_for(struct arena *a, const struct value *result,
-                              const struct value *before, const struct first_failure *failure)
+static const char *advice_for_group(struct arena *a, const struct value *result,
+                                    const struct value *before, const struct first_failure *failure)
 {
     const char *name = value_text(result, "name");
     const char *why = arena_printf(a, "holdfast why %s", shell_operand(name).text);
@@ -571,7 +579,7 @@ static const char *advice_for(struct arena *a, const struct value *result,
     return why;
 }
 
-static int report(struct drill *d)
+static int report_drill(struct drill *d)
 {
     struct routine *r = &d->routine;
     struct arena *a = &d->cli->arena;
@@ -583,11 +591,11 @@ static int report(struct drill *d)
     unsigned failed = 0;
 
     for (uint32_t i = 0; d->drain.index != 0 && i < d->before.len; i++) {
-        struct value result = result_of(d, i, &events);
+        struct value result = group_result(d, i, &events);
 
         tree_append(a, &results, result);
         if (!value_is_true(&result, "ok") && r->halt.reason == NULL && failed++ == 0)
-            advice = advice_for(a, &result, &d->before.items[i], &d->failures.of[i]);
+            advice = advice_for_group(a, &result, &d->before.items[i], &d->failures.of[i]);
     }
     if (d->resume.index != 0) {
         standing = r->halt.reason != NULL ? "The node is resumed, and its groups move back"
@@ -601,7 +609,7 @@ static int report(struct drill *d)
         standing = d->drain.index != 0
                        ? "The drill has paused the node, and has not brought its groups back"
                        : "The node may have been paused";
-        advice = d->way_back;
+        advice = d->undo_command;
     }
     if (cli_has(d->cli, OPTION_JSON))
         json_print_value(d->cli,
@@ -611,10 +619,10 @@ static int report(struct drill *d)
     else if (results.len > 0)
         print_results(d->cli, &results);
     if (failure.reason == NULL && r->halt.reason == NULL)
-        routine_say(d->cli, "%s: %s", d->about,
-                    results.len > 0 ? "all groups passed the drill"
-                                    : "no running group depends on it, so nothing was moved");
-    return routine_end(r, d->about, &failure, standing, advice);
+        progress_print(d->cli, "%s: %s", d->about,
+                       results.len > 0 ? "all groups passed the drill"
+                                       : "no running group depends on it, so nothing was moved");
+    return routine_finish(r, d->about, &failure, standing, advice);
 }
 
 int run_cluster_drill(struct cli *cli)
@@ -624,13 +632,13 @@ int run_cluster_drill(struct cli *cli)
         .cli = cli,
         .name = name,
         .about = arena_printf(&cli->arena, "node %s", name),
-        .way_back = arena_printf(&cli->arena, "holdfast node resume %s",
-                                 shell_operand_with(name, "--failback", "now").text),
+        .undo_command = arena_printf(&cli->arena, "holdfast node resume %s",
+                                     shell_operand_with(name, "--failback", "now").text),
         .away = TREE_ARRAY,
         .drain = {.method = "node.pause", .name = name, .flags = FLAG_PAUSE_REMAIN},
         .resume = {.method = "node.resume", .name = name, .flags = FLAG_FAILBACK_NOW}};
     bool has_both = cli_has(cli, OPTION_TIMEOUT) && cli_has(cli, OPTION_SETTLE);
-    int status = settle_take(cli, has_both ? cli->timeout_ms : UINT64_MAX, &d.settle_ms);
+    int status = settle_time_parse(cli, has_both ? cli->timeout_ms : UINT64_MAX, &d.settle_ms);
 
     /* COMPAT(978ad1f4): the drill did not stay, so a script's --timeout leaves no time for that. */
     if (cli->deadline_ms != 0 && !has_both)
@@ -638,7 +646,7 @@ int run_cluster_drill(struct cli *cli)
     if (cli_has(cli, OPTION_WAIT_FOR_LOCKS))
         d.drain.flags |= FLAG_PAUSE_WAIT_FOR_LOCKS;
     if (status == CLI_DONE)
-        status = prepare(&d);
+        status = prepare_drill(&d);
     if (status == CLI_DONE)
         test_fence_devices(&d);
     if (status == CLI_DONE && !cli_has(cli, OPTION_JSON))
@@ -646,12 +654,12 @@ int run_cluster_drill(struct cli *cli)
     if (status == CLI_DONE && d.before.len > 0 && !cli_has(cli, OPTION_YES)) {
         status = cli_confirm(cli, "Each group that moves is interrupted twice. Begin the drill?");
         if (status == CLI_DONE)
-            status = prepare(&d); /* The answer may have taken long. */
+            status = prepare_drill(&d); /* The answer may have taken long. */
     }
     if (status != CLI_DONE)
         return status;
     routine_begin(&d.routine, cli);
     if (d.before.len > 0)
         move_away_and_back(&d);
-    return report(&d);
+    return report_drill(&d);
 }

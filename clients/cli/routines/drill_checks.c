@@ -13,15 +13,16 @@ void failure_watch_init(struct failure_watch *w, struct arena *a, const struct v
 }
 
 /* A service that exits with status 0 has not failed, but it is just as gone. */
-static bool is_exit(const struct value *event)
+static bool is_service_exit(const struct value *event)
 {
     return field_equals(event, "object", "resource") &&
            field_equals(event, "cause", "ended-itself");
 }
 
-static void note_event(struct failure_watch *w, struct arena *a, const struct value *event)
+static void record_failure_event(struct failure_watch *w, struct arena *a,
+                                 const struct value *event)
 {
-    if (!event_is_failure(event) && !is_exit(event))
+    if (!event_is_failure(event) && !is_service_exit(event))
         return;
     const char *group = value_text(event, "group");
     const char *set = value_text(tree_find_named(w->all, group), "set");
@@ -36,7 +37,7 @@ static void note_event(struct failure_watch *w, struct arena *a, const struct va
             continue;
         *f = (struct first_failure){number, arena_printf(a, "%s", value_text(event, "name")),
                                     arena_printf(a, "%s", value_text(event, "node")), NULL};
-        f->text = is_exit(event)
+        f->text = is_service_exit(event)
                       ? arena_printf(a, "resource %s exited on %s without a stop request",
                                      f->resource, f->node)
                       : event_failure_text(a, event);
@@ -60,7 +61,7 @@ void failure_watch_update(struct failure_watch *w, struct routine *r)
         uint32_t count = page != NULL && page->type == VALUE_ARRAY ? page->len : 0;
 
         for (uint32_t i = 0; i < count; i++)
-            note_event(w, r->arena, &page->items[i]);
+            record_failure_event(w, r->arena, &page->items[i]);
         if (count > 0 && before == 0)
             w->index = value_number(&page->items[count - 1], "index");
         before = count == EVENTS_LIMIT_MAX ? value_number(&page->items[0], "number") : 0;
@@ -89,7 +90,7 @@ const char *drill_fence_fault(struct cli *cli, const char *node)
     int status = cli_read(cli, "fence.test", node, NULL, &rows);
     cli->quiet = false;
     if (status != CLI_DONE || rows->type != VALUE_ARRAY || rows->len == 0) {
-        routine_say(cli, "! the fence devices of %s could not be tested", node);
+        progress_print(cli, "! the fence devices of %s could not be tested", node);
         return NULL;
     }
     VALUE_EACH (item, rows)

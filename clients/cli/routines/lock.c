@@ -31,7 +31,7 @@ enum {
     STATUS_SIGNALLED = 128,
 };
 
-struct hold {
+struct held_lock {
     struct cli *cli;
     const char *name, *about;
     uint64_t id;       /* 0: no lock is held. */
@@ -51,14 +51,14 @@ struct job {
     struct tree tree;
 };
 
-static bool any_code(uint32_t code)
+static bool tolerate_any_error(uint32_t code)
 {
     return code != 0;
 }
 
 /* Call for the lock h->id: with `for_ms` to take or renew it, with 0 to release it. Reports
  * nothing. */
-static struct call_outcome call_lock(struct hold *h, uint64_t for_ms, struct arena *a,
+static struct call_outcome call_lock(struct held_lock *h, uint64_t for_ms, struct arena *a,
                                      const struct value **ret)
 {
     uint64_t asked_ms = clock_boot_ms();
@@ -72,7 +72,7 @@ static struct call_outcome call_lock(struct hold *h, uint64_t for_ms, struct are
         call_str(&call, "reason", h->cli->options[OPTION_REASON]);
         call_uint(&call, "for_ms", for_ms);
     }
-    call.tolerates = any_code;
+    call.tolerates = tolerate_any_error;
     h->cli->quiet = true;
     if (cli_call(h->cli, &call, NULL, a, ret) == CLI_DONE) {
         h->id = value_number(*ret, "lock");
@@ -82,7 +82,7 @@ static struct call_outcome call_lock(struct hold *h, uint64_t for_ms, struct are
     return call.outcome;
 }
 
-static int take(struct hold *h, uint64_t for_ms, const struct value **ret)
+static int call_lock_or_report(struct held_lock *h, uint64_t for_ms, const struct value **ret)
 {
     uint64_t give_up_ms = clock_boot_ms() + (h->cli->io->in_service ? STARTING_MS : 0);
     struct call_outcome o;
@@ -103,67 +103,68 @@ static int take(struct hold *h, uint64_t for_ms, const struct value **ret)
 
 /* ------------------------------------------------------- while a command runs */
 
-static void warn(const struct hold *h, struct arena *a, const char *text)
+static void print_warning(const struct held_lock *h, struct arena *a, const char *text)
 {
     text = arena_printf(a, "%s: %s", h->about, text);
     fprintf(h->cli->io->err, "! %s\n", text_clean(a, text, strlen(text)));
     fflush(h->cli->io->err);
 }
 
-static void note_loss(struct hold *h, struct arena *a, const char *why)
+static void report_lock_lost(struct held_lock *h, struct arena *a, const char *why)
 {
     if (!h->is_lost)
-        warn(h, a,
-             arena_printf(a, "the lock is lost, and the command runs on without it: %s", why));
+        print_warning(
+            h, a, arena_printf(a, "the lock is lost, and the command runs on without it: %s", why));
     h->is_lost = true;
 }
 
-static const char *text_failure_of(const struct call_outcome *o)
+static const char *call_error_text(const struct call_outcome *o)
 {
     return o->message[0] != '\0' ? o->message : error_text(o->code);
 }
 
 /* Renew the lock, or take a lost one again unless somebody has released it. Returns when to do so
  * next; UINT64_MAX: never. */
-static uint64_t renew(struct hold *h, struct arena *a)
+static uint64_t renew_lock(struct held_lock *h, struct arena *a)
 {
     uint64_t now_ms = clock_boot_ms();
     const struct value *answer;
 
     if (now_ms >= h->end_ms) {
-        note_loss(h, a, "the time of --for is over");
+        report_lock_lost(h, a, "the time of --for is over");
         return UINT64_MAX;
     }
     uint64_t for_ms = h->end_ms - now_ms < HOLD_MS ? h->end_ms - now_ms : HOLD_MS;
     struct call_outcome o = call_lock(h, for_ms, a, &answer);
 
     if (reason_is(&o.reason, "lock-released")) {
-        warn(h, a,
-             arena_printf(a, "%s. It is not taken again, and the command runs on without it",
-                          o.message));
+        print_warning(h, a,
+                      arena_printf(a,
+                                   "%s. It is not taken again, and the command runs on without it",
+                                   o.message));
         h->id = 0;
         return UINT64_MAX;
     }
     if (o.code == ERROR_NOT_FOUND) {
-        note_loss(h, a, o.message);
+        report_lock_lost(h, a, o.message);
         h->id = 0;
         o = call_lock(h, for_ms, a, &answer);
     }
     if (o.code == 0) {
         if (h->is_lost)
-            warn(h, a, arena_printf(a, "locked again (lock %" PRIu64 ")", h->id));
+            print_warning(h, a, arena_printf(a, "locked again (lock %" PRIu64 ")", h->id));
         h->is_lost = false;
         return now_ms + (for_ms < RENEW_MS ? for_ms : RENEW_MS);
     }
     if (clock_boot_ms() >= h->until_ms)
-        note_loss(h, a, arena_printf(a, "it could not be renewed: %s", text_failure_of(&o)));
+        report_lock_lost(h, a, arena_printf(a, "it could not be renewed: %s", call_error_text(&o)));
     /* Another node may deny a caller that the first one knows by its uid. */
     cli_disconnect(h->cli);
     h->cli->asked = 0;
     return clock_boot_ms() + RETRY_MS;
 }
 
-static void release(struct hold *h)
+static void release_lock(struct held_lock *h)
 {
     struct arena *a = &h->cli->arena;
     const struct value *answer;
@@ -173,12 +174,12 @@ static void release(struct hold *h)
     struct call_outcome o = call_lock(h, 0, a, &answer);
     if (o.code == 0 || h->is_lost)
         return;
-    warn(h, a,
-         arena_printf(a,
-                      o.code == ERROR_NOT_FOUND
-                          ? "the lock was lost before the command finished: %s"
-                          : "the lock could not be released, and will expire soon: %s",
-                      text_failure_of(&o)));
+    print_warning(h, a,
+                  arena_printf(a,
+                               o.code == ERROR_NOT_FOUND
+                                   ? "the lock was lost before the command finished: %s"
+                                   : "the lock could not be released, and will expire soon: %s",
+                               call_error_text(&o)));
 }
 
 /* The command must not go on unprotected if this process is killed, so it then gets SIGTERM. */
@@ -197,7 +198,7 @@ static pid_t command_start(const struct cli *cli, const sigset_t *mask)
     _exit(status);
 }
 
-static size_t job_collect(struct job *j)
+static size_t job_list_processes(struct job *j)
 {
     return tree_collect(&j->tree, getpid(), j->inherited, j->inherited_count);
 }
@@ -207,7 +208,7 @@ static void job_init(struct job *j, struct arena *a)
 {
     *j = (struct job){.status = W_EXITCODE(STATUS_NOT_RUN, 0)};
     prctl(PR_SET_CHILD_SUBREAPER, 1);
-    j->inherited = arena_alloc(a, (job_collect(j) + 1) * sizeof *j->inherited);
+    j->inherited = arena_alloc(a, (job_list_processes(j) + 1) * sizeof *j->inherited);
     for (size_t i = 0; i < j->tree.count; i++)
         if (j->tree.processes[i].below)
             j->inherited[j->inherited_count++] = j->tree.processes[i].pid;
@@ -225,12 +226,12 @@ static bool job_reap(struct job *j)
             j->status = status;
         }
     }
-    return pid == 0 && (j->command != 0 || j->inherited_count == 0 || job_collect(j) > 0);
+    return pid == 0 && (j->command != 0 || j->inherited_count == 0 || job_list_processes(j) > 0);
 }
 
 static void job_signal(struct job *j, int signal_number)
 {
-    job_collect(j);
+    job_list_processes(j);
     if (j->command != 0)
         kill(j->command, signal_number);
     for (size_t i = 0; i < j->tree.count; i++)
@@ -239,25 +240,26 @@ static void job_signal(struct job *j, int signal_number)
 }
 
 /* Name a process that outlives the command. Returns false if there is none. */
-static bool warn_of_orphans(const struct hold *h, struct job *j, struct arena *a)
+static bool warn_of_orphans(const struct held_lock *h, struct job *j, struct arena *a)
 {
-    if (j->command != 0 || job_collect(j) == 0)
+    if (j->command != 0 || job_list_processes(j) == 0)
         return false;
     const struct tree_process *p = j->tree.processes;
 
     while (!p->below)
         p++;
-    warn(h, a,
-         arena_printf(a,
-                      "the command has exited, but its process %d still runs. The lock lasts "
-                      "until all its processes have exited",
-                      (int)p->pid));
+    print_warning(
+        h, a,
+        arena_printf(a,
+                     "the command has exited, but its process %d still runs. The lock lasts "
+                     "until all its processes have exited",
+                     (int)p->pid));
     return true;
 }
 
 /* Keep the lock until the job has no process left. Once the lock is given up, wait only for the
  * command. */
-static void job_await(struct hold *h, struct job *j, const sigset_t *signals)
+static void job_await(struct held_lock *h, struct job *j, const sigset_t *signals)
 {
     uint64_t next_ms = clock_boot_ms() + RENEW_MS;
     bool has_warned = false;
@@ -276,14 +278,14 @@ static void job_await(struct hold *h, struct job *j, const sigset_t *signals)
             (info.si_code != SI_KERNEL || caught == SIGHUP))
             job_signal(j, caught);
         if (clock_boot_ms() >= next_ms) {
-            next_ms = renew(h, &a);
+            next_ms = renew_lock(h, &a);
             has_warned = has_warned || (next_ms != UINT64_MAX && warn_of_orphans(h, j, &a));
         }
         arena_release(&a);
     }
 }
 
-static int run_locked(struct hold *h)
+static int run_command_under_lock(struct held_lock *h)
 {
     static const int awaited[] = {SIGCHLD, SIGPIPE, SIGHUP,  SIGINT,
                                   SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
@@ -303,8 +305,9 @@ static int run_locked(struct hold *h)
     if (job.command > 0)
         job_await(h, &job, &signals);
     else
-        warn(h, &cli->arena, arena_printf(&cli->arena, "cannot fork: %s", strerror(errno)));
-    release(h);
+        print_warning(h, &cli->arena,
+                      arena_printf(&cli->arena, "cannot fork: %s", strerror(errno)));
+    release_lock(h);
     tree_release(&job.tree);
     while (sigtimedwait(&signals, NULL, &(struct timespec){0}) > 0)
         continue;
@@ -319,7 +322,7 @@ static int run_locked(struct hold *h)
 /* ------------------------------------------------------------------ the verbs */
 
 /* A service without access cannot check the GROUP of GROUP/NAME. Its node checks NAME. */
-static int find_name(struct cli *cli, const char **ret_name)
+static int resolve_resource_name(struct cli *cli, const char **ret_name)
 {
     const char *slash = strchr(cli->operand, '/');
 
@@ -331,19 +334,20 @@ static int find_name(struct cli *cli, const char **ret_name)
     return cli_check_resource(cli, cli->operand, ret_name);
 }
 
-static int hold_init(struct hold *h, struct cli *cli)
+static int held_lock_init(struct held_lock *h, struct cli *cli)
 {
     const char *id = cli->options[OPTION_LOCK]; /* The parser has checked it. */
 
-    *h = (struct hold){
+    *h = (struct held_lock){
         .cli = cli, .id = id != NULL ? strtoull(id, NULL, 10) : 0, .end_ms = UINT64_MAX};
-    int status = find_name(cli, &h->name);
+    int status = resolve_resource_name(cli, &h->name);
     if (status == CLI_DONE)
         h->about = arena_printf(&cli->arena, "resource %s", h->name);
     return status;
 }
 
-static int say(const struct hold *h, const struct value *answer, const char *text)
+static int print_lock_result(const struct held_lock *h, const struct value *answer,
+                             const char *text)
 {
     struct arena *a = &h->cli->arena;
 
@@ -374,33 +378,34 @@ int run_resource_lock(struct cli *cli)
 {
     const struct value *answer;
     uint64_t for_ms = HOLD_MS;
-    struct hold h;
+    struct held_lock h;
     int status = check_lock_options(cli, &for_ms);
 
     if (status == CLI_DONE)
-        status = hold_init(&h, cli);
+        status = held_lock_init(&h, cli);
     if (status == CLI_DONE)
-        status = take(&h, cli->rest_count > 0 && for_ms > HOLD_MS ? HOLD_MS : for_ms, &answer);
+        status = call_lock_or_report(&h, cli->rest_count > 0 && for_ms > HOLD_MS ? HOLD_MS : for_ms,
+                                     &answer);
     if (status != CLI_DONE)
         return status;
     if (cli->rest_count == 0)
-        return say(&h, answer,
-                   arena_printf(&cli->arena, "locked for %s (lock %" PRIu64 ")",
-                                text_duration(&cli->arena, for_ms), h.id));
+        return print_lock_result(&h, answer,
+                                 arena_printf(&cli->arena, "locked for %s (lock %" PRIu64 ")",
+                                              text_duration(&cli->arena, for_ms), h.id));
     if (cli_has(cli, OPTION_FOR))
         h.end_ms = h.until_ms + (for_ms > HOLD_MS ? for_ms - HOLD_MS : 0);
     if (!cli->io->in_service)
         cli_learn_addresses(cli, cli_read_quietly(cli, "node.list", NULL));
-    return run_locked(&h);
+    return run_command_under_lock(&h);
 }
 
 /* Read the resource; NULL: the caller may not, or there was no answer. */
-static const struct value *read_resource(const struct hold *h)
+static const struct value *read_resource(const struct held_lock *h)
 {
     return h->cli->io->in_service ? NULL : cli_read_quietly(h->cli, "resource.get", h->name);
 }
 
-static bool is_of_driver(const struct value *lock)
+static bool is_driver_lock(const struct value *lock)
 {
     return field_equals(lock, "holder", "driver");
 }
@@ -408,7 +413,7 @@ static bool is_of_driver(const struct value *lock)
 static bool has_releasable_lock(const struct value *resource)
 {
     VALUE_EACH (lock, value_get(resource, "locks"))
-        if (!is_of_driver(lock))
+        if (!is_driver_lock(lock))
             return true;
     return false;
 }
@@ -417,13 +422,13 @@ static const char driver_remedy[] =
     "Only the driver can release this lock; --ignore-locked overrides it";
 
 /* Report an unlock that has found no lock to release. */
-static int say_nothing_released(const struct hold *h, const struct value *answer,
-                                const struct value *resource)
+static int report_nothing_released(const struct held_lock *h, const struct value *answer,
+                                   const struct value *resource)
 {
     struct arena *a = &h->cli->arena;
 
     if (tree_array_at(resource, "locks").len == 0)
-        return say(h, answer, "was not locked");
+        return print_lock_result(h, answer, "was not locked");
     cli_report(
         h->cli, h->about, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS,
         arena_printf(a, "nothing was released: %s. %s", text_locked(a, resource), driver_remedy),
@@ -435,26 +440,30 @@ int run_resource_unlock(struct cli *cli)
 {
     struct arena *a = &cli->arena;
     const struct value *answer;
-    struct hold h;
-    int status = hold_init(&h, cli);
+    struct held_lock h;
+    int status = held_lock_init(&h, cli);
 
     if (status != CLI_DONE)
         return status;
     const struct value *before = h.id == 0 ? read_resource(&h) : NULL;
     bool is_certain = h.id != 0 || before != NULL;
 
-    status = take(&h, 0, &answer);
+    status = call_lock_or_report(&h, 0, &answer);
     if (status != CLI_DONE)
         return status;
     if (before != NULL && !has_releasable_lock(before))
-        return say_nothing_released(&h, answer, before);
+        return report_nothing_released(&h, answer, before);
     if (!is_certain)
-        return say(&h, answer, "released the locks that this caller may release, if any");
+        return print_lock_result(&h, answer,
+                                 "released the locks that this caller may release, if any");
     const struct value *after = read_resource(&h);
     struct value left = tree_array_at(after, "locks");
 
     VALUE_EACH (l, &left)
         fprintf(cli->io->err, "! %s is still locked %s%s\n", text_field(a, l, "resource"),
-                text_lock(a, l), is_of_driver(l) ? arena_printf(a, ". %s", driver_remedy) : "");
-    return say(&h, answer, left.len > 0 ? "still locked" : after != NULL ? "unlocked" : "released");
+                text_lock(a, l), is_driver_lock(l) ? arena_printf(a, ". %s", driver_remedy) : "");
+    return print_lock_result(&h, answer,
+                             left.len > 0    ? "still locked"
+                             : after != NULL ? "unlocked"
+                                             : "released");
 }

@@ -12,24 +12,24 @@ struct run {
     sigset_t signals, former_mask;
 };
 
-static bool any_code(uint32_t code)
+static bool tolerate_any_error(uint32_t code)
 {
     return code != 0;
 }
 
-static const struct value *on_call(struct routine *r, struct call *call, struct arena *a)
+static const struct value *on_routine_call(struct routine *r, struct call *call, struct arena *a)
 {
     const struct run *run = r->data;
     const struct value *answer;
 
-    call->tolerates = any_code;
+    call->tolerates = tolerate_any_error;
     run->cli->quiet = true;
     int status = cli_call(run->cli, call, NULL, a, &answer);
     run->cli->quiet = false;
     return status == CLI_DONE ? answer : NULL;
 }
 
-static bool on_read(struct routine *r, struct call *call, const struct value **ret)
+static bool on_plan_read(struct routine *r, struct call *call, const struct value **ret)
 {
     struct run *run = r->data;
 
@@ -37,8 +37,8 @@ static bool on_read(struct routine *r, struct call *call, const struct value **r
     return run->status == CLI_DONE;
 }
 
-static void on_refusal(struct routine *r, const char *about, uint32_t code, const char *text,
-                       const char *advice)
+static void on_plan_refusal(struct routine *r, const char *about, uint32_t code, const char *text,
+                            const char *advice)
 {
     struct run *run = r->data;
 
@@ -46,12 +46,12 @@ static void on_refusal(struct routine *r, const char *about, uint32_t code, cons
     run->status = code == ERROR_TIMEOUT ? CLI_TIMED_OUT : CLI_FAILED;
 }
 
-static void on_line(struct routine *r, const char *line)
+static void on_progress_line(struct routine *r, const char *line)
 {
-    routine_say(((struct run *)r->data)->cli, "%s", line);
+    progress_print(((struct run *)r->data)->cli, "%s", line);
 }
 
-static bool on_sleep(struct routine *r, unsigned ms)
+static bool on_routine_sleep(struct routine *r, unsigned ms)
 {
     const struct timespec pause = {ms / 1000, ms % 1000 * 1000000L};
     const struct run *run = r->data;
@@ -61,7 +61,7 @@ static bool on_sleep(struct routine *r, unsigned ms)
         return caught <= 0 || caught == SIGPIPE;
     /* A closed terminal sends SIGHUP twice, and a closed pipe a signal for each line. */
     if (caught == SIGINT || caught == SIGTERM) {
-        routine_say(run->cli, "%s", r->first_signal);
+        progress_print(run->cli, "%s", r->first_signal);
         r->first_signal = NULL;
     }
     return true;
@@ -69,7 +69,8 @@ static bool on_sleep(struct routine *r, unsigned ms)
 
 void routine_init(struct routine *r, struct cli *cli)
 {
-    static const struct routine_program program = {on_call, on_read, on_refusal, on_line, on_sleep};
+    static const struct routine_program program = {on_routine_call, on_plan_read, on_plan_refusal,
+                                                   on_progress_line, on_routine_sleep};
     struct run *run = arena_alloc(&cli->arena, sizeof *run);
 
     *run = (struct run){.cli = cli, .status = CLI_FAILED};
@@ -82,7 +83,7 @@ void routine_init(struct routine *r, struct cli *cli)
                           .waits_for_locks = cli_has(cli, OPTION_WAIT_FOR_LOCKS)};
 }
 
-int routine_status(const struct routine *r)
+int routine_exit_status(const struct routine *r)
 {
     return ((const struct run *)r->data)->status;
 }
@@ -104,8 +105,8 @@ void routine_begin(struct routine *r, struct cli *cli)
     pthread_sigmask(SIG_BLOCK, &run->signals, &run->former_mask);
 }
 
-int routine_end(struct routine *r, const char *about, const struct setback *failure,
-                const char *standing, const char *advice)
+int routine_finish(struct routine *r, const char *about, const struct setback *failure,
+                   const char *standing, const char *advice)
 {
     const struct setback *s = r->halt.reason != NULL ? &r->halt : failure;
     struct run *run = r->data;
@@ -128,7 +129,7 @@ int routine_end(struct routine *r, const char *about, const struct setback *fail
     return r->halt.code == ERROR_TIMEOUT ? CLI_TIMED_OUT : CLI_FAILED;
 }
 
-void routine_say(struct cli *cli, const char *format, ...)
+void progress_print(struct cli *cli, const char *format, ...)
 {
     char line[ROUTINE_LINE_BYTES];
     va_list args;

@@ -1,7 +1,7 @@
 /* Runs a routine of clients/routines/routine.h in the command.
  *
- * Between routine_begin() and routine_end(), neither a signal nor --timeout ends the process. They
- * halt the routine, and only routine_end() reports an error. */
+ * Between routine_begin() and routine_finish(), neither a signal nor --timeout ends the process.
+ * They halt the routine, and only routine_finish() reports an error. */
 #ifndef HOLDFAST_CLIENTS_CLI_ROUTINES_ROUTINE_H
 #define HOLDFAST_CLIENTS_CLI_ROUTINES_ROUTINE_H
 
@@ -11,16 +11,16 @@
 /* Set up `r` for a plan. Nothing has changed yet, so a signal may still end the process. */
 void routine_init(struct routine *r, struct cli *cli);
 /* Get the enum cli_exit of a plan that has failed. */
-int routine_status(const struct routine *r);
+int routine_exit_status(const struct routine *r);
 
 /* Set up `r` for its changes, with or without routine_init() before. */
 void routine_begin(struct routine *r, struct cli *cli);
 /* Report the halt, or else `failure` if it has a reason. The texts are as in struct routine_result.
  * Returns an enum cli_exit. */
-int routine_end(struct routine *r, const char *about, const struct setback *failure,
-                const char *standing, const char *advice);
+int routine_finish(struct routine *r, const char *about, const struct setback *failure,
+                   const char *standing, const char *advice);
 
 /* Print a line of progress at once, unless --json is given. */
-void routine_say(struct cli *cli, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void progress_print(struct cli *cli, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 #endif

@@ -10,17 +10,17 @@
 #include "clients/routines/hand_over.h"
 #include "clients/routines/routines.h"
 
-static int report(struct cli *cli, struct routine *r, struct routine_result result)
+static int report_routine_result(struct cli *cli, struct routine *r, struct routine_result result)
 {
     if (cli_has(cli, OPTION_JSON) && result.document.type != VALUE_NIL)
         json_print_value(cli, &result.document);
     if (r->halt.reason == NULL && result.failure.reason == NULL)
-        routine_say(cli, "%s", result.success);
-    return routine_end(r, result.about, &result.failure, result.standing, result.advice);
+        progress_print(cli, "%s", result.success);
+    return routine_finish(r, result.about, &result.failure, result.standing, result.advice);
 }
 
 /* Wait until no group is locked. Nothing has stopped yet, so a signal may end the process. */
-static int await_locks(struct cli *cli)
+static int await_locks_released(struct cli *cli)
 {
     char said[LOCK_TEXT_BYTES] = "";
 
@@ -53,21 +53,21 @@ int run_cluster_stop(struct cli *cli)
     if (r->waits_for_locks && r->ignores_locks)
         return cli_usage(cli, "--wait-for-locks and --ignore-locked cannot be used together");
     if (!cluster_stop_plan(&s) || !cluster_stop_check_locks(&s))
-        return routine_status(r);
+        return routine_exit_status(r);
     if (s.call_count > 0) {
         cluster_stop_announce(&s);
         int status = cli_confirm(cli, "Stop all services of the cluster?");
 
         if (status == CLI_DONE && r->waits_for_locks)
-            status = await_locks(cli);
+            status = await_locks_released(cli);
         if (status != CLI_DONE)
             return status;
         /* The answer may have taken long. */
         if ((r->waits_for_locks || !cli_has(cli, OPTION_YES)) && !cluster_stop_plan(&s))
-            return routine_status(r);
+            return routine_exit_status(r);
     }
     routine_begin(r, cli);
-    return report(cli, r, cluster_stop_run(&s));
+    return report_routine_result(cli, r, cluster_stop_run(&s));
 }
 
 int run_cluster_start(struct cli *cli)
@@ -77,21 +77,21 @@ int run_cluster_start(struct cli *cli)
 
     routine_init(r, cli);
     if (!boot_wait(r) || !cluster_start_plan(&s))
-        return routine_status(r);
+        return routine_exit_status(r);
     if (cluster_start_announce(&s) && !cli_has(cli, OPTION_YES)) {
         int status = cli_confirm(cli, "Start without waiting for all nodes?");
 
         if (status != CLI_DONE)
             return status;
         if (!cluster_start_plan(&s))
-            return routine_status(r);
+            return routine_exit_status(r);
     }
     routine_begin(r, cli);
-    return report(cli, r, cluster_start_run(&s));
+    return report_routine_result(cli, r, cluster_start_run(&s));
 }
 
 /* The probes of all resources are one call, which may take longer than others. */
-static void allow_probes(struct cli *cli)
+static void extend_timeout_for_probes(struct cli *cli)
 {
     enum { PROBES_MS = 5 * 60 * 1000 };
 
@@ -99,11 +99,11 @@ static void allow_probes(struct cli *cli)
         cli->timeout_ms = PROBES_MS;
 }
 
-static int report_rehearsal(struct cli *cli, const char *text)
+static int report_dry_run(struct cli *cli, const char *text)
 {
     if (cli_has(cli, OPTION_JSON))
         json_print_value(cli, TREE_OF(TREE_PAIR("outcome", tree_text("planned"))));
-    routine_say(cli, "%s; nothing was changed", text);
+    progress_print(cli, "%s; nothing was changed", text);
     return CLI_DONE;
 }
 
@@ -112,20 +112,20 @@ int run_cluster_release(struct cli *cli)
     struct hand_over h = {0};
     struct routine *r = &h.schedule.routine;
 
-    allow_probes(cli);
+    extend_timeout_for_probes(cli);
     routine_init(r, cli);
     if (!cluster_release_plan(&h))
-        return routine_status(r);
+        return routine_exit_status(r);
     if (cli_has(cli, OPTION_DRY_RUN))
-        return report_rehearsal(cli, "all services can be released");
+        return report_dry_run(cli, "all services can be released");
     int status = cli_confirm(cli, "Leave all services running, without checks and failover?");
     if (status != CLI_DONE)
         return status;
     if (!cli_has(cli, OPTION_YES) &&
         !cluster_release_plan(&h)) /* The answer may have taken long. */
-        return routine_status(r);
+        return routine_exit_status(r);
     routine_begin(r, cli);
-    return report(cli, r, cluster_release_run(&h));
+    return report_routine_result(cli, r, cluster_release_run(&h));
 }
 
 int run_cluster_adopt(struct cli *cli)
@@ -136,14 +136,14 @@ int run_cluster_adopt(struct cli *cli)
     cli->operand = cli->options[OPTION_CIB];
     if (cli->operand != NULL && (h.expected = import_read_adoption(cli)) == NULL)
         return CLI_FAILED;
-    allow_probes(cli);
+    extend_timeout_for_probes(cli);
     routine_init(r, cli);
     if (!cluster_adopt_plan(&h))
-        return routine_status(r);
+        return routine_exit_status(r);
     if (h.is_dry)
-        return report_rehearsal(cli, "the rehearsal has found no obstacle");
+        return report_dry_run(cli, "the rehearsal has found no obstacle");
     routine_begin(r, cli);
-    return report(cli, r, cluster_adopt_run(&h));
+    return report_routine_result(cli, r, cluster_adopt_run(&h));
 }
 
 int run_group_restart(struct cli *cli)
@@ -159,7 +159,7 @@ int run_group_restart(struct cli *cli)
     if (explain_busy(cli, ERROR_INVALID_STATE) || !group_restart_plan(&s, group))
         return CLI_FAILED;
     routine_begin(&s.routine, cli);
-    return report(cli, &s.routine, group_restart_run(&s));
+    return report_routine_result(cli, &s.routine, group_restart_run(&s));
 }
 
 int run_any_restart(struct cli *cli)
@@ -175,5 +175,5 @@ int run_any_restart(struct cli *cli)
     if (status != CLI_DONE)
         return status;
     routine_begin(&r, cli);
-    return report(cli, &r, rolling_restart_run(&r, resource));
+    return report_routine_result(cli, &r, rolling_restart_run(&r, resource));
 }

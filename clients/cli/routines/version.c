@@ -5,7 +5,7 @@
 
 enum { VERSION_TIMEOUT_MS = 5000 };
 
-static struct value versions_of(struct arena *a, const struct value *status)
+static struct value extract_versions(struct arena *a, const struct value *status)
 {
     static const char *const of_cluster[] = {"name", "level", "level_possible", "quorum", NULL};
     static const char *const of_node[] = {"name", "state", "version", "level_max", NULL};
@@ -24,7 +24,7 @@ static struct value versions_of(struct arena *a, const struct value *status)
     return cluster;
 }
 
-static void print_cluster(struct cli *cli, const struct value *cluster)
+static void print_cluster_versions(struct cli *cli, const struct value *cluster)
 {
     static const struct column columns[] = {
         {.title = "NODE"}, {.title = "STATE"}, {.title = "VERSION"}, {.title = "HIGHEST LEVEL"}};
@@ -66,13 +66,13 @@ int run_version(struct cli *cli)
     cli->quiet = !is_named;
     int status = cli_call(cli, &call, NULL, &cli->arena, &answer);
     cli->quiet = false;
-    struct value cluster = status == CLI_DONE ? versions_of(&cli->arena, answer) : TREE_NIL;
+    struct value cluster = status == CLI_DONE ? extract_versions(&cli->arena, answer) : TREE_NIL;
 
     if (cli_has(cli, OPTION_JSON))
         json_print_value(cli, TREE_OF(TREE_PAIR("client", tree_text(HOLDFAST_VERSION)),
                                       TREE_PAIR("cluster", cluster)));
     else if (status == CLI_DONE)
-        print_cluster(cli, &cluster);
+        print_cluster_versions(cli, &cluster);
     else if (!is_named)
         fputs("! no cluster has reported its versions: `holdfast cluster status` shows why\n",
               cli->io->err);

@@ -29,7 +29,7 @@ struct client_file {
 
 /* ------------------------------------------------------------------- asking */
 
-static int ask(struct cli *cli)
+static int publish_question(struct cli *cli)
 {
     uint64_t question = request_new_client_id();
     const struct value *result;
@@ -49,8 +49,8 @@ static int ask(struct cli *cli)
 
 /* Read the answer of `node` among the registry's `values`. Returns false if it has none. The
  * question may be a later command's, which an answer is then newer than, too. */
-static bool server_read(const struct value *values, const struct value *node, struct arena *a,
-                        struct server *ret)
+static bool read_server_answer(const struct value *values, const struct value *node,
+                               struct arena *a, struct server *ret)
 {
     const uint8_t *data, *asked, *seen;
     size_t len, asked_len, seen_len;
@@ -70,20 +70,21 @@ static bool server_read(const struct value *values, const struct value *node, st
     return true;
 }
 
-static bool all_have_answered(const struct value *values, const struct value *nodes,
-                              struct arena *a)
+static bool all_servers_answered(const struct value *values, const struct value *nodes,
+                                 struct arena *a)
 {
     VALUE_EACH (node, nodes) {
         struct server server;
 
         if (!field_equals(node, "state", "Down") &&
-            !(server_read(values, node, a, &server) && server.is_running))
+            !(read_server_answer(values, node, a, &server) && server.is_running))
             return false;
     }
     return true;
 }
 
-static int await_answers(struct cli *cli, const struct value *nodes, struct value *ret_values)
+static int await_server_answers(struct cli *cli, const struct value *nodes,
+                                struct value *ret_values)
 {
     for (uint64_t end_ms = clock_boot_ms() + ANSWERS_MS;; sleep_ms(POLL_MS)) {
         const struct value *key;
@@ -95,7 +96,7 @@ static int await_answers(struct cli *cli, const struct value *nodes, struct valu
         if (status != CLI_DONE)
             return status;
         *ret_values = tree_array_at(key, "values");
-        if (all_have_answered(ret_values, nodes, &cli->arena) || clock_boot_ms() >= end_ms)
+        if (all_servers_answered(ret_values, nodes, &cli->arena) || clock_boot_ms() >= end_ms)
             return CLI_DONE;
     }
 }
@@ -123,7 +124,8 @@ static bool choose_address(const struct server *server, const struct value *node
     return true;
 }
 
-static void add_line(struct arena *a, const char **lines, const char *word, const char *value)
+static void add_unique_line(struct arena *a, const char **lines, const char *word,
+                            const char *value)
 {
     const char *line = arena_printf(a, "%s = %s\n", word, value);
 
@@ -132,20 +134,20 @@ static void add_line(struct arena *a, const char **lines, const char *word, cons
 }
 
 /* Add `node` to the file if possible. Returns a warning about its holdfast-web, or NULL. */
-static const char *add_node(struct client_file *f, const struct value *values,
-                            const struct value *node, struct arena *a)
+static const char *add_node_lines(struct client_file *f, const struct value *values,
+                                  const struct value *node, struct arena *a)
 {
     struct address address;
     struct server server;
     char text[300];
 
-    if (!server_read(values, node, a, &server))
+    if (!read_server_answer(values, node, a, &server))
         return "does not answer, so the node is left out";
     if (!choose_address(&server, node, &address))
         return "listens only on loopback, so the node is left out: set `listen` in section [web] "
                "of its holdfast.conf";
-    add_line(a, &f->nodes, "node", address_format(&address, text, sizeof text));
-    add_line(a, &f->keys, "key", key_id_text(&server.key).text);
+    add_unique_line(a, &f->nodes, "node", address_format(&address, text, sizeof text));
+    add_unique_line(a, &f->keys, "key", key_id_text(&server.key).text);
     f->has_authority |= server.name[0] != '\0';
     f->running += server.is_running;
     if (!server.is_running)
@@ -156,7 +158,7 @@ static const char *add_node(struct client_file *f, const struct value *values,
     return NULL;
 }
 
-int client_file_begin(struct cli *cli, const char **ret_text)
+int client_file_build(struct cli *cli, const char **ret_text)
 {
     struct client_file f = {.nodes = "", .keys = ""};
     const struct value *cluster;
@@ -166,12 +168,12 @@ int client_file_begin(struct cli *cli, const char **ret_text)
     if (status != CLI_DONE)
         return status;
     const struct value nodes = tree_array_at(cluster, "nodes");
-    if ((status = ask(cli)) != CLI_DONE ||
-        (status = await_answers(cli, &nodes, &values)) != CLI_DONE)
+    if ((status = publish_question(cli)) != CLI_DONE ||
+        (status = await_server_answers(cli, &nodes, &values)) != CLI_DONE)
         return status;
     const char *warnings = "";
     VALUE_EACH (node, &nodes) {
-        const char *warning = add_node(&f, &values, node, &cli->arena);
+        const char *warning = add_node_lines(&f, &values, node, &cli->arena);
 
         if (warning != NULL)
             warnings = arena_printf(&cli->arena, "%swarning: holdfast-web on %s %s\n", warnings,

@@ -7,6 +7,6 @@
 /* Ask each holdfast-web for its address and key, and get all lines of the file but that of the
  * token. Warns of each node that clients cannot use. Fails if they can use none. Returns as
  * cli_call(). */
-int client_file_begin(struct cli *cli, const char **ret_text);
+int client_file_build(struct cli *cli, const char **ret_text);
 
 #endif

@@ -30,7 +30,7 @@ struct choice {
 
 /* ------------------------------------------------------------------ checks */
 
-static int check_file(struct join *j)
+static int check_no_config_exists(struct join *j)
 {
     struct arena *a = &j->cli->arena;
     int status;
@@ -55,7 +55,7 @@ static int check_file(struct join *j)
     return CLI_FAILED;
 }
 
-static int take_name(struct join *j)
+static int choose_cluster_name(struct join *j)
 {
     struct arena *a = &j->cli->arena;
     const char *given = j->cli->rest_count > 0 ? j->cli->rest[0] : NULL;
@@ -72,7 +72,7 @@ static int take_name(struct join *j)
     return CLI_DONE;
 }
 
-static int check_dir(struct join *j)
+static int check_data_directory(struct join *j)
 {
     struct arena *a = &j->cli->arena;
 
@@ -100,7 +100,8 @@ static int check_dir(struct join *j)
 /* If the name in --address resolves to a loopback address on this machine, listen at another
  * address of this machine. The name is right for the other nodes. But a daemon that knows no other
  * node yet would listen on the loopback address, where the other nodes cannot reach it. */
-static void listen_for_others(struct join *j, const struct address *given, const struct choice *c)
+static void choose_listen_address(struct join *j, const struct address *given,
+                                  const struct choice *c)
 {
     char text[300];
 
@@ -111,7 +112,7 @@ static void listen_for_others(struct join *j, const struct address *given, const
     j->listen = arena_printf(&j->cli->arena, "%s", address_format(&own, text, sizeof text));
 }
 
-static int take_address(struct join *j, struct choice *c)
+static int choose_node_address(struct join *j, struct choice *c)
 {
     const char *given = j->cli->options[OPTION_ADDRESS];
     struct address address = {.port = 0};
@@ -130,7 +131,7 @@ static int take_address(struct join *j, struct choice *c)
         address = c->all[0].address;
         address.port = PORT_USUAL;
     } else {
-        listen_for_others(j, &address, c);
+        choose_listen_address(j, &address, c);
     }
     address_format(&address, text, sizeof text);
     j->address = arena_strndup(&j->cli->arena, text, strlen(text));
@@ -139,7 +140,7 @@ static int take_address(struct join *j, struct choice *c)
 
 /* ------------------------------------------------------------------ doing it */
 
-static int wait_for_answer(struct join *j)
+static int wait_for_daemon(struct join *j)
 {
     struct cli *cli = j->cli;
     struct arena *a = &cli->arena;
@@ -168,7 +169,7 @@ static int wait_for_answer(struct join *j)
 /* Undo the changes. The order matters: if this is interrupted, no daemon starts on what is left.
  * Set aside all that the daemon has written, even if that is only its identity, as happens if the
  * daemon is stopped early. */
-static void take_back(struct join *j)
+static void undo_create(struct join *j)
 {
     join_stop(j);
     join_forbid_found(j);
@@ -183,7 +184,7 @@ static void take_back(struct join *j)
 /* Allow the daemon to bootstrap the cluster. If the directory cannot be prepared, remove the
  * configuration file. Otherwise the command could not be run again, and the next boot would start a
  * daemon with that file. */
-static int let_found(struct join *j)
+static int allow_bootstrap(struct join *j)
 {
     int status = join_let_found(j);
 
@@ -194,14 +195,14 @@ static int let_found(struct join *j)
     return status;
 }
 
-static int start(struct join *j)
+static int start_first_node(struct join *j)
 {
     int status = join_start(j);
 
     if (status == CLI_DONE)
-        status = wait_for_answer(j);
+        status = wait_for_daemon(j);
     if (status != CLI_DONE) {
-        take_back(j);
+        undo_create(j);
         return status;
     }
     status = join_wait(j);
@@ -210,7 +211,7 @@ static int start(struct join *j)
 
 /* ---------------------------------------------------------------------- output */
 
-static int show_json(const struct join *j, const struct choice *c, const char *next)
+static int print_created_json(const struct join *j, const struct choice *c, const char *next)
 {
     struct value all = TREE_ARRAY;
 
@@ -227,7 +228,7 @@ static int show_json(const struct join *j, const struct choice *c, const char *n
 }
 
 /* Explain why this address was chosen, and how to choose another. */
-static void show_choice(const struct join *j, const struct choice *c)
+static void print_address_choice(const struct join *j, const struct choice *c)
 {
     FILE *out = j->cli->io->out;
 
@@ -254,7 +255,7 @@ static const char *next_command(const struct join *j)
     return "holdfast node invite NAME";
 }
 
-static int show(struct join *j, const struct choice *c)
+static int print_created_cluster(struct join *j, const struct choice *c)
 {
     const char *next = next_command(j);
     bool is_open = cli_has(j->cli, OPTION_OPEN);
@@ -263,13 +264,13 @@ static int show(struct join *j, const struct choice *c)
     struct address own;
 
     if (cli_has(j->cli, OPTION_JSON))
-        return show_json(j, c, next);
+        return print_created_json(j, c, next);
     if (started)
         fprintf(out, "%s: Up, with node %s at %s\n", j->about, j->name, j->address);
     else
         fprintf(out, "%s: %s is written; the cluster is created when holdfastd starts\n", j->about,
                 j->config);
-    show_choice(j, c);
+    print_address_choice(j, c);
     if (started)
         join_show_networks(j);
     if (is_open)
@@ -291,25 +292,25 @@ int run_cluster_create(struct cli *cli)
     int status;
 
     join_find_file(&j);
-    status = check_file(&j);
+    status = check_no_config_exists(&j);
     if (status != CLI_DONE)
         return status;
     join_fill_in(&j);
-    status = take_name(&j);
+    status = choose_cluster_name(&j);
     if (status == CLI_DONE)
         status = join_check_networks(&j);
     if (status == CLI_DONE)
-        status = check_dir(&j);
+        status = check_data_directory(&j);
     if (status == CLI_DONE)
-        status = take_address(&j, &c);
+        status = choose_node_address(&j, &c);
     if (status == CLI_DONE)
         status = join_write_file(&j);
     if (status == CLI_DONE)
-        status = let_found(&j);
+        status = allow_bootstrap(&j);
     if (status == CLI_DONE && !cli_has(cli, OPTION_NO_START))
-        status = start(&j);
+        status = start_first_node(&j);
     if (status == CLI_DONE)
-        status = show(&j, &c);
+        status = print_created_cluster(&j, &c);
     arena_release(&j.answers);
     return status;
 }

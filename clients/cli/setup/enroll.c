@@ -16,7 +16,7 @@ enum { CALL_MS = 30000, PAUSE_MS = 200 };
 
 /* ------------------------------------------------------------------ the token */
 
-bool visit_has_token(const struct cli *cli)
+bool cli_has_token(const struct cli *cli)
 {
     bool has = cli_has(cli, OPTION_TOKEN_FILE);
 
@@ -26,7 +26,7 @@ bool visit_has_token(const struct cli *cli)
 }
 
 /* Read all of a file; from a terminal only one line, so that Enter ends the input. */
-static const char *read_text(struct cli *cli, FILE *from)
+static const char *read_token_text(struct cli *cli, FILE *from)
 {
     char *text = arena_alloc(&cli->arena, TOKEN_TEXT_BYTES_MAX + 2);
 
@@ -49,7 +49,7 @@ static const char *find_token(struct arena *a, const char *text, struct token *r
     return fault;
 }
 
-int visit_read_token(struct visit *v, struct token *ret)
+int enrollment_read_token(struct enrollment *v, struct token *ret)
 {
     struct cli *cli = v->cli;
     const char *path = cli->options[OPTION_TOKEN_FILE], *text = "";
@@ -67,19 +67,19 @@ int visit_read_token(struct visit *v, struct token *ret)
                        "--token-file takes a file that holds the token");
             return CLI_FAILED;
         }
-        text = read_text(cli, file);
+        text = read_token_text(cli, file);
         fclose(file);
     } else if (cli->rest_count == 1 && strcmp(cli->rest[0], "-") == 0) {
-        text = cli->io->in != NULL ? read_text(cli, cli->io->in) : "";
+        text = cli->io->in != NULL ? read_token_text(cli, cli->io->in) : "";
     } else {
         for (unsigned i = 0; i < cli->rest_count; i++) /* A line break may have split it. */
             text = arena_printf(&cli->arena, "%s%s", text, cli->rest[i]);
     }
     const char *fault = find_token(&cli->arena, text, ret);
-    return fault != NULL ? cli_usage(cli, "%s", fault) : visit_take_token(v, ret);
+    return fault != NULL ? cli_usage(cli, "%s", fault) : enrollment_use_token(v, ret);
 }
 
-int visit_take_token(struct visit *v, const struct token *token)
+int enrollment_use_token(struct enrollment *v, const struct token *token)
 {
     uint32_t code = proof_derive(token->secret, sizeof token->secret, &v->credential.keys);
 
@@ -99,14 +99,14 @@ int visit_take_token(struct visit *v, const struct token *token)
 struct attempt {
     uint32_t code;
     const char *why;
-    bool is_proved; /* The member has proved itself, and the call was sent. */
+    bool is_authenticated; /* The member has proved itself, and the call was sent. */
 };
 
-static struct attempt ask(struct visit *v, const struct call *call, struct arena *a,
-                          const struct value **ret)
+static struct attempt call_one_member(struct enrollment *v, const struct call *call,
+                                      struct arena *a, const struct value **ret)
 {
     struct bytes params = BYTES_INIT;
-    struct attempt t = {.is_proved = true};
+    struct attempt t = {.is_authenticated = true};
     struct msgpack_sink m;
     char *why = NULL;
 
@@ -130,13 +130,13 @@ static struct attempt ask(struct visit *v, const struct call *call, struct arena
     return t;
 }
 
-static bool may_be_lost(uint32_t code)
+static bool is_retryable(uint32_t code)
 {
     return code == RPC_S_CALL_FAILED || code == ERROR_TIMEOUT || code == RPC_S_SERVER_TOO_BUSY ||
            code_is_of_node_state(code);
 }
 
-static int report(const struct visit *v, uint32_t code, const char *why)
+static int report_enroll_error(const struct enrollment *v, uint32_t code, const char *why)
 {
     struct arena *a = &v->cli->arena;
 
@@ -157,8 +157,8 @@ static int report(const struct visit *v, uint32_t code, const char *why)
 
 /* A refusal counts at once only from a member that has proved itself: an address of the token may
  * belong to another cluster by now. */
-static int ask_all(struct visit *v, const struct call *call, struct arena *a,
-                   const struct value **ret)
+static int call_members_in_turn(struct enrollment *v, const struct call *call, struct arena *a,
+                                const struct value **ret)
 {
     struct cli *cli = v->cli;
     uint64_t until_ms =
@@ -169,12 +169,12 @@ static int ask_all(struct visit *v, const struct call *call, struct arena *a,
         const char *silent = "", *refusal = NULL;
 
         for (unsigned i = 0; i < v->members.count; i++) {
-            struct attempt t = ask(v, call, a, ret);
+            struct attempt t = call_one_member(v, call, a, ret);
             if (t.code == 0)
                 return CLI_DONE;
-            if (t.is_proved && !may_be_lost(t.code))
-                return report(v, t.code, t.why);
-            was_sent |= t.is_proved;
+            if (t.is_authenticated && !is_retryable(t.code))
+                return report_enroll_error(v, t.code, t.why);
+            was_sent |= t.is_authenticated;
             refusal = t.code == ERROR_ACCESS_DENIED ? t.why : refusal;
             silent = arena_printf(a, "%s%s%s", silent, i > 0 ? "; " : "", t.why);
             client_close(v->client);
@@ -182,23 +182,25 @@ static int ask_all(struct visit *v, const struct call *call, struct arena *a,
             v->asked = (v->asked + 1) % v->members.count;
         }
         if (refusal != NULL)
-            return report(v, ERROR_ACCESS_DENIED, refusal);
+            return report_enroll_error(v, ERROR_ACCESS_DENIED, refusal);
         if (!was_sent || clock_boot_ms() + PAUSE_MS >= until_ms)
-            return report(v, RPC_S_SERVER_UNAVAILABLE, silent);
+            return report_enroll_error(v, RPC_S_SERVER_UNAVAILABLE, silent);
         sleep_ms(PAUSE_MS);
     }
 }
 
-int visit_call(struct visit *v, struct call *call, struct arena *a, const struct value **ret)
+int enrollment_call(struct enrollment *v, struct call *call, struct arena *a,
+                    const struct value **ret)
 {
     uint32_t code = v->key == NULL ? tls_key_make("guest", "holdfast", &v->key) : 0;
-    int status = code == 0 ? ask_all(v, call, a, ret) : report(v, code, "cannot generate a key");
+    int status = code == 0 ? call_members_in_turn(v, call, a, ret)
+                           : report_enroll_error(v, code, "cannot generate a key");
 
     call_release(call);
     return status;
 }
 
-void visit_release(struct visit *v)
+void enrollment_release(struct enrollment *v)
 {
     client_close(v->client);
     tls_key_drop(v->key);

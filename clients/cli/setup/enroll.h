@@ -8,7 +8,7 @@
 #include "net/auth/join_token.h"
 #include "net/auth/proof.h"
 
-struct visit {
+struct enrollment {
     struct cli *cli;
     const char *about;
     struct credential credential; /* PROOF_NONE: the command is not enrolling. */
@@ -19,13 +19,14 @@ struct visit {
 };
 
 /* Return whether the command line gives a token: as its words, as `-`, or with --token-file. */
-bool visit_has_token(const struct cli *cli);
+bool cli_has_token(const struct cli *cli);
 /* Read that token, and take credential and members from it. */
-int visit_read_token(struct visit *v, struct token *ret);
-int visit_take_token(struct visit *v, const struct token *token);
+int enrollment_read_token(struct enrollment *v, struct token *ret);
+int enrollment_use_token(struct enrollment *v, const struct token *token);
 /* Make `call` with the enrollment proof, and release it. Asks one member after the other. If an
  * answer is lost, the call is repeated until --timeout. *ret is in `a`. */
-int visit_call(struct visit *v, struct call *call, struct arena *a, const struct value **ret);
-void visit_release(struct visit *v);
+int enrollment_call(struct enrollment *v, struct call *call, struct arena *a,
+                    const struct value **ret);
+void enrollment_release(struct enrollment *v);
 
 #endif

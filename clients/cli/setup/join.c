@@ -110,7 +110,7 @@ static int replace(struct join *j)
     if (status == CLI_DONE)
         status = join_set_aside(j);
     if (status == CLI_DONE)
-        status = join_leave_token(j);
+        status = join_save_token(j);
     if (status == CLI_DONE)
         status = join_write_file(j);
     join_unlock_folder(j);
@@ -120,13 +120,13 @@ static int replace(struct join *j)
 /* Prepare a node that replaces none, or whose daemon asks to join already. */
 static int prepare(struct join *j)
 {
-    int status = is_own(j) ? CLI_DONE : join_leave_token(j);
+    int status = is_own(j) ? CLI_DONE : join_save_token(j);
 
     if (status != CLI_DONE || j->running || j->file_exists)
         return status;
     status = join_write_file(j);
     if (status != CLI_DONE)
-        join_forget_token(j);
+        join_remove_token(j);
     return status;
 }
 
@@ -200,10 +200,10 @@ static int join(struct join *j)
 
 int run_node_join(struct cli *cli)
 {
-    struct join j = {.cli = cli, .visit = {.cli = cli}, .lock = -1, .monitor_lock = -1};
+    struct join j = {.cli = cli, .enrollment = {.cli = cli}, .lock = -1, .monitor_lock = -1};
     int status = join(&j);
 
-    visit_release(&j.visit);
+    enrollment_release(&j.enrollment);
     arena_release(&j.answers);
     return status;
 }

@@ -53,7 +53,7 @@ struct join {
     struct tls_files tls; /* From [tls]; NULL: the file has none. */
 
     /* In a secured cluster the command is a guest, if visit.credential has a kind. */
-    struct visit visit;
+    struct enrollment enrollment;
     struct token token; /* With PROOF_TOKEN. */
 
     /* Answers of a member. */
@@ -119,19 +119,19 @@ int join_evict(struct join *j);
 
 /* ------------------------------------------------------- a secured cluster: join_enroll.c */
 
-static inline bool join_is_guest(const struct join *j)
+static inline bool join_is_enrolling(const struct join *j)
 {
-    return j->visit.credential.kind != PROOF_NONE;
+    return j->enrollment.credential.kind != PROOF_NONE;
 }
 /* Find what to show if the command has no token, or else report how to get one. */
-int join_become_guest(struct join *j);
+int join_find_credential(struct join *j);
 /* The guest's forms of join_ask_one() and join_read_member(). With a token and
  * without a file or --name, the node gets the name that was invited. */
-int join_ask_as_guest(struct join *j);
+int join_ask_by_enrollment(struct join *j);
 int join_preview(struct join *j);
 /* Write the token into the folder; without a token, remove an old one. */
-int join_leave_token(struct join *j);
-void join_forget_token(const struct join *j);
+int join_save_token(struct join *j);
+void join_remove_token(const struct join *j);
 
 /* ------------------------------------------------------------- the folder: join_folder.c */
 

@@ -123,7 +123,7 @@ bool join_ask_one(struct join *j, const char *seed, const char **ret_why)
         return false;
     j->seed = seed;
     j->cli->addresses = (struct address_list){.count = 1, .items = {address}};
-    cli_begin_with_first(j->cli);
+    cli_reset_address_order(j->cli);
     return true;
 }
 
@@ -134,7 +134,7 @@ int join_read_member(struct join *j)
 
     arena_release(&j->answers);
     j->member = j->nodes = NULL;
-    if (join_is_guest(j)) {
+    if (join_is_enrolling(j)) {
         status = join_preview(j);
     } else {
         call_init(&call, "node.list", false);
@@ -199,8 +199,8 @@ static int find_member(struct join *j)
     struct arena *a = &j->cli->arena;
     const char *why = "";
 
-    if (join_is_guest(j))
-        return join_ask_as_guest(j);
+    if (join_is_enrolling(j))
+        return join_ask_by_enrollment(j);
     for (unsigned i = 0; i < j->seed_count && j->seed == NULL && !j->is_denied; i++)
         (void)join_ask_one(j, j->seeds[i], &why);
     /* A node that has joined needs no token to repeat the command. */
@@ -209,8 +209,8 @@ static int find_member(struct join *j)
     if (j->seed != NULL)
         return CLI_DONE;
     if (j->is_denied) {
-        int status = join_become_guest(j);
-        return status == CLI_DONE ? join_ask_as_guest(j) : status;
+        int status = join_find_credential(j);
+        return status == CLI_DONE ? join_ask_by_enrollment(j) : status;
     }
     cli_report(
         j->cli, j->about, RPC_S_SERVER_UNAVAILABLE, arena_printf(a, "no member answers: %s", why),
@@ -294,7 +294,7 @@ int join_evict(struct join *j)
     uint64_t level = 0;
     int status = wait_until_down(j);
 
-    if (status != CLI_DONE || j->member == NULL || join_is_guest(j))
+    if (status != CLI_DONE || j->member == NULL || join_is_enrolling(j))
         return status;
     call_init(&call, "node.evict", true);
     call_str(&call, "name", j->name);

@@ -23,7 +23,7 @@ static const char *token_path(const struct join *j)
 /* ---------------------------------------------------------------- what to show */
 
 /* Take the token that an earlier run has left for the daemon. Returns false if there is none. */
-static bool recall_token(struct join *j)
+static bool load_saved_token(struct join *j)
 {
     char text[TOKEN_TEXT_BYTES_MAX + 1];
 
@@ -31,9 +31,9 @@ static bool recall_token(struct join *j)
            token_parse(text, &j->token) == NULL;
 }
 
-static int take_credential_of_file(struct join *j)
+static int load_configured_credential(struct join *j)
 {
-    struct visit *v = &j->visit;
+    struct enrollment *v = &j->enrollment;
     char *why = NULL;
     uint32_t code = j->tls.key != NULL ? tls_key_load(&j->tls, &v->key, &why) : 0;
 
@@ -46,14 +46,14 @@ static int take_credential_of_file(struct join *j)
     return code == 0 ? CLI_DONE : CLI_FAILED;
 }
 
-int join_become_guest(struct join *j)
+int join_find_credential(struct join *j)
 {
     struct arena *a = &j->cli->arena;
 
     if (j->secret != NULL || j->tls.key != NULL)
-        return take_credential_of_file(j);
-    if (recall_token(j))
-        return visit_take_token(&j->visit, &j->token);
+        return load_configured_credential(j);
+    if (load_saved_token(j))
+        return enrollment_use_token(&j->enrollment, &j->token);
     cli_report(j->cli, j->about, ERROR_ACCESS_DENIED,
                "the cluster is secured, so a node joins only with a token: nothing was changed",
                arena_printf(a,
@@ -66,7 +66,7 @@ int join_become_guest(struct join *j)
 /* ---------------------------------------------------------------------- asking */
 
 /* Returns true, after a report, if the daemon would be started without [tls]. */
-static bool lacks_tls(const struct join *j)
+static bool refuse_without_tls(const struct join *j)
 {
     if (j->tls.key != NULL || cli_has(j->cli, OPTION_NO_START))
         return false;
@@ -88,8 +88,8 @@ int join_preview(struct join *j)
     if (j->file_exists || cli_has(j->cli, OPTION_NAME))
         call_str(&call, "name", j->name);
     call_str(&call, "disk", j->disk);
-    j->visit.about = j->about;
-    int status = visit_call(&j->visit, &call, &j->answers, &answer);
+    j->enrollment.about = j->about;
+    int status = enrollment_call(&j->enrollment, &call, &j->answers, &answer);
     if (status != CLI_DONE)
         return status;
     j->nodes = value_get_array(answer, "nodes");
@@ -97,7 +97,7 @@ int join_preview(struct join *j)
         cli_report(j->cli, j->about, ERROR_INVALID_DATA, "the member's answer is malformed", NULL);
         return CLI_FAILED;
     }
-    if (j->settings == NULL && value_is_true(answer, "needs_tls") && lacks_tls(j))
+    if (j->settings == NULL && value_is_true(answer, "needs_tls") && refuse_without_tls(j))
         return CLI_FAILED;
     if (j->settings == NULL) { /* These outlive `answers`. */
         j->settings = value_copy(&j->cli->arena, value_get(answer, "settings"));
@@ -107,9 +107,9 @@ int join_preview(struct join *j)
     return CLI_DONE;
 }
 
-int join_ask_as_guest(struct join *j)
+int join_ask_by_enrollment(struct join *j)
 {
-    struct address_list *members = &j->visit.members;
+    struct address_list *members = &j->enrollment.members;
     char text[300];
 
     members->count = 0;
@@ -118,29 +118,29 @@ int join_ask_as_guest(struct join *j)
     int status = join_preview(j);
     if (status != CLI_DONE)
         return status;
-    const struct address *answering = &members->items[j->visit.asked];
+    const struct address *answering = &members->items[j->enrollment.asked];
     j->seed = arena_printf(&j->cli->arena, "%s", address_format(answering, text, sizeof text));
     j->cli->addresses = (struct address_list){.count = 1, .items = {*answering}};
-    cli_begin_with_first(j->cli);
+    cli_reset_address_order(j->cli);
     return CLI_DONE;
 }
 
 /* ------------------------------------------------------------------ the token */
 
-void join_forget_token(const struct join *j)
+void join_remove_token(const struct join *j)
 {
     unlink(token_path(j));
 }
 
-int join_leave_token(struct join *j)
+int join_save_token(struct join *j)
 {
     const char *path = token_path(j);
     struct stat data = {0};
     /* The daemon must read the file, even if it runs as another user than this command. */
     const struct file_options options = {.suffix = ".new", .flags = O_EXCL, .owner = &data.st_uid};
 
-    if (j->visit.credential.kind != PROOF_TOKEN) {
-        join_forget_token(j); /* The daemon would prefer an old token. */
+    if (j->enrollment.credential.kind != PROOF_TOKEN) {
+        join_remove_token(j); /* The daemon would prefer an old token. */
         return CLI_DONE;
     }
     if (join_make_folder(j) != CLI_DONE)

@@ -326,8 +326,8 @@ static int take_token(struct join *j)
 {
     char text[300];
 
-    j->visit.about = j->about;
-    int status = visit_read_token(&j->visit, &j->token);
+    j->enrollment.about = j->about;
+    int status = enrollment_read_token(&j->enrollment, &j->token);
     for (unsigned i = 0; status == CLI_DONE && i < j->token.members.count; i++) {
         address_format(&j->token.members.items[i], text, sizeof text);
         add_seed(j, text, strlen(text));
@@ -345,7 +345,7 @@ static int take_words(struct join *j)
         if (cli->options[OPTION_ADDRESS] == NULL)
             return cli_usage(cli, "--address %s: not HOST:PORT", given);
     }
-    if (visit_has_token(cli))
+    if (cli_has_token(cli))
         return take_token(j);
     for (unsigned i = 0; i < cli->rest_count; i++) { /* Members named in the command come first. */
         seed = join_with_port(&cli->arena, cli->rest[i]);
@@ -377,7 +377,7 @@ int join_read_file(struct join *j)
         add_known_members(j);
     if (j->seed_count == 0)
         return no_seed(j);
-    if (!join_is_guest(j) || j->file_exists || cli_has(cli, OPTION_NAME))
+    if (!join_is_enrolling(j) || j->file_exists || cli_has(cli, OPTION_NAME))
         j->about = arena_printf(&cli->arena, "node %s", j->name);
     return CLI_DONE;
 }

@@ -242,12 +242,12 @@ static int look_at_member(struct join *j)
 {
     const char *why = "";
 
-    if (join_is_guest(j)) {
+    if (join_is_enrolling(j)) {
         j->member = NULL;
         if (!join_ask_one(j, arena_printf(&j->cli->arena, "unix:%s", j->socket), &why))
             return CLI_DONE;
-        visit_release(&j->visit);
-        j->visit.credential.kind = PROOF_NONE;
+        enrollment_release(&j->enrollment);
+        j->enrollment.credential.kind = PROOF_NONE;
     }
     return join_read_member(j);
 }
@@ -279,8 +279,8 @@ int join_wait(struct join *j)
     cli_report(cli, j->about, ERROR_TIMEOUT,
                arena_printf(&cli->arena, "the node is not up yet%s%s; holdfastd keeps trying",
                             words[0] != '\0' ? ": " : "", words),
-               join_is_guest(j) ? "on a member: holdfast node list"
-                                : arena_printf(&cli->arena, "holdfast --connect %s node list",
-                                               shell_path(cli->where).text));
+               join_is_enrolling(j) ? "on a member: holdfast node list"
+                                    : arena_printf(&cli->arena, "holdfast --connect %s node list",
+                                                   shell_path(cli->where).text));
     return CLI_TIMED_OUT;
 }

@@ -21,7 +21,7 @@ const char *networks_subnet_of(struct arena *a, const struct value *object)
     return arena_printf(a, "%s", ip_format_subnet(&address).text);
 }
 
-static bool is_same(const char *first, const char *second)
+static bool is_same_subnet(const char *first, const char *second)
 {
     struct ip_address a, b;
 
@@ -42,7 +42,7 @@ int networks_begin_change(struct cli *cli, const char *subnet, bool adds, struct
     const struct value *now =
         value_get_array(value_get_map(settings, "properties"), "ClusterNetworks");
     for (uint32_t i = 0; now != NULL && i < now->len && count < CLUSTER_NETWORKS_MAX; i++)
-        if (now->items[i].type == VALUE_STR && !is_same(now->items[i].str, subnet))
+        if (now->items[i].type == VALUE_STR && !is_same_subnet(now->items[i].str, subnet))
             next[count++] = now->items[i].str;
     if (adds) {
         next[count++] = subnet;
@@ -97,7 +97,8 @@ static const struct value *read_interfaces(struct join *j, unsigned ms)
 
 /* Return whether the network of `interface` would be one more way to other nodes. A second subnet
  * on the same adapter, such as its IPv6 prefix, fails together with the first. */
-static bool is_worth_adding(struct join *j, const struct value *all, const struct value *interface)
+static bool network_adds_redundancy(struct join *j, const struct value *all,
+                                    const struct value *interface)
 {
     VALUE_EACH (other, all)
         if ((other < interface || value_is_true(other, "carries_cluster")) &&
@@ -110,7 +111,7 @@ static bool is_worth_adding(struct join *j, const struct value *all, const struc
            value_number(network, "role") != NETWORK_ROLE_NONE;
 }
 
-static int add(struct join *j, const char *subnet)
+static int add_network(struct join *j, const char *subnet)
 {
     struct arena *a = &j->cli->arena;
     const struct value *answer;
@@ -125,12 +126,12 @@ static int add(struct join *j, const char *subnet)
     return status;
 }
 
-static int add_named(struct join *j, const struct value *all, const char *subnet)
+static int add_given_subnet(struct join *j, const struct value *all, const char *subnet)
 {
     bool has_address = false;
 
     VALUE_EACH (i, all) {
-        if (!is_same(networks_subnet_of(&j->cli->arena, i), subnet))
+        if (!is_same_subnet(networks_subnet_of(&j->cli->arena, i), subnet))
             continue;
         if (value_is_true(i, "carries_cluster"))
             return CLI_DONE;
@@ -139,7 +140,7 @@ static int add_named(struct join *j, const struct value *all, const char *subnet
     if (!has_address)
         fprintf(j->cli->io->err, "%s: warning: this machine has no usable address in %s\n",
                 j->about, subnet);
-    return add(j, subnet);
+    return add_network(j, subnet);
 }
 
 int join_add_networks(struct join *j)
@@ -159,12 +160,12 @@ int join_add_networks(struct join *j)
     }
     if (strcmp(given, "all") != 0) {
         for (char *rest = arena_printf(a, "%s", given); status == CLI_DONE && rest != NULL;)
-            status = add_named(j, all, strsep(&rest, ","));
+            status = add_given_subnet(j, all, strsep(&rest, ","));
         return status;
     }
     for (uint32_t i = 0; status == CLI_DONE && i < all->len; i++)
-        if (is_worth_adding(j, all, &all->items[i]))
-            status = add(j, networks_subnet_of(a, &all->items[i]));
+        if (network_adds_redundancy(j, all, &all->items[i]))
+            status = add_network(j, networks_subnet_of(a, &all->items[i]));
     return status;
 }
 
@@ -186,7 +187,7 @@ void join_show_networks(struct join *j)
         if (value_is_true(one, "carries_cluster"))
             used =
                 arena_printf(a, "%s%s%s (%s)", used, used_count++ > 0 ? ", " : "", subnet, adapter);
-        else if (all->len > 1 && is_worth_adding(j, all, one))
+        else if (all->len > 1 && network_adds_redundancy(j, all, one))
             fprintf(j->cli->io->out,
                     "%s: to survive the loss of a network, also use that of %s:\n"
                     "  holdfast network add %s\n",

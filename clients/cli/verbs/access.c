@@ -9,7 +9,7 @@
 #include "clients/cli/output/output.h"
 
 /* Get the beginning of the key that `v` has under "key". */
-static const char *text_key(struct arena *a, const struct value *v)
+static const char *text_key_brief(struct arena *a, const struct value *v)
 {
     const char *text = text_field(a, v, "key");
     struct key_id key;
@@ -45,7 +45,7 @@ void show_unanswered(const struct cli *cli, struct arena *a, const struct value 
                 text_value(a, nodes));
 }
 
-static void show_entries(struct cli *cli, const struct value *answer)
+static void show_access_entries(struct cli *cli, const struct value *answer)
 {
     static const struct column columns[] = {
         {.title = "NAME"},
@@ -71,7 +71,7 @@ static void show_entries(struct cli *cli, const struct value *answer)
         table_add_access(&t, a, e);
         table_add(&t, account_name(cli, a, text_field(a, e, "name")));
         table_add(&t, text_field(a, e, "by"));
-        table_add(&t, text_key(a, e));
+        table_add(&t, text_key_brief(a, e));
         table_add(&t, text_last_seen(a, value_get_map(e, "last_seen")));
     }
     table_print(&t, cli);
@@ -83,7 +83,7 @@ static void show_entries(struct cli *cli, const struct value *answer)
 }
 
 /* Round to the nearest hour or day, so that a new token for 3 h does not read "2 h". */
-static const char *text_left(struct arena *a, uint64_t ms)
+static const char *text_time_left(struct arena *a, uint64_t ms)
 {
     const uint64_t hour_ms = 3600 * UINT64_C(1000);
 
@@ -117,7 +117,7 @@ static void show_invitations(struct cli *cli, const struct value *list)
         table_add(&t, text_field(a, one, "name"));
         table_add(&t, text_field(a, one, "role"));
         table_add(&t, text_field(a, one, "state"));
-        table_add(&t, left_ms != 0 ? text_left(a, left_ms) : NULL);
+        table_add(&t, left_ms != 0 ? text_time_left(a, left_ms) : NULL);
         table_add(&t, text_field(a, one, "by"));
     }
     table_print(&t, cli);
@@ -127,29 +127,30 @@ int run_access_list(struct cli *cli)
 {
     if (cli_has(cli, OPTION_INVITATIONS))
         return cli_show(cli, &(struct call){.method = "invitation.list"}, NULL, show_invitations);
-    return cli_show(cli, &(struct call){.method = "access.list"}, NULL, show_entries);
+    return cli_show(cli, &(struct call){.method = "access.list"}, NULL, show_access_entries);
 }
 
 /* ---------------------------------------------------------------- changes */
 
 /* Returns whether `name` is a subject in one of OpenSSL's forms, which no certificate matches. */
-static bool is_foreign_subject(const char *name)
+static bool is_openssl_subject(const char *name)
 {
     return strncmp(name, "subject:", 8) == 0 &&
            (name[8] == '/' || strchr(name, '=') == NULL || strstr(name, " = ") != NULL ||
             strstr(name, "emailAddress=") != NULL);
 }
 
-static int change_entry(struct cli *cli, const char *method, const char *access, const char *done)
+static int change_access_entry(struct cli *cli, const char *method, const char *access,
+                               const char *done)
 {
     struct change change = {.kind = "access of", .doing = done, .done = done};
     struct call call;
     const char *name;
-    int status = account_number(cli, cli->operand, &name);
+    int status = account_resolve_id(cli, cli->operand, &name);
 
     if (status != CLI_DONE)
         return status;
-    if (is_foreign_subject(name) && cli->command->run != run_access_remove)
+    if (is_openssl_subject(name) && cli->command->run != run_access_remove)
         return cli_usage(cli,
                          "invalid certificate subject: run `holdfast whoami` with the certificate "
                          "to see its subject, as in subject:EMAIL=o@x,CN=ops,O=Example");
@@ -166,21 +167,21 @@ int run_access_grant(struct cli *cli)
 
     if (full && cli_has(cli, OPTION_READ))
         return cli_usage(cli, "give --read or --full, not both");
-    return change_entry(cli, "access.grant", full ? "full" : "read", full ? "full" : "read");
+    return change_access_entry(cli, "access.grant", full ? "full" : "read", full ? "full" : "read");
 }
 
 int run_access_deny(struct cli *cli)
 {
-    return change_entry(cli, "access.deny", NULL, "denied");
+    return change_access_entry(cli, "access.deny", NULL, "denied");
 }
 
 int run_access_undeny(struct cli *cli)
 {
-    return change_entry(cli, "access.undeny", NULL, "not denied");
+    return change_access_entry(cli, "access.undeny", NULL, "not denied");
 }
 
 /* Name the entries of `list` whose access `name` has given. These stay when `name` goes. */
-static void report_given_by(struct cli *cli, const struct value *list, const char *name)
+static void warn_of_access_granted_by(struct cli *cli, const struct value *list, const char *name)
 {
     struct arena *a = &cli->arena;
     const char *names = "";
@@ -198,12 +199,12 @@ static void report_given_by(struct cli *cli, const struct value *list, const cha
 
 int run_access_remove(struct cli *cli)
 {
-    int status = change_entry(cli, "access.remove", NULL, "removed");
+    int status = change_access_entry(cli, "access.remove", NULL, "removed");
     const char *name;
 
     if (status == CLI_DONE && !cli_has(cli, OPTION_JSON) &&
-        account_number(cli, cli->operand, &name) == CLI_DONE)
-        report_given_by(cli, cli_read_quietly(cli, "access.list", NULL), name);
+        account_resolve_id(cli, cli->operand, &name) == CLI_DONE)
+        warn_of_access_granted_by(cli, cli_read_quietly(cli, "access.list", NULL), name);
     return status;
 }
 
@@ -255,7 +256,7 @@ int run_access_revoke(struct cli *cli)
 
 /* ----------------------------------------------------------------- whoami */
 
-static const char *text_may(const struct value *access)
+static const char *text_access_level(const struct value *access)
 {
     if (value_is_str(access, "full"))
         return "has full access";
@@ -279,7 +280,7 @@ int run_whoami(struct cli *cli)
 
         fprintf(cli->io->out, "%s (%s) %s in cluster %s, which is %s\n", name,
                 account != NULL ? account : text_author_kind(a, you),
-                text_may(value_get(you, "access")), text_field(a, answer, "cluster"),
+                text_access_level(value_get(you, "access")), text_field(a, answer, "cluster"),
                 value_is_true(answer, "secured") ? "secured" : "open");
         return CLI_DONE;
     }

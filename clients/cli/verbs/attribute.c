@@ -20,8 +20,8 @@ static int read_attributes(struct cli *cli, const char *node, const char *name,
                     &cli->arena, ret);
 }
 
-static const char *field_or(struct arena *a, const struct value *v, const char *key,
-                            const char *otherwise)
+static const char *text_field_or(struct arena *a, const struct value *v, const char *key,
+                                 const char *otherwise)
 {
     const char *text = text_field(a, v, key);
 
@@ -45,39 +45,40 @@ int run_attribute_list(struct cli *cli)
         return json_print_value(cli, answer);
     table_init(&t, a, columns, sizeof columns / sizeof columns[0]);
     VALUE_EACH (one, value_get(answer, "attributes")) {
-        table_add(&t, field_or(a, one, "node", "(cluster)"));
+        table_add(&t, text_field_or(a, one, "node", "(cluster)"));
         table_add(&t, text_field(a, one, "name"));
         table_add(&t, arena_printf(a, "%s%s", text_field(a, one, "value"),
                                    value_is_true(one, "in_effect") ? "" : " (overridden)"));
         table_add(&t, text_field(a, one, "lifetime"));
-        table_add(&t, field_or(a, one, "writer", "operator"));
+        table_add(&t, text_field_or(a, one, "writer", "operator"));
         table_add(&t, text_since(a, one));
     }
     table_print(&t, cli);
     return CLI_DONE;
 }
 
-static const char *subject(struct cli *cli, const char *name)
+static const char *describe_attribute(struct cli *cli, const char *name)
 {
     return arena_printf(&cli->arena, "%s of %s", name,
                         cli_has(cli, OPTION_NODE) ? cli->options[OPTION_NODE] : "the cluster");
 }
 
-static void add_address(const struct cli *cli, struct call *call, const char *name)
+static void add_attribute_params(const struct cli *cli, struct call *call, const char *name)
 {
     call_str(call, "name", name);
     call_str(call, "node", cli->options[OPTION_NODE]);
     call_str(call, "lifetime", cli_has(cli, OPTION_TEMPORARY) ? "reboot" : NULL);
 }
 
-static int change(struct cli *cli, struct call *call, int status, const char *done)
+static int change_attribute(struct cli *cli, struct call *call, int status, const char *done)
 {
     const char *name = cli->rest_count > 0 ? cli->rest[0] : "";
 
-    return cli_change(
-        cli, call, status,
-        &(struct change){
-            .kind = "attribute", .name = subject(cli, name), .doing = done, .done = done});
+    return cli_change(cli, call, status,
+                      &(struct change){.kind = "attribute",
+                                       .name = describe_attribute(cli, name),
+                                       .doing = done,
+                                       .done = done});
 }
 
 int params_attribute_set(struct cli *cli, struct call *call)
@@ -86,7 +87,8 @@ int params_attribute_set(struct cli *cli, struct call *call)
 
     if (sign == NULL)
         return cli_usage(cli, "give one NAME=VALUE");
-    add_address(cli, call, arena_strndup(&cli->arena, cli->rest[0], (size_t)(sign - cli->rest[0])));
+    add_attribute_params(cli, call,
+                         arena_strndup(&cli->arena, cli->rest[0], (size_t)(sign - cli->rest[0])));
     call_str(call, "value", sign + 1);
     return CLI_DONE;
 }
@@ -96,7 +98,7 @@ int run_attribute_set(struct cli *cli)
     struct call call;
 
     call_init(&call, "attribute.set", true);
-    return change(cli, &call, params_attribute_set(cli, &call), "set");
+    return change_attribute(cli, &call, params_attribute_set(cli, &call), "set");
 }
 
 static int delete_attribute(struct cli *cli, const char *name)
@@ -104,8 +106,8 @@ static int delete_attribute(struct cli *cli, const char *name)
     struct call call;
 
     call_init(&call, "attribute.delete", true);
-    add_address(cli, &call, name);
-    return change(cli, &call, CLI_DONE, "deleted");
+    add_attribute_params(cli, &call, name);
+    return change_attribute(cli, &call, CLI_DONE, "deleted");
 }
 
 /* The call succeeds for a missing attribute, as agents expect. An operator has mistyped then. */
@@ -123,8 +125,8 @@ int run_attribute_delete(struct cli *cli)
         if (text_is_known(text_field(&cli->arena, one, "node")) == cli_has(cli, OPTION_NODE) &&
             field_equals(one, "lifetime", "reboot") == cli_has(cli, OPTION_TEMPORARY))
             return delete_attribute(cli, name);
-    cli_report(cli, arena_printf(&cli->arena, "attribute %s", subject(cli, name)), ERROR_NOT_FOUND,
-               "no such attribute has this lifetime",
+    cli_report(cli, arena_printf(&cli->arena, "attribute %s", describe_attribute(cli, name)),
+               ERROR_NOT_FOUND, "no such attribute has this lifetime",
                "see `holdfast attribute list`; give --node for a node's attribute, and --temporary "
                "for the lifetime `reboot`");
     return CLI_FAILED;

@@ -19,22 +19,22 @@ struct connection {
     int status; /* The enum cli_exit of the failure. */
 };
 
-static bool on_call(struct remote *r, struct remote_call *wanted, struct arena *a,
-                    const struct value **ret)
+static bool on_remote_call(struct remote *r, struct remote_call *request, struct arena *a,
+                           const struct value **ret)
 {
     struct connection *c = r->data;
     struct call call;
 
-    call_init(&call, wanted->method, wanted->changing);
-    call.tolerates = wanted->tolerates;
-    for (uint32_t i = 0; i < wanted->params.len; i++)
-        sink_value(call_value(&call, wanted->params.pairs[i].key.str),
-                   &wanted->params.pairs[i].value);
+    call_init(&call, request->method, request->changing);
+    call.tolerates = request->tolerates;
+    for (uint32_t i = 0; i < request->params.len; i++)
+        sink_value(call_value(&call, request->params.pairs[i].key.str),
+                   &request->params.pairs[i].value);
     if (r->deadline_ms > c->cli->deadline_ms)
         c->cli->deadline_ms = r->deadline_ms;
-    c->status = cli_call(c->cli, &call, wanted->about, a, ret);
-    if (wanted->tolerates != NULL && wanted->tolerates(c->cli->refused))
-        wanted->refused = c->cli->refused;
+    c->status = cli_call(c->cli, &call, request->about, a, ret);
+    if (request->tolerates != NULL && request->tolerates(c->cli->refused))
+        request->refused = c->cli->refused;
     return c->status == CLI_DONE;
 }
 
@@ -57,7 +57,7 @@ static void on_warning(struct remote *r, const char *line)
 
 static void connection_init(struct connection *c, struct cli *cli)
 {
-    *c = (struct connection){.remote = {.call = on_call,
+    *c = (struct connection){.remote = {.call = on_remote_call,
                                         .refuse = on_refusal,
                                         .warn = on_warning,
                                         .data = c,
@@ -101,7 +101,7 @@ static int make_plan(struct connection *c, struct planned *ret)
     return status;
 }
 
-static int print_json(struct cli *cli, const struct planned *p, bool applied)
+static int print_plan_json(struct cli *cli, const struct planned *p, bool applied)
 {
     struct value document = planned_document(&cli->arena, p, applied);
 
@@ -118,7 +118,7 @@ int run_plan(struct cli *cli)
     if (status != CLI_DONE)
         return status;
     if (cli_has(cli, OPTION_JSON))
-        print_json(cli, &p, false);
+        print_plan_json(cli, &p, false);
     else
         plan_print(cli, &p);
     if (!cli_has(cli, OPTION_JSON) && p.plan.step_count > 0 && p.index != 0)
@@ -134,7 +134,7 @@ int run_plan(struct cli *cli)
 
 /* Ask whether to go on, if somebody has seen the plan on a terminal, even a dumb one, and can
  * answer. */
-static int confirm(struct cli *cli)
+static int confirm_apply(struct cli *cli)
 {
     const struct cli_io *io = cli->io;
 
@@ -144,7 +144,7 @@ static int confirm(struct cli *cli)
     return cli_confirm(cli, "Apply this?");
 }
 
-static int take_steps(struct connection *c, struct planned *p)
+static int apply_plan(struct connection *c, struct planned *p)
 {
     struct cli *cli = c->cli;
 
@@ -169,14 +169,14 @@ int run_apply(struct cli *cli)
     if (status == CLI_DONE && !json) {
         plan_print(cli, &p);
         plan_print_warnings(cli, &p);
-        status = p.plan.step_count > 0 ? confirm(cli) : CLI_DONE;
+        status = p.plan.step_count > 0 ? confirm_apply(cli) : CLI_DONE;
     }
     if (status == CLI_DONE)
-        status = take_steps(&c, &p);
+        status = apply_plan(&c, &p);
     if (status != CLI_DONE)
         return status;
     if (json)
-        return print_json(cli, &p, true);
+        return print_plan_json(cli, &p, true);
     fputs(p.plan.step_count > 0 ? "applied\n" : "nothing to do\n", cli->io->out);
     return CLI_DONE;
 }
@@ -214,11 +214,11 @@ int run_group_delete_with_resources(struct cli *cli)
     }
     status = cli_confirm(cli, "Delete the group, its resources and their logs?");
     if (status == CLI_DONE)
-        status = take_steps(&c, &p);
+        status = apply_plan(&c, &p);
     if (status != CLI_DONE)
         return status;
     if (json)
-        return print_json(cli, &p, true);
+        return print_plan_json(cli, &p, true);
     fprintf(cli->io->out, "group %s: deleted\n",
             text_clean(&cli->arena, cli->operand, strlen(cli->operand)));
     return CLI_DONE;

@@ -2,20 +2,20 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
-enum { PATIENCE_MS = 300000 }; /* The node limits each step, but a test has many. */
+enum { TIMEOUT_MS = 300000 }; /* The node limits each step, but a test has many. */
 
-static int call_and_show(struct cli *cli, struct call *call,
+static int run_disk_call(struct cli *cli, struct call *call,
                          void (*show)(struct cli *cli, const struct value *answer))
 {
     const char *about = arena_printf(&cli->arena, "disk %s", cli->operand);
 
     call->begins = true;
     if (!cli_has(cli, OPTION_TIMEOUT))
-        cli->timeout_ms = PATIENCE_MS;
+        cli->timeout_ms = TIMEOUT_MS;
     return cli_show(cli, call, about, show);
 }
 
-static void show_test(struct cli *cli, const struct value *answer)
+static void show_test_result(struct cli *cli, const struct value *answer)
 {
     struct arena *a = &cli->arena;
     FILE *out = cli->io->out;
@@ -40,10 +40,10 @@ int run_disk_test(struct cli *cli)
         return status;
     call_init(&call, "disk.test", false);
     call_str(&call, "name", name);
-    return call_and_show(cli, &call, show_test);
+    return run_disk_call(cli, &call, show_test_result);
 }
 
-static void show_release(struct cli *cli, const struct value *answer)
+static void show_release_result(struct cli *cli, const struct value *answer)
 {
     const char *outcome = tree_array_at(answer, "keys").len > 0 ? "released" : "not reserved";
 
@@ -69,5 +69,5 @@ int run_disk_release(struct cli *cli)
     call_str(&call, "node", cli->options[OPTION_NODE]);
     if (cli_has(cli, OPTION_FORCE))
         call_true(&call, "force");
-    return call_and_show(cli, &call, show_release);
+    return run_disk_call(cli, &call, show_release_result);
 }

@@ -12,9 +12,9 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
-enum { LOOK_MS = 100, BACK_MS_MAX = 15 * 60000 };
+enum { POLL_MS = 100, BACK_MS_MAX = 15 * 60000 };
 
-struct trial {
+struct watchdog_test {
     const char *about;
     const char *boot; /* Boot id of the machine before the trial. */
     uint64_t timeout_ms, lasts_ms;
@@ -23,7 +23,7 @@ struct trial {
     uint64_t back_ms;  /* First answer after the reset; 0: none yet. */
 };
 
-static bool explain_old(struct cli *cli, uint32_t code)
+static bool explain_old_node(struct cli *cli, uint32_t code)
 {
     if (code != ERROR_INVALID_FUNCTION)
         return false;
@@ -35,14 +35,14 @@ static bool explain_old(struct cli *cli, uint32_t code)
     return true;
 }
 
-static int begin(struct cli *cli, struct trial *t)
+static int begin_watchdog_test(struct cli *cli, struct watchdog_test *t)
 {
     const struct value *answer;
     struct call call;
     int status;
 
     call_init(&call, "fence.watchdog", false);
-    call.explain = explain_old; /* COMPAT(level 2) */
+    call.explain = explain_old_node; /* COMPAT(level 2) */
     call.begins = true;
     call_str(&call, "name", cli->operand);
     call_true(&call, "begin");
@@ -58,7 +58,7 @@ static int begin(struct cli *cli, struct trial *t)
     return CLI_DONE;
 }
 
-static void look(struct cli *cli, struct trial *t)
+static void poll_boot_id(struct cli *cli, struct watchdog_test *t)
 {
     uint64_t asked_ms = clock_boot_ms();
     const struct value *answer;
@@ -78,7 +78,7 @@ static void look(struct cli *cli, struct trial *t)
 }
 
 /* Ask until the node is back after the reset, or has lived on for longer than `lasts_ms`. */
-static int follow(struct cli *cli, struct trial *t)
+static int await_reset(struct cli *cli, struct watchdog_test *t)
 {
     uint64_t end_ms =
         cli->deadline_ms != 0 ? cli->deadline_ms : t->begun_ms + t->lasts_ms + BACK_MS_MAX;
@@ -93,14 +93,14 @@ static int follow(struct cli *cli, struct trial *t)
                        "check the machine's console");
             return CLI_TIMED_OUT;
         }
-        sleep_ms(LOOK_MS);
-        look(cli, t);
+        sleep_ms(POLL_MS);
+        poll_boot_id(cli, t);
     }
     return CLI_DONE;
 }
 
 /* The node warns of its watchdog until it has a pass on record. */
-static void record(struct cli *cli, const struct trial *t, bool passed)
+static void record_test_result(struct cli *cli, const struct watchdog_test *t, bool passed)
 {
     struct call call;
 
@@ -114,7 +114,7 @@ static void record(struct cli *cli, const struct trial *t, bool passed)
                 t->about);
 }
 
-static void print_json(const struct cli *cli, const struct trial *t, bool in_time)
+static void print_result_json(const struct cli *cli, const struct watchdog_test *t, bool in_time)
 {
     json_print_value(
         cli, TREE_OF(TREE_PAIR("name", tree_text(cli->operand)),
@@ -124,7 +124,7 @@ static void print_json(const struct cli *cli, const struct trial *t, bool in_tim
                      TREE_PAIR("back_ms", t->back_ms != 0 ? tree_uint(t->back_ms) : TREE_NIL)));
 }
 
-static void print_text(struct cli *cli, const struct trial *t, bool in_time)
+static void print_result_text(struct cli *cli, const struct watchdog_test *t, bool in_time)
 {
     const char *alive = text_duration(&cli->arena, t->alive_ms);
     const char *counted = text_duration(&cli->arena, t->timeout_ms);
@@ -153,8 +153,8 @@ static void print_text(struct cli *cli, const struct trial *t, bool in_time)
 int run_fence_test_watchdog(struct cli *cli)
 {
     const char *name = text_clean(&cli->arena, cli->operand, strlen(cli->operand));
-    struct trial t = {.about = arena_printf(&cli->arena, "node %s", name)};
-    int status = begin(cli, &t);
+    struct watchdog_test t = {.about = arena_printf(&cli->arena, "node %s", name)};
+    int status = begin_watchdog_test(cli, &t);
     bool in_time;
 
     if (status != CLI_DONE)
@@ -163,14 +163,14 @@ int run_fence_test_watchdog(struct cli *cli)
         fprintf(cli->io->err,
                 "%s: the watchdog should reset the node within %s; waiting until it is back\n",
                 t.about, text_duration(&cli->arena, t.timeout_ms));
-    status = follow(cli, &t);
+    status = await_reset(cli, &t);
     if (status != CLI_DONE)
         return status;
     in_time = t.back_ms != 0 && t.alive_ms <= t.timeout_ms;
-    record(cli, &t, in_time);
+    record_test_result(cli, &t, in_time);
     if (cli_has(cli, OPTION_JSON))
-        print_json(cli, &t, in_time);
+        print_result_json(cli, &t, in_time);
     else
-        print_text(cli, &t, in_time);
+        print_result_text(cli, &t, in_time);
     return in_time ? CLI_DONE : CLI_FAILED;
 }

@@ -71,7 +71,7 @@ static int refuse_property(struct cli *cli, const char *kind, const struct prope
     const char *blank = cli->operand == NULL ? "" : " ";
     struct nearest nearest = {.word = wrong};
     struct arena *a = &cli->arena;
-    const char *hint = property_elsewhere(a, kind, "get", wrong);
+    const char *hint = property_owner_hint(a, kind, "get", wrong);
 
     for (unsigned i = 0; i < count; i++)
         nearest_take(text_value(a, &all[i].pair->key), &nearest);
@@ -109,7 +109,7 @@ static int get_properties(struct cli *cli, const char *kind, const struct value 
                           const struct property_field *fields)
 {
     struct property_shown *all, *list;
-    unsigned count = properties_of(cli, kind, object, fields, &all);
+    unsigned count = properties_collect(cli, kind, object, fields, &all);
 
     if (cli->rest_count == 0)
         return print_list(cli, object, all, count);

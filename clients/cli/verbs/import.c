@@ -10,7 +10,7 @@
 #include "clients/definition/toml.h"
 #include "clients/import/import.h"
 
-static const char *clean(struct cli *cli, const char *text)
+static const char *sanitize_text(struct cli *cli, const char *text)
 {
     return text_clean(&cli->arena, text, strlen(text));
 }
@@ -38,14 +38,14 @@ static const char *hand_over_command(struct cli *cli, const struct imported *res
     return command;
 }
 
-static void print_entries(struct cli *cli, const struct imported *result, enum fate fate)
+static void print_report_entries(struct cli *cli, const struct imported *result, enum fate fate)
 {
     VALUE_EACH (entry, &result->report) {
         const char *id = value_text(entry, "id"), *text = value_text(entry, "text");
 
         if (field_equals(entry, "result", fate_words[fate]))
-            fprintf(cli->io->err, "%-8s  %s%s%s\n", fate_words[fate], clean(cli, id),
-                    id[0] != '\0' && text[0] != '\0' ? ": " : "", clean(cli, text));
+            fprintf(cli->io->err, "%-8s  %s%s%s\n", fate_words[fate], sanitize_text(cli, id),
+                    id[0] != '\0' && text[0] != '\0' ? ": " : "", sanitize_text(cli, text));
     }
 }
 
@@ -56,8 +56,8 @@ static void print_report(struct cli *cli, const struct imported *result)
     FILE *to = cli->io->err;
 
     for (int fate = FATE_LEFT_OUT; fate >= best; fate--)
-        print_entries(cli, result, (enum fate)fate);
-    print_entries(cli, result, FATE_TO_DO);
+        print_report_entries(cli, result, (enum fate)fate);
+    print_report_entries(cli, result, FATE_TO_DO);
     fprintf(to, "%u carried over, %u changed, %u dropped, %u left out", counts[FATE_CARRIED],
             counts[FATE_CHANGED], counts[FATE_DROPPED], counts[FATE_LEFT_OUT]);
     if (counts[FATE_NOT_NEEDED] > 0)
@@ -69,7 +69,7 @@ static void print_report(struct cli *cli, const struct imported *result)
         fprintf(to,
                 "\nTo hand over, apply the definition, and rehearse this command with --dry-run.\n"
                 "Then stop Pacemaker in maintenance mode, and run it:\n    %s\n",
-                clean(cli, command));
+                sanitize_text(cli, command));
 }
 
 static void print_definition(struct cli *cli, const struct imported *result)
@@ -92,7 +92,7 @@ static void print_definition(struct cli *cli, const struct imported *result)
     fflush(cli->io->out); /* The report follows it. */
 }
 
-static bool translate(struct cli *cli, const struct bytes *text, struct imported *ret)
+static bool translate_cib(struct cli *cli, const struct bytes *text, struct imported *ret)
 {
     struct import_error error;
 
@@ -102,7 +102,7 @@ static bool translate(struct cli *cli, const struct bytes *text, struct imported
     cli_report(cli,
                error.line > 0 ? arena_printf(&cli->arena, "%s:%u", input_name(cli), error.line)
                               : input_name(cli),
-               ERROR_INVALID_DATA, clean(cli, error.cause), error.remedy);
+               ERROR_INVALID_DATA, sanitize_text(cli, error.cause), error.remedy);
     return false;
 }
 
@@ -111,7 +111,7 @@ int run_import_pacemaker(struct cli *cli)
     struct bytes text = BYTES_INIT;
     struct imported result;
     bool is_read = input_read(cli, IMPORT_BYTES_MAX, "cibadmin --query", &text) == CLI_DONE &&
-                   translate(cli, &text, &result);
+                   translate_cib(cli, &text, &result);
 
     if (is_read)
         print_definition(cli, &result);
@@ -123,7 +123,7 @@ int run_import_pacemaker(struct cli *cli)
     return result.counts[FATE_DROPPED] + result.counts[FATE_LEFT_OUT] > 0 ? CLI_DIFFERS : CLI_DONE;
 }
 
-static const struct value *adoption_of(struct cli *cli, const struct bytes *text)
+static const struct value *parse_adoption(struct cli *cli, const struct bytes *text)
 {
     struct imported *result = arena_alloc(&cli->arena, sizeof *result);
     const struct value *carried;
@@ -132,11 +132,11 @@ static const struct value *adoption_of(struct cli *cli, const struct bytes *text
     if (json_read((const char *)text->data, text->len, &cli->arena, &carried, &why) == 0 &&
         value_get_map(carried, "running") != NULL)
         return carried;
-    if (!translate(cli, text, result))
+    if (!translate_cib(cli, text, result))
         return NULL;
     if (result->adoption.type != VALUE_NIL)
         return &result->adoption;
-    print_entries(cli, result, FATE_TO_DO);
+    print_report_entries(cli, result, FATE_TO_DO);
     cli_report(cli, input_name(cli), ERROR_INVALID_STATE,
                "nothing was adopted, because this CIB allows no hand-over",
                "keep Pacemaker running, fix the cause, and save the CIB again");
@@ -147,7 +147,7 @@ const struct value *import_read_adoption(struct cli *cli)
 {
     struct bytes text = BYTES_INIT;
     bool is_read = input_read(cli, IMPORT_BYTES_MAX, "cibadmin --query", &text) == CLI_DONE;
-    const struct value *adoption = is_read ? adoption_of(cli, &text) : NULL;
+    const struct value *adoption = is_read ? parse_adoption(cli, &text) : NULL;
 
     bytes_release(&text);
     return adoption;

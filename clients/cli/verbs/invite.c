@@ -31,14 +31,14 @@ static bool is_for_node(const struct invite *v)
     return v->role != NULL && strcmp(v->role, "node") == 0;
 }
 
-static const char *id_text(const struct invite *v)
+static const char *invitation_id(const struct invite *v)
 {
     const struct value id = {.type = VALUE_BIN, .len = sizeof v->keys.id, .bin = v->keys.id};
 
     return text_value(&v->cli->arena, &id);
 }
 
-static void add_member(struct invite *v, const struct value *node)
+static void add_member_to_token(struct invite *v, const struct value *node)
 {
     struct address_list *list = &v->token.members;
     const char *address = value_text(node, "client_address");
@@ -59,7 +59,7 @@ static int choose_members(struct invite *v)
     for (int down = 0; status == CLI_DONE && nodes->type == VALUE_ARRAY && down <= 1; down++) {
         /* While no member is up, the node that answers may be an evicted one, and in no list. */
         if (down && !any_up)
-            add_member(v, cli_read_quietly(v->cli, "identity.get", NULL));
+            add_member_to_token(v, cli_read_quietly(v->cli, "identity.get", NULL));
         VALUE_EACH (n, nodes) {
             bool is_down = field_equals(n, "state", "Down");
 
@@ -67,7 +67,7 @@ static int choose_members(struct invite *v)
             if (is_for_node(v) && name_equal(value_text(n, "name"), v->name))
                 v->replaces = true;
             else if (is_down == down)
-                add_member(v, n);
+                add_member_to_token(v, n);
         }
     }
     if (status != CLI_DONE || v->token.members.count > 0)
@@ -78,7 +78,7 @@ static int choose_members(struct invite *v)
     return CLI_FAILED;
 }
 
-static bool has_name(const struct invite *v, const struct value *item)
+static bool has_invited_name(const struct invite *v, const struct value *item)
 {
     const char *name;
 
@@ -92,23 +92,23 @@ static int find_user(struct invite *v)
     int status = cli_read(v->cli, "access.list", NULL, v->about, &list);
 
     VALUE_EACH (entry, status == CLI_DONE ? value_get(list, "entries") : NULL)
-        if (has_name(v, entry))
+        if (has_invited_name(v, entry))
             v->user = entry;
     if (v->role == NULL)
         v->role = field_equals(v->user, "access", "full") ? "full" : "read";
     return status;
 }
 
-static bool is_invited(const struct invite *v)
+static bool has_open_invitation(const struct invite *v)
 {
     VALUE_EACH (one, cli_read_quietly(v->cli, "invitation.list", NULL))
-        if (has_name(v, one) && field_equals(one, "state", "open") &&
+        if (has_invited_name(v, one) && field_equals(one, "state", "open") &&
             field_equals(one, "role", "node") == is_for_node(v))
             return true;
     return false;
 }
 
-static void warn_of_replaced(const struct invite *v)
+static void warn_of_replaced_access(const struct invite *v)
 {
     struct arena *a = &v->cli->arena;
     const char *name = text_clean(a, v->name, strlen(v->name));
@@ -122,7 +122,7 @@ static void warn_of_replaced(const struct invite *v)
                 name, text_field(a, v->user, "access"));
 }
 
-static int create(struct invite *v)
+static int create_invitation(struct invite *v)
 {
     const struct value *result;
     struct call call;
@@ -131,13 +131,13 @@ static int create(struct invite *v)
     call_str(&call, "name", v->name);
     call_str(&call, "role", v->role);
     call_uint(&call, "valid_s", v->valid_ms / 1000);
-    call_str(&call, "id", id_text(v));
+    call_str(&call, "id", invitation_id(v));
     sink_bin(call_value(&call, "guest_digest"), v->keys.guest_digest, sizeof v->keys.guest_digest);
     sink_bin(call_value(&call, "member_key"), v->keys.member_key, sizeof v->keys.member_key);
     return cli_call(v->cli, &call, v->about, &v->cli->arena, &result);
 }
 
-static int show(const struct invite *v, const char *token)
+static int print_invitation(const struct invite *v, const char *token)
 {
     struct arena *a = &v->cli->arena;
     const char *quote = strchr(token, '[') != NULL ? "'" : ""; /* Shells take [::1] as a pattern. */
@@ -150,7 +150,7 @@ static int show(const struct invite *v, const char *token)
     if (cli_has(v->cli, OPTION_JSON))
         return json_print_value(v->cli, TREE_OF(TREE_PAIR("name", tree_text(v->name)),
                                                 TREE_PAIR("role", tree_text(v->role)),
-                                                TREE_PAIR("id", tree_text(id_text(v))),
+                                                TREE_PAIR("id", tree_text(invitation_id(v))),
                                                 TREE_PAIR("valid_s", tree_uint(v->valid_ms / 1000)),
                                                 TREE_PAIR("token", tree_text(token)),
                                                 TREE_PAIR("next", tree_text(next))));
@@ -189,7 +189,7 @@ int cli_invite_node(struct cli *cli, const char *name, const char **ret_token)
     int status = make_token(&v);
 
     if (status == CLI_DONE)
-        status = create(&v);
+        status = create_invitation(&v);
     if (status != CLI_DONE)
         return status;
     char *token = token_format(&v.token);
@@ -198,7 +198,7 @@ int cli_invite_node(struct cli *cli, const char *name, const char **ret_token)
     return CLI_DONE;
 }
 
-static int invite(struct cli *cli, const char *noun, const char *role)
+static int run_invite(struct cli *cli, const char *noun, const char *role)
 {
     struct invite v = {.cli = cli,
                        .about = arena_printf(&cli->arena, "%s %s", noun, cli->operand),
@@ -216,28 +216,28 @@ static int invite(struct cli *cli, const char *noun, const char *role)
         status = find_user(&v);
     if (status != CLI_DONE)
         return status;
-    v.ends_open = is_invited(&v);
-    status = create(&v);
+    v.ends_open = has_open_invitation(&v);
+    status = create_invitation(&v);
     if (status != CLI_DONE)
         return status;
-    warn_of_replaced(&v);
+    warn_of_replaced_access(&v);
     char *token = token_format(&v.token);
-    status = show(&v, token);
+    status = print_invitation(&v, token);
     free(token);
     return status;
 }
 
 int run_node_invite(struct cli *cli)
 {
-    return invite(cli, "node", "node");
+    return run_invite(cli, "node", "node");
 }
 
 int run_user_invite(struct cli *cli)
 {
     if (cli_has(cli, OPTION_READ) && cli_has(cli, OPTION_FULL))
         return cli_usage(cli, "--read and --full cannot be used together");
-    return invite(cli, "user",
-                  cli_has(cli, OPTION_FULL)   ? "full"
-                  : cli_has(cli, OPTION_READ) ? "read"
-                                              : NULL);
+    return run_invite(cli, "user",
+                      cli_has(cli, OPTION_FULL)   ? "full"
+                      : cli_has(cli, OPTION_READ) ? "read"
+                                                  : NULL);
 }

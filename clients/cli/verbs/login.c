@@ -16,7 +16,7 @@
 
 /* Refuse before the token is used up if the login could not be kept. The directory may not exist
  * yet, so check the nearest one above it that does. */
-static int check_place(struct cli *cli)
+static int check_login_writable(struct cli *cli)
 {
     struct arena *a = &cli->arena;
     const char *folder = cli_has(cli, OPTION_FOLDER) ? cli->options[OPTION_FOLDER] : logins_home(a);
@@ -40,7 +40,7 @@ static int check_place(struct cli *cli)
 
 /* Refuse a --folder in which the login would overwrite files: another login, or a program's own
  * key, which often has the same name. */
-static int check_vacancy(struct cli *cli)
+static int check_nothing_overwritten(struct cli *cli)
 {
     struct arena *a = &cli->arena;
     const struct tls_files key = login_key_files(login_new(a, cli->options[OPTION_FOLDER]));
@@ -60,7 +60,7 @@ static int check_vacancy(struct cli *cli)
 }
 
 /* Ask for the keys of the nodes, on the connection on which the member has proved itself. */
-static int read_identity(struct visit *v, const struct value **ret)
+static int read_identity(struct enrollment *v, const struct value **ret)
 {
     enum { TRIES = 3, CALL_MS = 10000 };
     struct arena *a = &v->cli->arena;
@@ -70,7 +70,7 @@ static int read_identity(struct visit *v, const struct value **ret)
 
     for (unsigned i = 0; i < TRIES && code != 0; i++) {
         call_init(&call, "user.join", false); /* This call may be repeated with one key. */
-        int status = visit_call(v, &call, a, ret);
+        int status = enrollment_call(v, &call, a, ret);
         if (status != CLI_DONE)
             return status;
         code = client_call(v->client, "identity.get", &(struct bytes)BYTES_INIT, CALL_MS, a, ret,
@@ -87,7 +87,7 @@ static int read_identity(struct visit *v, const struct value **ret)
     return CLI_FAILED;
 }
 
-static int show(struct cli *cli, const struct value *identity, const char *folder)
+static int print_login(struct cli *cli, const struct value *identity, const char *folder)
 {
     const struct value *you = value_get_map(identity, "you");
     struct arena *a = &cli->arena;
@@ -111,12 +111,12 @@ static int show(struct cli *cli, const struct value *identity, const char *folde
     return CLI_DONE;
 }
 
-static int keep(const struct visit *v, const struct value *identity)
+static int save_login(const struct enrollment *v, const struct value *identity)
 {
     char *text = NULL;
     uint32_t code = login_save(v->cli->options[OPTION_FOLDER], v->key, &v->members.items[v->asked],
                                &client_tls(v->client)->key, identity, &text);
-    int status = code == 0 ? show(v->cli, identity, text) : CLI_FAILED;
+    int status = code == 0 ? print_login(v->cli, identity, text) : CLI_FAILED;
 
     if (code != 0)
         cli_report(v->cli, v->about, code, text,
@@ -127,23 +127,23 @@ static int keep(const struct visit *v, const struct value *identity)
 
 int run_login(struct cli *cli)
 {
-    struct visit v = {.cli = cli, .about = "login"};
+    struct enrollment v = {.cli = cli, .about = "login"};
     const struct value *identity;
     struct token token;
 
-    if (!visit_has_token(cli))
+    if (!cli_has_token(cli))
         return cli_usage(cli, "`login` needs the token that `holdfast user invite NAME` prints on "
                               "a member; or `-`, to read it from standard input");
-    int status = visit_read_token(&v, &token);
+    int status = enrollment_read_token(&v, &token);
     if (status == CLI_DONE)
-        status = check_place(cli);
+        status = check_login_writable(cli);
     if (status == CLI_DONE && cli_has(cli, OPTION_FOLDER))
-        status = check_vacancy(cli);
+        status = check_nothing_overwritten(cli);
     if (status == CLI_DONE)
         status = read_identity(&v, &identity);
     if (status == CLI_DONE)
-        status = keep(&v, identity);
-    visit_release(&v);
+        status = save_login(&v, identity);
+    enrollment_release(&v);
     return status;
 }
 

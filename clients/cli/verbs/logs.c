@@ -37,7 +37,7 @@ int cli_read_logs(struct cli *cli, const char *resource, const char *node, unsig
 
 /* Clean the text for a terminal, so that it cannot control the terminal. If the output is not a
  * terminal, print the text unchanged. */
-static void print_text(const struct cli *cli, struct arena *a, const char *text)
+static void print_log_text(const struct cli *cli, struct arena *a, const char *text)
 {
     FILE *out = cli->io->out;
 
@@ -56,7 +56,7 @@ static void print_logs(const struct cli *cli, struct arena *a, const struct valu
     const char *text = value_text(logs, "text");
 
     if (!cli_has(cli, OPTION_JSON)) {
-        print_text(cli, a, text);
+        print_log_text(cli, a, text);
     } else if (!cli_has(cli, OPTION_FOLLOW)) {
         json_print_value(cli, logs);
     } else if (text[0] != '\0') { /* One document a line, as with events. */
@@ -67,8 +67,8 @@ static void print_logs(const struct cli *cli, struct arena *a, const struct valu
 
 /* After a failover, report where the reason is: in the log of the node on which the service
  * failed. */
-static void report_elsewhere(const struct cli *cli, struct arena *a, const char *name,
-                             const struct value *logs)
+static void point_to_failed_node(const struct cli *cli, struct arena *a, const char *name,
+                                 const struct value *logs)
 {
     const struct value *failed = value_get_map(logs, "failed_on");
     const char *node = text_field(a, failed, "node");
@@ -83,7 +83,7 @@ static void report_elsewhere(const struct cli *cli, struct arena *a, const char 
 }
 
 /* Read the resource, but wait only briefly for the answer, and report no error. */
-static int read_briefly(struct cli *cli, const char *words, const struct value **ret)
+static int read_resource_briefly(struct cli *cli, const char *words, const struct value **ret)
 {
     uint64_t deadline_ms = cli->deadline_ms;
     int status;
@@ -102,11 +102,11 @@ static int read_briefly(struct cli *cli, const char *words, const struct value *
 static int find_resource(struct cli *cli, const char *words, const char **ret_name)
 {
     const struct value *resource = NULL;
-    int status = read_briefly(cli, words, &resource);
+    int status = read_resource_briefly(cli, words, &resource);
 
     if (status == CLI_TIMED_OUT || (status == CLI_FAILED && code_is_of_node_state(cli->refused))) {
         cli->options[OPTION_STALE] = "";
-        status = read_briefly(cli, words, &resource);
+        status = read_resource_briefly(cli, words, &resource);
     }
     *ret_name = resource_plain_name(words);
     if (status == CLI_FAILED && cli->refused == ERROR_CLUSTER_NODE_NOT_READY)
@@ -118,7 +118,7 @@ static int find_resource(struct cli *cli, const char *words, const char **ret_na
     return status;
 }
 
-static int follow(struct cli *cli, const char *name, unsigned lines, const struct value *last)
+static int follow_logs(struct cli *cli, const char *name, unsigned lines, const struct value *last)
 {
     struct arena kept = {0};
     int status = CLI_DONE;
@@ -166,6 +166,6 @@ int run_resource_logs(struct cli *cli)
     if (status != CLI_DONE)
         return status;
     print_logs(cli, &cli->arena, logs);
-    report_elsewhere(cli, &cli->arena, name, logs);
-    return cli_has(cli, OPTION_FOLLOW) ? follow(cli, name, count, logs) : CLI_DONE;
+    point_to_failed_node(cli, &cli->arena, name, logs);
+    return cli_has(cli, OPTION_FOLLOW) ? follow_logs(cli, name, count, logs) : CLI_DONE;
 }

@@ -7,7 +7,7 @@
 #include "clients/cli/output/output.h"
 #include "clients/cli/wait/wait.h"
 
-static bool is_down(struct cli *cli, const struct value *group)
+static bool group_should_run_but_is_down(struct cli *cli, const struct value *group)
 {
     const char *spare;
 
@@ -17,14 +17,14 @@ static bool is_down(struct cli *cli, const struct value *group)
            (field_equals(group, "state", "Failed") || field_equals(group, "state", "Offline"));
 }
 
-static bool is_recovering(struct cli *cli, const struct value *group)
+static bool group_is_recovering(struct cli *cli, const struct value *group)
 {
-    if (!is_down(cli, group))
+    if (!group_should_run_but_is_down(cli, group))
         return field_equals(group, "state", "Pending");
     const struct value *whole =
         cli_read_quietly(cli, "group.get", text_field(&cli->arena, group, "name"));
 
-    return !is_down(cli, whole) || value_is_true(whole, "recovers") ||
+    return !group_should_run_but_is_down(cli, whole) || value_is_true(whole, "recovers") ||
            value_number(whole, "start_at_ms") != 0 || value_number(whole, "rescue_at_ms") != 0;
 }
 
@@ -37,7 +37,7 @@ static const struct value *find_group(struct cli *cli, const struct value *statu
     return NULL;
 }
 
-static void report_group(const struct wait *w, const struct value *group, uint32_t code)
+static void report_group_not_online(const struct wait *w, const struct value *group, uint32_t code)
 {
     struct arena *a = &w->cli->arena;
     const char *name = text_field(a, group, "name");
@@ -49,7 +49,7 @@ static void report_group(const struct wait *w, const struct value *group, uint32
 }
 
 /* Another client has turned the maintenance on again, or the cluster has refused to leave it. */
-static void report_continuation(const struct wait *w)
+static void report_still_in_maintenance(const struct wait *w)
 {
     const char *text = "the maintenance is on again", *advice = "holdfast cluster status";
 
@@ -62,7 +62,7 @@ static void report_continuation(const struct wait *w)
     cli_report(w->cli, w->about, ERROR_OPERATION_ABORTED, text, advice);
 }
 
-static int report_end(const struct wait *w, const struct value *status)
+static int report_maintenance_exit(const struct wait *w, const struct value *status)
 {
     const struct value *maintenance = value_get_map(status, "cluster_maintenance"), *group;
 
@@ -73,15 +73,15 @@ static int report_end(const struct wait *w, const struct value *status)
         return CLI_TIMED_OUT;
     }
     if (maintenance != NULL) {
-        report_continuation(w);
+        report_still_in_maintenance(w);
         return CLI_FAILED;
     }
-    if ((group = find_group(w->cli, status, is_recovering)) != NULL) {
-        report_group(w, group, ERROR_TIMEOUT);
+    if ((group = find_group(w->cli, status, group_is_recovering)) != NULL) {
+        report_group_not_online(w, group, ERROR_TIMEOUT);
         return CLI_TIMED_OUT;
     }
-    if ((group = find_group(w->cli, status, is_down)) != NULL) {
-        report_group(w, group, ERROR_GROUP_NOT_ONLINE);
+    if ((group = find_group(w->cli, status, group_should_run_but_is_down)) != NULL) {
+        report_group_not_online(w, group, ERROR_GROUP_NOT_ONLINE);
         return CLI_FAILED;
     }
     if (cli_has(w->cli, OPTION_JSON))
@@ -91,15 +91,15 @@ static int report_end(const struct wait *w, const struct value *status)
     return CLI_DONE;
 }
 
-static bool has_ended(struct cli *cli, const struct value *status)
+static bool maintenance_is_over(struct cli *cli, const struct value *status)
 {
     const struct value *maintenance = value_get_map(status, "cluster_maintenance");
 
     return maintenance != NULL ? !value_is_true(maintenance, "probing")
-                               : find_group(cli, status, is_recovering) == NULL;
+                               : find_group(cli, status, group_is_recovering) == NULL;
 }
 
-static int wait_for_end(struct cli *cli)
+static int await_maintenance_exit(struct cli *cli)
 {
     const struct wait w = {.cli = cli, .about = "the cluster", .begun_ms = clock_boot_ms()};
 
@@ -110,10 +110,11 @@ static int wait_for_end(struct cli *cli)
 
         call_init(&call, "cluster.status", false);
         int status = cli_call(cli, &call, w.about, &a, &answer);
-        bool goes_on = status == CLI_DONE && !has_ended(cli, answer) && !wait_is_late(&w);
+        bool goes_on =
+            status == CLI_DONE && !maintenance_is_over(cli, answer) && !wait_has_timed_out(&w);
 
         if (status == CLI_DONE && !goes_on)
-            status = report_end(&w, answer);
+            status = report_maintenance_exit(&w, answer);
         arena_release(&a);
         if (!goes_on)
             return status;
@@ -140,5 +141,5 @@ int run_cluster_maintenance(struct cli *cli)
         fputs("! Leases still apply: a node that loses quorum stops its services, and starts them\n"
               "  again when it is back. Maintenance does not protect them from a network outage.\n",
               cli->io->err);
-    return status == CLI_DONE && waits ? wait_for_end(cli) : status;
+    return status == CLI_DONE && waits ? await_maintenance_exit(cli) : status;
 }

@@ -4,7 +4,7 @@
 #include "clients/cli/setup/networks.h"
 #include "groupmgr/networks.h"
 
-static const char *text_prefixed(struct arena *a, const struct value *v)
+static const char *text_cidr(struct arena *a, const struct value *v)
 {
     return arena_printf(a, "%s/%s", text_field(a, v, "address"), text_field(a, v, "prefix_length"));
 }
@@ -40,7 +40,7 @@ static void print_networks(struct cli *cli, const struct value *list)
     VALUE_EACH (n, list) {
         table_add(&t, text_field(a, n, "name"));
         table_add_state(&t, n, "state");
-        table_add(&t, text_prefixed(a, n));
+        table_add(&t, text_cidr(a, n));
         table_add(&t, text_interfaces(a, n));
         table_add(&t, text_role(n));
         table_add(&t, text_field(a, n, "carries_cluster"));
@@ -66,7 +66,7 @@ void show_interface_table(const struct cli *cli, struct arena *a, const struct v
     VALUE_EACH (one, interfaces) {
         table_add(&t, text_field(a, one, "name"));
         table_add_state(&t, one, "state");
-        table_add(&t, text_prefixed(a, one));
+        table_add(&t, text_cidr(a, one));
         table_add(&t, text_field(a, one, "network"));
         table_add(&t, text_field(a, one, "hardware_address"));
         table_add(&t, text_field(a, one, "carries_cluster"));
@@ -85,7 +85,7 @@ static void print_network(struct cli *cli, const struct value *n)
             style_text(cli, a, style_of_state(state), state));
     pairs_init(&t, a);
     pairs_add(&t, "id", text_field(a, n, "id"));
-    pairs_add(&t, "subnet", text_prefixed(a, n));
+    pairs_add(&t, "subnet", text_cidr(a, n));
     pairs_add(&t, "role", text_role(n));
     pairs_add_known(&t, "description", text_field(a, value_get(n, "properties"), "Description"));
     table_print(&t, cli);
@@ -102,7 +102,7 @@ int run_network_show(struct cli *cli)
 }
 
 /* Return whether `subnet` carries the cluster, and no other network of `list` does. */
-static bool carries_alone(struct arena *a, const struct value *list, const char *subnet)
+static bool is_only_cluster_network(struct arena *a, const struct value *list, const char *subnet)
 {
     if (list->type != VALUE_ARRAY)
         return false;
@@ -114,7 +114,7 @@ static bool carries_alone(struct arena *a, const struct value *list, const char 
 }
 
 /* A subnet can be removed even if no node has an address in it any more. */
-static int choose(struct cli *cli, bool adds, const char *done)
+static int change_cluster_networks(struct cli *cli, bool adds, const char *done)
 {
     const char *subnet = cli->operand, *about = arena_printf(&cli->arena, "network %s", subnet);
     const struct value *list, *found;
@@ -131,7 +131,7 @@ static int choose(struct cli *cli, bool adds, const char *done)
         return status;
     if (!is_known)
         subnet = networks_subnet_of(&cli->arena, found);
-    if (adds && !cli_has(cli, OPTION_JSON) && carries_alone(&cli->arena, list, subnet))
+    if (adds && !cli_has(cli, OPTION_JSON) && is_only_cluster_network(&cli->arena, list, subnet))
         fprintf(cli->io->err,
                 "%s: warning: this adds no redundancy, because it is the cluster's only network. "
                 "Give a second adapter a subnet of its own, or bond the adapters\n",
@@ -144,12 +144,12 @@ static int choose(struct cli *cli, bool adds, const char *done)
 
 int run_network_add(struct cli *cli)
 {
-    return choose(cli, true, "added to ClusterNetworks");
+    return change_cluster_networks(cli, true, "added to ClusterNetworks");
 }
 
 int run_network_remove(struct cli *cli)
 {
-    return choose(cli, false, "removed from ClusterNetworks");
+    return change_cluster_networks(cli, false, "removed from ClusterNetworks");
 }
 
 int run_network_set(struct cli *cli)

@@ -12,7 +12,7 @@
 /* The types of values that the command reads or writes, by their numbers on Windows. */
 enum { SZ = 1, EXPAND_SZ = 2, BINARY = 3, DWORD = 4, MULTI_SZ = 7, QWORD = 11 };
 
-static const char *key_shown(const char *key)
+static const char *key_display_name(const char *key)
 {
     return key[0] != '\0' ? key : "(root)";
 }
@@ -48,7 +48,7 @@ static bool texts_decode(struct arena *a, const struct value *data, struct value
 
 /* Get what the data of `value` means by its type: a number, a text or a list of texts. Nil if the
  * type has no such meaning, or the data does not fit it. */
-static struct value meaning_of(struct arena *a, const struct value *value)
+static struct value decode_value_data(struct arena *a, const struct value *value)
 {
     const struct value *data = value_get(value, "data");
     uint64_t type = value_number(value, "type");
@@ -68,13 +68,14 @@ static struct value meaning_of(struct arena *a, const struct value *value)
     return meant.len > 0 ? meant.items[0] : tree_text("");
 }
 
-static int print_json(struct cli *cli, const struct value *key)
+static int print_key_json(struct cli *cli, const struct value *key)
 {
     struct arena *a = &cli->arena;
     struct value shown = TREE_ARRAY;
 
     VALUE_EACH (v, value_get(key, "values"))
-        tree_append(a, &shown, *tree_merge(a, v, TREE_OF(TREE_PAIR("value", meaning_of(a, v)))));
+        tree_append(a, &shown,
+                    *tree_merge(a, v, TREE_OF(TREE_PAIR("value", decode_value_data(a, v)))));
     return json_print_value(cli, tree_merge(a, key, TREE_OF(TREE_PAIR("values", shown))));
 }
 
@@ -92,7 +93,7 @@ static void print_key(struct cli *cli, const struct value *key)
         table_add(&t, NULL);
     }
     VALUE_EACH (v, value_get(key, "values")) {
-        struct value meant = meaning_of(a, v);
+        struct value meant = decode_value_data(a, v);
 
         table_add(&t, field_equals(v, "name", "") ? "(default)" : text_field(a, v, "name"));
         table_add(&t, text_type(a, value_number(v, "type")));
@@ -104,17 +105,17 @@ static void print_key(struct cli *cli, const struct value *key)
         fputs("no subkeys and no values\n", cli->io->out);
 }
 
-static bool explain_missing(struct cli *cli, uint32_t code)
+static bool explain_missing_key(struct cli *cli, uint32_t code)
 {
     struct arena *a = &cli->arena;
 
     if (code != ERROR_FILE_NOT_FOUND && code != ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED)
         return false;
-    cli_report(cli, arena_printf(a, "key %s", key_shown(cli->rest_count > 0 ? cli->rest[0] : "")),
-               ERROR_FILE_NOT_FOUND,
-               cli->rest_count > 1 ? arena_printf(a, "no such value: %s", cli->rest[1])
-                                   : "no such key",
-               "`holdfast registry get` lists the keys; write a path in quotes: 'Backup\\Jobs'");
+    cli_report(
+        cli, arena_printf(a, "key %s", key_display_name(cli->rest_count > 0 ? cli->rest[0] : "")),
+        ERROR_FILE_NOT_FOUND,
+        cli->rest_count > 1 ? arena_printf(a, "no such value: %s", cli->rest[1]) : "no such key",
+        "`holdfast registry get` lists the keys; write a path in quotes: 'Backup\\Jobs'");
     return true;
 }
 
@@ -127,16 +128,16 @@ int run_registry_get(struct cli *cli)
     if (cli->rest_count > 1)
         return cli_usage(cli, "unexpected argument `%s` after `%s`", cli->rest[1], path);
     call_init(&call, "registry.get", false);
-    call.explain = explain_missing;
+    call.explain = explain_missing_key;
     call_str(&call, "key", path);
     if (cli_has(cli, OPTION_STALE))
         call_true(&call, "stale");
-    int status = cli_call(cli, &call, arena_printf(&cli->arena, "key %s", key_shown(path)),
+    int status = cli_call(cli, &call, arena_printf(&cli->arena, "key %s", key_display_name(path)),
                           &cli->arena, &key);
     if (status != CLI_DONE)
         return status;
     if (cli_has(cli, OPTION_JSON))
-        return print_json(cli, key);
+        return print_key_json(cli, key);
     print_key(cli, key);
     return CLI_DONE;
 }
@@ -152,14 +153,14 @@ static void step_begin(const struct cli *cli, const char *verb, struct sink *s)
     sink_kv_str(s, "value", cli->rest_count > 1 ? cli->rest[1] : NULL);
 }
 
-static int write_steps(struct cli *cli, struct call *call, const char *done)
+static int write_registry(struct cli *cli, struct call *call, const char *done)
 {
     const char *what =
         cli->rest_count > 1 ? arena_printf(&cli->arena, "value %s %s", cli->rest[1], done) : done;
 
     return cli_change(cli, call, CLI_DONE,
                       &(struct change){.kind = "key",
-                                       .name = key_shown(cli->rest[0]),
+                                       .name = key_display_name(cli->rest[0]),
                                        .doing = "being changed",
                                        .done = what});
 }
@@ -215,7 +216,7 @@ int run_registry_set(struct cli *cli)
     sink_kv_bin(s, "data", data.data, data.len);
     sink_end(s);
     bytes_release(&data);
-    return write_steps(cli, &call, "set");
+    return write_registry(cli, &call, "set");
 }
 
 /* The condition makes a mistyped name an error: the steps that delete accept what is absent. */
@@ -229,12 +230,12 @@ int run_registry_delete(struct cli *cli)
     if (!of_value && cli->rest[0][0] == '\0')
         return cli_usage(cli, "the root key cannot be deleted: name a key");
     call_init(&call, "registry.write", true);
-    call.explain = explain_missing;
+    call.explain = explain_missing_key;
     struct sink *s = call_value(&call, "steps");
     sink_array(s, 2);
     step_begin(cli, of_value ? "exists" : "key-exists", s);
     sink_end(s);
     step_begin(cli, of_value ? "delete" : "delete-key", s);
     sink_end(s);
-    return write_steps(cli, &call, "deleted");
+    return write_registry(cli, &call, "deleted");
 }

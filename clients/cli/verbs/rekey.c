@@ -7,10 +7,10 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
-enum { LOOK_US = 100000, TEXT_BYTES_MAX = 100 };
+enum { POLL_US = 100000, TEXT_BYTES_MAX = 100 };
 
 /* Get the key that `node` shows; NULL: it has announced none. */
-static const char *first_key(const struct value *node)
+static const char *current_key(const struct value *node)
 {
     const struct value *keys = value_get_array(node, "keys");
 
@@ -18,7 +18,7 @@ static const char *first_key(const struct value *node)
                                                                              : NULL;
 }
 
-static int wait_for_key(struct cli *cli, const char *about, const char *key)
+static int wait_for_key_rotation(struct cli *cli, const char *about, const char *key)
 {
     uint64_t until_ms =
         cli->deadline_ms != 0 ? cli->deadline_ms : clock_boot_ms() + CALL_TIMEOUT_MS;
@@ -29,12 +29,12 @@ static int wait_for_key(struct cli *cli, const char *about, const char *key)
 
         if (status != CLI_DONE)
             return status;
-        const char *listed = first_key(node);
+        const char *listed = current_key(node);
         if (listed != NULL && strcmp(listed, key) == 0 && value_get_array(node, "keys")->len == 1)
             return CLI_DONE;
-        if (clock_boot_ms() + 2 * LOOK_US / 1000 >= until_ms)
+        if (clock_boot_ms() + 2 * POLL_US / 1000 >= until_ms)
             break;
-        usleep(LOOK_US);
+        usleep(POLL_US);
     }
     cli_report(
         cli, about, ERROR_TIMEOUT, "the node has a new key, but the old one is not revoked yet",
@@ -51,7 +51,7 @@ int run_node_rekey(struct cli *cli)
 
     if (status != CLI_DONE)
         return status;
-    const char *old = first_key(node);
+    const char *old = current_key(node);
     call_init(&call, "node.rekey", false);
     call_str(&call, "name", cli->operand);
     call_str(&call, "replaces", old);
@@ -59,7 +59,7 @@ int run_node_rekey(struct cli *cli)
     if (status != CLI_DONE)
         return status;
     value_get_str(answer, "key", TEXT_BYTES_MAX, &key);
-    status = wait_for_key(cli, about, key);
+    status = wait_for_key_rotation(cli, about, key);
     if (status != CLI_DONE)
         return status;
     if (cli_has(cli, OPTION_JSON))

@@ -5,7 +5,7 @@
 
 enum { DAY_MS = 24 * 3600 * 1000 }; /* Nodes remember their callers for this long. */
 
-static const char DISCORD_REMEDY[] =
+static const char TLS_MISMATCH_REMEDY[] =
     "give all nodes certificates from the same CA, or remove [tls] from all nodes";
 
 static void show_callers(const struct cli *cli, struct arena *a, const struct value *callers)
@@ -35,7 +35,7 @@ static void show_callers(const struct cli *cli, struct arena *a, const struct va
     table_print(&t, cli);
 }
 
-static void show_never_up(struct cli *cli, const struct value *check, const char *are)
+static void show_members_never_up(struct cli *cli, const struct value *check, const char *are)
 {
     const struct value *addresses = value_get_array(check, "never_up");
 
@@ -52,7 +52,7 @@ static void show_never_up(struct cli *cli, const struct value *check, const char
 }
 
 /* Print the callers that a secured cluster refuses. `are` is "would be" or "are now". */
-static void show_refused(struct cli *cli, const struct value *check, const char *are)
+static void show_refused_clients(struct cli *cli, const struct value *check, const char *are)
 {
     const struct value *callers = value_get_array(check, "callers");
     uint64_t watched_ms = value_number(check, "watched_ms");
@@ -61,7 +61,7 @@ static void show_refused(struct cli *cli, const struct value *check, const char 
     FILE *out = cli->io->out;
 
     show_unanswered(cli, a, check);
-    show_never_up(cli, check, are);
+    show_members_never_up(cli, check, are);
     if (callers == NULL || callers->len == 0) {
         fprintf(out, "No clients seen in the last %s %s refused.\n", period, are);
         return;
@@ -76,25 +76,25 @@ static void show_refused(struct cli *cli, const struct value *check, const char 
           out);
 }
 
-static void show_check(struct cli *cli, const struct value *check)
+static void show_secure_check(struct cli *cli, const struct value *check)
 {
     const struct value *without_key = value_get_array(check, "without_key");
-    const char *discord;
+    const char *mismatch;
 
     if (value_is_true(check, "secured")) {
         fputs("The cluster is secured already.\n", cli->io->out);
-        show_never_up(cli, check, "are");
+        show_members_never_up(cli, check, "are");
         return;
     }
-    show_refused(cli, check, "would be");
+    show_refused_clients(cli, check, "would be");
     if (without_key != NULL && without_key->len > 0)
         fprintf(cli->io->out,
                 "The cluster cannot be secured yet. No key is registered for %s: a node announces "
                 "its key when it is up at functional level 3.\n",
                 text_value(&cli->arena, without_key));
-    else if (value_get_str(check, "discord", SIZE_MAX, &discord))
-        fprintf(cli->io->out, "The cluster cannot be secured yet. Node %s: %s.\n", discord,
-                DISCORD_REMEDY);
+    else if (value_get_str(check, "discord", SIZE_MAX, &mismatch))
+        fprintf(cli->io->out, "The cluster cannot be secured yet. Node %s: %s.\n", mismatch,
+                TLS_MISMATCH_REMEDY);
     else
         fputs("To secure the cluster:  holdfast cluster secure\n", cli->io->out);
 }
@@ -104,7 +104,7 @@ int run_cluster_secure(struct cli *cli)
     bool off = cli_has(cli, OPTION_OFF);
     struct change change = {.kind = "cluster", .name = "access"};
     const struct value *check = NULL;
-    const char *discord;
+    const char *mismatch;
     struct call call;
     int status;
 
@@ -115,11 +115,11 @@ int run_cluster_secure(struct cli *cli)
         call_init(&call, "cluster.secure", false);
         call_true(&call, "check");
         if (cli_has(cli, OPTION_CHECK))
-            return cli_show(cli, &call, NULL, show_check);
+            return cli_show(cli, &call, NULL, show_secure_check);
         check = cli_call_quietly(cli, &call);
     }
-    if (!value_is_true(check, "secured") && value_get_str(check, "discord", SIZE_MAX, &discord)) {
-        cli_report(cli, "cluster secure", ERROR_INVALID_STATE, discord, DISCORD_REMEDY);
+    if (!value_is_true(check, "secured") && value_get_str(check, "discord", SIZE_MAX, &mismatch)) {
+        cli_report(cli, "cluster secure", ERROR_INVALID_STATE, mismatch, TLS_MISMATCH_REMEDY);
         return CLI_FAILED;
     }
     change.doing = change.done =
@@ -130,6 +130,6 @@ int run_cluster_secure(struct cli *cli)
     status = cli_change(cli, &call, CLI_DONE, &change);
     if (status == CLI_DONE && check != NULL && !value_is_true(check, "secured") &&
         !cli_has(cli, OPTION_JSON))
-        show_refused(cli, check, "are now");
+        show_refused_clients(cli, check, "are now");
     return status;
 }

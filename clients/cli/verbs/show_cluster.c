@@ -81,7 +81,7 @@ void show_group_table(const struct cli *cli, struct arena *a, const struct value
     t.outdated = cli->outdated;
     for (uint32_t i = 0; i < groups->len; i++) {
         const struct value *group = &groups->items[i];
-        if (member_is_unremarkable(group))
+        if (member_needs_no_row(group))
             continue;
         table_add(&t, text_field(a, group, "name"));
         table_add_state(&t, group, "state");
@@ -141,8 +141,8 @@ static void status_print_json(struct cli *cli, const struct value *status,
  * tables show which nodes were Up and which services were Online at that time. */
 static const char *text_tables(struct arena *a, const struct value *copy)
 {
-    return replica_is_old(copy) ? arena_printf(a, "\nAs it was %s:\n\n", replica_age(a, copy))
-                                : "\n";
+    return replica_is_stale(copy) ? arena_printf(a, "\nAs it was %s:\n\n", replica_age(a, copy))
+                                  : "\n";
 }
 
 static void status_print(struct cli *cli, const struct value *status,
@@ -152,7 +152,7 @@ static void status_print(struct cli *cli, const struct value *status,
     const struct value *copy = value_get_map(status, "copy");
     FILE *out = cli->io->out;
 
-    if (replica_is_unread(copy)) {
+    if (replica_is_not_loaded(copy)) {
         fprintf(out, "cluster %s: node %s waits for a quorum\n",
                 style_text(cli, a, STYLE_HEAD, text_field(a, copy, "cluster")),
                 text_field(a, copy, "node"));
@@ -184,7 +184,7 @@ int run_cluster_status(struct cli *cli)
 
     if (exit != CLI_DONE)
         return exit;
-    cli_tell_silent(cli);
+    cli_warn_of_silent_nodes(cli);
     cli->outdated = status_quorum_is_lost(status);
     warnings_read(&warnings, cli, status);
     if (cli_has(cli, OPTION_JSON))

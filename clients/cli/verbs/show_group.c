@@ -16,7 +16,7 @@ int run_group_list(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, groups);
-    cli_note_outdated(cli);
+    cli_check_staleness(cli);
     show_group_table(cli, &cli->arena, groups->type == VALUE_ARRAY ? groups : NULL);
     return CLI_DONE;
 }
@@ -99,7 +99,7 @@ static const char *text_note(struct arena *a, const struct value *resource)
         note = arena_printf(a, "being stopped: %s", text_field(a, resource, "obstacle"));
     else if (text_is_known(text_field(a, resource, "unused")))
         note = text_field(a, resource, "unused");
-    else if (outcome_stayed(resource) != NULL)
+    else if (find_unstopped_resource(resource) != NULL)
         note = arena_printf(a, "could not be stopped: %s", note);
     else if (value_number(resource, "code") == 0 &&
              text_is_known(text_field(a, resource, "role_text")))
@@ -195,7 +195,7 @@ int run_group_show(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, group);
-    cli_note_outdated(cli);
+    cli_check_staleness(cli);
     state = text_state_as_known(a, group, "state", cli->outdated);
     fprintf(cli->io->out, "group %s: %s on %s%s\n", text_field(a, group, "name"),
             style_text(cli, a, style_of_state(state), state), text_owner(a, group),

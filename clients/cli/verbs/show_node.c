@@ -14,7 +14,7 @@ int run_node_list(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, nodes);
-    cli_note_outdated(cli);
+    cli_check_staleness(cli);
     show_node_table(cli, &cli->arena, nodes->type == VALUE_ARRAY ? nodes : NULL);
     return CLI_DONE;
 }

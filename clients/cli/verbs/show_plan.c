@@ -11,7 +11,7 @@ static const struct {
              [DIFFERENCE_DELETED] = {"-", STYLE_BAD},
              [DIFFERENCE_KEPT] = {"?", STYLE_PLAIN}};
 
-static const char *shown_value(struct arena *a, const struct value *v)
+static const char *text_toml_value(struct arena *a, const struct value *v)
 {
     struct bytes text = BYTES_INIT;
     const char *clean;
@@ -24,7 +24,7 @@ static const char *shown_value(struct arena *a, const struct value *v)
     return clean;
 }
 
-static const char *remark(const struct planned *p, const struct difference *d)
+static const char *difference_remark(const struct planned *p, const struct difference *d)
 {
     if (d->kind == DIFFERENCE_KEPT)
         return ": kept; --delete would delete it";
@@ -42,18 +42,18 @@ static void print_difference(struct cli *cli, const struct planned *p, const str
 
     fprintf(cli->io->out, "%s%s\n",
             style_text(cli, &a, kinds[d->kind].style, text_clean(&a, head, strlen(head))),
-            remark(p, d));
+            difference_remark(p, d));
     VALUE_EACH (setting, &d->settings) {
         fprintf(cli->io->out, "    %s = ", text_field(&a, setting, "name"));
         if (d->kind != DIFFERENCE_NEW)
-            fprintf(cli->io->out, "%s -> ", shown_value(&a, value_get(setting, "from")));
-        fprintf(cli->io->out, "%s\n", shown_value(&a, value_get(setting, "to")));
+            fprintf(cli->io->out, "%s -> ", text_toml_value(&a, value_get(setting, "from")));
+        fprintf(cli->io->out, "%s\n", text_toml_value(&a, value_get(setting, "to")));
     }
     arena_release(&a);
 }
 
-static const char *place_text(struct arena *a, const struct value *effect, const char *state,
-                              const char *owner)
+static const char *placement_text(struct arena *a, const struct value *effect, const char *state,
+                                  const char *owner)
 {
     if (value_text(effect, state)[0] == '\0')
         return NULL;
@@ -79,8 +79,8 @@ static void print_effects(struct cli *cli, const struct value *effects)
         const struct value *e = &effects->pairs[i].value;
 
         table_add(&t, text_field(a, e, "name"));
-        table_add(&t, place_text(a, e, "state_before", "owner_before"));
-        table_add_styled(&t, place_text(a, e, "state", "owner"),
+        table_add(&t, placement_text(a, e, "state_before", "owner_before"));
+        table_add_styled(&t, placement_text(a, e, "state", "owner"),
                          style_of_state(text_field(a, e, "state")));
         table_add(&t, text_field(a, e, "wait"));
     }

@@ -9,7 +9,8 @@
 
 enum { VALUE_WIDTH = 28 }; /* Wide enough for all values except command lines. */
 
-static struct property_shown *find(struct property_shown *list, unsigned count, const char *name)
+static struct property_shown *find_property(struct property_shown *list, unsigned count,
+                                            const char *name)
 {
     for (unsigned i = 0; i < count; i++)
         if (name_equal(list[i].pair->key.str, name))
@@ -28,19 +29,20 @@ static const char *text_list(struct arena *a, const struct value *v)
     return text;
 }
 
-static bool is_preset(const struct property_info *info, const struct value *v)
+static bool is_default_value(const struct property_info *info, const struct value *v)
 {
     if (info->kind == SETTING_DWORD)
         return v->type == VALUE_UINT && v->uint == info->preset;
     return (v->type == VALUE_STR || v->type == VALUE_ARRAY) && v->len == 0;
 }
 
-static void describe(struct arena *a, const struct property_info *info, struct property_shown *p)
+static void describe_property(struct arena *a, const struct property_info *info,
+                              struct property_shown *p)
 {
     const struct value *v = &p->pair->value;
 
     p->description = info->description;
-    p->origin = p->missing || (!info->own && is_preset(info, v)) ? "default" : "set";
+    p->origin = p->missing || (!info->own && is_default_value(info, v)) ? "default" : "set";
     if (p->missing && info->required)
         p->origin = "needed";
     if (info->kind == SETTING_DWORD && v->type == VALUE_UINT && v->uint <= UINT32_MAX)
@@ -51,7 +53,7 @@ static void describe(struct arena *a, const struct property_info *info, struct p
         p->value = text_list(a, v);
 }
 
-static const struct value_pair *preset_pair(struct arena *a, const struct property_info *info)
+static const struct value_pair *default_pair(struct arena *a, const struct property_info *info)
 {
     struct value_pair *pair = arena_alloc(a, sizeof *pair);
 
@@ -65,8 +67,8 @@ static const struct value_pair *preset_pair(struct arena *a, const struct proper
     return pair;
 }
 
-static void add(struct arena *a, struct property_shown *list, unsigned *count,
-                const struct value_pair *pair)
+static void add_property(struct arena *a, struct property_shown *list, unsigned *count,
+                         const struct value_pair *pair)
 {
     list[(*count)++] = (struct property_shown){
         .pair = pair, .value = text_value(a, &pair->value), .origin = "", .description = ""};
@@ -79,26 +81,26 @@ static void add_fields(struct arena *a, const struct value *object,
     for (; fields != NULL && fields->name != NULL; fields++) {
         for (uint32_t i = 0; object->type == VALUE_MAP && i < object->len; i++) {
             if (!value_is_str(&object->pairs[i].key, fields->name) ||
-                find(list, *count, fields->name) != NULL)
+                find_property(list, *count, fields->name) != NULL)
                 continue;
-            add(a, list, count, &object->pairs[i]);
+            add_property(a, list, count, &object->pairs[i]);
             list[*count - 1].description = fields->description;
         }
     }
 }
 
 /* Add the properties of the object's type that were never set. */
-static void add_missing(struct arena *a, const char *noun, const struct type *type,
-                        struct property_shown *list, unsigned *count)
+static void add_unset_properties(struct arena *a, const char *noun, const struct type *type,
+                                 struct property_shown *list, unsigned *count)
 {
     struct property_info info;
 
     for (unsigned i = 0; property_at(noun, type, i, &info) && info.own; i++) {
-        if (find(list, *count, info.name) != NULL)
+        if (find_property(list, *count, info.name) != NULL)
             continue;
-        add(a, list, count, preset_pair(a, &info));
+        add_property(a, list, count, default_pair(a, &info));
         list[*count - 1].missing = true;
-        describe(a, &info, &list[*count - 1]);
+        describe_property(a, &info, &list[*count - 1]);
     }
 }
 
@@ -114,8 +116,8 @@ static bool is_pending(const struct value *object, const char *name)
     return false;
 }
 
-unsigned properties_of(struct cli *cli, const char *noun, const struct value *object,
-                       const struct property_field *fields, struct property_shown **ret)
+unsigned properties_collect(struct cli *cli, const char *noun, const struct value *object,
+                            const struct property_field *fields, struct property_shown **ret)
 {
     const struct value *properties = value_get_map(object, "properties");
     const struct type *type = type_of_resource(cli, object);
@@ -133,12 +135,12 @@ unsigned properties_of(struct cli *cli, const char *noun, const struct value *ob
 
         if (key->type != VALUE_STR)
             continue;
-        add(a, *ret, &count, &properties->pairs[i]);
+        add_property(a, *ret, &count, &properties->pairs[i]);
         if (property_find(noun, type, key->str, &info))
-            describe(a, &info, &(*ret)[count - 1]);
+            describe_property(a, &info, &(*ret)[count - 1]);
     }
     add_fields(a, object, fields, *ret, &count);
-    add_missing(a, noun, type, *ret, &count);
+    add_unset_properties(a, noun, type, *ret, &count);
     for (unsigned i = 0; i < count; i++)
         if (is_pending(object, (*ret)[i].pair->key.str))
             (*ret)[i].origin = "pending";
@@ -147,7 +149,7 @@ unsigned properties_of(struct cli *cli, const char *noun, const struct value *ob
 
 /* Get the text of a property that has several lines, like a script in CommandLine; NULL: it has
  * only one. */
-static const char *text_with_lines(const struct property_shown *p)
+static const char *multiline_text(const struct property_shown *p)
 {
     const struct value *v = &p->pair->value;
     const char *end = v->type == VALUE_STR ? strchr(v->str, '\n') : NULL;
@@ -156,10 +158,10 @@ static const char *text_with_lines(const struct property_shown *p)
 }
 
 /* Print a text of several lines below the name of its property. */
-static void print_lines(const struct cli *cli, struct arena *a, const char *indent,
-                        const struct property_shown *p)
+static void print_multiline_property(const struct cli *cli, struct arena *a, const char *indent,
+                                     const struct property_shown *p)
 {
-    const char *text = text_with_lines(p);
+    const char *text = multiline_text(p);
 
     text += strspn(text, "\n");
     fprintf(cli->io->out, "%s%s:\n", indent, text_value(a, &p->pair->key));
@@ -189,9 +191,9 @@ bool properties_print_pending(struct cli *cli, struct arena *a, const char *inde
         if (p.pair->value.type == VALUE_NIL)
             p.value = "(not set)";
         else if (property_find("resource", type, name, &info))
-            describe(a, &info, &p);
-        if (text_with_lines(&p) != NULL)
-            print_lines(cli, a, arena_printf(a, "%s  ", indent), &p);
+            describe_property(a, &info, &p);
+        if (multiline_text(&p) != NULL)
+            print_multiline_property(cli, a, arena_printf(a, "%s  ", indent), &p);
         else
             fprintf(cli->io->out, "%s  %s  %s\n", indent, name, p.value);
     }
@@ -209,12 +211,12 @@ void properties_print(const struct cli *cli, struct arena *a, const char *indent
     t.indent = indent;
     for (unsigned i = 0; i < count; i++) {
         table_add(&t, text_value(a, &list[i].pair->key));
-        table_add(&t, text_with_lines(&list[i]) != NULL ? "(below)" : list[i].value);
+        table_add(&t, multiline_text(&list[i]) != NULL ? "(below)" : list[i].value);
         table_add(&t, list[i].origin);
         table_add(&t, list[i].description);
     }
     table_print(&t, cli);
     for (unsigned i = 0; i < count; i++)
-        if (text_with_lines(&list[i]) != NULL)
-            print_lines(cli, a, indent, &list[i]);
+        if (multiline_text(&list[i]) != NULL)
+            print_multiline_property(cli, a, indent, &list[i]);
 }

@@ -66,7 +66,7 @@ int run_resource_list(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, list);
-    cli_note_outdated(cli);
+    cli_check_staleness(cli);
     show_resource_table(cli, &cli->arena, list->type == VALUE_ARRAY ? list : NULL);
     return CLI_DONE;
 }
@@ -74,7 +74,7 @@ int run_resource_list(struct cli *cli)
 static void show_properties(struct cli *cli, const struct value *resource)
 {
     struct property_shown *list;
-    unsigned count = properties_of(cli, "resource", resource, NULL, &list);
+    unsigned count = properties_collect(cli, "resource", resource, NULL, &list);
 
     if (count == 0)
         return;
@@ -112,7 +112,7 @@ int run_resource_show(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, r);
-    cli_note_outdated(cli);
+    cli_check_staleness(cli);
     state = text_state_as_known(a, r, "state", cli->outdated);
     fprintf(cli->io->out, "resource %s: %s on %s%s\n", text_field(a, r, "name"),
             style_text(cli, a, style_of_state(state), state), text_owner(a, r),

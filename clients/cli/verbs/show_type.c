@@ -109,8 +109,8 @@ static void add_property(struct table *t, struct arena *a, const struct property
 
     table_add(t, info->name);
     table_add(t, kinds[info->kind]);
-    table_add(t, info->required ? "(needed)" : property_preset(a, info));
-    table_add(t, property_values(a, info));
+    table_add(t, info->required ? "(needed)" : property_default_text(a, info));
+    table_add(t, property_syntax_text(a, info));
     table_add(t, arena_printf(a, "%s%s", info->secret ? "(secret) " : "", info->description));
 }
 
@@ -180,7 +180,7 @@ static const char *text_instruction(struct arena *a, const struct type *type)
     if (!type_takes_instruction(type))
         return "none";
     return arena_printf(a, "--set %s=%s%s with offline or move", type->alias,
-                        property_values(a, &info), type->instruction_is_text ? "|TEXT" : "");
+                        property_syntax_text(a, &info), type->instruction_is_text ? "|TEXT" : "");
 }
 
 static void show_facts(const struct cli *cli, struct arena *a, const struct type *type,

@@ -11,7 +11,7 @@
 static const char ENTRY_PREFIX[] = "token:";
 
 /* Get the name of a token without the prefix of its entry, under which events show it. */
-static const char *plain_name(const char *name)
+static const char *strip_token_prefix(const char *name)
 {
     size_t len = strlen(ENTRY_PREFIX);
 
@@ -22,7 +22,7 @@ int run_token_create(struct cli *cli)
 {
     bool full = cli_has(cli, OPTION_FULL), operate = cli_has(cli, OPTION_OPERATE);
     const char *access = full ? "full" : operate ? "operate" : "read";
-    const char *name = plain_name(cli->operand);
+    const char *name = strip_token_prefix(cli->operand);
     const char *about = arena_printf(&cli->arena, "token %s", name);
     const char *servers = NULL;
     const struct value *result;
@@ -35,7 +35,7 @@ int run_token_create(struct cli *cli)
     if (operate && cli_has(cli, OPTION_CLIENT_FILE))
         return cli_usage(cli, "ClusAPI.dll needs full access for each change: give --full, or "
                               "--read for a program that only reads");
-    int status = cli_has(cli, OPTION_CLIENT_FILE) ? client_file_begin(cli, &servers) : CLI_DONE;
+    int status = cli_has(cli, OPTION_CLIENT_FILE) ? client_file_build(cli, &servers) : CLI_DONE;
     if (status != CLI_DONE)
         return status;
     if (bearer_make(&token) != 0 || !bearer_digest(token.text, &digest)) {
@@ -73,7 +73,7 @@ static void show_tokens(const struct cli *cli, struct arena *a, const struct val
 
     table_init(&t, a, columns, 4);
     VALUE_EACH (e, tokens) {
-        table_add(&t, plain_name(text_field(a, e, "name")));
+        table_add(&t, strip_token_prefix(text_field(a, e, "name")));
         table_add_access(&t, a, e);
         table_add(&t, text_field(a, e, "by"));
         table_add(&t, text_last_seen(a, value_get_map(e, "last_seen")));
@@ -105,7 +105,7 @@ int run_token_list(struct cli *cli)
 
 int run_token_revoke(struct cli *cli)
 {
-    const char *name = plain_name(cli->operand);
+    const char *name = strip_token_prefix(cli->operand);
     struct change change = {.kind = "token", .name = name, .doing = "revoked", .done = "revoked"};
     struct call call;
 

@@ -22,14 +22,14 @@ static const char *text_or_null(struct arena *a, const struct value *item, const
     return text_is_known(text) ? text : NULL;
 }
 
-static void add_item(struct warnings *w, struct cli *cli, const struct value *status,
-                     const struct value *item)
+static void add_attention_item(struct warnings *w, struct cli *cli, const struct value *status,
+                               const struct value *item)
 {
     struct arena *a = &cli->arena;
     const struct warning one = {.urgent = !field_equals(item, "severity", "notice"),
                                 .text = text_field(a, item, "text"),
                                 .remedy = text_or_null(a, item, "advice"),
-                                .does = text_or_null(a, item, "does")};
+                                .reaction = text_or_null(a, item, "does")};
 
     if (field_equals(item, "kind", "no-quorum"))
         warnings_add_no_quorum(w, cli, status, one);
@@ -48,7 +48,7 @@ void warnings_read(struct warnings *w, struct cli *cli, const struct value *stat
     *w = (struct warnings){0};
     if (items != NULL) {
         VALUE_EACH (item, items)
-            add_item(w, cli, status, item);
+            add_attention_item(w, cli, status, item);
         return;
     }
     warnings_add_from_status(w, cli, status);
@@ -74,8 +74,8 @@ void warnings_print(const struct warnings *w, const struct cli *cli, struct aren
                                         one->remedy == NULL ? "" : one->remedy);
         fprintf(cli->io->out, "%s\n",
                 style_text(cli, a, one->urgent ? STYLE_BAD : STYLE_BUSY, line));
-        if (one->does != NULL)
-            fprintf(cli->io->out, "  Holdfast %s\n", one->does);
+        if (one->reaction != NULL)
+            fprintf(cli->io->out, "  Holdfast %s\n", one->reaction);
     }
 }
 

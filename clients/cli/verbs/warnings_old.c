@@ -6,47 +6,48 @@
 #include "base/format/shell_quote.h"
 #include "clients/cli/verbs/warnings.h"
 
-static void urge(struct warnings *w, const char *text, const char *remedy)
+static void add_urgent(struct warnings *w, const char *text, const char *remedy)
 {
     warnings_add(w, (struct warning){.urgent = true, .text = text, .remedy = remedy});
 }
 
-static void note(struct warnings *w, const char *text, const char *remedy)
+static void add_notice(struct warnings *w, const char *text, const char *remedy)
 {
     warnings_add(w, (struct warning){.text = text, .remedy = remedy});
 }
 
-static bool is_down(const struct value *node)
+static bool node_is_down(const struct value *node)
 {
     return field_equals(node, "state", "Down");
 }
 
-static void find_node(struct warnings *w, struct arena *a, const struct value *node)
+static void add_node_warnings(struct warnings *w, struct arena *a, const struct value *node)
 {
     const char *name = text_field(a, node, "name");
     const char *why = arena_printf(a, "`holdfast why %s`", shell_operand(name).text);
     uint64_t until_ms = value_number(node, "quarantined_until_ms");
 
-    if (is_down(node))
-        urge(w, arena_printf(a, "node %s has been Down%s", name, text_for(a, node)), why);
+    if (node_is_down(node))
+        add_urgent(w, arena_printf(a, "node %s has been Down%s", name, text_for(a, node)), why);
     if (value_is_true(node, "disk_low"))
-        urge(w, arena_printf(a, "node %s: its disk is full or too slow for the Raft log", name),
-             "free some space in its data directory");
+        add_urgent(w,
+                   arena_printf(a, "node %s: its disk is full or too slow for the Raft log", name),
+                   "free some space in its data directory");
     else if (node_log_waits(node))
-        urge(w, arena_printf(a, "node %s: its Raft log is stalled", name),
-             "check its disk, and TCP to and from the other nodes");
+        add_urgent(w, arena_printf(a, "node %s: its Raft log is stalled", name),
+                   "check its disk, and TCP to and from the other nodes");
     if (field_equals(node, "drain", "in-progress"))
-        note(w, arena_printf(a, "node %s is being drained", name), NULL);
+        add_notice(w, arena_printf(a, "node %s is being drained", name), NULL);
     if (field_equals(node, "drain", "failed"))
-        urge(w, arena_printf(a, "node %s could not be drained", name), why);
+        add_urgent(w, arena_printf(a, "node %s could not be drained", name), why);
     if (until_ms != 0)
-        urge(w,
-             arena_printf(a, "node %s is in quarantine, which ends %s", name,
-                          text_in(a, clock_wall_ms(), until_ms)),
-             why);
+        add_urgent(w,
+                   arena_printf(a, "node %s is in quarantine, which ends %s", name,
+                                text_in(a, clock_wall_ms(), until_ms)),
+                   why);
 }
 
-static void find_votes(struct warnings *w, struct arena *a, const struct value *nodes)
+static void add_quorum_warning(struct warnings *w, struct arena *a, const struct value *nodes)
 {
     unsigned voters = 0, up = 0;
 
@@ -54,29 +55,29 @@ static void find_votes(struct warnings *w, struct arena *a, const struct value *
         bool votes = field_equals(node, "role", "voter");
 
         voters += votes;
-        up += votes && !is_down(node);
+        up += votes && !node_is_down(node);
     }
     if (up == voters / 2 + 1 && up < voters)
-        note(w,
-             arena_printf(a, "%u of %u voters are up: one more failure would lose quorum", up,
-                          voters),
-             "bring back the nodes that are Down");
+        add_notice(w,
+                   arena_printf(a, "%u of %u voters are up: one more failure would lose quorum", up,
+                                voters),
+                   "bring back the nodes that are Down");
 }
 
-static void find_group(struct warnings *w, struct arena *a, const struct value *group)
+static void add_group_warnings(struct warnings *w, struct arena *a, const struct value *group)
 {
     const char *name = text_field(a, group, "name"), *state = text_field(a, group, "state");
     const char *wait = text_field(a, value_get_map(group, "operation"), "wait_text");
     const char *why = arena_printf(a, "`holdfast why %s`", shell_operand(name).text);
-    bool wanted = strcmp(text_persistent(a, group), "Online") == 0;
+    bool desired = strcmp(text_persistent(a, group), "Online") == 0;
 
-    if (strcmp(state, "Failed") == 0 || (wanted && strcmp(state, "Offline") == 0))
-        urge(w,
-             arena_printf(a, "group %s has been %s%s%s", name, state, text_for(a, group),
-                          wanted ? " and should be Online" : ""),
-             why);
+    if (strcmp(state, "Failed") == 0 || (desired && strcmp(state, "Offline") == 0))
+        add_urgent(w,
+                   arena_printf(a, "group %s has been %s%s%s", name, state, text_for(a, group),
+                                desired ? " and should be Online" : ""),
+                   why);
     if (text_is_known(wait))
-        note(w, arena_printf(a, "group %s: its operation is queued: %s", name, wait), why);
+        add_notice(w, arena_printf(a, "group %s: its operation is queued: %s", name, wait), why);
 }
 
 void warnings_add_from_status(struct warnings *w, struct cli *cli, const struct value *status)
@@ -92,16 +93,17 @@ void warnings_add_from_status(struct warnings *w, struct cli *cli, const struct 
     if (status_quorum_is_lost(status))
         warnings_add_no_quorum(w, cli, status, lost);
     if (text_is_known(read_only))
-        urge(w, arena_printf(a, "nothing can be changed: %s", read_only), NULL);
+        add_urgent(w, arena_printf(a, "nothing can be changed: %s", read_only), NULL);
     VALUE_EACH (group, value_get(status, "groups"))
-        find_group(w, a, group);
+        add_group_warnings(w, a, group);
     VALUE_EACH (node, nodes)
-        find_node(w, a, node);
+        add_node_warnings(w, a, node);
     if (!status_quorum_is_lost(status))
-        find_votes(w, a, nodes);
+        add_quorum_warning(w, a, nodes);
     if (value_number(status, "level_possible") > value_number(status, "level"))
-        note(w,
-             arena_printf(a, "functional level %s: all nodes support %s",
-                          text_field(a, status, "level"), text_field(a, status, "level_possible")),
-             "when you no longer need to downgrade any node: `holdfast cluster update-level`");
+        add_notice(
+            w,
+            arena_printf(a, "functional level %s: all nodes support %s",
+                         text_field(a, status, "level"), text_field(a, status, "level_possible")),
+            "when you no longer need to downgrade any node: `holdfast cluster update-level`");
 }

@@ -9,22 +9,22 @@
 /* Ask which voters are missing. NULL if the node does not report: users who may only read are
  * refused. The answer takes a second or two, because the node asks the others; so do not ask with
  * --json, which programs use often. */
-static const struct value *survey_lost(struct cli *cli)
+static const struct value *read_voter_survey(struct cli *cli)
 {
-    enum { PATIENCE_MS = 4000 };
+    enum { TIMEOUT_MS = 4000 };
     unsigned timeout_ms = cli->timeout_ms;
     const struct value *survey;
 
     if (cli_has(cli, OPTION_JSON))
         return NULL;
-    cli->timeout_ms = PATIENCE_MS;
+    cli->timeout_ms = TIMEOUT_MS;
     survey = cli_read_quietly(cli, "cluster.survey", NULL);
     cli->timeout_ms = timeout_ms;
     return survey;
 }
 
 /* Returns whether `list`, which may be NULL, has an object with the `id` of `node`. */
-static bool lists_node(const struct value *list, const struct value *node)
+static bool list_has_node(const struct value *list, const struct value *node)
 {
     VALUE_EACH (item, list)
         if (value_number(item, "id") == value_number(node, "id"))
@@ -34,8 +34,8 @@ static bool lists_node(const struct value *list, const struct value *node)
 
 /* List the voters that do not answer: "n2 (10.0.0.2:7400), n3 (10.0.0.3:7400)". A voter in
  * `refusals` counts as answering. Returns NULL if the voters are not known. */
-static const char *find_missing(struct arena *a, const struct value *survey,
-                                const struct value *refusals)
+static const char *list_missing_voters(struct arena *a, const struct value *survey,
+                                       const struct value *refusals)
 {
     const struct value *members = value_get_array(survey, "members");
     const char *list = "";
@@ -43,7 +43,7 @@ static const char *find_missing(struct arena *a, const struct value *survey,
     VALUE_EACH (m, members) {
         const char *name = text_field(a, m, "name"), *address = text_field(a, m, "address");
         if (!value_is_true(m, "dropped") || value_is_true(m, "reached") ||
-            !field_equals(m, "role", "voter") || lists_node(refusals, m))
+            !field_equals(m, "role", "voter") || list_has_node(refusals, m))
             continue;
         if (strcmp(name, "-") == 0)
             name = arena_printf(a, "node %s", text_field(a, m, "id"));
@@ -58,11 +58,11 @@ static const char *find_missing(struct arena *a, const struct value *survey,
 
 /* Get the remedy for the voters that are missing; `otherwise` if these are not known. The advice to
  * give up their data comes last: they may be about to start. */
-static const char *remedy_for_missing(struct cli *cli, const struct value *status,
-                                      const char *otherwise)
+static const char *remedy_for_missing_voters(struct cli *cli, const struct value *status,
+                                             const char *otherwise)
 {
     const struct value *refusals = value_get_array(status, "refused_by");
-    const char *missing = find_missing(&cli->arena, survey_lost(cli), refusals);
+    const char *missing = list_missing_voters(&cli->arena, read_voter_survey(cli), refusals);
     bool refused = refusals != NULL && refusals->len > 0;
 
     if (missing == NULL)
@@ -84,16 +84,16 @@ void warnings_add_no_quorum(struct warnings *w, struct cli *cli, const struct va
     const struct value *copy = value_get_map(status, "copy");
     struct arena *a = &cli->arena;
 
-    lost.remedy = remedy_for_missing(cli, status, lost.remedy);
+    lost.remedy = remedy_for_missing_voters(cli, status, lost.remedy);
     warnings_add(w, lost);
-    if (!replica_is_old(copy))
+    if (!replica_is_stale(copy))
         return;
-    if (!replica_is_unread(copy)) {
+    if (!replica_is_not_loaded(copy)) {
         const char *text = arena_printf(
             a, "what follows is what node %s knew %s; the cluster state may have changed since",
             text_field(a, copy, "node"), replica_age(a, copy));
         warnings_add(w, (struct warning){.urgent = true, .text = text});
     }
-    if (!replica_is_unread(copy) || replica_runs_services(copy))
-        warnings_add(w, (struct warning){.urgent = true, .text = replica_services(a, copy)});
+    if (!replica_is_not_loaded(copy) || replica_runs_services(copy))
+        warnings_add(w, (struct warning){.urgent = true, .text = replica_services_text(a, copy)});
 }

@@ -57,7 +57,7 @@ static void show_reply(struct cli *cli, struct arena *a, const struct value *rep
         fprintf(out, "the operation would be refused: %s", text_field(a, reply, "message"));
     if (has_detail)
         fprintf(out, ": %s", detail);
-    fprintf(out, "%s (%u %s)\n", suggest_after(cli, NULL, code, &reason), code,
+    fprintf(out, "%s (%u %s)\n", suggest_for_refusal(cli, NULL, code, &reason), code,
             text_field(a, reply, "name"));
 }
 
@@ -167,7 +167,7 @@ static void tell_when(struct cli *cli)
     const struct value *settings =
         cli_has(cli, OPTION_STALE) ? cli_read_quietly(cli, "cluster.get", NULL) : NULL;
 
-    if (replica_is_old(value_get_map(settings, "copy")))
+    if (replica_is_stale(value_get_map(settings, "copy")))
         fputs("! there is no quorum now: this is what would happen once quorum is restored\n",
               cli->io->out);
 }

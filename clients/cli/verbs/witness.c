@@ -35,7 +35,7 @@ struct setup {
     const struct value *answer; /* Of the last step. */
 };
 
-static int refuse(const struct setup *s, const char *message, const char *advice)
+static int refuse_change(const struct setup *s, const char *message, const char *advice)
 {
     cli_report(s->cli, ABOUT, ERROR_INVALID_STATE, message, advice);
     return CLI_FAILED;
@@ -67,7 +67,7 @@ static int read_status(struct setup *s)
     return CLI_DONE;
 }
 
-static int step(struct setup *s, unsigned host, const char *name)
+static int run_step(struct setup *s, unsigned host, const char *name)
 {
     struct cli *cli = s->cli;
     struct call call;
@@ -88,16 +88,16 @@ static int step(struct setup *s, unsigned host, const char *name)
                     &s->answer);
 }
 
-static bool try_step(struct setup *s, unsigned host, const char *name)
+static bool run_step_quietly(struct setup *s, unsigned host, const char *name)
 {
     s->cli->quiet = true;
-    int status = step(s, host, name);
+    int status = run_step(s, host, name);
     s->cli->quiet = false;
     return status == CLI_DONE;
 }
 
 /* Set the registry value, which must not exist; or delete it if `text` is NULL. */
-static int write_setting(struct setup *s, const char *text)
+static int write_witness_setting(struct setup *s, const char *text)
 {
     const struct value *result;
     struct call call;
@@ -122,31 +122,31 @@ static int write_setting(struct setup *s, const char *text)
 /* --------------------------------------------------------------------- waiting */
 
 /* Return whether both nodes could run the witness `uuid` without quorum; "": neither runs any. */
-static bool hosts_know(struct setup *s, const char *uuid)
+static bool hosts_have_witness(struct setup *s, const char *uuid)
 {
     for (unsigned i = 0; i < 2; i++)
-        if (!try_step(s, i, "status") || !field_equals(s->answer, "uuid", uuid))
+        if (!run_step_quietly(s, i, "status") || !field_equals(s->answer, "uuid", uuid))
             return false;
     return true;
 }
 
-static bool is_idle(struct setup *s)
+static bool hosts_are_idle(struct setup *s)
 {
     for (unsigned i = 0; i < 2; i++)
-        if (try_step(s, i, "status") ? value_is_true(s->answer, "busy")
-                                     : s->cli->refused == ERROR_RETRY)
+        if (run_step_quietly(s, i, "status") ? value_is_true(s->answer, "busy")
+                                             : s->cli->refused == ERROR_RETRY)
             return false;
     return true;
 }
 
-static bool is_complete(struct setup *s)
+static bool witness_is_ready(struct setup *s)
 {
     return value_is_true(s->witness, "votes") && value_number(s->status, "voters_up") >= 3 &&
-           hosts_know(s, value_text(s->witness, "uuid"));
+           hosts_have_witness(s, value_text(s->witness, "uuid"));
 }
 
 /* An evicted member is no longer listed, but counts as a voter until Raft has removed it. */
-static bool has_lost_vote(struct setup *s)
+static bool witness_has_lost_vote(struct setup *s)
 {
     uint64_t listed = 0;
 
@@ -155,9 +155,9 @@ static bool has_lost_vote(struct setup *s)
     return listed == value_number(s->status, "voters");
 }
 
-static bool is_forgotten(struct setup *s)
+static bool hosts_dropped_witness(struct setup *s)
 {
-    return hosts_know(s, "");
+    return hosts_have_witness(s, "");
 }
 
 static int wait_until(struct setup *s, bool (*is_done)(struct setup *), const char *otherwise)
@@ -179,16 +179,17 @@ static int wait_until(struct setup *s, bool (*is_done)(struct setup *), const ch
 
 /* -------------------------------------------------------------------- removing */
 
-static int evict(struct setup *s)
+static int evict_witness(struct setup *s)
 {
     const struct value *result;
     struct call call;
 
     if (s->down != NULL && field_equals(s->member, "role", "voter"))
-        return refuse(s,
-                      arena_printf(&s->cli->arena,
-                                   "%s is down, so quorum may depend on the witness", s->down),
-                      "start that node, or evict it if it is permanently lost");
+        return refuse_change(s,
+                             arena_printf(&s->cli->arena,
+                                          "%s is down, so quorum may depend on the witness",
+                                          s->down),
+                             "start that node, or evict it if it is permanently lost");
     call_init(&call, "node.evict", true);
     call_str(&call, "name", WITNESS_NAME);
     return cli_call(s->cli, &call, ABOUT, &s->cli->arena, &result);
@@ -204,14 +205,15 @@ static int remove_witness(const struct setup *from, bool is_inspected)
 
     s.disk = value_text(s.witness, "disk");
     s.uuid = value_text(s.witness, "uuid");
-    int status = s.member != NULL ? evict(&s) : CLI_DONE;
+    int status = s.member != NULL ? evict_witness(&s) : CLI_DONE;
     if (status == CLI_DONE)
-        status = wait_until(&s, has_lost_vote, "the evicted witness still has its vote");
+        status = wait_until(&s, witness_has_lost_vote, "the evicted witness still has its vote");
     if (status == CLI_DONE)
-        status = write_setting(&s, NULL);
+        status = write_witness_setting(&s, NULL);
     if (status == CLI_DONE && works)
-        status = wait_until(&s, is_forgotten, "a node still uses the former witness disk");
-    if (status == CLI_DONE && !(works && (try_step(&s, 0, "wipe") || try_step(&s, 1, "wipe"))) &&
+        status = wait_until(&s, hosts_dropped_witness, "a node still uses the former witness disk");
+    if (status == CLI_DONE &&
+        !(works && (run_step_quietly(&s, 0, "wipe") || run_step_quietly(&s, 1, "wipe"))) &&
         !is_inspected)
         fprintf(s.cli->io->err,
                 "! the former witness disk %s may still be reserved: before you reuse it, see "
@@ -222,19 +224,19 @@ static int remove_witness(const struct setup *from, bool is_inspected)
 
 /* ---------------------------------------------------------------------- adding */
 
-static int inspect(struct setup *s)
+static int inspect_disk(struct setup *s)
 {
-    int status = step(s, 0, "inspect");
+    int status = run_step(s, 0, "inspect");
 
     if (status != CLI_DONE)
         return status;
     const char *key = value_text(s->answer, "key");
     s->disk = value_text(s->answer, "disk");
     s->uuid = value_text(s->answer, "uuid");
-    status = step(s, 1, "inspect");
+    status = run_step(s, 1, "inspect");
     if (status == CLI_DONE && strcmp(key, value_text(s->answer, "key")) != 0)
-        return refuse(s, "the nodes have different files " WITNESS_NAME ".key",
-                      "copy the witness's key and certificate from one node to the other");
+        return refuse_change(s, "the nodes have different files " WITNESS_NAME ".key",
+                             "copy the witness's key and certificate from one node to the other");
     return status;
 }
 
@@ -243,11 +245,11 @@ static int test_port(struct setup *s)
     int status = CLI_DONE;
 
     for (unsigned i = 0; i < 2 && status == CLI_DONE; i++) {
-        status = step(s, i, "listen");
+        status = run_step(s, i, "listen");
         if (status != CLI_DONE)
             break;
         s->address = value_text(s->answer, "address");
-        status = step(s, 1 - i, "dial");
+        status = run_step(s, 1 - i, "dial");
     }
     return status;
 }
@@ -263,16 +265,16 @@ static int prepare_disk(struct setup *s)
     int status = cli_invite_node(s->cli, WITNESS_NAME, &s->token);
 
     for (size_t i = 0; i < sizeof steps / sizeof steps[0] && status == CLI_DONE; i++) {
-        status = step(s, steps[i].host, steps[i].name);
+        status = run_step(s, steps[i].host, steps[i].name);
         s->forgets |= status == CLI_DONE && value_is_true(s->answer, "forgets");
     }
     if (status != CLI_DONE)
-        (void)try_step(s, 0, "release");
+        (void)run_step_quietly(s, 0, "release");
     return status;
 }
 
 /* A former witness on another disk stays until the new disk has passed its tests. */
-static int install(struct setup *s, bool is_same)
+static int install_witness(struct setup *s, bool is_same)
 {
     bool is_tested = value_number(s->witness, "port") == s->port;
     int status = is_tested ? CLI_DONE : test_port(s);
@@ -284,7 +286,7 @@ static int install(struct setup *s, bool is_same)
     if (status == CLI_DONE && is_same)
         status = prepare_disk(s);
     if (status == CLI_DONE)
-        status = write_setting(
+        status = write_witness_setting(
             s, arena_printf(&s->cli->arena, WITNESS_FORMAT, s->disk, s->port, s->uuid));
     return status;
 }
@@ -292,15 +294,16 @@ static int install(struct setup *s, bool is_same)
 static int check_cluster(const struct setup *s)
 {
     if (value_number(s->status, "level") < WITNESS_LEVEL)
-        return refuse(s, "a witness disk needs functional level 4",
-                      "upgrade both nodes, then run `holdfast cluster update-level`");
+        return refuse_change(s, "a witness disk needs functional level 4",
+                             "upgrade both nodes, then run `holdfast cluster update-level`");
     if (s->node_count == 2 && s->down != NULL)
-        return refuse(s,
-                      arena_printf(&s->cli->arena, "%s is down, and cannot test the disk", s->down),
-                      "start holdfastd there");
+        return refuse_change(
+            s, arena_printf(&s->cli->arena, "%s is down, and cannot test the disk", s->down),
+            "start holdfastd there");
     if (s->node_count != 2 || s->hosts[0] == s->hosts[1])
-        return refuse(s, "a witness disk is for a cluster of exactly two nodes that run groups",
-                      "holdfast node list");
+        return refuse_change(s,
+                             "a witness disk is for a cluster of exactly two nodes that run groups",
+                             "holdfast node list");
     return CLI_DONE;
 }
 
@@ -311,20 +314,21 @@ static int add_witness(struct setup *s)
     if (s->port == 0)
         s->port = s->witness != NULL ? (uint32_t)value_number(s->witness, "port") : WITNESS_PORT;
     if (status == CLI_DONE)
-        status = wait_until(s, is_idle, "an earlier `cluster witness` still waits for a disk");
+        status =
+            wait_until(s, hosts_are_idle, "an earlier `cluster witness` still waits for a disk");
     if (status == CLI_DONE)
-        status = inspect(s);
+        status = inspect_disk(s);
     if (status != CLI_DONE)
         return status;
     bool is_same = field_equals(s->witness, "disk", s->disk);
     bool keeps = value_is_true(s->witness, "member") && !cli_has(s->cli, OPTION_REPLACE);
     if (keeps && (!is_same || value_number(s->witness, "port") != s->port))
-        return refuse(s, "the cluster has a witness with another disk or port",
-                      "add --replace to replace it");
+        return refuse_change(s, "the cluster has a witness with another disk or port",
+                             "add --replace to replace it");
     if (!keeps)
-        status = install(s, is_same);
+        status = install_witness(s, is_same);
     if (status == CLI_DONE)
-        status = wait_until(s, is_complete, "the witness does not vote yet");
+        status = wait_until(s, witness_is_ready, "the witness does not vote yet");
     if (status == CLI_DONE && s->forgets)
         fputs("! this storage forgets reservations when it restarts. If it restarts while a node "
               "is paused or frozen, power that node off instead of resuming it\n",
@@ -334,7 +338,7 @@ static int add_witness(struct setup *s)
 
 /* ----------------------------------------------------------------- the command */
 
-static int show(const struct setup *s)
+static int show_witness(const struct setup *s)
 {
     struct arena *a = &s->cli->arena;
     FILE *out = s->cli->io->out;
@@ -380,5 +384,5 @@ int run_cluster_witness(struct cli *cli)
         status = remove_witness(&s, false);
         s.witness = NULL;
     }
-    return status == CLI_DONE ? show(&s) : status;
+    return status == CLI_DONE ? show_witness(&s) : status;
 }

@@ -6,8 +6,8 @@
 #include "clients/cli/call/settle.h"
 #include "clients/cli/output/output.h"
 
-static struct value entry_of(struct arena *a, const struct value *group, const char *reason,
-                             const char *text)
+static struct value group_entry(struct arena *a, const struct value *group, const char *reason,
+                                const char *text)
 {
     struct value entry = tree_map_of(a, "name", tree_find(group, "name"));
 
@@ -20,15 +20,15 @@ static struct value entry_of(struct arena *a, const struct value *group, const c
     return entry;
 }
 
-static bool is_about(const struct value *event, const struct value *group)
+static bool event_is_of_group(const struct value *event, const struct value *group)
 {
     return field_equals(event, "object", "group") &&
            field_equals(event, "name", value_text(group, "name"));
 }
 
 /* A drain that fails records an event for each group that stays, just before its own event. */
-static struct value entry_of_stayed(struct arena *a, const struct value *group,
-                                    const struct value *events)
+static struct value stayed_group_entry(struct arena *a, const struct value *group,
+                                       const struct value *events)
 {
     const char *text = value_text(group, "stays");
     bool has_failed = false;
@@ -37,49 +37,49 @@ static struct value entry_of_stayed(struct arena *a, const struct value *group,
         const struct value *e = &events->items[i];
 
         has_failed |= field_equals(e, "cause", "drain-failed");
-        if (has_failed && is_about(e, group))
-            return entry_of(a, group, value_text(e, "cause"),
-                            text[0] != '\0' ? text : value_text(e, "cause_text"));
+        if (has_failed && event_is_of_group(e, group))
+            return group_entry(a, group, value_text(e, "cause"),
+                               text[0] != '\0' ? text : value_text(e, "cause_text"));
     }
-    return entry_of(a, group, "drain-failed", text);
+    return group_entry(a, group, "drain-failed", text);
 }
 
 /* The cause of a stop is in the event with which the group became Pending. */
-static struct value entry_of_stopped(struct arena *a, const struct value *group,
-                                     const struct value *events)
+static struct value stopped_group_entry(struct arena *a, const struct value *group,
+                                        const struct value *events)
 {
     for (uint32_t i = events != NULL ? events->len : 0; i-- > 0;) {
         const struct value *e = &events->items[i];
 
-        if (is_about(e, group) && field_equals(e, "to", "Pending") &&
+        if (event_is_of_group(e, group) && field_equals(e, "to", "Pending") &&
             !field_equals(e, "from", "Pending"))
-            return entry_of(a, group, value_text(e, "cause"), value_text(e, "cause_text"));
+            return group_entry(a, group, value_text(e, "cause"), value_text(e, "cause_text"));
     }
-    return entry_of(a, group, "drain", "");
+    return group_entry(a, group, "drain", "");
 }
 
 /* Without events, a group that is Failed is assumed to have run before. */
-static struct value entry_of_moved(struct arena *a, const struct value *group,
-                                   const struct value *events)
+static struct value moved_group_entry(struct arena *a, const struct value *group,
+                                      const struct value *events)
 {
     const struct value *first = NULL, *failure = NULL;
 
     if (!field_equals(group, "state", "Failed"))
-        return entry_of(a, group, NULL, NULL);
+        return group_entry(a, group, NULL, NULL);
     VALUE_EACH (e, events) {
-        if (first == NULL && is_about(e, group))
+        if (first == NULL && event_is_of_group(e, group))
             first = e;
         if (event_is_failure(e) && field_equals(e, "group", value_text(group, "name")))
             failure = e;
     }
     const struct value *before = value_get(first, "from");
     if (events != NULL && !value_is_str(before, "Online") && !value_is_str(before, "PartialOnline"))
-        return entry_of(a, group, NULL, NULL);
-    return entry_of(a, group, "failed", failure != NULL ? event_failure_text(a, failure) : "");
+        return group_entry(a, group, NULL, NULL);
+    return group_entry(a, group, "failed", failure != NULL ? event_failure_text(a, failure) : "");
 }
 
-static struct value read_stopped(struct cli *cli, const struct value *listed, uint64_t since_ms,
-                                 const struct value *events)
+static struct value read_stopped_groups(struct cli *cli, const struct value *listed,
+                                        uint64_t since_ms, const struct value *events)
 {
     struct value stopped = TREE_ARRAY;
     const struct value *all;
@@ -97,7 +97,7 @@ static struct value read_stopped(struct cli *cli, const struct value *listed, ui
             value_number(g, "since_ms") < since_ms || value_get(g, "members") != NULL ||
             tree_find_named(listed, name) != NULL)
             continue;
-        tree_append(&cli->arena, &stopped, entry_of_stopped(&cli->arena, g, events));
+        tree_append(&cli->arena, &stopped, stopped_group_entry(&cli->arena, g, events));
     }
     return stopped;
 }
@@ -119,14 +119,14 @@ struct value drain_report_read(struct cli *cli, const char *node, const struct v
     }
     VALUE_EACH (g, groups) {
         if (name_equal(value_text(g, "owner"), node))
-            tree_append(a, &stayed, entry_of_stayed(a, g, events));
+            tree_append(a, &stayed, stayed_group_entry(a, g, events));
         else
-            tree_append(a, &moved, entry_of_moved(a, g, events));
+            tree_append(a, &moved, moved_group_entry(a, g, events));
     }
     tree_put(a, &report, "moved", groups != NULL ? moved : TREE_NIL);
     tree_put(a, &report, "stayed", groups != NULL ? stayed : TREE_NIL);
     tree_put(a, &report, "stopped",
-             groups != NULL && since_ms != 0 ? read_stopped(cli, groups, since_ms, events)
+             groups != NULL && since_ms != 0 ? read_stopped_groups(cli, groups, since_ms, events)
                                              : TREE_NIL);
     return report;
 }
@@ -139,7 +139,7 @@ const struct value *drain_report_outage(const struct value *report)
     return NULL;
 }
 
-static void print_explained(struct cli *cli, const struct value *report, const char *verb)
+static void print_groups_with_cause(struct cli *cli, const struct value *report, const char *verb)
 {
     struct arena *a = &cli->arena;
 
@@ -168,6 +168,6 @@ void drain_report_print(struct cli *cli, const char *node, const struct value *r
     if (count > SHOWN_MAX)
         fprintf(out, "  and %u more: `holdfast why %s` lists all\n", count - SHOWN_MAX,
                 shell_operand(node).text);
-    print_explained(cli, report, "stopped");
-    print_explained(cli, report, "stayed");
+    print_groups_with_cause(cli, report, "stopped");
+    print_groups_with_cause(cli, report, "stayed");
 }

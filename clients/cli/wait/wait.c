@@ -54,7 +54,7 @@ int wait_read_outcome(struct wait *w, struct arena *a)
     return outcome_is_missing(w->cli->refused) ? CLI_DONE : status;
 }
 
-bool wait_is_late(const struct wait *w)
+bool wait_has_timed_out(const struct wait *w)
 {
     return w->cli->deadline_ms != 0 && clock_boot_ms() + WAIT_POLL_MS >= w->cli->deadline_ms;
 }
@@ -103,7 +103,7 @@ static int wait_poll(struct wait *w, struct arena *a, const struct value **ret)
     return CLI_DONE;
 }
 
-bool wait_is_as_asked(const struct wait *w, struct arena *a, const struct value *object)
+bool wait_goal_is_reached(const struct wait *w, struct arena *a, const struct value *object)
 {
     const struct change *change = w->change;
     const char *state = text_field(a, object, "state");
@@ -136,7 +136,7 @@ static int look_at_group(struct wait *w, struct arena *a, const struct value *ob
 /* Get the resource of `group` that stayed online against the operation; NULL: none did. */
 static const struct value *find_stayed(const struct wait *w, const struct value *group)
 {
-    const struct value *r = outcome_stayed(group);
+    const struct value *r = find_unstopped_resource(group);
 
     return r != NULL && value_number(r, "operation") >= w->operation ? r : NULL;
 }
@@ -238,7 +238,7 @@ static const char *list_failures(struct arena *a, const struct value *object, ui
     for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
         const struct value *r = &resources->items[i];
         const char *failure = text_failure(a, r);
-        bool ended = outcome_has_ended(r) && value_number(r, "operation") >= since;
+        bool ended = resource_stopped_itself(r) && value_number(r, "operation") >= since;
         if ((!ended && !value_is_str(value_get(r, "state"), "Failed")) || ++count > FAILURES_SHOWN)
             continue;
         if (count == 1)
@@ -333,7 +333,7 @@ static int end_badly(const struct wait *w, struct arena *a, const struct value *
     if (resources != NULL && resources->len == 0 && strcmp(change->want, "Online") == 0)
         failures = "the group has no resources";
     if (stayed != NULL) {
-        failures = text_stayed(a, stayed);
+        failures = text_failed_stop(a, stayed);
         value_get_u32(stayed, "code", &code);
     }
     if (failures[0] == '\0') {
@@ -347,7 +347,7 @@ static int end_badly(const struct wait *w, struct arena *a, const struct value *
             shell_operand_with(text_field(a, past, "name"), "--node", text_field(a, past, "node"))
                 .text);
     }
-    if (stayed != NULL && wait_is_as_asked(w, a, object))
+    if (stayed != NULL && wait_goal_is_reached(w, a, object))
         asked = "restarted";
     else if (change->want[0] == '\0' && change->owner != NULL &&
              name_equal(change->owner, text_owner(a, object)))
@@ -375,12 +375,12 @@ static int end_decided(const struct wait *w, struct arena *a, const struct value
 
     /* The service may have failed since the decision. Status 0 must not come with "Failed". */
     if (code == 0 && value_is_str(value_get(object, "state"), "Failed") &&
-        !wait_is_as_asked(w, a, object))
+        !wait_goal_is_reached(w, a, object))
         return end_badly(w, a, object, NULL);
     if (code == 0)
         return end_well(w, a, object);
     if (object != w->outcome && culprit == NULL && outcome_shows_in_state(w->outcome) &&
-        (stayed != NULL || !wait_is_as_asked(w, a, object)))
+        (stayed != NULL || !wait_goal_is_reached(w, a, object)))
         return end_badly(w, a, object, stayed);
     cli_report_outcome(
         w->cli, NULL, result, code,
@@ -395,7 +395,7 @@ static int end_decided(const struct wait *w, struct arena *a, const struct value
 static int end_late(const struct wait *w, struct arena *a, const struct value *object)
 {
     bool restless = strcmp(w->change->kind, "resource") == 0 && w->watched_ms == 0 &&
-                    !value_is_true(object, "may_still_run") && wait_is_as_asked(w, a, object);
+                    !value_is_true(object, "may_still_run") && wait_goal_is_reached(w, a, object);
     const char *state = text_state(a, object, "state");
 
     cli_report(w->cli, w->about, ERROR_TIMEOUT,
@@ -415,13 +415,14 @@ static bool wait_step(struct wait *w, struct arena *a, int *ret_status)
 
     if (status == CLI_DONE)
         status = wait_poll(w, a, &object);
-    bool ended = status == CLI_DONE && (w->stage == STAGE_MISSING ? old_has_ended(w, a, object)
-                                                                  : w->stage == STAGE_DECIDED);
+    bool ended =
+        status == CLI_DONE && (w->stage == STAGE_MISSING ? wait_is_over_by_state(w, a, object)
+                                                         : w->stage == STAGE_DECIDED);
     if (ended)
         status = look_at_group(w, a, object, &group);
     if (ended && status == CLI_DONE && w->stage == STAGE_MISSING)
-        ended = old_is_at_rest(a, group);
-    if (status == CLI_DONE && !ended && !wait_is_late(w)) {
+        ended = group_is_settled(a, group);
+    if (status == CLI_DONE && !ended && !wait_has_timed_out(w)) {
         live_show(w, a, object);
         return false;
     }
@@ -432,7 +433,7 @@ static bool wait_step(struct wait *w, struct arena *a, int *ret_status)
         *ret_status = end_late(w, a, object);
     else if (w->stage == STAGE_DECIDED)
         *ret_status = end_decided(w, a, object, find_stayed(w, group));
-    else if (find_stayed(w, group) == NULL && wait_is_as_asked(w, a, object))
+    else if (find_stayed(w, group) == NULL && wait_goal_is_reached(w, a, object))
         *ret_status = end_well(w, a, object);
     else
         *ret_status = end_badly(w, a, object, find_stayed(w, group));

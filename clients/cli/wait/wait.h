@@ -21,15 +21,15 @@ struct wait {
     uint64_t watched_ms;         /* Since when a service has had to stay Online; 0: none has. */
     bool extended;               /* --timeout was extended for that. */
     unsigned turns;              /* Updates of the live line. */
-    uint64_t life;               /* Private to wait_old.c. */
+    uint64_t watched_run;        /* Private to wait_old.c. */
 };
 
 /* Read the outcome into `a`, and update `w`. Returns as cli_call(). */
 int wait_read_outcome(struct wait *w, struct arena *a);
 /* Return whether --timeout leaves no time for another poll. */
-bool wait_is_late(const struct wait *w);
+bool wait_has_timed_out(const struct wait *w);
 /* Return whether `object` has the state and the owner that the call asked for. */
-bool wait_is_as_asked(const struct wait *w, struct arena *a, const struct value *object);
+bool wait_goal_is_reached(const struct wait *w, struct arena *a, const struct value *object);
 /* Get "0.2 s, then watched for 3.0 s". */
 const char *wait_duration(const struct wait *w, struct arena *a);
 /* Wait for the outcome of the drain of `node`, and report it. Returns an enum cli_exit. */
@@ -37,9 +37,9 @@ int cli_wait_drain(struct cli *cli, const char *node, uint64_t operation, uint64
 
 /* ------------------------------------------------- wait_old.c: STAGE_MISSING */
 
-enum { OLD_START_PROOF_MS = 3000, OLD_MOVE_PROOF_MS = 1000 };
+enum { START_WATCH_MS = 3000, MOVE_WATCH_MS = 1000 };
 
 /* Return whether the operation on `object`, a group or resource, has finished. */
-bool old_has_ended(struct wait *w, struct arena *a, const struct value *object);
+bool wait_is_over_by_state(struct wait *w, struct arena *a, const struct value *object);
 
 #endif

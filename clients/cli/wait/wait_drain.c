@@ -25,38 +25,38 @@ struct drain {
     bool needs_proof; /* A group that left has a service that cannot report when it is ready. */
 };
 
-static bool is_elsewhere(const struct drain *d, const struct value *group)
+static bool is_on_other_node(const struct drain *d, const struct value *group)
 {
     return !name_equal(value_text(group, "owner"), d->name);
 }
 
 /* Returns whether the group is still Pending, or will soon be started again automatically.
  * COMPAT(level 2): nodes of older versions do not send `recovers`. */
-static bool is_on_its_way(const struct value *group)
+static bool group_is_starting(const struct value *group)
 {
     return field_equals(group, "state", "Pending") || value_is_true(group, "recovers");
 }
 
-/* Find a group that has left the node, but for which is_on_its_way() is still true on its new node.
- * The drain itself is over once all groups have left. */
-static const struct value *find_on_its_way(const struct drain *d)
+/* Find a group that has left the node, but for which group_is_starting() is still true on its new
+ * node. The drain itself is over once all groups have left. */
+static const struct value *find_starting_group(const struct drain *d)
 {
     VALUE_EACH (group, d->left)
-        if (is_elsewhere(d, group) && is_on_its_way(group))
+        if (is_on_other_node(d, group) && group_is_starting(group))
             return group;
     return NULL;
 }
 
-static bool has_left(const struct drain *d, const char *group)
+static bool group_has_left(const struct drain *d, const char *group)
 {
     VALUE_EACH (item, d->left)
         if (field_equals(item, "name", group))
-            return is_elsewhere(d, item);
+            return is_on_other_node(d, item);
     return false;
 }
 
 /* Returns whether a group that has left runs a service that cannot report when it is ready. */
-static bool has_unready(const struct drain *d)
+static bool has_service_without_readiness(const struct drain *d)
 {
     struct list_call call = {.method = "resource.list", .detail = "state"};
     const struct value *list;
@@ -72,32 +72,32 @@ static bool has_unready(const struct drain *d)
 
         value_get_bool(r, "tells_ready", &tells_ready);
         if (!tells_ready && !field_equals(r, "state", "Offline") &&
-            value_get_str(r, "group", SIZE_MAX, &group) && has_left(d, group))
+            value_get_str(r, "group", SIZE_MAX, &group) && group_has_left(d, group))
             return true;
     }
     return false;
 }
 
 /* Returns whether the groups that have left the node have been unchanged for long enough.
- * wait_old.c makes the same check after a single move. Call this only while is_on_its_way() is
+ * wait_old.c makes the same check after a single move. Call this only while group_is_starting() is
  * false for all of these groups. */
-static bool is_proved(struct drain *d)
+static bool moved_groups_are_stable(struct drain *d)
 {
     uint64_t now_ms = clock_boot_ms(), changed = 0;
 
     VALUE_EACH (group, d->left) {
         uint64_t index = value_number(value_get_map(group, "why"), "index");
 
-        if (is_elsewhere(d, group) && index > changed)
+        if (is_on_other_node(d, group) && index > changed)
             changed = index;
     }
     if (d->rest_ms == 0 || changed != d->changed) {
         d->changed = changed;
         d->rest_ms = now_ms;
-        d->needs_proof = d->needs_proof || (changed != 0 && has_unready(d));
+        d->needs_proof = d->needs_proof || (changed != 0 && has_service_without_readiness(d));
         d->wait.watched_ms = d->needs_proof ? now_ms : 0;
     }
-    return !d->needs_proof || now_ms - d->rest_ms >= OLD_MOVE_PROOF_MS;
+    return !d->needs_proof || now_ms - d->rest_ms >= MOVE_WATCH_MS;
 }
 
 static int read_drain(struct drain *d)
@@ -129,7 +129,7 @@ static int read_drain(struct drain *d)
 }
 
 /* Get why a failed drain has left its first group behind: "; web stays: n2 is paused", or "". */
-static const char *text_staying(struct cli *cli, const struct value *report)
+static const char *text_why_group_stays(struct cli *cli, const struct value *report)
 {
     struct value stayed = tree_array_at(report, "stayed");
     const char *text, *remedy;
@@ -142,7 +142,7 @@ static const char *text_staying(struct cli *cli, const struct value *report)
                : "";
 }
 
-static int drain_failed(const struct drain *d, const char *staying)
+static int report_drain_failure(const struct drain *d, const char *staying)
 {
     struct cli *cli = d->wait.cli;
     struct arena *a = &cli->arena;
@@ -164,7 +164,7 @@ static int drain_failed(const struct drain *d, const char *staying)
 
 /* Report a drain that has emptied the node, but whose groups do not all run. `group` is the entry
  * of one that is Failed; NULL: only the outcome knows. */
-static int drain_left_outage(const struct drain *d, const struct value *group)
+static int report_drain_outage(const struct drain *d, const struct value *group)
 {
     struct cli *cli = d->wait.cli;
     struct arena *a = &cli->arena;
@@ -184,7 +184,7 @@ static int drain_left_outage(const struct drain *d, const struct value *group)
     return CLI_FAILED;
 }
 
-static int drain_ended(const struct drain *d)
+static int report_drain_result(const struct drain *d)
 {
     struct cli *cli = d->wait.cli;
     struct arena *a = &cli->arena;
@@ -194,7 +194,7 @@ static int drain_ended(const struct drain *d)
 
     /* After a resume, or the loss of the node, the cluster no longer knows which groups left. */
     if (!is_done && !is_complete && !field_equals(d->node, "drain", "failed"))
-        return drain_failed(d, "");
+        return report_drain_failure(d, "");
     struct value report = drain_report_read(cli, d->name, d->left, d->wait.outcome);
     /* COMPAT(level 4): the outcome is `done` even if a group has failed on its new node. */
     const struct value *down = drain_report_outage(&report);
@@ -210,15 +210,15 @@ static int drain_ended(const struct drain *d)
     }
     fflush(cli->io->out);
     if (has_outage)
-        return drain_left_outage(d, down);
-    return is_done ? CLI_DONE : drain_failed(d, text_staying(cli, &report));
+        return report_drain_outage(d, down);
+    return is_done ? CLI_DONE : report_drain_failure(d, text_why_group_stays(cli, &report));
 }
 
-static int drain_late(const struct drain *d)
+static int report_drain_timeout(const struct drain *d)
 {
     struct cli *cli = d->wait.cli;
     struct arena *a = &cli->arena;
-    const struct value *group = find_on_its_way(d);
+    const struct value *group = find_starting_group(d);
     const char *name = text_field(a, group, "name");
 
     if (group == NULL)
@@ -236,12 +236,12 @@ static int drain_late(const struct drain *d)
     return CLI_TIMED_OUT;
 }
 
-static bool has_ended(struct drain *d)
+static bool drain_is_over(struct drain *d)
 {
     if (d->wait.stage != STAGE_MISSING)
         return d->wait.stage == STAGE_DECIDED;
-    return !field_equals(d->node, "drain", "in-progress") && find_on_its_way(d) == NULL &&
-           (is_proved(d) || wait_is_late(&d->wait));
+    return !field_equals(d->node, "drain", "in-progress") && find_starting_group(d) == NULL &&
+           (moved_groups_are_stable(d) || wait_has_timed_out(&d->wait));
 }
 
 int cli_wait_drain(struct cli *cli, const char *node, uint64_t operation, uint64_t begun_ms)
@@ -254,13 +254,13 @@ int cli_wait_drain(struct cli *cli, const char *node, uint64_t operation, uint64
     int status;
 
     for (; (status = read_drain(&d)) == CLI_DONE; sleep_ms(WAIT_POLL_MS)) {
-        bool ended = has_ended(&d);
+        bool ended = drain_is_over(&d);
         const char *lock = text_field(&d.answers, d.node, "drain_lock");
         bool waits = !ended && !cli_has(cli, OPTION_REMAIN) && text_is_known(lock);
 
         lock_wait_print(cli, waits ? lock : NULL, d.lock);
-        if (ended || wait_is_late(&d.wait)) {
-            status = ended ? drain_ended(&d) : drain_late(&d);
+        if (ended || wait_has_timed_out(&d.wait)) {
+            status = ended ? report_drain_result(&d) : report_drain_timeout(&d);
             break;
         }
     }

@@ -50,7 +50,7 @@ const char *const *wait_states(const struct cli *cli)
 
 /* Get the state that follows the object on the command line. The default is the first of
  * wait_states(). */
-static int take_state(struct cli *cli, const char **ret)
+static int parse_goal_state(struct cli *cli, const char **ret)
 {
     const char *const *states = wait_states(cli);
     const char *all = states[0];
@@ -70,7 +70,7 @@ static int take_state(struct cli *cli, const char **ret)
                      cli->rest[cli->rest_count - 1], all);
 }
 
-static bool has_node(const struct value *object, const char *node)
+static bool runs_on_node(const struct value *object, const char *node)
 {
     VALUE_EACH (host, value_get(object, "runs_on"))
         if (host->type == VALUE_STR && name_equal(host->str, node))
@@ -78,10 +78,10 @@ static bool has_node(const struct value *object, const char *node)
     return name_equal(value_text(object, "owner"), node);
 }
 
-static bool is_on(const struct goal *g, const struct value *object)
+static bool is_on_goal_node(const struct goal *g, const struct value *object)
 {
-    return (g->node == NULL || has_node(object, g->node)) &&
-           (g->not_node == NULL || !has_node(object, g->not_node));
+    return (g->node == NULL || runs_on_node(object, g->node)) &&
+           (g->not_node == NULL || !runs_on_node(object, g->not_node));
 }
 
 /* A member that its set does not miss may stay queued for ever, so its start is no work. */
@@ -95,7 +95,7 @@ static unsigned count_in_progress(const struct value *operations)
 }
 
 /* Returns whether `v`, an object or each object of a list, has the state that `g` asks for. */
-static bool is_reached(const struct goal *g, struct arena *a, const struct value *v)
+static bool goal_is_reached(const struct goal *g, struct arena *a, const struct value *v)
 {
     if (g->state == NULL)
         return count_in_progress(v) == 0;
@@ -103,12 +103,13 @@ static bool is_reached(const struct goal *g, struct arena *a, const struct value
         if (!name_equal(text_field(a, item, "state"), g->state))
             return false;
     return v->type == VALUE_ARRAY ||
-           (name_equal(text_state(a, v, "state"), g->state) && is_on(g, v));
+           (name_equal(text_state(a, v, "state"), g->state) && is_on_goal_node(g, v));
 }
 
 /* Describe the present state: "Online on n2". If `v` is a list, name the objects that do not have
  * the desired state yet. */
-static const char *how_it_is(const struct goal *g, struct arena *a, const struct value *v)
+static const char *describe_current_state(const struct goal *g, struct arena *a,
+                                          const struct value *v)
 {
     const char *text = "";
 
@@ -138,7 +139,7 @@ static const char *goal_text(const struct goal *g, struct arena *a)
 }
 
 /* Split GROUP/NAME, once a node answers. */
-static int take_name(struct cli *cli, struct goal *g)
+static int resolve_resource_name(struct cli *cli, struct goal *g)
 {
     int status =
         g->words == NULL ? CLI_DONE : cli_split_resource(cli, g->words, &g->group, &cli->operand);
@@ -165,14 +166,14 @@ static int check_not_node(struct cli *cli, const struct goal *g, struct arena *a
 
 /* Ask once. If `quiet`, report no errors: they may be temporary (no node answers, or none has a
  * quorum). */
-static int look(struct cli *cli, struct goal *g, bool quiet, struct arena *a,
-                const struct value **ret)
+static int poll_object(struct cli *cli, struct goal *g, bool quiet, struct arena *a,
+                       const struct value **ret)
 {
     bool before = cli->quiet;
     struct call call;
 
     cli->quiet = quiet;
-    int status = take_name(cli, g);
+    int status = resolve_resource_name(cli, g);
     if (status == CLI_DONE) {
         call_init(&call, g->method, false);
         call_str(&call, "name", cli->operand);
@@ -180,7 +181,7 @@ static int look(struct cli *cli, struct goal *g, bool quiet, struct arena *a,
     }
     if (status == CLI_DONE)
         status = cli_check_group(cli, g->about, g->group, *ret);
-    if (status == CLI_DONE && is_reached(g, a, *ret))
+    if (status == CLI_DONE && goal_is_reached(g, a, *ret))
         status = check_not_node(cli, g, a);
     cli->quiet = before;
     return status;
@@ -195,7 +196,7 @@ struct proof {
 };
 
 /* Returns whether the goal is a state that only a living node has. */
-static bool needs_life(const struct goal *g)
+static bool goal_needs_live_node(const struct goal *g)
 {
     return g->state != NULL &&
            (strcmp(g->state, "Online") == 0 || strcmp(g->state, "PartialOnline") == 0 ||
@@ -218,7 +219,8 @@ static bool has_same_lease(const struct value *node, const struct value *first)
 
 /* Check whether the leases that `v` depends on were renewed. A group or resource depends on the
  * lease of its owner, a node on its own lease, and a list of nodes on the leases of all nodes. */
-static void prove(struct cli *cli, struct proof *p, struct arena *a, const struct value *v)
+static void check_lease_renewals(struct cli *cli, struct proof *p, struct arena *a,
+                                 const struct value *v)
 {
     const char *name = text_field(a, v, value_get(v, "owner") != NULL ? "owner" : "name");
     const struct value *nodes;
@@ -243,14 +245,14 @@ static void prove(struct cli *cli, struct proof *p, struct arena *a, const struc
 }
 
 /* Returns whether to believe `v`, which has the desired state. After a renewal, believe only the
- * next look(), not the present `v`: a node that has restarted has lost what it ran. If --timeout is
- * too short to see a renewal, do not fail: accept `v` with a warning. */
-static bool is_believed(struct cli *cli, const struct goal *g, struct proof *p, struct arena *a,
-                        const struct value *v)
+ * next poll_object(), not the present `v`: a node that has restarted has lost what it ran. If
+ * --timeout is too short to see a renewal, do not fail: accept `v` with a warning. */
+static bool is_state_confirmed(struct cli *cli, const struct goal *g, struct proof *p,
+                               struct arena *a, const struct value *v)
 {
-    if (p->given || !needs_life(g))
+    if (p->given || !goal_needs_live_node(g))
         return true;
-    prove(cli, p, a, v);
+    check_lease_renewals(cli, p, a, v);
     if (cli->deadline_ms == 0 || clock_boot_ms() + UINT64_C(2) * POLL_MS < cli->deadline_ms)
         return false;
     if (p->silent != NULL && !cli_has(cli, OPTION_JSON))
@@ -262,46 +264,47 @@ static bool is_believed(struct cli *cli, const struct goal *g, struct proof *p, 
 
 /* ---------------------------------------------------------------- waiting */
 
-static bool is_over(const struct cli *cli)
+static bool has_timed_out(const struct cli *cli)
 {
     return cli->deadline_ms != 0 && clock_boot_ms() >= cli->deadline_ms;
 }
 
-static int show_reached(struct cli *cli, const struct goal *g, struct arena *a,
-                        const struct value *v, uint64_t begun_ms)
+static int print_goal_reached(struct cli *cli, const struct goal *g, struct arena *a,
+                              const struct value *v, uint64_t begun_ms)
 {
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, v);
     fprintf(cli->io->out, "%s: %s after %s\n", g->about,
-            g->state != NULL ? how_it_is(g, a, v) : "no operations in progress",
+            g->state != NULL ? describe_current_state(g, a, v) : "no operations in progress",
             text_duration(a, clock_boot_ms() - begun_ms));
     return CLI_DONE;
 }
 
 /* Get the resource that has just stayed online, and so keeps `v` from the goal; NULL: none. */
-static const struct value *find_stayed(const struct goal *g, const struct value *v)
+static const struct value *find_failed_stop(const struct goal *g, const struct value *v)
 {
-    const struct value *r = g->state != NULL && v->type == VALUE_MAP ? outcome_stayed(v) : NULL;
+    const struct value *r =
+        g->state != NULL && v->type == VALUE_MAP ? find_unstopped_resource(v) : NULL;
 
     if (r == NULL || value_get_map(v, "operation") != NULL ||
         value_number(v, "since_ms") + STAYED_LATELY_MS < clock_wall_ms())
         return NULL;
-    return strcmp(g->state, "Offline") == 0 || !is_on(g, v) ? r : NULL;
+    return strcmp(g->state, "Offline") == 0 || !is_on_goal_node(g, v) ? r : NULL;
 }
 
-static int show_stayed(struct cli *cli, const struct goal *g, struct arena *a,
-                       const struct value *v)
+static int report_failed_stop(struct cli *cli, const struct goal *g, struct arena *a,
+                              const struct value *v)
 {
-    const struct value *r = outcome_stayed(v);
+    const struct value *r = find_unstopped_resource(v);
 
     cli_report(cli, g->about, (uint32_t)value_number(r, "code"),
-               arena_printf(a, "%s; waited for: %s; %s", how_it_is(g, a, v), goal_text(g, a),
-                            text_stayed(a, r)),
+               arena_printf(a, "%s; waited for: %s; %s", describe_current_state(g, a, v),
+                            goal_text(g, a), text_failed_stop(a, r)),
                arena_printf(a, "holdfast why %s", shell_operand(cli->operand).text));
     return CLI_FAILED;
 }
 
-static int wait_for(struct cli *cli, struct goal *g)
+static int wait_for_goal(struct cli *cli, struct goal *g)
 {
     uint64_t begun_ms = clock_boot_ms();
     const char *last = "not known";
@@ -310,27 +313,28 @@ static int wait_for(struct cli *cli, struct goal *g)
     for (;;) {
         const struct value *v = NULL;
         struct arena a = {0};
-        int status = look(cli, g, true, &a, &v);
-        bool reached = status == CLI_DONE && is_reached(g, &a, v);
-        bool settled = reached || (status == CLI_DONE && find_stayed(g, v) != NULL);
+        int status = poll_object(cli, g, true, &a, &v);
+        bool reached = status == CLI_DONE && goal_is_reached(g, &a, v);
+        bool settled = reached || (status == CLI_DONE && find_failed_stop(g, v) != NULL);
 
         /* An object that gets its state during the wait needs no proof: its node has reported
          * that state. */
         if (!settled)
             proof = (struct proof){.given = status == CLI_DONE && v->type != VALUE_ARRAY};
-        if (settled && is_believed(cli, g, &proof, &a, v)) {
-            status = reached ? show_reached(cli, g, &a, v, begun_ms) : show_stayed(cli, g, &a, v);
+        if (settled && is_state_confirmed(cli, g, &proof, &a, v)) {
+            status = reached ? print_goal_reached(cli, g, &a, v, begun_ms)
+                             : report_failed_stop(cli, g, &a, v);
             arena_release(&a);
             return status;
         }
         if (status == CLI_DONE)
-            last = arena_printf(&cli->arena, "%s", how_it_is(g, &a, v));
+            last = arena_printf(&cli->arena, "%s", describe_current_state(g, &a, v));
         arena_release(&a);
         /* Waiting does not help with this kind of refusal (an unknown name, for example). Ask once
          * more, this time reporting the error. */
         if (status == CLI_FAILED && !code_is_of_node_state(cli->refused))
-            return look(cli, g, false, &cli->arena, &v);
-        if (is_over(cli)) {
+            return poll_object(cli, g, false, &cli->arena, &v);
+        if (has_timed_out(cli)) {
             cli_report(cli, g->about, ERROR_TIMEOUT,
                        arena_printf(&cli->arena, "still %s after %s; waited for: %s", last,
                                     text_duration(&cli->arena, cli->timeout_ms),
@@ -351,11 +355,11 @@ static int wait_for_object(struct cli *cli, const char *kind)
                      .about = arena_printf(a, "%s %s", kind, cli->operand),
                      .node = cli->options[OPTION_NODE],
                      .not_node = cli->options[OPTION_NOT_NODE]};
-    int status = take_state(cli, &g.state);
+    int status = parse_goal_state(cli, &g.state);
 
     if (strcmp(kind, "resource") == 0 && strchr(cli->operand, '/') != NULL)
         g.words = cli->operand;
-    return status != CLI_DONE ? status : wait_for(cli, &g);
+    return status != CLI_DONE ? status : wait_for_goal(cli, &g);
 }
 
 int run_wait_group(struct cli *cli)
@@ -376,12 +380,12 @@ int run_wait_node(struct cli *cli)
 int run_wait_nodes(struct cli *cli)
 {
     struct goal g = {.method = "node.list", .about = "all nodes"};
-    int status = take_state(cli, &g.state);
+    int status = parse_goal_state(cli, &g.state);
 
-    return status != CLI_DONE ? status : wait_for(cli, &g);
+    return status != CLI_DONE ? status : wait_for_goal(cli, &g);
 }
 
 int run_wait_idle(struct cli *cli)
 {
-    return wait_for(cli, &(struct goal){.method = "operation.list", .about = "the cluster"});
+    return wait_for_goal(cli, &(struct goal){.method = "operation.list", .about = "the cluster"});
 }

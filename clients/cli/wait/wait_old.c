@@ -10,7 +10,7 @@
 #include "clients/cli/wait/wait.h"
 
 /* Returns whether the cluster is about to restart the object or to fail it over. */
-static bool recovers(const struct value *object)
+static bool will_recover(const struct value *object)
 {
     return value_is_true(object, "recovers") || value_get_map(object, "recovery") != NULL;
 }
@@ -19,53 +19,54 @@ static bool recovers(const struct value *object)
  * if this operation or a later one brought it Online, and it cannot report when it is ready. A run
  * lasts from one start to the next; its number is the index at which the resource last began to
  * start or stop. */
-static uint64_t unproved_life(const struct wait *w, const struct value *resource)
+static uint64_t run_to_watch(const struct wait *w, const struct value *resource)
 {
     bool tells_ready = true;
-    uint64_t life = value_number(resource, "operation");
+    uint64_t run = value_number(resource, "operation");
 
     value_get_bool(resource, "tells_ready", &tells_ready);
-    if (tells_ready || life < w->operation)
+    if (tells_ready || run < w->operation)
         return 0;
-    return field_equals(resource, "state", "Online") ? life : 0;
+    return field_equals(resource, "state", "Online") ? run : 0;
 }
 
-static uint64_t proof_ms(const struct wait *w)
+static uint64_t watch_time_ms(const struct wait *w)
 {
-    return strcmp(w->change->want, "Online") == 0 ? OLD_START_PROOF_MS : OLD_MOVE_PROOF_MS;
+    return strcmp(w->change->want, "Online") == 0 ? START_WATCH_MS : MOVE_WATCH_MS;
 }
 
 /* Returns whether all services have stayed Online for long enough. A restart between two polls
  * begins a run with a higher number, so it is enough to compare the newest one. */
-static bool is_proved(struct wait *w, const struct value *object)
+static bool services_are_stable(struct wait *w, const struct value *object)
 {
-    uint64_t now_ms = clock_boot_ms(), newest = unproved_life(w, object);
+    uint64_t now_ms = clock_boot_ms(), newest = run_to_watch(w, object);
 
     VALUE_EACH (resource, value_get(object, "resources")) {
-        uint64_t life = unproved_life(w, resource);
-        newest = life > newest ? life : newest;
+        uint64_t run = run_to_watch(w, resource);
+        newest = run > newest ? run : newest;
     }
-    if (newest != w->life) {
-        w->life = newest;
+    if (newest != w->watched_run) {
+        w->watched_run = newest;
         w->watched_ms = newest != 0 ? now_ms : 0;
     }
-    return newest == 0 || now_ms - w->watched_ms >= proof_ms(w) ||
+    return newest == 0 || now_ms - w->watched_ms >= watch_time_ms(w) ||
            (w->cli->deadline_ms != 0 && now_ms + WAIT_POLL_MS >= w->cli->deadline_ms);
 }
 
 /* If another operation has begun meanwhile, the state stays
  * Pending: wait for that one, too, and take the state in which it finishes. */
-bool old_has_ended(struct wait *w, struct arena *a, const struct value *object)
+bool wait_is_over_by_state(struct wait *w, struct arena *a, const struct value *object)
 {
     uint64_t running = value_number(value_get(object, "operation"), "id");
 
     if (strcmp(w->change->want, "Offline") == 0 && value_is_true(object, "may_still_run"))
         return false;
-    if (!old_is_at_rest(a, object) || (running != 0 && running == w->operation))
+    if (!group_is_settled(a, object) || (running != 0 && running == w->operation))
         return false;
-    if (wait_is_as_asked(w, a, object))
-        return is_proved(w, object);
+    if (wait_goal_is_reached(w, a, object))
+        return services_are_stable(w, object);
     /* A service that is Online on the wrong node must also stay Online for a while. Otherwise the
      * report would suggest that the service is safe on that node. */
-    return !recovers(object) && (field_equals(object, "state", "Failed") || is_proved(w, object));
+    return !will_recover(object) &&
+           (field_equals(object, "state", "Failed") || services_are_stable(w, object));
 }

@@ -11,13 +11,13 @@
 
 enum { READ_BYTES = 1 << 16 };
 
-bool asker_start(struct asker *a, struct cli *cli, void (*ask)(struct cli *, int fd, const void *),
-                 const void *data)
+bool query_worker_start(struct query_worker *a, struct cli *cli,
+                        void (*ask)(struct cli *, int fd, const void *), const void *data)
 {
     pid_t parent = getpid();
     int ends[2];
 
-    asker_stop(a);
+    query_worker_stop(a);
     if (pipe2(ends, O_CLOEXEC) != 0)
         return false;
     pid_t pid = fork();
@@ -39,7 +39,7 @@ bool asker_start(struct asker *a, struct cli *cli, void (*ask)(struct cli *, int
 }
 
 /* A message is its length, and then its bytes. */
-void asker_send(int fd, struct message *m)
+void query_worker_send(int fd, struct message *m)
 {
     const struct bytes *message = message_bytes(m);
 
@@ -50,7 +50,7 @@ void asker_send(int fd, struct message *m)
 }
 
 /* Decode the first message, if it is whole. */
-static bool take_message(struct asker *a)
+static bool decode_next_message(struct query_worker *a)
 {
     size_t len;
 
@@ -61,26 +61,26 @@ static bool take_message(struct asker *a)
         return false;
     arena_release(&a->arena);
     const char *kept = arena_strndup(&a->arena, (const char *)a->received.data + sizeof len, len);
-    if (msgpack_read((const uint8_t *)kept, len, &a->arena, &a->news) != 0)
-        a->news = NULL;
+    if (msgpack_read((const uint8_t *)kept, len, &a->arena, &a->latest) != 0)
+        a->latest = NULL;
     bytes_consume(&a->received, sizeof len + len);
     return true;
 }
 
-bool asker_read(struct asker *a)
+bool query_worker_read(struct query_worker *a)
 {
     ssize_t n = read(a->fd, bytes_reserve(&a->received, READ_BYTES), READ_BYTES);
     bool replaced = false;
 
     if (n == 0 || (n < 0 && errno != EINTR))
-        asker_stop(a);
+        query_worker_stop(a);
     a->received.len += n > 0 ? (size_t)n : 0;
-    while (take_message(a))
+    while (decode_next_message(a))
         replaced = true;
     return replaced;
 }
 
-void asker_stop(struct asker *a)
+void query_worker_stop(struct query_worker *a)
 {
     if (a->pid == 0)
         return;
@@ -92,10 +92,10 @@ void asker_stop(struct asker *a)
     bytes_clear(&a->received);
 }
 
-void asker_release(struct asker *a)
+void query_worker_release(struct query_worker *a)
 {
-    asker_stop(a);
+    query_worker_stop(a);
     bytes_release(&a->received);
     arena_release(&a->arena);
-    a->news = NULL;
+    a->latest = NULL;
 }

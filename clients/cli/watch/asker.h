@@ -9,25 +9,26 @@
 #include "clients/cli/cli.h"
 #include "net/message.h"
 
-struct asker {
+struct query_worker {
     pid_t pid; /* 0: it does not run. */
-    int fd;    /* Readable when asker_read() has work. */
+    int fd;    /* Readable when query_worker_read() has work. */
     struct bytes received;
     struct arena arena;
-    const struct value *news; /* The newest message, in `arena`; NULL: none yet. */
+    const struct value *latest; /* The newest message, in `arena`; NULL: none yet. */
 };
 
 /* Run `ask` in a child, with its own copy of `cli`, which must not be connected. Any earlier child
- * is killed. `ask` sends with asker_send() on `fd`. Returns false if no process can be made. */
-bool asker_start(struct asker *a, struct cli *cli, void (*ask)(struct cli *, int fd, const void *),
-                 const void *data);
+ * is killed. `ask` sends with query_worker_send() on `fd`. Returns false if no process can be made.
+ */
+bool query_worker_start(struct query_worker *a, struct cli *cli,
+                        void (*ask)(struct cli *, int fd, const void *), const void *data);
 /* In the child: send `m`, and release it. */
-void asker_send(int fd, struct message *m);
+void query_worker_send(int fd, struct message *m);
 /* Read what has come. Returns whether `news` has been replaced; the former one is then gone. If the
  * child has exited, `pid` becomes 0. */
-bool asker_read(struct asker *a);
+bool query_worker_read(struct query_worker *a);
 /* Kill the child; `news` stays. */
-void asker_stop(struct asker *a);
-void asker_release(struct asker *a);
+void query_worker_stop(struct query_worker *a);
+void query_worker_release(struct query_worker *a);
 
 #endif

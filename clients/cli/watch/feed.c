@@ -15,9 +15,9 @@
 enum {
     ELECTION_MS = 2500, /* A node without a leader may be electing one for so long. */
     /* No event reports a loss of quorum, or a node that hangs. So in quiet times a small
-     * call is made this often, and must be answered within PULSE_TIMEOUT_MS. */
-    PULSE_MS = 1000,
-    PULSE_TIMEOUT_MS = 3000,
+     * call is made this often, and must be answered within PING_TIMEOUT_MS. */
+    PING_MS = 1000,
+    PING_TIMEOUT_MS = 3000,
     ANSWER_TIMEOUT_MS = 10000,
     REFRESH_MS =
         10000, /* Answers have durations in their texts, and facts that no event reports. */
@@ -40,7 +40,7 @@ struct feed {
     const char *why;      /* Words for the last failure, in `scratch`. */
 };
 
-bool feed_seek_majority(struct cli *cli)
+bool feed_seek_quorum(struct cli *cli)
 {
     uint64_t deadline_ms = cli->deadline_ms, end_ms = clock_boot_ms() + ELECTION_MS;
     unsigned asked = cli->asked;
@@ -60,7 +60,7 @@ bool feed_seek_majority(struct cli *cli)
 
 /* ----------------------------------------------------------------- follow */
 
-static void publish(struct feed *f, const char *lost)
+static void send_answer(struct feed *f, const char *lost)
 {
     struct message m;
     struct sink *s = message_begin_map(&m);
@@ -71,13 +71,13 @@ static void publish(struct feed *f, const char *lost)
     sink_kv_uint(s, "age_ms", clock_boot_ms() - f->answered_ms);
     sink_kv_bool(s, "changed", f->changed);
     sink_kv_uint(s, "address", f->cli->asked);
-    asker_send(f->fd, &m);
+    query_worker_send(f->fd, &m);
 }
 
 /* Make a stale read on this very connection. cli_call() would go on with another one, which follows
  * no events. */
-static uint32_t ask(struct feed *f, const char *method, unsigned timeout_ms, struct arena *a,
-                    const struct value **ret)
+static uint32_t read_on_connection(struct feed *f, const char *method, unsigned timeout_ms,
+                                   struct arena *a, const struct value **ret)
 {
     const char *message;
 
@@ -89,13 +89,13 @@ static uint32_t ask(struct feed *f, const char *method, unsigned timeout_ms, str
 
 /* Look for quorum on a connection of its own. If another node has it, *ret_leave is set, and
  * the next connection goes there. */
-static bool majority_is_near(struct feed *f, bool *ret_leave)
+static bool find_node_with_quorum(struct feed *f, bool *ret_leave)
 {
     struct cli other = *f->cli;
 
     other.client = NULL;
     other.arena = (struct arena){0};
-    bool found = feed_seek_majority(&other);
+    bool found = feed_seek_quorum(&other);
     *ret_leave = other.asked != f->cli->asked;
     f->cli->asked = other.asked;
     cli_disconnect(&other);
@@ -107,13 +107,13 @@ static bool majority_is_near(struct feed *f, bool *ret_leave)
 static uint32_t await_change(struct feed *f, uint64_t pause_ms)
 {
     bool quorum = value_is_true(f->answer, "quorum"), current = true;
-    uint64_t begun_ms = clock_boot_ms(), pulse_ms = begun_ms + PULSE_MS;
+    uint64_t begun_ms = clock_boot_ms(), ping_ms = begun_ms + PING_MS;
 
     value_get_bool(f->answer, "current", &current);
     uint64_t end_ms = begun_ms + (quorum && current ? REFRESH_MS : UNSETTLED_MS);
     f->changed = false;
     for (uint64_t now_ms = begun_ms; now_ms < end_ms; now_ms = clock_boot_ms()) {
-        uint64_t until_ms = end_ms < pulse_ms ? end_ms : pulse_ms;
+        uint64_t until_ms = end_ms < ping_ms ? end_ms : ping_ms;
         const struct value *got = NULL;
         const char *method;
         uint32_t code;
@@ -126,9 +126,9 @@ static uint32_t await_change(struct feed *f, uint64_t pause_ms)
             f->changed |= code == 0;
             code = code == ERROR_TIMEOUT ? 0 : code;
         } else {
-            code = ask(f, "cluster.get", PULSE_TIMEOUT_MS, &f->scratch, &got);
+            code = read_on_connection(f, "cluster.get", PING_TIMEOUT_MS, &f->scratch, &got);
             f->changed |= value_is_true(value_get(got, "copy"), "quorum") != quorum;
-            pulse_ms = clock_boot_ms() + PULSE_MS;
+            ping_ms = clock_boot_ms() + PING_MS;
         }
         if (code != 0)
             return code;
@@ -140,7 +140,7 @@ static uint32_t await_change(struct feed *f, uint64_t pause_ms)
 /* Follow the connected node. Returns why that has stopped; 0: another node is better. */
 static uint32_t follow_node(struct feed *f)
 {
-    uint32_t code = ask(f, "events.follow", PULSE_TIMEOUT_MS, &f->scratch, NULL);
+    uint32_t code = read_on_connection(f, "events.follow", PING_TIMEOUT_MS, &f->scratch, NULL);
     bool leave = false, sought = false;
 
     f->changed = true;
@@ -149,12 +149,12 @@ static uint32_t follow_node(struct feed *f)
         const struct value *answer = NULL;
         struct arena a = {0};
 
-        code = ask(f, f->method, ANSWER_TIMEOUT_MS, &a, &answer);
+        code = read_on_connection(f, f->method, ANSWER_TIMEOUT_MS, &a, &answer);
         /* An election is not a loss of quorum: look for a quorum before reporting a loss. */
         if (code != 0 || (!value_is_true(answer, "quorum") && !sought)) {
             arena_release(&a);
             sought = code == 0;
-            f->changed |= sought && majority_is_near(f, &leave);
+            f->changed |= sought && find_node_with_quorum(f, &leave);
             continue;
         }
         sought = false;
@@ -162,7 +162,7 @@ static uint32_t follow_node(struct feed *f)
         f->arena = a;
         f->answer = answer;
         f->answered_ms = clock_boot_ms();
-        publish(f, NULL);
+        send_answer(f, NULL);
         code = await_change(f, PAUSE_MS_MIN + 2 * (f->answered_ms - begun_ms));
     }
     return code;
@@ -192,9 +192,9 @@ void feed_follow(struct cli *cli, int fd, const void *method)
         uint32_t code = connect_to_node(cli, UINT_MAX, 0, &f.scratch, &f.why);
 
         if (code != 0) {
-            publish(&f, f.why[0] != '\0' ? f.why : error_text(code));
+            send_answer(&f, f.why[0] != '\0' ? f.why : error_text(code));
         } else if ((code = follow_node(&f)) != 0) {
-            publish(&f, failure_text(&f, code));
+            send_answer(&f, failure_text(&f, code));
             cli->asked = (cli->asked + 1) % cli->addresses.count;
         }
         cli_disconnect(cli);
@@ -205,7 +205,7 @@ void feed_follow(struct cli *cli, int fd, const void *method)
 
 /* -------------------------------------------------------------------- why */
 
-void feed_why(struct cli *cli, int fd, const void *question)
+void feed_send_why(struct cli *cli, int fd, const void *question)
 {
     const struct why_question *q = question;
     struct message m;
@@ -226,6 +226,6 @@ void feed_why(struct cli *cli, int fd, const void *question)
     why_print(&asking, q->kind, q->name);
     fclose(to);
     sink_str(message_begin(&m), text);
-    asker_send(fd, &m);
+    query_worker_send(fd, &m);
     free(text);
 }

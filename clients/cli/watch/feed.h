@@ -9,10 +9,10 @@ extern const char feed_too_old[];
 
 /* Wait a moment for a node that has quorum; `cli` is then connected to it, and its copy of the
  * state is current. Returns false if there is none. Reports nothing. */
-bool feed_seek_majority(struct cli *cli);
+bool feed_seek_quorum(struct cli *cli);
 
-/* For asker_start(): make the read `method`, a string, again whenever an event has happened or the
- * quorum has come or gone, for ever and at whichever node answers. Each message is
+/* For query_worker_start(): make the read `method`, a string, again whenever an event has happened
+ * or the quorum has come or gone, for ever and at whichever node answers. Each message is
  *
  *     {answer, lost, age_ms, changed, address}
  *
@@ -24,7 +24,7 @@ struct why_question {
     const char *kind, *name;
     unsigned address; /* Position of the node to ask first. */
 };
-/* For asker_start(): send, as one text, what `holdfast why` prints. */
-void feed_why(struct cli *cli, int fd, const void *question);
+/* For query_worker_start(): send, as one text, what `holdfast why` prints. */
+void feed_send_why(struct cli *cli, int fd, const void *question);
 
 #endif

@@ -21,15 +21,15 @@ enum {
 };
 
 /* The risk has a feed of its own, so that a forecast never holds up the overview. */
-enum { ASKER_OVERVIEW, ASKER_RISK, ASKER_WHY, ASKER_COUNT };
+enum { WORKER_OVERVIEW, WORKER_RISK, WORKER_WHY, WORKER_COUNT };
 
-enum ending { ENDING_NONE, ENDING_ASKED, ENDING_TIME, ENDING_NO_PROCESS };
+enum exit_cause { EXIT_NOT_YET, EXIT_REQUESTED, EXIT_TIMEOUT, EXIT_NO_WORKER };
 
 struct live {
     struct cli *cli;
     struct terminal *terminal;
     struct screen screen;
-    struct asker askers[ASKER_COUNT];
+    struct query_worker workers[WORKER_COUNT];
     const struct value *first; /* The overview, until its feed has one. */
     uint64_t answered_ms;      /* When the overview that is shown was made. */
     bool why_is_old;
@@ -37,76 +37,77 @@ struct live {
     uint8_t typed[256]; /* Bytes that are no whole key yet. */
     size_t typed_len;
     uint64_t typed_ms;
-    enum ending ending;
+    enum exit_cause exit_cause;
     int signal; /* The signal that asked to exit; 0: none. */
 };
 
-static struct page page_of(const struct live *l)
+static struct page current_page(const struct live *l)
 {
-    const struct value *news = l->askers[ASKER_OVERVIEW].news, *risk = l->askers[ASKER_RISK].news;
-    struct page p = {.overview = value_get_map(news, "answer"),
+    const struct value *latest = l->workers[WORKER_OVERVIEW].latest,
+                       *risk = l->workers[WORKER_RISK].latest;
+    struct page p = {.overview = value_get_map(latest, "answer"),
                      .since_answer_ms = clock_boot_ms() - l->answered_ms,
                      .live = true};
     const char *risk_lost;
 
     if (p.overview == NULL)
         p.overview = l->first;
-    value_get_str(news, "lost", SIZE_MAX, &p.lost);
+    value_get_str(latest, "lost", SIZE_MAX, &p.lost);
     if (!value_get_str(risk, "lost", SIZE_MAX, &risk_lost))
         p.risk = value_get_map(risk, "answer");
     return p;
 }
 
-static void take_size(struct live *l)
+static void copy_terminal_size(struct live *l)
 {
     l->screen.columns = l->terminal->columns;
     l->screen.rows = l->terminal->rows;
 }
 
-static void draw(struct live *l)
+static void draw_screen(struct live *l)
 {
     struct arena a = {0};
-    struct page p = page_of(l);
+    struct page p = current_page(l);
 
-    take_size(l);
+    copy_terminal_size(l);
     struct sheet frame = screen_frame(&l->screen, &p, &a);
     terminal_show(l->terminal, &frame, l->cli->io->colour ? PAINT_COLOUR : PAINT_NO_COLOUR,
                   l->screen.selected);
     arena_release(&a);
 }
 
-static void ask_why(struct live *l)
+static void start_why_query(struct live *l)
 {
-    const struct value *news = l->askers[ASKER_OVERVIEW].news;
+    const struct value *latest = l->workers[WORKER_OVERVIEW].latest;
     struct why_question q = {l->screen.why.kind, l->screen.why.name,
-                             news != NULL ? (unsigned)value_number(news, "address")
-                                          : l->cli->asked};
+                             latest != NULL ? (unsigned)value_number(latest, "address")
+                                            : l->cli->asked};
 
     l->why_is_old = false;
     l->why_asked_ms = clock_boot_ms();
-    if (!asker_start(&l->askers[ASKER_WHY], l->cli, feed_why, &q))
+    if (!query_worker_start(&l->workers[WORKER_WHY], l->cli, feed_send_why, &q))
         l->screen.why.text = "Cannot start a process to query the cluster.";
 }
 
 /* Act on the keys that are whole; with `final`, on all that was typed. */
-static void press_keys(struct live *l, bool final)
+static void handle_typed_keys(struct live *l, bool final)
 {
     uint32_t key;
     size_t len;
 
-    while (l->typed_len > 0 && l->ending == ENDING_NONE &&
+    while (l->typed_len > 0 && l->exit_cause == EXIT_NOT_YET &&
            (len = key_read(l->typed, l->typed_len, final, &key)) > 0) {
-        struct page p = page_of(l);
+        struct page p = current_page(l);
 
         l->typed_len -= len;
         memmove(l->typed, l->typed + len, l->typed_len);
         if (key == KEY_REDRAW)
             terminal_refresh(l->terminal);
-        enum screen_wish wish = screen_press(&l->screen, &p, key);
-        if (wish == SCREEN_ENDS)
-            l->ending = ENDING_ASKED;
-        else if (wish == SCREEN_ASKS_WHY)
-            ask_why(l);
+        enum screen_action action = screen_handle_key(&l->screen, &p, key);
+        if (action == SCREEN_QUITS)
+            l->exit_cause = EXIT_REQUESTED;
+        else if (action == SCREEN_ASKS_WHY)
+            start_why_query(l);
     }
 }
 
@@ -116,85 +117,85 @@ static void read_keys(struct live *l)
     ssize_t n = read(l->terminal->in, l->typed + l->typed_len, sizeof l->typed - l->typed_len);
 
     if (n == 0 || (n < 0 && errno != EINTR && errno != EAGAIN))
-        l->ending = ENDING_ASKED; /* The terminal is gone. */
+        l->exit_cause = EXIT_REQUESTED; /* The terminal is gone. */
     l->typed_len += n > 0 ? (size_t)n : 0;
     l->typed_ms = clock_boot_ms();
-    press_keys(l, l->typed_len == sizeof l->typed);
+    handle_typed_keys(l, l->typed_len == sizeof l->typed);
 }
 
 /* Returns whether there is something new to show. */
-static bool read_asker(struct live *l, unsigned which)
+static bool read_worker_message(struct live *l, unsigned which)
 {
-    struct asker *a = &l->askers[which];
+    struct query_worker *a = &l->workers[which];
 
-    if (!asker_read(a)) {
-        if (a->pid == 0 && which != ASKER_WHY)
-            l->ending = ENDING_NO_PROCESS;
+    if (!query_worker_read(a)) {
+        if (a->pid == 0 && which != WORKER_WHY)
+            l->exit_cause = EXIT_NO_WORKER;
         return false;
     }
-    if (which == ASKER_WHY)
-        l->screen.why.text = a->news != NULL ? a->news->str : NULL;
-    if (which == ASKER_OVERVIEW && value_get_map(a->news, "answer") != NULL) {
-        l->answered_ms = clock_boot_ms() - value_number(a->news, "age_ms");
-        l->why_is_old |= value_is_true(a->news, "changed");
+    if (which == WORKER_WHY)
+        l->screen.why.text = a->latest != NULL ? a->latest->str : NULL;
+    if (which == WORKER_OVERVIEW && value_get_map(a->latest, "answer") != NULL) {
+        l->answered_ms = clock_boot_ms() - value_number(a->latest, "age_ms");
+        l->why_is_old |= value_is_true(a->latest, "changed");
     }
     return true;
 }
 
 /* Wait for one thing to happen, and act on it. Returns whether the screen may have changed. */
-static bool take_turn(struct live *l, uint64_t until_ms)
+static bool handle_next_event(struct live *l, uint64_t until_ms)
 {
-    struct pollfd fds[ASKER_COUNT + 2];
-    struct pollfd *signals = &fds[ASKER_COUNT], *keys = signals + 1;
+    struct pollfd fds[WORKER_COUNT + 2];
+    struct pollfd *signals = &fds[WORKER_COUNT], *keys = signals + 1;
     uint64_t now_ms = clock_boot_ms();
     bool changed = false;
 
-    for (unsigned i = 0; i < ASKER_COUNT; i++)
-        fds[i] = (struct pollfd){l->askers[i].pid != 0 ? l->askers[i].fd : -1, POLLIN, 0};
+    for (unsigned i = 0; i < WORKER_COUNT; i++)
+        fds[i] = (struct pollfd){l->workers[i].pid != 0 ? l->workers[i].fd : -1, POLLIN, 0};
     *signals = (struct pollfd){l->terminal->signals, POLLIN, 0};
     *keys = (struct pollfd){l->terminal->in, POLLIN, 0};
     if (l->typed_len > 0 && l->typed_ms + SEQUENCE_MS < until_ms)
         until_ms = l->typed_ms + SEQUENCE_MS;
-    poll(fds, ASKER_COUNT + 2, until_ms > now_ms ? (int)(until_ms - now_ms) : 0);
+    poll(fds, WORKER_COUNT + 2, until_ms > now_ms ? (int)(until_ms - now_ms) : 0);
     if (signals->revents != 0) { /* Go no further: after a stop, a shell may have read the keys. */
-        l->signal = terminal_take_signal(l->terminal);
-        l->ending = l->signal != 0 ? ENDING_ASKED : l->ending;
+        l->signal = terminal_handle_signal(l->terminal);
+        l->exit_cause = l->signal != 0 ? EXIT_REQUESTED : l->exit_cause;
         return true;
     }
-    for (unsigned i = 0; i < ASKER_COUNT; i++)
-        changed |= fds[i].revents != 0 && read_asker(l, i);
+    for (unsigned i = 0; i < WORKER_COUNT; i++)
+        changed |= fds[i].revents != 0 && read_worker_message(l, i);
     if (keys->revents != 0)
         read_keys(l);
     else if (l->typed_len > 0 && clock_boot_ms() >= l->typed_ms + SEQUENCE_MS)
-        press_keys(l, true);
+        handle_typed_keys(l, true);
     else
         return changed;
     return true;
 }
 
-static void go_on(struct live *l)
+static void run_event_loop(struct live *l)
 {
     uint64_t tick_ms = 0, end_ms = l->cli->deadline_ms != 0 ? l->cli->deadline_ms : UINT64_MAX;
     bool changed = true;
 
-    while (l->ending == ENDING_NONE) {
+    while (l->exit_cause == EXIT_NOT_YET) {
         uint64_t now_ms = clock_boot_ms();
 
         if (changed || now_ms >= tick_ms) {
-            draw(l);
+            draw_screen(l);
             tick_ms = now_ms + TICK_MS;
         }
-        if (l->why_is_old && l->screen.why.kind[0] != '\0' && l->askers[ASKER_WHY].pid == 0 &&
+        if (l->why_is_old && l->screen.why.kind[0] != '\0' && l->workers[WORKER_WHY].pid == 0 &&
             now_ms >= l->why_asked_ms + WHY_PAUSE_MS)
-            ask_why(l);
+            start_why_query(l);
         if (now_ms >= end_ms)
-            l->ending = ENDING_TIME;
+            l->exit_cause = EXIT_TIMEOUT;
         else
-            changed = take_turn(l, tick_ms < end_ms ? tick_ms : end_ms);
+            changed = handle_next_event(l, tick_ms < end_ms ? tick_ms : end_ms);
     }
 }
 
-int live_run(struct cli *cli, struct terminal *t, const struct value *overview)
+int watch_run_live(struct cli *cli, struct terminal *t, const struct value *overview)
 {
     struct live l = {.cli = cli,
                      .terminal = t,
@@ -203,16 +204,16 @@ int live_run(struct cli *cli, struct terminal *t, const struct value *overview)
                      .answered_ms = clock_boot_ms()};
 
     cli_disconnect(cli);
-    if (!asker_start(&l.askers[ASKER_OVERVIEW], cli, feed_follow, "cluster.overview") ||
-        !asker_start(&l.askers[ASKER_RISK], cli, feed_follow, "cluster.risk"))
-        l.ending = ENDING_NO_PROCESS;
-    go_on(&l);
-    for (unsigned i = 0; i < ASKER_COUNT; i++)
-        asker_release(&l.askers[i]);
+    if (!query_worker_start(&l.workers[WORKER_OVERVIEW], cli, feed_follow, "cluster.overview") ||
+        !query_worker_start(&l.workers[WORKER_RISK], cli, feed_follow, "cluster.risk"))
+        l.exit_cause = EXIT_NO_WORKER;
+    run_event_loop(&l);
+    for (unsigned i = 0; i < WORKER_COUNT; i++)
+        query_worker_release(&l.workers[i]);
     terminal_close(t, l.signal);
-    if (l.ending == ENDING_ASKED)
+    if (l.exit_cause == EXIT_REQUESTED)
         return CLI_DONE;
-    if (l.ending == ENDING_NO_PROCESS) {
+    if (l.exit_cause == EXIT_NO_WORKER) {
         cli_report(cli, NULL, ERROR_NOT_ENOUGH_MEMORY,
                    "the process that queries the cluster has exited, or could not be started", "");
         return CLI_FAILED;

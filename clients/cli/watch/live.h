@@ -7,6 +7,6 @@
 
 /* Show `overview`, and what follows it, on the open terminal `t` until the user or --timeout quits.
  * Closes `t`. Returns an enum cli_exit. */
-int live_run(struct cli *cli, struct terminal *t, const struct value *overview);
+int watch_run_live(struct cli *cli, struct terminal *t, const struct value *overview);
 
 #endif

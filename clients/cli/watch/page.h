@@ -18,10 +18,10 @@ struct page {
 };
 
 /* Add who speaks, the verdict and the three facts. */
-void page_head(const struct page *p, struct sheet *s);
+void page_put_head(const struct page *p, struct sheet *s);
 /* Add what needs attention, what runs where, and what happened last. Details are left out until the
  * first two, and the beginning of the third, take at most `rows` lines; the sheet may still get
  * longer than that. */
-void page_body(const struct page *p, unsigned rows, struct sheet *s);
+void page_put_body(const struct page *p, unsigned rows, struct sheet *s);
 
 #endif

@@ -5,7 +5,7 @@
 /* Get the command line of an action. Commands are named as their calls are, and a parameter that is
  * true is the switch of its name; only `on` is a word. The only `flags` that an action has are
  * those of --force. */
-static const char *command_line(struct arena *a, const struct value *action)
+static const char *action_command_line(struct arena *a, const struct value *action)
 {
     const struct value *params = value_get_map(action, "params");
     const char *method = value_text(action, "method"), *name = value_text(params, "name");
@@ -27,33 +27,34 @@ static const char *command_line(struct arena *a, const struct value *action)
     return arena_printf(a, "holdfast %s %s%s", verb, shell_operand(name).text, last_word);
 }
 
-static void put_details(const struct value *item, struct sheet *s)
+static void put_attention_details(const struct value *item, struct sheet *s)
 {
     const char *does = value_text(item, "does"), *advice = value_text(item, "advice");
 
-    sheet_line(s, 2);
+    sheet_new_line(s, 2);
     sheet_wrap(s, 2, INK_PLAIN, value_text(item, "text"));
     if (does[0] != '\0')
         sheet_wrap(s, 2, INK_PLAIN, arena_printf(s->arena, " Holdfast %s.", does));
     if (advice[0] != '\0') {
-        sheet_line(s, 2);
+        sheet_new_line(s, 2);
         sheet_put(s, INK_STRONG, "To fix: ");
         sheet_wrap(s, 2, INK_PLAIN, advice);
     }
     VALUE_EACH (action, value_get(item, "actions")) {
-        const char *command = command_line(s->arena, action);
+        const char *command = action_command_line(s->arena, action);
 
         if (strstr(advice, arena_printf(s->arena, "`%s`", command)) != NULL)
             continue;
-        sheet_line(s, 2);
+        sheet_new_line(s, 2);
         sheet_wrap(s, 4, INK_PLAIN, arena_printf(s->arena, "%s: ", value_text(action, "label")));
         sheet_wrap(s, 4, INK_STRONG, command);
     }
 }
 
-static void put_item(const struct page *p, const struct value *item, bool open, struct sheet *s)
+static void put_attention_item(const struct page *p, const struct value *item, bool open,
+                               struct sheet *s)
 {
-    const struct value *severity = value_get(item, "severity"), *names = field_list(item, "names");
+    const struct value *severity = value_get(item, "severity"), *names = field_items(item, "names");
     const char *age = page_age(p, s->arena, item, "since_ms"), *title = value_text(item, "title");
     struct target target = {.id = arena_printf(s->arena, "care %s", value_text(item, "key")),
                             .hint = title};
@@ -62,27 +63,27 @@ static void put_item(const struct page *p, const struct value *item, bool open, 
         target.kind = value_text(item, "object");
         target.name = names->items[0].str;
     }
-    sheet_line(s, 0);
+    sheet_new_line(s, 0);
     if (value_is_str(severity, "notice"))
         sheet_put(s, INK_FAINT, "· ");
     else
-        page_put_mark(p, value_is_str(severity, "critical") ? MARK_CRITICAL : MARK_WARNING, s);
+        page_put_badge(p, value_is_str(severity, "critical") ? BADGE_CRITICAL : BADGE_WARNING, s);
     page_put_target(s, NULL, target, INK_STRONG, title, s->width);
     if (age[0] != '\0')
         sheet_put(s, INK_FAINT, arena_printf(s->arena, "  for %s", age));
     if (open || (p->selected != NULL && strcmp(p->selected, target.id) == 0))
-        put_details(item, s);
+        put_attention_details(item, s);
 }
 
-void page_attention(const struct page *p, unsigned open, struct sheet *s)
+void page_put_attention(const struct page *p, unsigned open, struct sheet *s)
 {
-    const struct value *items = field_list(p->overview, "attention");
+    const struct value *items = field_items(p->overview, "attention");
 
     page_put_heading("Needs attention", s);
     for (uint32_t i = 0; i < items->len; i++)
-        put_item(p, &items->items[i], i < open, s);
+        put_attention_item(p, &items->items[i], i < open, s);
     if (items->len == 0) {
-        sheet_line(s, 2);
+        sheet_new_line(s, 2);
         sheet_put(s, INK_PLAIN, p->lost != NULL ? "Not known." : "Nothing.");
     }
 }

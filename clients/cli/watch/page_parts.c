@@ -5,13 +5,13 @@
 static const struct {
     const char *name, *sign;
     enum ink ink;
-} marks[MARK_COUNT] = {
-    [MARK_CRITICAL] = {"critical", "✖", INK_BAD}, [MARK_WARNING] = {"warning", "▲", INK_WARNING},
-    [MARK_BUSY] = {"busy", "↻", INK_BUSY},        [MARK_OK] = {"ok", "✓", INK_GOOD},
-    [MARK_OFF] = {"off", "–", INK_FAINT},
+} badges[BADGE_COUNT] = {
+    [BADGE_CRITICAL] = {"critical", "✖", INK_BAD}, [BADGE_WARNING] = {"warning", "▲", INK_WARNING},
+    [BADGE_BUSY] = {"busy", "↻", INK_BUSY},        [BADGE_OK] = {"ok", "✓", INK_GOOD},
+    [BADGE_OFF] = {"off", "–", INK_FAINT},
 };
 
-const struct value *field_list(const struct value *v, const char *key)
+const struct value *field_items(const struct value *v, const char *key)
 {
     static const struct value empty = {.type = VALUE_ARRAY};
     const struct value *list = value_get_array(v, key);
@@ -19,42 +19,42 @@ const struct value *field_list(const struct value *v, const char *key)
     return list != NULL ? list : &empty;
 }
 
-enum mark field_mark(const struct value *v)
+enum badge badge_of(const struct value *v)
 {
     const struct value *name = value_get(v, "mark");
 
-    for (enum mark mark = 0; mark < MARK_COUNT; mark++)
-        if (value_is_str(name, marks[mark].name))
-            return mark;
-    return MARK_WARNING; /* An unknown badge of a later version must not look healthy. */
+    for (enum badge badge = 0; badge < BADGE_COUNT; badge++)
+        if (value_is_str(name, badges[badge].name))
+            return badge;
+    return BADGE_WARNING; /* An unknown badge of a later version must not look healthy. */
 }
 
-const char *mark_sign(enum mark mark)
+const char *badge_symbol(enum badge badge)
 {
-    return marks[mark].sign;
+    return badges[badge].sign;
 }
 
-enum ink mark_ink(enum mark mark)
+enum ink badge_ink(enum badge badge)
 {
-    return marks[mark].ink;
+    return badges[badge].ink;
 }
 
-void page_put_mark(const struct page *p, enum mark mark, struct sheet *s)
+void page_put_badge(const struct page *p, enum badge badge, struct sheet *s)
 {
-    if (p->lost != NULL && mark == MARK_OK)
+    if (p->lost != NULL && badge == BADGE_OK)
         sheet_put(s, INK_FAINT, "?");
     else
-        sheet_put(s, mark_ink(mark), mark_sign(mark));
-    sheet_skip_to(s, s->width - sheet_room(s) + 1);
+        sheet_put(s, badge_ink(badge), badge_symbol(badge));
+    sheet_skip_to(s, s->width - sheet_space(s) + 1);
 }
 
 void page_put_heading(const char *text, struct sheet *s)
 {
     struct bytes rule = BYTES_INIT;
 
-    sheet_line(s, 0);
+    sheet_new_line(s, 0);
     sheet_put(s, INK_STRONG, text);
-    for (unsigned i = 0; i < sheet_room(s); i++)
+    for (unsigned i = 0; i < sheet_space(s); i++)
         bytes_printf(&rule, "%s", i == 0 ? " " : "─");
     if (rule.len > 0)
         sheet_put(s, INK_FAINT, arena_strndup(s->arena, (const char *)rule.data, rule.len));

@@ -6,7 +6,7 @@
 #include "clients/common/answers.h"
 
 /* The worst comes first. */
-enum mark { MARK_CRITICAL, MARK_WARNING, MARK_BUSY, MARK_OK, MARK_OFF, MARK_COUNT };
+enum badge { BADGE_CRITICAL, BADGE_WARNING, BADGE_BUSY, BADGE_OK, BADGE_OFF, BADGE_COUNT };
 
 /* How groups that are healthy are shown. The others always have their names. */
 enum density {
@@ -17,14 +17,14 @@ enum density {
 };
 
 /* Get the array under `key`, or an empty one. */
-const struct value *field_list(const struct value *v, const char *key);
-enum mark field_mark(const struct value *v);
+const struct value *field_items(const struct value *v, const char *key);
+enum badge badge_of(const struct value *v);
 
-const char *mark_sign(enum mark mark); /* "✓" */
-enum ink mark_ink(enum mark mark);
+const char *badge_symbol(enum badge badge); /* "✓" */
+enum ink badge_ink(enum badge badge);
 
 /* Add a badge of the present state, and a space. While the page is lost, nothing looks healthy. */
-void page_put_mark(const struct page *p, enum mark mark, struct sheet *s);
+void page_put_badge(const struct page *p, enum badge badge, struct sheet *s);
 void page_put_heading(const char *text, struct sheet *s);
 /* Add the name of something that can be selected. `place` tells targets of equal names apart. */
 void page_put_target(struct sheet *s, const char *place, struct target target, enum ink ink,
@@ -36,9 +36,9 @@ const struct value *page_risk(const struct page *p);
 
 /* The first `open` items are shown in full, and so is the selected one; of others only the title.
  */
-void page_attention(const struct page *p, unsigned open, struct sheet *s);
-void page_places(const struct page *p, enum density density, struct sheet *s);
-void page_found(const struct page *p, struct sheet *s);
-void page_stories(const struct page *p, struct sheet *s);
+void page_put_attention(const struct page *p, unsigned open, struct sheet *s);
+void page_put_nodes(const struct page *p, enum density density, struct sheet *s);
+void page_put_matches(const struct page *p, struct sheet *s);
+void page_put_stories(const struct page *p, struct sheet *s);
 
 #endif

@@ -4,18 +4,18 @@
 #include "clients/cli/watch/page_private.h"
 
 /* The badges of a story show how it went then, so a lost page leaves them as they are. */
-static void put_mark(const struct value *v, struct sheet *s)
+static void put_story_badge(const struct value *v, struct sheet *s)
 {
-    sheet_put(s, mark_ink(field_mark(v)), mark_sign(field_mark(v)));
+    sheet_put(s, badge_ink(badge_of(v)), badge_symbol(badge_of(v)));
     sheet_put(s, INK_PLAIN, " ");
 }
 
-static void put_effect(const char *place, const struct value *effect, struct sheet *s)
+static void put_story_effect(const char *place, const struct value *effect, struct sheet *s)
 {
     const char *group = value_text(effect, "group");
 
-    sheet_line(s, 2);
-    put_mark(effect, s);
+    sheet_new_line(s, 2);
+    put_story_badge(effect, s);
     page_put_target(s, place, (struct target){.kind = "group", .name = group, .hint = group},
                     INK_PLAIN, group, s->width / 2);
     sheet_wrap(s, 4, INK_FAINT, arena_printf(s->arena, " %s", value_text(effect, "text")));
@@ -23,7 +23,7 @@ static void put_effect(const char *place, const struct value *effect, struct she
 
 static void put_story(const struct page *p, const struct value *story, struct sheet *s)
 {
-    const struct value *effects = field_list(story, "effects");
+    const struct value *effects = field_items(story, "effects");
     const char *place = arena_printf(s->arena, "story %" PRIu64, value_number(story, "id"));
     const char *title = value_text(story, "title"), *text = value_text(story, "text");
     const char *age = arena_printf(s->arena, "  %s ago", page_age(p, s->arena, story, "latest_ms"));
@@ -32,32 +32,32 @@ static void put_story(const struct page *p, const struct value *story, struct sh
 
     if (target.name[0] != '\0' && !field_equals(story, "object", "cluster"))
         target.kind = value_text(story, "object");
-    sheet_line(s, 0);
-    put_mark(story, s);
+    sheet_new_line(s, 0);
+    put_story_badge(story, s);
     page_put_target(s, place, target, INK_STRONG, title, s->width);
     sheet_wrap(s, 2, INK_FAINT, age);
     if (text[0] != '\0') {
-        sheet_line(s, 2);
+        sheet_new_line(s, 2);
         sheet_wrap(s, 2, INK_PLAIN, text);
     }
     VALUE_EACH (effect, effects)
-        put_effect(place, effect, s);
+        put_story_effect(place, effect, s);
     if (count > effects->len) {
-        sheet_line(s, 4);
+        sheet_new_line(s, 4);
         sheet_put(s, INK_FAINT,
                   arena_printf(s->arena, "and %" PRIu64 " more", count - effects->len));
     }
 }
 
-void page_stories(const struct page *p, struct sheet *s)
+void page_put_stories(const struct page *p, struct sheet *s)
 {
-    const struct value *stories = field_list(p->overview, "stories");
+    const struct value *stories = field_items(p->overview, "stories");
 
     page_put_heading("Recent events", s);
     VALUE_EACH (story, stories)
         put_story(p, story, s);
     if (stories->len == 0) {
-        sheet_line(s, 2);
+        sheet_new_line(s, 2);
         sheet_put(s, INK_PLAIN, "No recent events.");
     }
 }

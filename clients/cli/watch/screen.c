@@ -26,7 +26,7 @@ static bool shows_why(const struct screen *s)
 
 /* `why` breaks its sentences for 100 columns. Where a line had to be broken again, the rest of its
  * sentence follows at once. */
-static void put_why(const struct screen *s, struct sheet *body)
+static void put_why_text(const struct screen *s, struct sheet *body)
 {
     const char *text = s->why.text != NULL ? s->why.text : "Asking…";
     bool goes_on = false;
@@ -37,7 +37,7 @@ static void put_why(const struct screen *s, struct sheet *body)
         len = strcspn(text, "\n");
         goes_on &= len > indent && (text[indent] < 'A' || text[indent] > 'Z');
         if (!goes_on)
-            sheet_line(body, (unsigned)indent);
+            sheet_new_line(body, (unsigned)indent);
         sheet_wrap(body, (unsigned)indent, INK_PLAIN,
                    arena_printf(body->arena, "%s%.*s", goes_on ? " " : "", (int)(len - indent),
                                 text + indent));
@@ -45,7 +45,7 @@ static void put_why(const struct screen *s, struct sheet *body)
     }
 }
 
-static struct layout lay_out(struct screen *s, const struct page *page, struct arena *a)
+static struct layout lay_out_screen(struct screen *s, const struct page *page, struct arena *a)
 {
     struct sheet empty = {.arena = a, .width = s->columns, .ascii = s->ascii};
     struct layout l = {.head = empty, .body = empty};
@@ -53,16 +53,16 @@ static struct layout lay_out(struct screen *s, const struct page *page, struct a
 
     p.find = s->find;
     p.selected = s->selected;
-    page_head(&p, &l.head);
-    sheet_line(&l.head, 0);
+    page_put_head(&p, &l.head);
+    sheet_new_line(&l.head, 0);
     if (l.head.count > s->rows / 2)
         l.head.count = s->rows / 2;
     l.rows = s->rows - l.head.count - 1;
     l.top = shows_why(s) ? &s->why.top : &s->top;
     if (shows_why(s))
-        put_why(s, &l.body);
+        put_why_text(s, &l.body);
     else
-        page_body(&p, l.rows, &l.body);
+        page_put_body(&p, l.rows, &l.body);
     if (*l.top + l.rows > l.body.count)
         *l.top = l.body.count > l.rows ? l.body.count - l.rows : 0;
     return l;
@@ -83,14 +83,14 @@ static struct spot find_selected(const struct screen *s, const struct layout *l)
     return (struct spot){0};
 }
 
-static bool is_shown(const struct layout *l, struct spot spot)
+static bool is_visible(const struct layout *l, struct spot spot)
 {
     return spot.target != NULL && spot.row >= *l->top && spot.row < *l->top + l->rows;
 }
 
 /* Get how far `to` is from `from` for the arrow `key`; UINT_MAX: it lies in another direction. Up
  * and down keep to their column, left and right to their line, as far as they can. */
-static unsigned distance(struct spot from, struct spot to, uint32_t key)
+static unsigned selection_distance(struct spot from, struct spot to, uint32_t key)
 {
     int down = (int)to.row - (int)from.row, right = (int)to.column - (int)from.column;
     enum { INDENTS = 4 }; /* Targets of one card begin within so many columns. */
@@ -108,7 +108,7 @@ static unsigned distance(struct spot from, struct spot to, uint32_t key)
 
 /* Find the next target for an arrow or Tab. Without a selection in sight, that is the first one in
  * sight. */
-static struct spot find_next(const struct layout *l, struct spot from, uint32_t key)
+static struct spot find_next_target(const struct layout *l, struct spot from, uint32_t key)
 {
     struct spot best = {0};
     unsigned least = UINT_MAX;
@@ -119,10 +119,11 @@ static struct spot find_next(const struct layout *l, struct spot from, uint32_t 
         for (unsigned i = 0; i < line->count; i++) {
             struct spot to = {line->spans[i].target, row, line->spans[i].column};
 
-            if (!is_shown(l, from) && is_shown(l, to))
+            if (!is_visible(l, from) && is_visible(l, to))
                 return to;
-            if (to.target != NULL && is_shown(l, from) && distance(from, to, key) < least) {
-                least = distance(from, to, key);
+            if (to.target != NULL && is_visible(l, from) &&
+                selection_distance(from, to, key) < least) {
+                least = selection_distance(from, to, key);
                 best = to;
             }
         }
@@ -136,17 +137,18 @@ static void scroll_by(const struct layout *l, int lines)
 }
 
 /* Select the next target, and bring it into sight with what it opens. If there is none, scroll. */
-static void step(struct screen *s, const struct page *page, const struct layout *l, uint32_t key)
+static void move_selection(struct screen *s, const struct page *page, const struct layout *l,
+                           uint32_t key)
 {
     enum { MARGIN = 3 };
-    struct spot to = find_next(l, find_selected(s, l), key);
+    struct spot to = find_next_target(l, find_selected(s, l), key);
 
     if (to.target == NULL) {
         scroll_by(l, key == KEY_UP ? -1 : key == KEY_DOWN);
         return;
     }
     snprintf(s->selected, sizeof s->selected, "%s", to.target->id);
-    struct layout next = lay_out(s, page, l->body.arena);
+    struct layout next = lay_out_screen(s, page, l->body.arena);
     unsigned row = find_selected(s, &next).row, margin = next.rows > 4 * MARGIN ? MARGIN : 0;
     if (row < s->top + margin)
         s->top = row > margin ? row - margin : 0;
@@ -156,14 +158,14 @@ static void step(struct screen *s, const struct page *page, const struct layout 
 
 /* ------------------------------------------------------------------- keys */
 
-static void forget_place(struct screen *s)
+static void reset_selection(struct screen *s)
 {
     s->selected[0] = '\0';
     s->top = 0;
 }
 
 /* Returns false if `key` is not for the text that is being typed. */
-static bool type(struct screen *s, uint32_t key)
+static bool type_into_search(struct screen *s, uint32_t key)
 {
     size_t len = strlen(s->find);
 
@@ -176,11 +178,11 @@ static bool type(struct screen *s, uint32_t key)
         len += utf8_encode_one(key, s->find + len);
     }
     s->find[len] = '\0';
-    forget_place(s);
+    reset_selection(s);
     return true;
 }
 
-static uint32_t plain_key(uint32_t key)
+static uint32_t translate_vi_key(uint32_t key)
 {
     static const uint32_t same[][2] = {
         {'k', KEY_UP},   {'j', KEY_DOWN}, {'h', KEY_LEFT},    {'l', KEY_RIGHT},
@@ -193,7 +195,7 @@ static uint32_t plain_key(uint32_t key)
     return key;
 }
 
-static enum screen_wish enter(struct screen *s, const struct layout *l)
+static enum screen_action toggle_why(struct screen *s, const struct layout *l)
 {
     const struct target *t = find_selected(s, l).target;
 
@@ -206,24 +208,24 @@ static enum screen_wish enter(struct screen *s, const struct layout *l)
         s->why.top = 0;
         return SCREEN_ASKS_WHY;
     }
-    return SCREEN_GOES_ON;
+    return SCREEN_CONTINUES;
 }
 
-static enum screen_wish obey(struct screen *s, const struct page *page, const struct layout *l,
-                             uint32_t key)
+static enum screen_action handle_command_key(struct screen *s, const struct page *page,
+                                             const struct layout *l, uint32_t key)
 {
     switch (key) {
     case 'q':
         if (!shows_why(s))
-            return SCREEN_ENDS;
-        return enter(s, l);
+            return SCREEN_QUITS;
+        return toggle_why(s, l);
     case KEY_ENTER:
-        return enter(s, l);
+        return toggle_why(s, l);
     case KEY_ESCAPE:
     case '/':
         if (!shows_why(s) || key == '/') {
             s->find[0] = '\0';
-            forget_place(s);
+            reset_selection(s);
         }
         s->why.kind[0] = '\0';
         s->typing = key == '/';
@@ -233,7 +235,7 @@ static enum screen_wish obey(struct screen *s, const struct page *page, const st
     case KEY_LEFT:
     case KEY_RIGHT:
     case KEY_TAB:
-        step(s, page, l, key);
+        move_selection(s, page, l, key);
         break;
     case KEY_PAGE_UP:
     case KEY_PAGE_DOWN:
@@ -246,54 +248,54 @@ static enum screen_wish obey(struct screen *s, const struct page *page, const st
     default:
         break;
     }
-    return SCREEN_GOES_ON;
+    return SCREEN_CONTINUES;
 }
 
-enum screen_wish screen_press(struct screen *s, const struct page *page, uint32_t key)
+enum screen_action screen_handle_key(struct screen *s, const struct page *page, uint32_t key)
 {
     struct arena a = {0};
 
-    if (s->typing && type(s, key))
-        return SCREEN_GOES_ON;
+    if (s->typing && type_into_search(s, key))
+        return SCREEN_CONTINUES;
     if (s->typing && key == KEY_ENTER)
         key = KEY_DOWN; /* Selects the first that was found. */
     s->typing = false;
-    struct layout l = lay_out(s, page, &a);
-    enum screen_wish wish = obey(s, page, &l, plain_key(key));
+    struct layout l = lay_out_screen(s, page, &a);
+    enum screen_action action = handle_command_key(s, page, &l, translate_vi_key(key));
     arena_release(&a);
-    return wish;
+    return action;
 }
 
 /* ------------------------------------------------------------------ frame */
 
-static void put_foot(const struct screen *s, const struct layout *l, struct sheet *frame)
+static void put_footer(const struct screen *s, const struct layout *l, struct sheet *frame)
 {
     struct spot spot = find_selected(s, l);
     const char *keys = "↑↓ select · Enter why · / find · q quit", *more = "";
 
     if (*l->top + l->rows < l->body.count)
         more = arena_printf(frame->arena, "↓ %u more", l->body.count - *l->top - l->rows);
-    sheet_line(frame, 0);
+    sheet_new_line(frame, 0);
     if (s->typing) {
         sheet_put(frame, INK_STRONG, arena_printf(frame->arena, "Find: %s_", s->find));
         keys = "  Enter select · Esc cancel";
     } else if (shows_why(s)) {
         keys = "↑↓ scroll · Esc back";
-    } else if (is_shown(l, spot)) {
+    } else if (is_visible(l, spot)) {
         sheet_put(frame, INK_PLAIN, spot.target->hint);
         keys = spot.target->kind != NULL ? "  Enter why · Esc back" : "  Esc back";
     } else if (s->find[0] != '\0') {
         keys = "↑↓ select · Esc back";
     }
-    if (sheet_measure(frame, keys) <= sheet_room(frame) || sheet_room(frame) == frame->width)
+    if (sheet_measure(frame, keys) <= sheet_space(frame) || sheet_space(frame) == frame->width)
         sheet_put(frame, INK_FAINT, keys);
-    if (sheet_measure(frame, more) < sheet_room(frame))
+    if (sheet_measure(frame, more) < sheet_space(frame))
         sheet_put_right(frame, INK_FAINT, more);
 }
 
 struct sheet screen_frame(struct screen *s, const struct page *page, struct arena *a)
 {
-    struct layout l = lay_out(s, page, a);
+    struct layout l = lay_out_screen(s, page, a);
     struct sheet frame = l.head, shown = l.body;
 
     if (*l.top > 0) {
@@ -303,7 +305,7 @@ struct sheet screen_frame(struct screen *s, const struct page *page, struct aren
     shown.count = shown.count < l.rows ? shown.count : l.rows;
     sheet_paste(&frame, frame.count, 0, &shown);
     while (frame.count < s->rows - 1)
-        sheet_line(&frame, 0);
-    put_foot(s, &l, &frame);
+        sheet_new_line(&frame, 0);
+    put_footer(s, &l, &frame);
     return frame;
 }

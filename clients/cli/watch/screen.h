@@ -22,14 +22,14 @@ struct screen {
     } why;
 };
 
-enum screen_wish {
-    SCREEN_GOES_ON,
+enum screen_action {
+    SCREEN_CONTINUES,
     SCREEN_ASKS_WHY, /* Of `why.kind` and `why.name`. */
-    SCREEN_ENDS,
+    SCREEN_QUITS,
 };
 
 /* In both functions, `find` and `selected` of `page` are taken from the screen. */
-enum screen_wish screen_press(struct screen *s, const struct page *page, uint32_t key);
+enum screen_action screen_handle_key(struct screen *s, const struct page *page, uint32_t key);
 /* Get exactly `rows` lines, in `a`. */
 struct sheet screen_frame(struct screen *s, const struct page *page, struct arena *a);
 

@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "clients/cli/output/output.h"
 
-static const char *in_ascii(uint32_t c)
+static const char *ascii_replacement(uint32_t c)
 {
     static const struct {
         uint32_t c;
@@ -21,7 +21,7 @@ static const char *in_ascii(uint32_t c)
 }
 
 /* Get `text` as the terminal may get it. */
-static const char *printable(const struct sheet *s, const char *text)
+static const char *make_printable(const struct sheet *s, const char *text)
 {
     const char *clean = text_clean(s->arena, text, strlen(text));
     size_t len = strlen(clean);
@@ -36,7 +36,7 @@ static const char *printable(const struct sheet *s, const char *text)
         if (c < 0x80)
             *end++ = (char)c;
         else
-            end = stpcpy(end, in_ascii(c));
+            end = stpcpy(end, ascii_replacement(c));
     }
     return ascii;
 }
@@ -56,7 +56,7 @@ static void line_add(struct arena *a, struct line *l, struct span span)
 }
 
 /* Add `text`, which is printable and fits. */
-static void add(struct sheet *s, enum ink ink, const char *text)
+static void append_text(struct sheet *s, enum ink ink, const char *text)
 {
     struct line *l = last_line(s);
 
@@ -64,12 +64,12 @@ static void add(struct sheet *s, enum ink ink, const char *text)
         line_add(s->arena, l, (struct span){text, l->width, text_width(text), ink, s->target});
 }
 
-struct sheet sheet_like(const struct sheet *s, unsigned width)
+struct sheet sheet_with_width(const struct sheet *s, unsigned width)
 {
     return (struct sheet){.arena = s->arena, .width = width, .ascii = s->ascii};
 }
 
-void sheet_line(struct sheet *s, unsigned indent)
+void sheet_new_line(struct sheet *s, unsigned indent)
 {
     s->lines = tree_grow(s->arena, s->lines, s->count, sizeof *s->lines);
     s->lines[s->count++] = (struct line){0};
@@ -84,20 +84,20 @@ void sheet_skip_to(struct sheet *s, unsigned column)
         l->width = column < s->width ? column : s->width;
 }
 
-unsigned sheet_room(const struct sheet *s)
+unsigned sheet_space(const struct sheet *s)
 {
     return s->width - last_line(s)->width;
 }
 
 unsigned sheet_measure(const struct sheet *s, const char *text)
 {
-    return text_width(printable(s, text));
+    return text_width(make_printable(s, text));
 }
 
 /* Get at most `most` columns of the printable `text`. */
-static const char *cut(const struct sheet *s, const char *text, unsigned most)
+static const char *truncate_text(const struct sheet *s, const char *text, unsigned most)
 {
-    const char *dots = printable(s, "…");
+    const char *dots = make_printable(s, "…");
 
     if (text_width(text) <= most)
         return text;
@@ -108,7 +108,9 @@ static const char *cut(const struct sheet *s, const char *text, unsigned most)
 
 void sheet_put_within(struct sheet *s, enum ink ink, const char *text, unsigned most)
 {
-    add(s, ink, cut(s, printable(s, text), most < sheet_room(s) ? most : sheet_room(s)));
+    append_text(
+        s, ink,
+        truncate_text(s, make_printable(s, text), most < sheet_space(s) ? most : sheet_space(s)));
 }
 
 void sheet_put(struct sheet *s, enum ink ink, const char *text)
@@ -118,15 +120,15 @@ void sheet_put(struct sheet *s, enum ink ink, const char *text)
 
 void sheet_put_right(struct sheet *s, enum ink ink, const char *text)
 {
-    if (sheet_room(s) < 2)
+    if (sheet_space(s) < 2)
         return;
-    text = cut(s, printable(s, text), sheet_room(s) - 1);
+    text = truncate_text(s, make_printable(s, text), sheet_space(s) - 1);
     sheet_skip_to(s, s->width - text_width(text));
-    add(s, ink, text);
+    append_text(s, ink, text);
 }
 
 /* Returns whether a line may end before `text[at]`. "web → n2" stays together. */
-static bool may_break(const struct sheet *s, const char *text, size_t at)
+static bool may_break_line(const struct sheet *s, const char *text, size_t at)
 {
     const char *arrow = s->ascii ? "->" : "→";
     size_t len = strlen(arrow);
@@ -137,32 +139,32 @@ static bool may_break(const struct sheet *s, const char *text, size_t at)
 
 void sheet_wrap(struct sheet *s, unsigned indent, enum ink ink, const char *text)
 {
-    const char *rest = printable(s, text);
+    const char *rest = make_printable(s, text);
 
     if (indent + 2 > s->width) { /* A wide character would fit into no line. */
         sheet_put(s, ink, text);
         return;
     }
-    while (text_width(rest) > sheet_room(s)) {
-        size_t fits = strlen(text_fit(s->arena, rest, sheet_room(s))), len = fits;
+    while (text_width(rest) > sheet_space(s)) {
+        size_t fits = strlen(text_fit(s->arena, rest, sheet_space(s))), len = fits;
 
-        while (len > 0 && !may_break(s, rest, len))
+        while (len > 0 && !may_break_line(s, rest, len))
             len--;
         if (len == 0 && last_line(s)->width <= indent)
             len = fits; /* A word that is longer than a line. */
-        add(s, ink, arena_strndup(s->arena, rest, len));
+        append_text(s, ink, arena_strndup(s->arena, rest, len));
         rest += len + strspn(rest + len, " ");
         if (rest[0] != '\0')
-            sheet_line(s, indent);
+            sheet_new_line(s, indent);
     }
-    add(s, ink, rest);
+    append_text(s, ink, rest);
 }
 
 void sheet_paste(struct sheet *s, unsigned row, unsigned column, const struct sheet *part)
 {
     assert(column + part->width <= s->width);
     while (s->count < row + part->count)
-        sheet_line(s, 0);
+        sheet_new_line(s, 0);
     for (unsigned i = 0; i < part->count; i++) {
         for (unsigned k = 0; k < part->lines[i].count; k++) {
             struct span span = part->lines[i].spans[k];

@@ -40,12 +40,12 @@ struct sheet {
 };
 
 /* Get an empty sheet of another width, otherwise like `s`. */
-struct sheet sheet_like(const struct sheet *s, unsigned width);
+struct sheet sheet_with_width(const struct sheet *s, unsigned width);
 /* Begin a line at `indent`. The functions below add to the last line. */
-void sheet_line(struct sheet *s, unsigned indent);
+void sheet_new_line(struct sheet *s, unsigned indent);
 /* Go on at `column`, unless the line is longer already. */
 void sheet_skip_to(struct sheet *s, unsigned column);
-unsigned sheet_room(const struct sheet *s); /* Columns left in the last line. */
+unsigned sheet_space(const struct sheet *s); /* Columns left in the last line. */
 unsigned sheet_measure(const struct sheet *s, const char *text);
 /* Add `text`, cut with an ellipsis if it exceeds the space left, or `most` columns. */
 void sheet_put(struct sheet *s, enum ink ink, const char *text);

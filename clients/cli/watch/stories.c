@@ -11,17 +11,17 @@ enum { STORIES_SHOWN = 20 };
 
 static void show_story(const struct cli *cli, struct arena *a, const struct value *story)
 {
-    const struct value *effects = field_list(story, "effects");
-    const struct value *events = field_list(story, "events");
+    const struct value *effects = field_items(story, "effects");
+    const struct value *events = field_items(story, "events");
     uint64_t id = value_number(story, "id"), count = value_number(story, "count");
     FILE *out = cli->io->out;
 
     fprintf(out, "%s  %s %s  (story %" PRIu64 ")\n", text_time(a, value_number(story, "latest_ms")),
-            mark_sign(field_mark(story)), text_field(a, story, "title"), id);
+            badge_symbol(badge_of(story)), text_field(a, story, "title"), id);
     if (value_text(story, "text")[0] != '\0')
         fprintf(out, "    %s\n", text_field(a, story, "text"));
     VALUE_EACH (effect, effects)
-        fprintf(out, "    %s %s  %s\n", mark_sign(field_mark(effect)),
+        fprintf(out, "    %s %s  %s\n", badge_symbol(badge_of(effect)),
                 text_field(a, effect, "group"), text_field(a, effect, "text"));
     if (count > effects->len)
         fprintf(out, "    and %" PRIu64 " more: `holdfast stories %" PRIu64 "`\n",

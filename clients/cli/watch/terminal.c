@@ -11,8 +11,8 @@
 
 /* Switch to the alternate screen, hide the cursor, and stop wrapping. A terminal that takes a
  * character for wider than we do then spoils one line, and does not scroll. */
-#define TAKE_OVER "\033[?1049h\033[?25l\033[?7l"
-#define GIVE_BACK "\033[m\033[?7h\033[?25h\033[?1049l"
+#define ENTER_FULL_SCREEN "\033[?1049h\033[?25l\033[?7l"
+#define LEAVE_FULL_SCREEN "\033[m\033[?7h\033[?25h\033[?1049l"
 
 enum { COLUMNS_DEFAULT = 80, ROWS_DEFAULT = 24, SIZE_MAX_CELLS = 1000 };
 
@@ -30,7 +30,7 @@ static void send_bytes(const struct terminal *t, const void *data, size_t len)
     }
 }
 
-static void forget_shown(struct terminal *t)
+static void discard_shown_rows(struct terminal *t)
 {
     for (unsigned i = 0; t->shown != NULL && i < t->rows; i++)
         bytes_release(&t->shown[i]);
@@ -38,7 +38,7 @@ static void forget_shown(struct terminal *t)
     t->shown = NULL;
 }
 
-static unsigned side(unsigned cells, unsigned otherwise)
+static unsigned clamp_dimension(unsigned cells, unsigned otherwise)
 {
     return cells == 0 ? otherwise : cells < SIZE_MAX_CELLS ? cells : SIZE_MAX_CELLS;
 }
@@ -47,14 +47,14 @@ void terminal_refresh(struct terminal *t)
 {
     struct winsize size = {0};
 
-    forget_shown(t);
+    discard_shown_rows(t);
     (void)ioctl(t->out, TIOCGWINSZ, &size); /* A serial line has no size. */
-    t->columns = side(size.ws_col, COLUMNS_DEFAULT);
-    t->rows = side(size.ws_row, ROWS_DEFAULT);
+    t->columns = clamp_dimension(size.ws_col, COLUMNS_DEFAULT);
+    t->rows = clamp_dimension(size.ws_row, ROWS_DEFAULT);
 }
 
 /* In the background, tcsetattr() stops the process until it is in the foreground. */
-static void take_over(struct terminal *t)
+static void enter_full_screen(struct terminal *t)
 {
     struct termios modes = t->modes_before;
 
@@ -62,15 +62,15 @@ static void take_over(struct terminal *t)
     modes.c_cc[VMIN] = 1;
     modes.c_cc[VTIME] = 0;
     tcsetattr(t->in, TCSANOW, &modes);
-    send_bytes(t, TAKE_OVER, strlen(TAKE_OVER));
+    send_bytes(t, ENTER_FULL_SCREEN, strlen(ENTER_FULL_SCREEN));
     terminal_refresh(t);
 }
 
-static void give_back(struct terminal *t)
+static void restore_terminal(struct terminal *t)
 {
-    send_bytes(t, GIVE_BACK, strlen(GIVE_BACK));
+    send_bytes(t, LEAVE_FULL_SCREEN, strlen(LEAVE_FULL_SCREEN));
     tcsetattr(t->in, TCSANOW, &t->modes_before);
-    forget_shown(t);
+    discard_shown_rows(t);
 }
 
 bool terminal_open(struct terminal *t, int in, int out)
@@ -89,42 +89,43 @@ bool terminal_open(struct terminal *t, int in, int out)
     if (t->signals < 0)
         return false;
     sigprocmask(SIG_BLOCK, &set, &t->mask_before);
-    take_over(t);
+    enter_full_screen(t);
     return true;
 }
 
 void terminal_close(struct terminal *t, int signal)
 {
-    give_back(t);
+    restore_terminal(t);
     close(t->signals);
     if (signal != 0)
         raise(signal);
     sigprocmask(SIG_SETMASK, &t->mask_before, NULL);
 }
 
-static void suspend(struct terminal *t)
+static void suspend_process(struct terminal *t)
 {
     sigset_t stop;
 
-    give_back(t);
+    restore_terminal(t);
     sigemptyset(&stop);
     sigaddset(&stop, SIGTSTP);
     raise(SIGTSTP);
     sigprocmask(SIG_UNBLOCK, &stop, NULL); /* The process stops here. */
     sigprocmask(SIG_BLOCK, &stop, NULL);
-    take_over(t); /* No SIGCONT comes if the kernel has left out the stop, as without a shell. */
+    enter_full_screen(
+        t); /* No SIGCONT comes if the kernel has left out the stop, as without a shell. */
 }
 
-int terminal_take_signal(struct terminal *t)
+int terminal_handle_signal(struct terminal *t)
 {
     struct signalfd_siginfo info;
 
     if (read(t->signals, &info, sizeof info) != sizeof info)
         return 0;
     if (info.ssi_signo == SIGTSTP)
-        suspend(t);
+        suspend_process(t);
     else if (info.ssi_signo == SIGCONT) /* After SIGSTOP, a shell has had the terminal. */
-        take_over(t);
+        enter_full_screen(t);
     else if (info.ssi_signo == SIGWINCH)
         terminal_refresh(t);
     else
@@ -132,7 +133,7 @@ int terminal_take_signal(struct terminal *t)
     return 0;
 }
 
-static bool is_same(const struct bytes *a, const struct bytes *b)
+static bool bytes_are_equal(const struct bytes *a, const struct bytes *b)
 {
     return a->len == b->len && memcmp(a->data, b->data, a->len) == 0;
 }
@@ -155,7 +156,7 @@ void terminal_show(struct terminal *t, const struct sheet *frame, enum paint pai
         /* The cursor stays on the last character of a full row, and would erase it. */
         if (last == NULL || last->column + last->width < t->columns)
             bytes_printf(&row, "\033[K");
-        if (!is_same(&row, &t->shown[i]))
+        if (!bytes_are_equal(&row, &t->shown[i]))
             bytes_append(&out, row.data, row.len);
         bytes_release(&t->shown[i]);
         t->shown[i] = row;

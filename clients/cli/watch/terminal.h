@@ -10,7 +10,7 @@
 
 struct terminal {
     int in, out;
-    int signals;            /* Readable when terminal_take_signal() has work. */
+    int signals;            /* Readable when terminal_handle_signal() has work. */
     unsigned columns, rows; /* At least 1. */
     struct termios modes_before;
     sigset_t mask_before;
@@ -23,7 +23,7 @@ bool terminal_open(struct terminal *t, int in, int out);
 void terminal_close(struct terminal *t, int signal);
 /* Act on a signal: take a new size, or stop the process until it is continued. Returns the signal
  * if it asks for the end, else 0. */
-int terminal_take_signal(struct terminal *t);
+int terminal_handle_signal(struct terminal *t);
 /* Take the size again, and let the next frame be written in full. */
 void terminal_refresh(struct terminal *t);
 /* Write the lines of `frame` that differ from those shown. It has `rows` lines. */

@@ -16,7 +16,7 @@ enum {
 };
 
 /* COMPAT(level 2): that release knows history.get, but not its `detail`. */
-static bool explain_old(struct cli *cli, uint32_t code)
+static bool explain_old_node(struct cli *cli, uint32_t code)
 {
     if (code != ERROR_INVALID_FUNCTION && code != ERROR_INVALID_PARAMETER)
         return false;
@@ -26,26 +26,26 @@ static bool explain_old(struct cli *cli, uint32_t code)
     return true;
 }
 
-static int read_past(struct cli *cli, const struct value **ret)
+static int read_past_overview(struct cli *cli, const struct value **ret)
 {
-    int status = cli_read_past(cli, "overview", explain_old, ret);
+    int status = cli_read_past(cli, "overview", explain_old_node, ret);
 
     if (status == CLI_DONE && *ret != NULL && value_get(*ret, "verdict") == NULL)
-        return explain_old(cli, ERROR_INVALID_FUNCTION) ? CLI_FAILED : status;
+        return explain_old_node(cli, ERROR_INVALID_FUNCTION) ? CLI_FAILED : status;
     return status;
 }
 
-static int read_present(struct cli *cli, const char *method, const struct value **ret)
+static int read_current(struct cli *cli, const char *method, const struct value **ret)
 {
     struct call call;
 
     call_init(&call, method, false);
-    call.explain = explain_old;
+    call.explain = explain_old_node;
     call_true(&call, "stale");
     return cli_call(cli, &call, NULL, &cli->arena, ret);
 }
 
-static int print_json(const struct cli *cli, const struct page *p)
+static int print_page_json(const struct cli *cli, const struct page *p)
 {
     return json_print_value(cli, TREE_OF(TREE_PAIR("overview", tree_or_nil(p->overview)),
                                          TREE_PAIR("risk", tree_or_nil(p->risk))));
@@ -60,10 +60,10 @@ static int print_page(struct cli *cli, const struct page *p)
     struct bytes text = BYTES_INIT;
 
     if (cli_has(cli, OPTION_JSON))
-        return print_json(cli, p);
-    page_head(p, &s);
-    sheet_line(&s, 0);
-    page_body(p, PRINTED_ROWS, &s);
+        return print_page_json(cli, p);
+    page_put_head(p, &s);
+    sheet_new_line(&s, 0);
+    page_put_body(p, PRINTED_ROWS, &s);
     for (unsigned i = 0; i < s.count; i++) {
         line_write(&s.lines[i], paint, "", &text);
         bytes_append(&text, "\n", 1);
@@ -73,7 +73,7 @@ static int print_page(struct cli *cli, const struct page *p)
     return CLI_DONE;
 }
 
-static bool may_be_live(const struct cli *cli)
+static bool can_run_interactively(const struct cli *cli)
 {
     return !cli_has(cli, OPTION_ONCE) && !cli_has(cli, OPTION_JSON) && cli->io->in != NULL &&
            cli->io->out_is_terminal;
@@ -86,15 +86,16 @@ int run_watch(struct cli *cli)
     int status;
 
     if (cli_has(cli, OPTION_AT)) {
-        status = read_past(cli, &page.overview);
+        status = read_past_overview(cli, &page.overview);
         return status == CLI_DONE && page.overview != NULL ? print_page(cli, &page) : status;
     }
-    (void)feed_seek_majority(cli); /* Without one, the page says so. */
-    status = read_present(cli, "cluster.overview", &page.overview);
+    (void)feed_seek_quorum(cli); /* Without one, the page says so. */
+    status = read_current(cli, "cluster.overview", &page.overview);
     if (status != CLI_DONE)
         return status;
-    if (may_be_live(cli) && terminal_open(&terminal, fileno(cli->io->in), fileno(cli->io->out)))
-        return live_run(cli, &terminal, page.overview);
-    status = read_present(cli, "cluster.risk", &page.risk);
+    if (can_run_interactively(cli) &&
+        terminal_open(&terminal, fileno(cli->io->in), fileno(cli->io->out)))
+        return watch_run_live(cli, &terminal, page.overview);
+    status = read_current(cli, "cluster.risk", &page.risk);
     return status == CLI_DONE ? print_page(cli, &page) : status;
 }

@@ -11,7 +11,7 @@
 #include "clients/cli/output/locks.h"
 #include "clients/cli/output/output.h"
 
-static void tell_operation(const struct story *s)
+static void tell_operation(const struct why_run *s)
 {
     const struct value *op = value_get_map(s->group, "operation");
     const char *target = text_field(s->a, op, "target"),
@@ -32,7 +32,7 @@ static void tell_operation(const struct story *s)
 
 /* Tell of the locks of the groups that depend on `group`, since they stop with it. `seen` has the
  * names of the groups that were read already. */
-static void tell_locked_dependents(const struct story *s, const struct value *group,
+static void tell_locked_dependents(const struct why_run *s, const struct value *group,
                                    struct value *seen)
 {
     struct value names = tree_array_at(group, "dependents");
@@ -52,7 +52,7 @@ static void tell_locked_dependents(const struct story *s, const struct value *gr
     }
 }
 
-static void tell_status(const struct story *s)
+static void tell_status(const struct why_run *s)
 {
     static const struct {
         const char *name, *text;
@@ -79,7 +79,7 @@ static void tell_status(const struct story *s)
     for (uint32_t i = 0; i < locks.len; i++)
         fprintf(s->out, "  %s is locked %s.\n", text_field(s->a, &locks.items[i], "resource"),
                 text_lock(s->a, &locks.items[i]));
-    if (!story_is_past(s))
+    if (!why_is_stale(s))
         tell_locked_dependents(s, s->group, &seen);
     if (value_get(s->group, "providers") != NULL)
         fprintf(s->out, "The group depends on %s.\n", text_providers(s->a, s->group));
@@ -96,7 +96,7 @@ static void tell_status(const struct story *s)
                 drained_from);
 }
 
-static void tell_unmet(const struct story *s)
+static void tell_unmet(const struct why_run *s)
 {
     const struct value *list = value_get_array(s->group, "unmet");
 
@@ -112,7 +112,7 @@ static void tell_unmet(const struct story *s)
 
 /* Get why no other node takes the group: either the nodes wait for something, or none can run
  * it. */
-static const char *nowhere_text(const struct story *s, const struct value *candidates)
+static const char *nowhere_text(const struct why_run *s, const struct value *candidates)
 {
     for (uint32_t i = 0; i < candidates->len; i++) {
         const struct value *rule = value_get(&candidates->items[i], "rule");
@@ -129,7 +129,7 @@ static const char *nowhere_text(const struct story *s, const struct value *candi
 }
 
 /* If the group's owner cannot run it, tell why no other node does. */
-static void tell_nowhere(const struct story *s)
+static void tell_nowhere(const struct why_run *s)
 {
     const struct value *nowhere = value_get_map(s->group, "nowhere");
     const struct value *candidates = value_get_array(nowhere, "candidates");
@@ -141,7 +141,7 @@ static void tell_nowhere(const struct story *s)
     show_candidates(s->cli, s->a, candidates, "    ");
 }
 
-static void tell_place(const struct story *s)
+static void tell_place(const struct why_run *s)
 {
     const struct value *placement = value_get_map(s->group, "placement");
     const struct value *candidates = value_get_array(placement, "candidates");
@@ -150,9 +150,9 @@ static void tell_place(const struct story *s)
     const char *owner = text_field(s->a, s->group, "owner");
 
     fprintf(s->out, "\nThe group %s on %s", s->is, owner);
-    story_print_why(s, value_get(placement, "why"), "  ");
+    why_print_cause(s, value_get(placement, "why"), "  ");
     if (former != NULL) {
-        why_print_lapse(s, former);
+        why_print_lease_expiry(s, former);
         why_print_trouble(s, former);
     }
     if (!value_is_str(value_get(node, "state"), "Up"))
@@ -165,11 +165,11 @@ static void tell_place(const struct story *s)
         show_candidates(s->cli, s->a, candidates, "    ");
     }
     tell_nowhere(s);
-    why_print_staying(s, node, text_field(s->a, s->group, "name"));
+    why_print_drain_blockers(s, node, text_field(s->a, s->group, "name"));
 }
 
 /* Tell about the resource that was asked for. */
-static void tell_named(struct story *s, const char *name)
+static void tell_named(struct why_run *s, const char *name)
 {
     const struct value *r = why_find_resource(s, name);
 
@@ -179,12 +179,12 @@ static void tell_named(struct story *s, const char *name)
     fputc('\n', s->out);
 }
 
-static void tell_set(const struct story *s)
+static void tell_set(const struct why_run *s)
 {
     const char *name = text_field(s->a, s->group, "name");
 
     fprintf(s->out, "group %s: %s%s; desired state %s\n\nCopies: %s\n", name,
-            story_is_past(s) ? "was " : "", story_state(s, text_state(s->a, s->group, "state")),
+            why_is_stale(s) ? "was " : "", why_style_state(s, text_state(s->a, s->group, "state")),
             text_persistent(s->a, s->group), text_copies(s->a, s->group));
     show_members(s->cli, s->a, s->group);
     tell_status(s);
@@ -192,7 +192,7 @@ static void tell_set(const struct story *s)
             shell_operand(arena_printf(s->a, "%s@NODE", name)).text);
 }
 
-static void tell_membership(const struct story *s)
+static void tell_membership(const struct why_run *s)
 {
     const char *set = text_field(s->a, s->group, "set");
     const char *spare = text_field(s->a, s->group, "spare");
@@ -203,7 +203,7 @@ static void tell_membership(const struct story *s)
                 shell_operand(set).text);
 }
 
-static void tell_group(struct story *s)
+static void tell_group(struct why_run *s)
 {
     const char *state = text_state(s->a, s->group, "state"),
                *wanted = text_persistent(s->a, s->group);
@@ -212,21 +212,21 @@ static void tell_group(struct story *s)
     if (text_is_known(resource))
         tell_named(s, resource);
     fprintf(s->out, "group %s: %s%s on %s%s; desired state %s\n",
-            text_field(s->a, s->group, "name"), story_is_past(s) ? "was " : "",
-            story_state(s, state), text_field(s->a, s->group, "owner"),
-            story_is_past(s) ? "" : text_for(s->a, s->group), wanted);
+            text_field(s->a, s->group, "name"), why_is_stale(s) ? "was " : "",
+            why_style_state(s, state), text_field(s->a, s->group, "owner"),
+            why_is_stale(s) ? "" : text_for(s->a, s->group), wanted);
     if (value_get(s->group, "set") != NULL)
         tell_membership(s);
     else
         tell_place(s);
     fprintf(s->out, "\nThe group %s %s", s->is, state);
-    story_print_why(s, value_get(s->group, "why"), "  ");
-    story_print_asked(s);
+    why_print_cause(s, value_get(s->group, "why"), "  ");
+    why_print_last_request(s);
     tell_status(s);
     tell_operation(s);
     tell_unmet(s);
     why_print_resources(s, resource);
-    if (!story_is_past(s))
+    if (!why_is_stale(s))
         disk_guards_print(s->a, s->group, "\nDisk guards:\n", s->out);
     why_print_next(s);
 }
@@ -249,7 +249,7 @@ static int find_subject(struct cli *cli, const char **ret_group, const char **re
     return CLI_DONE;
 }
 
-static void tell_modes(const struct story *s)
+static void tell_modes(const struct why_run *s)
 {
     struct value modes = tree_array_at(s->answer, "modes");
 
@@ -260,7 +260,7 @@ static void tell_modes(const struct story *s)
 
 int why_print(struct cli *cli, const char *kind, const char *name)
 {
-    struct story s = {.cli = cli, .a = &cli->arena, .out = cli->io->out};
+    struct why_run s = {.cli = cli, .a = &cli->arena, .out = cli->io->out};
     struct call call;
     int status;
 
@@ -276,7 +276,7 @@ int why_print(struct cli *cli, const char *kind, const char *name)
         return json_print_value(cli, s.answer);
     value_get_uint(s.answer, "now_ms", &s.now_ms);
     s.group = value_get_map(s.answer, "group");
-    s.is = story_is_past(&s) ? "was" : "is";
+    s.is = why_is_stale(&s) ? "was" : "is";
     replica_print(cli, s.a, value_get_map(s.answer, "copy"), s.out);
     tell_modes(&s);
     if (value_get(s.group, "copies") != NULL)
@@ -285,7 +285,7 @@ int why_print(struct cli *cli, const char *kind, const char *name)
         tell_group(&s);
     else
         why_print_node(&s);
-    why_print_exposed(&s, value_get_map(s.answer, "node"));
+    why_print_double_run_risk(&s, value_get_map(s.answer, "node"));
     return CLI_DONE;
 }
 

@@ -15,16 +15,16 @@
 struct arena;
 struct cli;
 
-enum { PLANS_MAX = 64 };
+enum { TIMERS_MAX = 64 };
 
 /* Something that will happen automatically at a known time. */
-struct plan {
+struct why_timer {
     uint64_t at_ms;
     const char *text;
 };
 
 /* The node's answer, and how it is printed. */
-struct story {
+struct why_run {
     struct cli *cli;
     struct arena *a;
     FILE *out;
@@ -33,38 +33,38 @@ struct story {
     uint64_t now_ms; /* The cluster's time. */
     const char *is;  /* "is"; "was" without quorum: the state may have changed. */
     bool no_logs;    /* Logs cannot be read: the node is silent, or refuses this user. */
-    struct plan plans[PLANS_MAX];
-    unsigned plan_count;
+    struct why_timer timers[TIMERS_MAX];
+    unsigned timer_count;
 };
 
 /* Colour the name of a state. */
-const char *story_state(const struct story *s, const char *state);
+const char *why_style_state(const struct why_run *s, const char *state);
 /* Report the cause and the command behind a change, with a full stop: " because a client asked for
  * a move,\n  recorded at ..., 3 s ago (Raft log index 42).\n" */
-void story_print_why(const struct story *s, const struct value *why, const char *indent);
+void why_print_cause(const struct why_run *s, const struct value *why, const char *indent);
 /* Report which client last asked something of the group or node, if that is known. */
-void story_print_asked(const struct story *s);
+void why_print_last_request(const struct why_run *s);
 /* Returns whether the answer comes from a node without quorum. */
-bool story_is_past(const struct story *s);
+bool why_is_stale(const struct why_run *s);
 
 /* Report what happens to the group automatically, and when. */
-void why_print_next(struct story *s);
+void why_print_next(struct why_run *s);
 
 /* Find the group's resource called `name`; NULL if there is none. */
-const struct value *why_find_resource(const struct story *s, const char *name);
-void why_print_resource(struct story *s, const struct value *r);
+const struct value *why_find_resource(const struct why_run *s, const char *name);
+void why_print_resource(struct why_run *s, const struct value *r);
 /* Describe the resources that are not as usual or failed lately, except the one called `but`. */
-void why_print_resources(struct story *s, const char *but);
+void why_print_resources(struct why_run *s, const char *but);
 
 /* Describe the node that was asked for. */
-void why_print_node(const struct story *s);
+void why_print_node(const struct why_run *s);
 /* Report one fact about a node; the story of a group uses these functions, too.
- * why_print_trouble(): the trouble that the node reports. why_print_lapse(): why the node lost its
- * last lease. why_print_exposed(): why its services could outlive Holdfast. */
-void why_print_trouble(const struct story *s, const struct value *node);
-void why_print_lapse(const struct story *s, const struct value *node);
-void why_print_exposed(const struct story *s, const struct value *node);
+ * why_print_trouble(): the trouble that the node reports. why_print_lease_expiry(): why the node
+ * lost its last lease. why_print_double_run_risk(): why its services could outlive Holdfast. */
+void why_print_trouble(const struct why_run *s, const struct value *node);
+void why_print_lease_expiry(const struct why_run *s, const struct value *node);
+void why_print_double_run_risk(const struct why_run *s, const struct value *node);
 /* Explain why the group called `group` stays on `node`, if the drain of that node has failed. */
-void why_print_staying(const struct story *s, const struct value *node, const char *group);
+void why_print_drain_blockers(const struct why_run *s, const struct value *node, const char *group);
 
 #endif

@@ -8,17 +8,17 @@
 #include "clients/cli/output/output.h"
 #include "clients/common/answers.h"
 
-static void plan_add(struct story *s, const struct value *of, const char *key, const char *text)
+static void add_timer(struct why_run *s, const struct value *of, const char *key, const char *text)
 {
     uint64_t at_ms = value_number(of, key);
 
-    if (at_ms != 0 && s->plan_count < PLANS_MAX)
-        s->plans[s->plan_count++] = (struct plan){at_ms, text};
+    if (at_ms != 0 && s->timer_count < TIMERS_MAX)
+        s->timers[s->timer_count++] = (struct why_timer){at_ms, text};
 }
 
-static int compare_plans(const void *x, const void *y)
+static int compare_timers(const void *x, const void *y)
 {
-    const struct plan *a = x, *b = y;
+    const struct why_timer *a = x, *b = y;
 
     if (a->at_ms != b->at_ms)
         return a->at_ms < b->at_ms ? -1 : 1;
@@ -27,7 +27,7 @@ static int compare_plans(const void *x, const void *y)
 
 /* Add the ends of quarantines that keep nodes from taking the group: the quarantine of its owner,
  * and those of other nodes. */
-static void plan_quarantines(struct story *s)
+static void add_quarantine_timers(struct why_run *s)
 {
     const struct value *nowhere = value_get_map(s->group, "nowhere");
     const struct value *candidates = value_get_array(nowhere, "candidates");
@@ -35,45 +35,45 @@ static void plan_quarantines(struct story *s)
 
     if (candidates == NULL || candidates->len == 0)
         return;
-    plan_add(
+    add_timer(
         s, value_get_map(s->answer, "node"), "quarantined_until_ms",
         arena_printf(s->a, "the quarantine of %s is over, and the group may start there", owner));
     VALUE_EACH (candidate, candidates) {
         const char *name = text_field(s->a, candidate, "node");
         if (!name_equal(name, owner))
-            plan_add(s, candidate, "until_ms",
-                     arena_printf(s->a, "the quarantine of %s is over, and the group may go there",
-                                  name));
+            add_timer(s, candidate, "until_ms",
+                      arena_printf(s->a, "the quarantine of %s is over, and the group may go there",
+                                   name));
     }
 }
 
-static void plan_owner(struct story *s)
+static void add_owner_timers(struct why_run *s)
 {
     const char *owner = text_field(s->a, s->group, "owner");
 
-    plan_add(s, s->group, "cold_start_at_ms",
-             arena_printf(s->a,
-                          "the wait for %s after a cold start of the cluster "
-                          "(ClusterGroupWaitDelay) expires, and another node takes the group",
-                          owner));
+    add_timer(s, s->group, "cold_start_at_ms",
+              arena_printf(s->a,
+                           "the wait for %s after a cold start of the cluster "
+                           "(ClusterGroupWaitDelay) expires, and another node takes the group",
+                           owner));
     /* The group may wait only for its turn, since few groups go at a time. COMPAT(level 2): older
      * daemons know no turns, and send no `awaits_owner`. */
     bool in_turn =
         value_get(s->group, "awaits_owner") != NULL && !value_is_true(s->group, "awaits_owner");
-    plan_add(s, s->group, "rescue_at_ms",
-             in_turn
-                 ? "the group reaches the front of the failover queue, and moves to another node"
-                 : arena_printf(s->a, "the group stops waiting for %s, and moves to another node",
-                                owner));
-    plan_add(s, s->group, "ending_at_ms",
-             arena_printf(
-                 s->a,
-                 "the TerminateBudget of %s on %s expires, and another node may start the group",
-                 text_field(s->a, s->group, "ending_resource"), owner));
-    plan_quarantines(s);
+    add_timer(s, s->group, "rescue_at_ms",
+              in_turn
+                  ? "the group reaches the front of the failover queue, and moves to another node"
+                  : arena_printf(s->a, "the group stops waiting for %s, and moves to another node",
+                                 owner));
+    add_timer(s, s->group, "ending_at_ms",
+              arena_printf(
+                  s->a,
+                  "the TerminateBudget of %s on %s expires, and another node may start the group",
+                  text_field(s->a, s->group, "ending_resource"), owner));
+    add_quarantine_timers(s);
 }
 
-static const char *text_retry(const struct story *s, const struct value *r)
+static const char *text_retry(const struct why_run *s, const struct value *r)
 {
     const char *name = text_field(s->a, r, "name"), *owner = text_field(s->a, s->group, "owner");
     const struct value *possible = value_get_array(r, "possible");
@@ -87,36 +87,36 @@ static const char *text_retry(const struct story *s, const struct value *r)
                             : " (RetryPeriodOnFailure)");
 }
 
-static void plan_group(struct story *s)
+static void add_group_timers(struct why_run *s)
 {
     bool delayed =
         strcmp(text_field(s->a, value_get_map(s->group, "properties"), "GroupStartDelay"), "0");
 
-    plan_owner(s);
+    add_owner_timers(s);
     const struct value *unmet = value_get_array(s->group, "unmet");
-    plan_add(s, s->group, "start_at_ms",
-             delayed ? "GroupStartDelay expires, and the group starts"
-             : unmet != NULL && unmet->len > 0
-                 ? "the group starts on a node that meets Requires"
-                 : "the group reaches the front of the start queue, and starts");
-    plan_add(s, s->group, "unmet_at_ms",
-             "if the owner still fails Requires, the group moves or stops, unless it is busy, "
-             "locked or in maintenance");
-    plan_add(s, s->group, "dead_port_at_ms",
-             "if clients still cannot reach its address on the owner, the group fails over");
-    plan_add(s, s->group, "failback_at_ms", "the group may fail back to a preferred node");
-    plan_add(s, s->group, "refusals_until_ms",
-             "nodes where the group failed to start are no longer ranked last for its placement");
+    add_timer(s, s->group, "start_at_ms",
+              delayed ? "GroupStartDelay expires, and the group starts"
+              : unmet != NULL && unmet->len > 0
+                  ? "the group starts on a node that meets Requires"
+                  : "the group reaches the front of the start queue, and starts");
+    add_timer(s, s->group, "unmet_at_ms",
+              "if the owner still fails Requires, the group moves or stops, unless it is busy, "
+              "locked or in maintenance");
+    add_timer(s, s->group, "dead_port_at_ms",
+              "if clients still cannot reach its address on the owner, the group fails over");
+    add_timer(s, s->group, "failback_at_ms", "the group may fail back to a preferred node");
+    add_timer(s, s->group, "refusals_until_ms",
+              "nodes where the group failed to start are no longer ranked last for its placement");
     VALUE_EACH (r, value_get(s->group, "resources")) {
         const char *name = text_field(s->a, r, "name");
-        plan_add(s, r, "restart_at_ms",
-                 arena_printf(s->a, "resource %s starts again%s", name, text_try(s->a, r)));
-        plan_add(s, r, "retry_at_ms", text_retry(s, r));
+        add_timer(s, r, "restart_at_ms",
+                  arena_printf(s->a, "resource %s starts again%s", name, text_try(s->a, r)));
+        add_timer(s, r, "retry_at_ms", text_retry(s, r));
     }
 }
 
 /* Report which resources are pending: they go on when their handler has answered. */
-static unsigned print_pending(const struct story *s)
+static unsigned print_pending_resources(const struct why_run *s)
 {
     unsigned count = 0;
 
@@ -139,7 +139,7 @@ static unsigned print_pending(const struct story *s)
 }
 
 /* Get the resource whose TerminateBudget is awaited. A copy's is set on its original. */
-static const char *budget_holder(const struct story *s)
+static const char *resource_with_budget(const struct why_run *s)
 {
     const char *name = text_field(s->a, s->group, "ending_resource");
 
@@ -148,7 +148,7 @@ static const char *budget_holder(const struct story *s)
 }
 
 /* Report that a group waits until its owner, which is down, is known to be off. */
-static unsigned print_fencing(const struct story *s)
+static unsigned print_fencing_wait(const struct why_run *s)
 {
     const struct value *node = value_get_map(s->answer, "node");
     const char *owner = text_field(s->a, s->group, "owner"),
@@ -170,11 +170,11 @@ static unsigned print_fencing(const struct story *s)
                 "--help`), or lower the budget: `holdfast resource set %s TerminateBudget=TIME`\n"
                 "    (never below the time that the resource needs to stop; for an agent or a "
                 "script, lower StopTimeout instead)\n",
-                owner, shell_operand(budget_holder(s)).text);
+                owner, shell_operand(resource_with_budget(s)).text);
     return waits;
 }
 
-static unsigned print_obstacle(const struct story *s)
+static unsigned print_blocked_stop(const struct why_run *s)
 {
     const struct value *obstacle = value_get_map(s->group, "obstacle");
 
@@ -187,7 +187,7 @@ static unsigned print_obstacle(const struct story *s)
 /* Returns whether to suggest `group online`. An operator who has removed the cause need not wait
  * for the next planned event. Do not suggest the command if that event would come before the
  * operator has typed it. */
-static bool helps_to_try(const struct story *s)
+static bool should_suggest_online(const struct why_run *s)
 {
     enum { SOON_MS = 10000 };
     const struct value *node = value_get_map(s->answer, "node");
@@ -196,22 +196,22 @@ static bool helps_to_try(const struct story *s)
            strcmp(text_persistent(s->a, s->group), "Online") == 0 &&
            !field_equals(s->group, "state", "Online") &&
            !field_equals(s->group, "state", "Pending") && !field_equals(node, "state", "Down") &&
-           (s->plan_count == 0 || s->plans[0].at_ms > s->now_ms + SOON_MS);
+           (s->timer_count == 0 || s->timers[0].at_ms > s->now_ms + SOON_MS);
 }
 
-void why_print_next(struct story *s)
+void why_print_next(struct why_run *s)
 {
     const struct value *operation = value_get_map(s->group, "operation");
     unsigned printed = 0;
 
-    if (story_is_past(s)) {
+    if (why_is_stale(s)) {
         fputs("\nWhat comes next:\n"
               "  nothing happens until quorum is restored: `holdfast cluster status --stale`\n",
               s->out);
         return;
     }
-    plan_group(s);
-    qsort(s->plans, s->plan_count, sizeof s->plans[0], compare_plans);
+    add_group_timers(s);
+    qsort(s->timers, s->timer_count, sizeof s->timers[0], compare_timers);
     fputs("\nWhat comes next:\n", s->out);
     const struct value *mode = cluster_management_mode(s->answer);
     if (mode != NULL) {
@@ -235,12 +235,12 @@ void why_print_next(struct story *s)
                 dependent);
         printed++;
     }
-    printed += print_pending(s);
-    for (unsigned i = 0; i < s->plan_count; i++, printed++)
-        fprintf(s->out, "  %s: %s\n", text_in(s->a, s->now_ms, s->plans[i].at_ms),
-                s->plans[i].text);
-    printed += print_fencing(s);
-    printed += print_obstacle(s);
+    printed += print_pending_resources(s);
+    for (unsigned i = 0; i < s->timer_count; i++, printed++)
+        fprintf(s->out, "  %s: %s\n", text_in(s->a, s->now_ms, s->timers[i].at_ms),
+                s->timers[i].text);
+    printed += print_fencing_wait(s);
+    printed += print_blocked_stop(s);
     if (operation != NULL && value_is_true(operation, "queued")) {
         fprintf(s->out, "  the queued %s begins when this no longer applies: %s\n",
                 text_field(s->a, operation, "kind"), text_field(s->a, operation, "wait_text"));
@@ -259,7 +259,7 @@ void why_print_next(struct story *s)
         fputs("  nothing is scheduled: the group stays as it is until a failure or a command "
               "changes it\n",
               s->out);
-    if (helps_to_try(s))
+    if (should_suggest_online(s))
         fprintf(s->out, "  to try now: `holdfast group online %s`\n",
                 shell_operand(text_field(s->a, s->group, "name")).text);
 }

@@ -10,7 +10,7 @@
 #include "clients/cli/output/output.h"
 
 /* "  n1 reports now: its disk is full: ..." */
-void why_print_trouble(const struct story *s, const struct value *node)
+void why_print_trouble(const struct why_run *s, const struct value *node)
 {
     const char *trouble = text_field(s->a, node, "trouble");
 
@@ -18,7 +18,7 @@ void why_print_trouble(const struct story *s, const struct value *node)
         fprintf(s->out, "  %s reports now: %s.\n", text_field(s->a, node, "name"), trouble);
 }
 
-static void print_data(const struct story *s, const struct value *node)
+static void print_replica_problems(const struct why_run *s, const struct value *node)
 {
     const char *deviant = text_deviant(node), *refused = text_refused(s->a, node);
 
@@ -30,10 +30,10 @@ static void print_data(const struct story *s, const struct value *node)
 
 /* Get when the node lost its lease: ", at 2026-01-31 12:00:00.123, 5 min ago". If only the time of
  * the node's explanation is known, the text is ", before ...". */
-static const char *lapse_time(const struct story *s, const struct value *lapse)
+static const char *lease_expiry_time(const struct why_run *s, const struct value *expiry)
 {
-    uint64_t down_ms = value_number(lapse, "down_ms");
-    uint64_t reported_ms = value_number(value_get_map(lapse, "why"), "stamp_ms");
+    uint64_t down_ms = value_number(expiry, "down_ms");
+    uint64_t reported_ms = value_number(value_get_map(expiry, "why"), "stamp_ms");
     uint64_t ms = down_ms != 0 ? down_ms : reported_ms;
 
     if (ms == 0)
@@ -45,15 +45,15 @@ static const char *lapse_time(const struct story *s, const struct value *lapse)
 /* " n1 lost its lease: no renewal arrived for 2021 ms. n1 reports that its daemon or monitor was
  * frozen, for 5200 ms." A node reports the reason when it comes back; if it is back and has
  * reported none, it does not know the reason. */
-void why_print_lapse(const struct story *s, const struct value *node)
+void why_print_lease_expiry(const struct why_run *s, const struct value *node)
 {
-    const struct value *lapse = value_get_map(node, "lapse");
+    const struct value *expiry = value_get_map(node, "lapse");
     const char *name = text_field(s->a, node, "name"), *state = text_field(s->a, node, "state");
     bool back = strcmp(state, "Up") == 0 || strcmp(state, "Paused") == 0;
-    const struct value *why = value_get_map(lapse, "why");
-    uint64_t unheard_ms = value_number(lapse, "unheard_ms"), ms = value_number(lapse, "ms");
+    const struct value *why = value_get_map(expiry, "why");
+    uint64_t unheard_ms = value_number(expiry, "unheard_ms"), ms = value_number(expiry, "ms");
 
-    if (lapse == NULL || lapse->type != VALUE_MAP)
+    if (expiry == NULL || expiry->type != VALUE_MAP)
         return;
     fprintf(s->out, "  %s lost its lease", name);
     if (unheard_ms != 0)
@@ -77,7 +77,7 @@ void why_print_lapse(const struct story *s, const struct value *node)
                 name);
 }
 
-void why_print_exposed(const struct story *s, const struct value *node)
+void why_print_double_run_risk(const struct why_run *s, const struct value *node)
 {
     const char *exposed = text_field(s->a, node, "exposed");
 
@@ -90,7 +90,7 @@ void why_print_exposed(const struct story *s, const struct value *node)
 
 /* Get a line for each thing that went wrong in the node's last fencing, as far as its events are
  * kept: "  a level of its fence devices failed: pdu: off: timeout\n". */
-static const char *fencing_failures(const struct story *s, const struct value *node)
+static const char *fencing_failures(const struct why_run *s, const struct value *node)
 {
     const char *lines = "";
 
@@ -112,7 +112,7 @@ static const char *fencing_failures(const struct story *s, const struct value *n
     return lines;
 }
 
-static void print_fencing_failed(const struct story *s, const struct value *node)
+static void print_fencing_failed(const struct why_run *s, const struct value *node)
 {
     const char *name = text_field(s->a, node, "name");
 
@@ -133,7 +133,7 @@ static void print_fencing_failed(const struct story *s, const struct value *node
                 shell_operand(name).text);
 }
 
-static void print_fencing(const struct story *s, const struct value *node)
+static void print_fencing(const struct why_run *s, const struct value *node)
 {
     const struct value *why = value_get_map(node, "fencing_why");
 
@@ -145,7 +145,7 @@ static void print_fencing(const struct story *s, const struct value *node)
         print_fencing_failed(s, node);
 }
 
-static void print_node_status(const struct story *s, const struct value *node)
+static void print_node_status(const struct why_run *s, const struct value *node)
 {
     const struct value *status = value_get_array(node, "status");
     const char *drain = text_field(s->a, node, "drain");
@@ -183,7 +183,7 @@ static void print_node_status(const struct story *s, const struct value *node)
               s->out);
 }
 
-static void print_node_groups(const struct story *s)
+static void print_node_groups(const struct why_run *s)
 {
     static const struct column columns[] = {
         {.title = "GROUP"}, {.title = "STATE"}, {.title = "ON"}, {.title = "CAME THERE"}};
@@ -206,12 +206,12 @@ static void print_node_groups(const struct story *s)
     table_print(&t, s->cli);
 }
 
-static bool drain_has_failed(const struct story *s, const struct value *node)
+static bool drain_has_failed(const struct why_run *s, const struct value *node)
 {
-    return field_equals(node, "drain", "failed") && !story_is_past(s);
+    return field_equals(node, "drain", "failed") && !why_is_stale(s);
 }
 
-void why_print_staying(const struct story *s, const struct value *node, const char *group)
+void why_print_drain_blockers(const struct why_run *s, const struct value *node, const char *group)
 {
     const char *text, *remedy;
 
@@ -224,7 +224,7 @@ void why_print_staying(const struct story *s, const struct value *node, const ch
 }
 
 /* Explain why groups stay after a failed drain. Only the first few: each takes several calls. */
-static void print_staying_groups(const struct story *s, const struct value *node)
+static void print_unmoved_groups(const struct why_run *s, const struct value *node)
 {
     enum { SHOWN_MAX = 5 };
     const char *name = text_field(s->a, node, "name");
@@ -234,30 +234,31 @@ static void print_staying_groups(const struct story *s, const struct value *node
         return;
     VALUE_EACH (group, value_get(s->answer, "groups"))
         if (name_equal(text_field(s->a, group, "owner"), name) && ++count <= SHOWN_MAX)
-            why_print_staying(s, node, text_field(s->a, group, "name"));
+            why_print_drain_blockers(s, node, text_field(s->a, group, "name"));
     if (count > SHOWN_MAX)
         fprintf(s->out, "\n%u more groups could not be moved: see `holdfast why GROUP` for each.\n",
                 count - SHOWN_MAX);
 }
 
-void why_print_node(const struct story *s)
+void why_print_node(const struct why_run *s)
 {
     const struct value *node = value_get_map(s->answer, "node");
     const char *state = text_field(s->a, node, "state");
 
     fprintf(s->out, "node %s: %s%s%s\n\nThe node %s %s", text_field(s->a, node, "name"),
-            story_is_past(s) ? "was " : "", story_state(s, state),
-            story_is_past(s) ? "" : text_for(s->a, node), s->is, state);
-    story_print_why(s, value_get(node, "why"), "  ");
-    story_print_asked(s);
+            why_is_stale(s) ? "was " : "", why_style_state(s, state),
+            why_is_stale(s) ? "" : text_for(s->a, node), s->is, state);
+    why_print_cause(s, value_get(node, "why"), "  ");
+    why_print_last_request(s);
     why_print_trouble(s, node);
-    print_data(s, node);
+    print_replica_problems(s, node);
     if (value_get_map(node, "lapse") != NULL) {
-        fprintf(s->out, "\nLast lease expiry%s:\n", lapse_time(s, value_get_map(node, "lapse")));
-        why_print_lapse(s, node);
+        fprintf(s->out, "\nLast lease expiry%s:\n",
+                lease_expiry_time(s, value_get_map(node, "lapse")));
+        why_print_lease_expiry(s, node);
     }
     print_node_status(s, node);
     print_fencing(s, node);
     print_node_groups(s);
-    print_staying_groups(s, node);
+    print_unmoved_groups(s, node);
 }

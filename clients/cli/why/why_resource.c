@@ -10,7 +10,7 @@
 #include "clients/cli/call/properties.h"
 #include "clients/cli/output/output.h"
 
-static const char *wanted_state(const struct story *s, const struct value *resource)
+static const char *desired_state(const struct why_run *s, const struct value *resource)
 {
     const char *own = text_persistent(s->a, resource);
 
@@ -21,7 +21,7 @@ static const char *wanted_state(const struct story *s, const struct value *resou
 
 /* Returns whether the resource failed within the last day, even if it works again: an operator may
  * ask why it was down last night. */
-static bool has_failed_lately(const struct story *s, const struct value *r)
+static bool has_failed_lately(const struct why_run *s, const struct value *r)
 {
     const uint64_t lately_ms = UINT64_C(24) * 3600 * 1000;
     uint64_t stamp_ms = value_number(value_get(r, "verdict"), "stamp_ms");
@@ -30,7 +30,7 @@ static bool has_failed_lately(const struct story *s, const struct value *r)
 }
 
 /* Returns whether settings of the resource are not in force yet. */
-static bool has_pending(const struct value *r)
+static bool has_pending_properties(const struct value *r)
 {
     const struct value *pending = value_get_map(r, "pending_properties");
 
@@ -38,25 +38,26 @@ static bool has_pending(const struct value *r)
 }
 
 /* Returns whether a client has taken this resource offline while its group should be Online. */
-static bool is_kept_offline(const struct story *s, const struct value *r)
+static bool is_kept_offline(const struct why_run *s, const struct value *r)
 {
     return strcmp(text_persistent(s->a, r), "Offline") == 0 &&
            strcmp(text_persistent(s->a, s->group), "Online") == 0;
 }
 
-static bool is_remarkable(const struct story *s, const struct value *r)
+static bool needs_explanation(const struct why_run *s, const struct value *r)
 {
-    return strcmp(text_state(s->a, r, "state"), wanted_state(s, r)) != 0 || is_kept_offline(s, r) ||
-           value_is_true(r, "locked") || value_is_true(r, "maintenance") ||
+    return strcmp(text_state(s->a, r, "state"), desired_state(s, r)) != 0 ||
+           is_kept_offline(s, r) || value_is_true(r, "locked") || value_is_true(r, "maintenance") ||
            text_is_known(text_field(s->a, r, "refused")) ||
            text_is_known(text_field(s->a, r, "type_missing_on")) ||
-           value_has_str(value_get_array(r, "status"), "embedded-failure") || has_pending(r) ||
-           outcome_stayed(r) != NULL || outcome_has_ended(r) ||
-           value_get_map(r, "notice") != NULL || text_is_known(text_field(s->a, r, "obstacle"));
+           value_has_str(value_get_array(r, "status"), "embedded-failure") ||
+           has_pending_properties(r) || find_unstopped_resource(r) != NULL ||
+           resource_stopped_itself(r) || value_get_map(r, "notice") != NULL ||
+           text_is_known(text_field(s->a, r, "obstacle"));
 }
 
 /* "The resource failed before, on n1: disk is gone (1117 ERROR_IO_DEVICE)." */
-static void print_former_failure(const struct story *s, const struct value *r)
+static void print_former_failure(const struct why_run *s, const struct value *r)
 {
     const char *name = text_field(s->a, r, "name");
 
@@ -74,7 +75,7 @@ static void print_former_failure(const struct story *s, const struct value *r)
     fputs("    The resource has failed before. ", s->out);
 }
 
-static void print_verdict(const struct story *s, const struct value *r)
+static void print_recovery_action(const struct why_run *s, const struct value *r)
 {
     const struct value *verdict = value_get_map(r, "verdict");
     uint64_t restarts = value_number(r, "restarts");
@@ -92,7 +93,7 @@ static void print_verdict(const struct story *s, const struct value *r)
     fprintf(s->out, ",\n      %s.\n", text_command(s->a, verdict));
 }
 
-const struct value *why_find_resource(const struct story *s, const char *name)
+const struct value *why_find_resource(const struct why_run *s, const char *name)
 {
     VALUE_EACH (resource, value_get(s->group, "resources"))
         if (name_equal(text_field(s->a, resource, "name"), name))
@@ -101,7 +102,7 @@ const struct value *why_find_resource(const struct story *s, const char *name)
 }
 
 /* If a dependency is a cause, print "The resource depends on a, b: a is Failed." */
-static void print_needs(const struct story *s, const struct value *r)
+static void print_offline_providers(const struct why_run *s, const struct value *r)
 {
     const char *list = "";
 
@@ -117,9 +118,9 @@ static void print_needs(const struct story *s, const struct value *r)
 }
 
 /* "db: Failed for 12 s, desired state Online: disk is gone (1117 ERROR_IO_DEVICE)" */
-static void print_resource_state(const struct story *s, const struct value *r)
+static void print_resource_state(const struct why_run *s, const struct value *r)
 {
-    const char *state = text_state(s->a, r, "state"), *wanted = wanted_state(s, r);
+    const char *state = text_state(s->a, r, "state"), *desired = desired_state(s, r);
     const char *failure = text_failure(s->a, r);
 
     fprintf(s->out, "  %s: ", text_field(s->a, r, "name"));
@@ -128,24 +129,24 @@ static void print_resource_state(const struct story *s, const struct value *r)
                 strcmp(state, "OnlinePending") == 0 ? "come online" : "go offline");
         return;
     }
-    fprintf(s->out, "%s%s", story_state(s, state), text_for(s->a, r));
-    if (strcmp(state, wanted) != 0)
-        fprintf(s->out, ", desired state %s", wanted);
+    fprintf(s->out, "%s%s", why_style_state(s, state), text_for(s->a, r));
+    if (strcmp(state, desired) != 0)
+        fprintf(s->out, ", desired state %s", desired);
     if (strcmp(state, "Failed") == 0 && failure[0] != '\0')
         fprintf(s->out, ": %s", failure);
     fputs("\n   ", s->out);
-    story_print_why(s, value_get(r, "why"), "    ");
+    why_print_cause(s, value_get(r, "why"), "    ");
 }
 
 /* Show the last lines that the resource wrote; nothing if this user may not read them, or the node
  * does not answer. */
-static void print_output(struct story *s, const struct value *r)
+static void print_recent_output(struct why_run *s, const struct value *r)
 {
     enum { LINES_SHOWN = 5 };
     const struct value *logs;
     const char *text = "";
 
-    if (s->no_logs || story_is_past(s))
+    if (s->no_logs || why_is_stale(s))
         return;
     s->cli->quiet = true;
     s->no_logs = cli_read_logs(s->cli, text_field(s->a, r, "name"), NULL, LINES_SHOWN, NULL, s->a,
@@ -166,7 +167,7 @@ static bool is_starting(const struct value *r)
     return field_equals(r, "state", "OnlinePending") && !value_is_true(r, "waits_turn");
 }
 
-static void print_readiness(const struct story *s, const struct value *r)
+static void print_readiness(const struct why_run *s, const struct value *r)
 {
     static const struct {
         const char *property, *condition;
@@ -191,7 +192,7 @@ static void print_readiness(const struct story *s, const struct value *r)
 }
 
 /* If the resource's node is down and may still be stopping the resource, say so. */
-static void print_ending(const struct story *s, const struct value *r)
+static void print_may_still_run(const struct why_run *s, const struct value *r)
 {
     uint64_t until_ms = value_number(r, "ending_at_ms");
 
@@ -204,20 +205,20 @@ static void print_ending(const struct story *s, const struct value *r)
 }
 
 /* Report if the resource stayed online, has shut itself down, or cannot be terminated. */
-static void print_outcome(const struct story *s, const struct value *r)
+static void print_stop_problems(const struct why_run *s, const struct value *r)
 {
     const char *name = text_field(s->a, r, "name"), *failure = text_failure(s->a, r);
     const char *obstacle = text_field(s->a, r, "obstacle"), *owner = text_field(s->a, r, "owner");
 
-    if (outcome_stayed(r) != NULL)
+    if (find_unstopped_resource(r) != NULL)
         fprintf(
             s->out,
             "    The resource could not be stopped: %s.\n"
             "    Fix the cause and try again, or terminate it: `holdfast resource offline %s`.\n",
             failure, shell_operand_with(name, "--force", NULL).text);
-    if (outcome_has_ended(r) && failure[0] != '\0')
+    if (resource_stopped_itself(r) && failure[0] != '\0')
         fprintf(s->out, "    The resource's driver reports: %s.\n", failure);
-    if (outcome_has_ended(r) && strcmp(wanted_state(s, r), "Offline") == 0)
+    if (resource_stopped_itself(r) && strcmp(desired_state(s, r), "Offline") == 0)
         fprintf(s->out, "    This is not a failure: `holdfast group online %s` starts it again.\n",
                 shell_operand(text_field(s->a, s->group, "name")).text);
     if (text_is_known(obstacle))
@@ -227,7 +228,7 @@ static void print_outcome(const struct story *s, const struct value *r)
                 owner, obstacle, text_obstacle_remedy(s->a, name, owner));
 }
 
-static void print_refusals(const struct story *s, const struct value *r)
+static void print_refused_nodes(const struct why_run *s, const struct value *r)
 {
     const char *refused = text_field(s->a, r, "refused");
 
@@ -245,7 +246,7 @@ static void print_refusals(const struct story *s, const struct value *r)
                                     text_field(s->a, r, "name"), refused));
 }
 
-static void print_locks(const struct story *s, const struct value *r)
+static void print_locks(const struct why_run *s, const struct value *r)
 {
     struct value locks = tree_array_at(r, "locks");
 
@@ -260,13 +261,13 @@ static void print_locks(const struct story *s, const struct value *r)
         fputs("    The resource is locked by its driver.\n", s->out);
 }
 
-void why_print_resource(struct story *s, const struct value *r)
+void why_print_resource(struct why_run *s, const struct value *r)
 {
     const char *failure = text_failure(s->a, r);
 
     print_resource_state(s, r);
-    print_outcome(s, r);
-    if (is_kept_offline(s, r) && !outcome_has_ended(r))
+    print_stop_problems(s, r);
+    if (is_kept_offline(s, r) && !resource_stopped_itself(r))
         fprintf(s->out,
                 "    The resource was taken offline on request: `holdfast resource online %s` "
                 "starts it again.\n",
@@ -276,15 +277,15 @@ void why_print_resource(struct story *s, const struct value *r)
                 text_field(s->a, r, "unused"));
     if (text_is_known(text_field(s->a, r, "role_text")))
         fprintf(s->out, "    Role: %s.\n", text_field(s->a, r, "role_text"));
-    print_ending(s, r);
-    print_verdict(s, r);
+    print_may_still_run(s, r);
+    print_recovery_action(s, r);
     if (is_starting(r))
         print_readiness(s, r);
     if (is_starting(r) || field_equals(r, "state", "Failed") ||
         text_is_known(text_field(s->a, r, "obstacle")))
-        print_output(s, r);
-    if (strcmp(wanted_state(s, r), "Online") == 0 && !field_equals(r, "state", "Online"))
-        print_needs(s, r);
+        print_recent_output(s, r);
+    if (strcmp(desired_state(s, r), "Online") == 0 && !field_equals(r, "state", "Online"))
+        print_offline_providers(s, r);
     if (value_get_map(r, "notice") != NULL)
         fprintf(s->out, "    The resource's driver reports: %s.\n", text_notice(s->a, r));
     properties_print_pending(s->cli, s->a, "    ", r);
@@ -296,7 +297,7 @@ void why_print_resource(struct story *s, const struct value *r)
     if (value_has_str(value_get_array(r, "status"), "embedded-failure"))
         fprintf(s->out, "    The resource reports an internal failure%s%s.\n",
                 failure[0] == '\0' ? "" : ": ", failure);
-    print_refusals(s, r);
+    print_refused_nodes(s, r);
     if (text_is_known(text_field(s->a, r, "type_missing_on")))
         fprintf(s->out,
                 "    The resource cannot start on %s: its type %s is not installed there.\n",
@@ -306,12 +307,12 @@ void why_print_resource(struct story *s, const struct value *r)
 /* Describe the resources that are in an unusual state now. If `past`, describe instead those
  * that are back to normal but failed within the last day. Leave out the one called `but`. Returns
  * how many there are. */
-static unsigned print_some_resources(struct story *s, const char *but, bool past)
+static unsigned print_resource_section(struct why_run *s, const char *but, bool past)
 {
     unsigned printed = 0;
 
     VALUE_EACH (r, value_get(s->group, "resources")) {
-        bool now = is_remarkable(s, r);
+        bool now = needs_explanation(s, r);
         if (name_equal(text_field(s->a, r, "name"), but) ||
             (past ? now || !has_failed_lately(s, r) : !now))
             continue;
@@ -324,12 +325,12 @@ static unsigned print_some_resources(struct story *s, const char *but, bool past
     return printed;
 }
 
-void why_print_resources(struct story *s, const char *but)
+void why_print_resources(struct why_run *s, const char *but)
 {
     uint32_t count = tree_array_at(s->group, "resources").len;
-    unsigned printed = print_some_resources(s, but, false);
+    unsigned printed = print_resource_section(s, but, false);
 
-    printed += print_some_resources(s, but, true);
+    printed += print_resource_section(s, but, true);
     if (printed > 0 || text_is_known(but))
         return;
     if (count == 0)
@@ -337,7 +338,7 @@ void why_print_resources(struct story *s, const char *but)
     else
         fprintf(s->out, "\nThe group's %s %s in the desired state.\n",
                 count == 1 ? "resource" : arena_printf(s->a, "%u resources", count),
-                count == 1         ? s->is
-                : story_is_past(s) ? "were"
-                                   : "are");
+                count == 1        ? s->is
+                : why_is_stale(s) ? "were"
+                                  : "are");
 }

@@ -3,13 +3,13 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
-const char *story_state(const struct story *s, const char *state)
+const char *why_style_state(const struct why_run *s, const char *state)
 {
     return style_text(s->cli, s->a, style_of_state(state), state);
 }
 
 /* " because a client asked for a move,\n  recorded at ..., 3 s ago (Raft log index 42).\n" */
-void story_print_why(const struct story *s, const struct value *why, const char *indent)
+void why_print_cause(const struct why_run *s, const struct value *why, const char *indent)
 {
     const char *cause = text_field(s->a, why, "cause_text");
 
@@ -21,7 +21,7 @@ void story_print_why(const struct story *s, const struct value *why, const char 
             text_is_known(cause) ? cause : "", indent, text_command(s->a, why));
 }
 
-void story_print_asked(const struct story *s)
+void why_print_last_request(const struct why_run *s)
 {
     const struct value *by = value_get_map(s->answer, "asked");
 
@@ -30,7 +30,7 @@ void story_print_asked(const struct story *s)
                 text_command(s->a, by));
 }
 
-bool story_is_past(const struct story *s)
+bool why_is_stale(const struct why_run *s)
 {
-    return replica_is_old(value_get_map(s->answer, "copy"));
+    return replica_is_stale(value_get_map(s->answer, "copy"));
 }

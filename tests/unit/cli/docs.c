@@ -35,7 +35,7 @@ const char *docs_numbers(struct arena *a, const struct property_info *info)
     for (const struct measure_word *w = info->measure.words; w != NULL && w->word != NULL; w++)
         text =
             arena_printf(a, "%s%s%u `%s`", text, text[0] != '\0' ? ", " : "", w->number, w->word);
-    if (strcmp(property_values(a, info), measure_words(a, &info->measure, "|")) == 0)
+    if (strcmp(property_syntax_text(a, info), measure_words(a, &info->measure, "|")) == 0)
         return text;
     if (info->max != UINT32_MAX)
         range = arena_printf(a, ", %s%u to %u", info->is_signed ? "-" : "",
@@ -71,7 +71,7 @@ static void add_table(struct arena *a, struct bytes *page, const char *noun, con
         bool number = info.kind == SETTING_DWORD;
         bytes_printf(page, "| %s | %s | %s | %s |\n", info.name, info.description,
                      number ? docs_numbers(a, &info) : kinds[info.kind],
-                     number ? property_preset(a, &info) : "");
+                     number ? property_default_text(a, &info) : "");
     }
 }
 

@@ -48,7 +48,7 @@ static const char *cell(struct arena *a, const char *text)
 
 static const char *row_of(struct arena *a, const struct property_info *info)
 {
-    const char *preset = property_preset(a, info);
+    const char *preset = property_default_text(a, info);
 
     return arena_printf(a, "| %s | %s%s | %s | %s |\n", info->name, cell(a, info->description),
                         info->secret ? " (secret)" : "",

@@ -100,14 +100,14 @@ static const char *shown(struct screen *s, const struct page *p)
     return text;
 }
 
-static enum screen_wish press(struct screen *s, const struct page *p, const char *keys)
+static enum screen_action press(struct screen *s, const struct page *p, const char *keys)
 {
-    enum screen_wish wish = SCREEN_GOES_ON;
+    enum screen_action wish = SCREEN_CONTINUES;
     uint32_t key;
 
     while (keys[0] != '\0') {
         keys += key_read((const uint8_t *)keys, strlen(keys), true, &key);
-        wish = screen_press(s, p, key);
+        wish = screen_handle_key(s, p, key);
     }
     return wish;
 }
@@ -195,18 +195,18 @@ Test(watch, arrows_keep_to_a_card_and_enter_asks_why)
     struct page p = small();
     struct screen s = {80, 24, .ascii = false};
 
-    cr_expect_eq(press(&s, &p, "\r"), SCREEN_GOES_ON, "nothing is selected");
+    cr_expect_eq(press(&s, &p, "\r"), SCREEN_CONTINUES, "nothing is selected");
     cr_expect_eq(press(&s, &p, DOWN DOWN RIGHT "\r"), SCREEN_ASKS_WHY);
     cr_expect_str_eq(s.why.kind, "node");
     cr_expect_str_eq(s.why.name, "n2");
     s.why.text = "node n2: Up\n";
     HAS(shown(&s, &p), "\nnode n2: Up\n");
-    cr_expect_eq(press(&s, &p, "q"), SCREEN_GOES_ON, "only the why is closed");
+    cr_expect_eq(press(&s, &p, "q"), SCREEN_CONTINUES, "only the why is closed");
     HAS(shown(&s, &p), "\nn2: Up. If it fails now: web → n3");
     cr_expect_eq(press(&s, &p, DOWN DOWN "\r"), SCREEN_ASKS_WHY);
     cr_expect_str_eq(s.why.name, "web");
-    cr_expect_eq(press(&s, &p, "\033/q"), SCREEN_GOES_ON, "a q that is typed");
-    cr_expect_eq(press(&s, &p, "\033q"), SCREEN_ENDS);
+    cr_expect_eq(press(&s, &p, "\033/q"), SCREEN_CONTINUES, "a q that is typed");
+    cr_expect_eq(press(&s, &p, "\033q"), SCREEN_QUITS);
 }
 
 Test(watch, what_is_selected_is_scrolled_into_sight)
