@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-/* Verbs of other tools (`there`), and the verbs of this command that do the same (`here`). If a
- * verb has several rows, take the first row with a `here` that is a verb of the noun. */
+/* Verbs of other tools (`foreign`), and the verbs of this command that do the same (`own`). If a
+ * verb has several rows, take the first row whose `own` is a verb of the noun. */
 static const struct {
     const char *foreign, *own;
 } aliases[] = {

@@ -1,5 +1,5 @@
-/* Reads the daemon's answers, and puts their parts into words. Texts are in `a`, and clean: they
- * cannot harm a terminal. Any thread. */
+/* Reads the daemon's answers, and formats their parts. The texts are allocated in `a`, and
+ * sanitized for a terminal. Any thread. */
 #ifndef HOLDFAST_CLIENTS_COMMON_ANSWERS_H
 #define HOLDFAST_CLIENTS_COMMON_ANSWERS_H
 
@@ -8,15 +8,15 @@
 /* Return whether the map `v` has the string `text` under `key`. */
 bool field_equals(const struct value *v, const char *key, const char *text);
 
-/* Get any value in words, for people: "-" for nothing, "yes"/"no", lists joined by commas, bytes in
- * hex. The text is clean. */
+/* Format any value for people: "-" for nothing, "yes"/"no", lists joined by commas, bytes in hex.
+ * The text is sanitized. */
 const char *text_value(struct arena *a, const struct value *v);
 /* Get text_value() of the value that map `v` has under `key`. */
 const char *text_field(struct arena *a, const struct value *v, const char *key);
 /* Get the state that `v` has under `key`: "Online". For a group, resource or event, the state is
  * "Offline (unconfirmed)" or "Pending (unconfirmed)" if a lost node may still run the object. */
 const char *text_state(struct arena *a, const struct value *v, const char *key);
-/* Returns whether `text`, from text_value() or text_field(), tells anything: not "-" or "". */
+/* Returns whether `text`, from text_value() or text_field(), has a value: it is not "-" or "". */
 bool text_is_known(const char *text);
 /* Get where a group or resource is: its owner, or the nodes that run its copies. The result can
  * follow "STATE on". */
@@ -29,8 +29,8 @@ const char *text_locked(struct arena *a, const struct value *object);
 /* Get text_locked() of a locked group as a sentence, even if the node lists no locks. */
 const char *text_group_lock(struct arena *a, const struct value *group);
 
-/* Get the resource that stayed online and so made the last operation of `object` fail. `object` is
- * a group or that resource itself. NULL: the last operation did not fail in this way. */
+/* Get the resource whose failed stop made the last operation of `object` fail. `object` is a group
+ * or that resource itself. NULL: the last operation did not fail in this way. */
 const struct value *find_unstopped_resource(const struct value *object);
 /* Get "resource vm could not be stopped, and is still running: no space for its state". */
 const char *text_failed_stop(struct arena *a, const struct value *resource);

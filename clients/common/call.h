@@ -1,5 +1,4 @@
-/* One call to the cluster: its parameters, and how it has ended. Each program sends it in its own
- * way. */
+/* One call to the cluster: its parameters and result. Each client sends it in its own way. */
 #ifndef HOLDFAST_CLIENTS_COMMON_CALL_H
 #define HOLDFAST_CLIENTS_COMMON_CALL_H
 
@@ -25,8 +24,7 @@ struct call {
      * mark a repeat. So wait for the first node's answer until the time-out, even if there are
      * other nodes to ask. */
     bool begins;
-    /* Report a refusal with `code` in better words than the node's, or return false. May be
-     * NULL. */
+    /* Report a refusal with `code` in place of the node's message, or return false. May be NULL. */
     bool (*explain)(struct cli *cli, uint32_t code);
     /* Return whether a refusal with `code` is not to be reported at all. May be NULL. */
     bool (*tolerates)(uint32_t code);

@@ -90,7 +90,7 @@ const struct value *tree_merge(struct arena *a, const struct value *map,
     return merged;
 }
 
-/* Also for pairs, which begin with their key. */
+/* Compare two strings, or two pairs by their keys: a pair begins with its key. */
 static int text_compare(const void *a, const void *b)
 {
     return name_compare(((const struct value *)a)->str, ((const struct value *)b)->str);

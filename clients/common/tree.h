@@ -32,8 +32,8 @@ void tree_append(struct arena *a, struct value *array, struct value item);
  * NULL, or a value that is no map, counts as an empty map. The time is quadratic. */
 const struct value *tree_merge(struct arena *a, const struct value *map,
                                const struct value *changes);
-/* Get space for one more after the `count` items, of `size` bytes each, that only this function has
- * made space for. Returns `items`, or a larger copy. */
+/* Grow an array so that one more item of `size` bytes fits after `count`. Only this function may
+ * have allocated `items`. Returns `items`, or a larger copy. */
 void *tree_grow(struct arena *a, const void *items, size_t count, size_t size);
 
 /* Sort what tree_put() or tree_append() has filled by name, without regard to case: a map by its

@@ -4,8 +4,8 @@
 
 #include "clients/routines/routine.h"
 
-/* Wait for quorum, and until each node is alive or has had its time to boot. Returns true even if
- * that does not happen, unless the routine is halted. For a plan. */
+/* Before planning, wait for quorum, and until each node is alive or has had its time to boot.
+ * Returns true even if that does not happen, unless the routine is halted. */
 bool boot_wait(struct routine *r);
 
 #endif

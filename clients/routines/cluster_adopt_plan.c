@@ -1,4 +1,4 @@
-/* The plan of `cluster adopt`: finds where the services run, and rehearses taking them over there.
+/* The plan of `cluster adopt`: finds where the services run, and simulates taking them over there.
  *
  * Invariant: a step starts a resource only on the node where its service runs, or after all nodes
  * that may own it have found it stopped. A CIB must agree with the probes, since a wrong parameter
@@ -15,9 +15,9 @@ enum { DRY_RUN_STEPS_MAX = 1024, DRY_RUN_WAITS_MAX = 64 }; /* The limits of what
 
 /* What the plan knows of a group, a member or a set. */
 struct group_location {
-    const char *node;          /* Where services of it await their adoption; NULL: nowhere. */
-    bool is_managed;           /* Holdfast runs something of it already. */
-    bool is_moved, is_desired; /* By a step so far. */
+    const char *node;          /* Where its unmanaged services run; NULL: nowhere. */
+    bool is_managed;           /* Holdfast already runs one of its resources. */
+    bool is_moved, is_desired; /* A planned step moves it, or brings it online. */
 };
 
 struct plan {
@@ -26,7 +26,7 @@ struct plan {
     struct arena *a;
     struct value nodes;
     struct value running;   /* Of the CIB: the nodes of each resource, sorted by its name. */
-    struct value desired;   /* Of the CIB: true for each resource that Pacemaker wants. */
+    struct value desired;   /* Of the CIB: true for each resource that should run. */
     struct value known;     /* The names of the cluster's resources, as a map. */
     struct group_location *of; /* By position in the schedule. */
 };
@@ -279,7 +279,8 @@ static void add_online_steps(struct plan *p, const struct scheduled_group *g)
             add_step(p, &p->h->steps, "resource.online", value_text(resource, "name"));
 }
 
-/* Only a node with a score may get the promotion. Scores go with their node's daemon. */
+/* Give the primary's node a promotion score if it has none: only a node with a score may get the
+ * promotion, and scores are lost when the node's daemon stops. */
 static bool add_score_step(struct plan *p, const struct value *promotion, const char *node)
 {
     const char *name = arena_printf(p->a, SCORE_PREFIX "%s", promoted_name(promotion));
@@ -311,7 +312,7 @@ static bool has_primary(const struct plan *p, const struct scheduled_group *memb
     return false;
 }
 
-/* An online of the set would choose its members again, unless all of them run. */
+/* Start the members singly, unless all of them run: starting the set would choose members again. */
 static void add_set_steps(struct plan *p, const struct scheduled_group *set)
 {
     const struct scheduled_group *end = p->s->groups + p->s->group_count;
@@ -349,7 +350,7 @@ static unsigned depth_of(const struct scheduled_group *g)
     return g->set != NULL ? g->set->depth : g->depth;
 }
 
-/* A copy stays promoted only if its promotion waits on that node before the copy starts. */
+/* Add promotions first: a copy stays promoted only if its promotion is queued before it starts. */
 static bool add_adoption_steps(struct plan *p)
 {
     const struct scheduled_group *first = p->s->groups, *end = first + p->s->group_count;
@@ -451,7 +452,7 @@ static void add_start_steps(struct plan *p, const struct scheduled_group *g)
 
 /* ------------------------------------------------------ adopting without a CIB */
 
-/* `names` are the lasting attributes. A primary on another node proves that they are outdated. */
+/* `names` are the permanent attributes. A primary on another node proves that they are outdated. */
 static void check_outdated_attributes(struct plan *p, const char *names)
 {
     bool has_promotion = false;
@@ -499,7 +500,7 @@ static bool check_without_cib(struct plan *p)
     return true;
 }
 
-/* -------------------------------------------------------------------- rehearsal */
+/* ---------------------------------------------------------------------- dry run */
 
 static bool is_refusal(uint64_t code)
 {

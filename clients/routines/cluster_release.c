@@ -1,5 +1,5 @@
-/* `cluster release`: the offlines and the record of `cluster stop`, in the mode in which an offline
- * leaves its service running. */
+/* `cluster release`: takes groups offline and records them as `cluster stop` does, but in the mode
+ * `released`, in which their services keep running. */
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "clients/routines/hand_over.h"
@@ -29,7 +29,7 @@ bool cluster_release_plan(struct hand_over *h)
     return true;
 }
 
-/* Probe again, which also removes the drop-ins from the nodes that ran nothing. */
+/* Probe again. That also removes Holdfast's systemd drop-ins from the nodes that ran nothing. */
 static void verify_release(struct hand_over *h)
 {
     struct routine *r = &h->schedule.routine;
@@ -51,7 +51,7 @@ static void verify_release(struct hand_over *h)
     }
 }
 
-/* A stop leaves its reservation, which would keep another manager from moving the service. */
+/* An offline disk stays reserved, which would keep another manager from moving the service. */
 static void release_reservations(struct hand_over *h)
 {
     struct routine *r = &h->schedule.routine;

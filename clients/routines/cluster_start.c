@@ -41,7 +41,7 @@ static struct setback primary_unavailable(struct schedule *s, const struct sched
  * outdated for a group that has run since the stop. */
 static const char *former_node(struct schedule *s, struct scheduled_group *g, uint64_t id)
 {
-    /* An offline of the group's other resources has not made another copy the primary. */
+    /* Stopping the group's other resources has not made another copy the primary. */
     bool may_have_run = schedule_changed_since_stop(s, g) &&
                         !field_equals(find_promotion(g), "at_cluster_start", "starts");
 
@@ -120,7 +120,7 @@ static bool record_has_entry(const struct schedule *s, const struct scheduled_gr
 }
 
 /* Return whether the record asks for the start of `resource`. Otherwise it was offline before this
- * stop, and what keeps it offline is the mark from an earlier stop. */
+ * stop, and its flag `stays-offline` is from an earlier stop. */
 static bool is_start_recorded(const struct schedule *s, const struct scheduled_group *g,
                               const struct value *resource)
 {
@@ -175,7 +175,7 @@ static void explain_primary_failure(struct schedule *s, struct scheduled_call *c
     action->setback = primary_unavailable(s, call->group, why, action->setback.code);
 }
 
-/* Return whether a primary returns only with `member`. A spare would keep that member's place. */
+/* Return whether a primary can start again only with `member`, whose place a spare would keep. */
 static bool primary_needs_member(const struct schedule *s, const struct scheduled_group *member)
 {
     if (member->set->calls > 0 && !field_equals(member->set->view, "persistent", "Offline"))
@@ -191,7 +191,8 @@ static bool primary_needs_member(const struct schedule *s, const struct schedule
     return is_primary(member);
 }
 
-/* Return whether the start of a set or spare is held back, lest a spare replace such a member. */
+/* Hold back the start of a set or spare if a spare would replace a member that a primary needs.
+ * Returns whether it is held back. */
 static bool hold_back_spares(struct schedule *s, struct scheduled_call *call)
 {
     const struct scheduled_group *set = call->group;
@@ -227,8 +228,8 @@ static const struct value *find_missing_provider(struct schedule *s,
     return NULL;
 }
 
-/* A queued start forgets its node, so a primary must not be queued. Returns whether the call is
- * held back; *ret_is_coming says whether the provider is starting. */
+/* A queued start loses its target node, so a primary must not be queued. Returns whether the call
+ * is held back; *ret_is_coming says whether the provider is starting. */
 static bool hold_back_primary(struct schedule *s, struct scheduled_call *call, bool *ret_is_coming)
 {
     struct arena a = {0};

@@ -185,8 +185,8 @@ void cluster_stop_announce(struct schedule *s)
         routine_print(&s->routine, "! the cluster is in maintenance, and stays so");
 }
 
-/* Add to `changes` the deletion of the older entries of `g`, if a client has decided otherwise
- * since. A group that is partly wanted keeps those of its resources: a start was interrupted. */
+/* Add to `changes` the deletion of the older entries of `g`, if a client has changed its desired
+ * state since. A partly started group keeps its resources' entries: a start was interrupted. */
 static void drop_outdated_entries(struct schedule *s, const struct scheduled_group *g,
                                   struct value *changes)
 {
@@ -223,8 +223,8 @@ static void write_record(struct schedule *s)
         stop_record_write(&s->routine, s->run, &s->entries);
 }
 
-/* Record the present `wanted_index` of `g` and its members, or without `is_known` delete it. It is
- * absent during the stop's own call, so that a repeat never takes that call for a client's. */
+/* Record the present `wanted_index` of `g` and its members; without `is_known`, delete it. It is
+ * absent during the stop's own call, so that a repeat never mistakes that call for a client's. */
 static void record_desired_index(struct schedule *s, const struct scheduled_group *g, bool is_known)
 {
     struct value changes = TREE_MAP;

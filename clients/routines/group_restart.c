@@ -121,8 +121,8 @@ static bool desired_state_was_changed(struct restart *s, const struct value *gro
     return field_equals(inherits ? group : resource, "persistent", "Offline");
 }
 
-/* Start what ran before and is Offline now. After a failure, the cluster recovers the dependents.
- */
+/* Start the resources that ran and are Offline now. After a failure the cluster recovers the
+ * dependents, so only roots are started. */
 static void start_stopped_resources(struct restart *s)
 {
     const struct value *group = NULL;

@@ -36,7 +36,7 @@ static bool has_attribute(const struct value *all, const char *node, const char 
     return false;
 }
 
-/* A node that lacks an attribute of the others may have lost it since the adoption. */
+/* Set each permanent attribute. Delete it where it is missing: Pacemaker may still have it. */
 static void add_permanent_attributes(struct hand_over *h, const struct value *all, struct value *to)
 {
     struct value names = TREE_ARRAY;
@@ -61,7 +61,8 @@ static void add_permanent_attributes(struct hand_over *h, const struct value *al
     }
 }
 
-/* A temporary score would hide the lasting one, and so the agent's later changes of that. */
+/* Get the command that keeps the primary promoted. If its score is permanent, set that one: a
+ * temporary score would hide the agent's later changes. */
 static struct value primary_score_command(struct arena *a, const struct value *all,
                                           const struct value *probe)
 {

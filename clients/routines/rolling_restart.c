@@ -21,7 +21,8 @@ static struct value read_roles(struct routine *r, const struct value *resource, 
     return tree_array_at(routine_read(r, "resource.get", value_text(resource, "name"), a), "roles");
 }
 
-/* Only the sum counts, because some agents pass a single score from standby to standby. */
+/* Rate how many copies are promoted or can take over. Only the sum counts, because some agents pass
+ * a single score from standby to standby. */
 static unsigned redundancy_score(const struct value *roles)
 {
     unsigned sum = 0;
@@ -56,8 +57,8 @@ static bool is_on_node_of_copy(const struct value *group, const char *copy)
     return field_equals(group, "owner", strchr(copy, '@') + 1);
 }
 
-/* Move the followers of the copy at `at` to a copy before it, which has restarted, or else to any.
- * A group that the cluster refuses to move stops and starts with its copy. */
+/* Move the groups that are colocated with the copy at `at` to a copy that has restarted, or else to
+ * any. A group that the cluster refuses to move stops and starts with its copy. */
 static struct setback move_colocated_groups(struct routine *r, const struct value *resource,
                                             const struct value *copies, uint32_t at)
 {
@@ -83,7 +84,7 @@ static struct setback move_colocated_groups(struct routine *r, const struct valu
     return (struct setback){0};
 }
 
-/* A copy is Online before its health check has run. Wait until that passes, or fails the copy. */
+/* A copy is Online before its health check has run. Wait for the result of that check. */
 static struct setback await_health_check(struct routine *r, struct action *restart)
 {
     const struct value *started = routine_read(r, "resource.get", restart->name, r->arena);
@@ -136,8 +137,8 @@ static struct setback restart_copy(struct routine *r, const struct value *resour
     return (struct setback){fault != NULL ? "not-recovered" : NULL, fault, ERROR_RESOURCE_FAILED};
 }
 
-/* Get the names of the running copies: those with followers late, and the promoted ones last. A
- * copy that only may still run, on a lost node, cannot be restarted. */
+/* Get the running copies in restart order: those with colocated groups late, the promoted ones
+ * last. A copy that may still run on a lost node is left out, since it cannot be restarted. */
 static struct value order_copies(struct routine *r, const struct value *resource)
 {
     enum { FREE, FOLLOWED, PROMOTED };
@@ -162,7 +163,8 @@ static struct value order_copies(struct routine *r, const struct value *resource
     return copies;
 }
 
-/* A standby cannot lower some limits before its primary has, and its report may be late. */
+/* Append the standbys that need a second restart: a standby cannot lower some limits before its
+ * primary has. Its report of that may be late. */
 static void add_second_restarts(struct routine *r, const struct value *resource,
                                 struct value *copies)
 {

@@ -1,9 +1,9 @@
-/* A sequence of changes that must say how things stand, however it ends. The command and REST run
- * the same routines: each fills in a struct routine_program.
+/* A routine is a sequence of changes, such as a cluster stop, that reports the resulting state even
+ * if it fails. The command and REST run the same routines: each fills in a struct routine_program.
  *
- * A routine first plans, and changes nothing. A function of that part that returns false has had
- * the program report why. Then it runs. An interruption or the deadline halts it, as a lost cluster
- * does: further changes and waits return false at once, while reads for the result still work.
+ * A routine first plans, and changes nothing. A planning function that returns false has had the
+ * program report why. Then the routine runs. An interruption, the deadline or a lost cluster halts
+ * it: further changes and waits return false at once, while reads for the result still work.
  *
  * The functions block. Any thread. */
 #ifndef HOLDFAST_CLIENTS_ROUTINES_ROUTINE_H
@@ -16,8 +16,7 @@ enum { ROUTINE_POLL_MS = 75, ROUTINE_LINE_BYTES = 2048 };
 /* How long to wait for something that no running operation promises, such as an agent's score. */
 enum { ROUTINE_PATIENCE_MS = 10000 };
 
-/* What went wrong. `reason` is a fixed word; NULL: nothing did. Texts are in the routine's arena.
- */
+/* Why a step has failed. `reason` is a fixed word; NULL: no failure. Texts are in `arena`. */
 struct setback {
     const char *reason, *text;
     uint32_t code;
@@ -29,9 +28,9 @@ struct routine_program {
     /* Make `call`, release it and set its outcome. Returns the answer in `a`, or NULL. Reports
      * nothing. */
     const struct value *(*call)(struct routine *r, struct call *call, struct arena *a);
-    /* For a plan: make `call` likewise, but report a failure that it does not tolerate. */
+    /* While planning: make `call` likewise, but report a failure that it does not tolerate. */
     bool (*read)(struct routine *r, struct call *call, const struct value **ret);
-    /* For a plan: report why the routine does not begin. `about` may be NULL. */
+    /* While planning: report why the routine does not begin. `about` may be NULL. */
     void (*refuse)(struct routine *r, const char *about, uint32_t code, const char *text,
                    const char *advice);
     /* Show a line of progress. A warning begins with "! ". */
@@ -48,14 +47,14 @@ struct routine {
     uint64_t deadline_ms; /* By clock_boot_ms(); 0: none. */
     bool ignores_locks, waits_for_locks;
     struct setback halt;
-    /* If set, the first signal should only show this line, and the routine go on. */
+    /* If set, the first signal only prints this line, and does not halt the routine. */
     const char *first_signal;
 };
 
-/* How a routine has run. It has failed if it is halted, or `failure` has a reason. */
+/* The result of a routine. It has failed if it is halted, or if `failure` has a reason. */
 struct routine_result {
     struct value document; /* For programs; nil: the routine has not begun. */
-    const char *success;   /* The result in words, unless the routine has failed. */
+    const char *success;   /* The message to print unless the routine has failed. */
     struct setback failure;
     const char *about;    /* "group web"; may be NULL. */
     const char *standing; /* A sentence that says how things stand after a failure. */
@@ -80,14 +79,14 @@ struct action {
     const char *group; /* The group concerned; may be NULL. */
     const char *node;  /* May be NULL. */
     uint32_t flags;
-    const char *notice; /* Unless NULL, new notices of the resource `name` are shown; the last. */
+    const char *notice;       /* The last printed notice of resource `name`; NULL: print none. */
     uint64_t index, begun_ms; /* Of the accepted call; 0: not accepted. */
     struct setback setback;
 };
 
 /* Get the `outcome` for JSON: "done", "failed", or the reason of the halt. */
 const char *routine_outcome(const struct routine *r, const struct setback *failure);
-/* Get the text of `s`, and then `standing`. */
+/* Get the error message: the text of `s`, followed by the sentence `standing`. */
 const char *routine_failure_text(struct routine *r, const struct setback *s, const char *standing);
 
 /* Have the program show a line of progress. */

@@ -10,19 +10,18 @@ enum { LOCK_POLL_MS = 500 };
 bool cluster_stop_plan(struct schedule *s);
 /* Refuse the plan if a group is locked, unless the routine ignores locks or waits for them. */
 bool cluster_stop_check_locks(struct schedule *s);
-/* Say what the plan would do. */
+/* Print what the plan would do. */
 void cluster_stop_announce(struct schedule *s);
-/* Get a lock of `status`, an answer to cluster.status, in words; NULL: there is none to wait for.
- */
+/* Describe a lock in `status`, an answer to cluster.status; NULL: no group is locked. */
 const char *cluster_stop_find_lock(struct arena *a, const struct value *status);
 struct routine_result cluster_stop_run(struct schedule *s);
-/* The part of that which a release shares. `done` is as for schedule_run(). Returns false if the
- * routine was halted before its first offline. */
+/* Take the groups offline, for a stop or a release. `done` is as for schedule_run(). Returns false
+ * if the routine was halted before it stopped anything. */
 bool cluster_stop_take_offline(struct schedule *s, const char *done);
 
 /* boot_wait.h has the wait that comes before the plan of a start. */
 bool cluster_start_plan(struct schedule *s);
-/* Say what the plan would do. Returns whether a node is down, for which the user might wait. */
+/* Print what the plan would do. Returns whether a node is down, for which the user might wait. */
 bool cluster_start_announce(struct schedule *s);
 struct routine_result cluster_start_run(struct schedule *s);
 
@@ -34,12 +33,12 @@ struct restart {
     struct value resources;     /* The resources that were Online. */
     struct value roots;         /* The names of the roots among them. */
     struct value dependents;    /* The running groups that stop with this one. */
-    struct setback failure;     /* The first one. */
+    struct setback failure;     /* The first failure. */
 };
 
 /* `group` is an answer to group.get. */
 bool group_restart_plan(struct restart *s, const struct value *group);
-/* Say what the plan would do. Only for a dry run: group_restart_run() must not follow. */
+/* Print what the plan would do. Only for a dry run: group_restart_run() must not follow. */
 void group_restart_announce(struct restart *s);
 struct routine_result group_restart_run(struct restart *s);
 

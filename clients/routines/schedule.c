@@ -149,7 +149,7 @@ struct scheduled_call *schedule_add(struct schedule *s, struct scheduled_group *
     return &s->calls[s->call_count++];
 }
 
-/* Within a turn, higher priorities go first: they get the capacity. */
+/* Within a batch, higher priorities go first: they get the capacity. */
 static int compare_calls(const void *left, const void *right)
 {
     const struct scheduled_call *a = left, *b = right;
@@ -208,7 +208,7 @@ void schedule_run(struct schedule *s, schedule_begin *begin, const char *done)
         for (unsigned i = first; i < end; i++)
             finish_call(s, &s->calls[i], done);
     }
-    /* A call that was left waiting may have finished during the later turns. */
+    /* A call that was left waiting may have finished during the later batches. */
     for (unsigned i = 0; i < s->call_count; i++) {
         struct scheduled_call *call = &s->calls[i];
 

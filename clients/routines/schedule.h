@@ -1,5 +1,5 @@
-/* All groups of a cluster, and the calls that stop or start them, in turns. The calls of one turn
- * run in parallel. Everything is in the routine's arena. */
+/* All groups of a cluster, and the calls that stop or start them, in batches. The calls of one
+ * batch run in parallel. Everything is in the routine's arena. */
 #ifndef HOLDFAST_CLIENTS_ROUTINES_SCHEDULE_H
 #define HOLDFAST_CLIENTS_ROUTINES_SCHEDULE_H
 
@@ -15,7 +15,7 @@ struct scheduled_group {
     struct scheduled_group *set; /* Of a member; otherwise NULL. */
     unsigned depth;              /* 1 without providers; otherwise greater than theirs. */
     unsigned calls, calls_done;
-    struct setback setback; /* The first one. */
+    struct setback setback; /* The group's first failure. */
 };
 
 struct scheduled_call {
@@ -27,7 +27,7 @@ struct scheduled_call {
 
 struct schedule {
     struct routine routine;
-    bool hands_over;            /* For a release or an adoption, which their modes do not refuse. */
+    bool hands_over;            /* A release or adoption: allowed in their modes. */
     uint64_t run;               /* Of stop_record_claim(). */
     const struct value *status; /* cluster.status */
     struct value record;        /* Of stop_record_read(). */
@@ -38,32 +38,32 @@ struct schedule {
     struct value positions; /* Private. */
 };
 
-/* Read the groups and the record, and forget all calls. For a plan. */
+/* While planning: read the groups and the stop record, and discard all scheduled calls. */
 bool schedule_read(struct schedule *s);
 /* Find a group by name; NULL if there is none. */
 struct scheduled_group *schedule_find_group(const struct schedule *s, const char *name);
-/* Get the name in the record of `object`, which is the view of `g` or one of its resources. */
+/* Get the stop record's key for `object`, which is the view of `g` or one of its resources. */
 const char *schedule_record_key(const struct schedule *s, const struct scheduled_group *g,
                                 const struct value *object);
-/* Get the name under which the record has the `wanted_index` of `g`. */
+/* Get the key under which the stop record has the `wanted_index` of `g`. */
 const char *schedule_index_key(const struct schedule *s, const struct scheduled_group *g);
 /* Return whether anything but `cluster stop` has changed a desired state in `g` since a stop. */
 bool schedule_changed_since_stop(const struct schedule *s, const struct scheduled_group *g);
 /* Return whether `object`, as in schedule_record_key(), was taken offline after the stop. */
 bool schedule_keeps_offline(const struct schedule *s, const struct scheduled_group *g,
                             const struct value *object);
-/* Name the groups that have calls, which `verb` them ("stop"). */
+/* Print the groups that have calls. `verb` says what the calls do: "stop". */
 void schedule_announce(struct schedule *s, const char *verb);
 /* Add the call `verb` ("online") for `object`, after the group's other calls. Lower stages go
  * first. The result is valid until the next call is added. */
 struct scheduled_call *schedule_add(struct schedule *s, struct scheduled_group *g,
                                     const struct value *object, const char *verb, unsigned stage);
 
-/* Try to begin `call`, whose turn began `waited_ms` ago. Returns false to be called again soon. */
+/* Try to begin `call`, whose batch began `waited_ms` ago. Returns false to be called again soon. */
 typedef bool schedule_begin(struct schedule *s, struct scheduled_call *call, uint64_t waited_ms);
 /* Make the calls and wait for their outcomes. Prints each group that is `done` ("stopped"). */
 void schedule_run(struct schedule *s, schedule_begin *begin, const char *done);
-/* Print the groups that had a setback. The result lists all that had calls. */
+/* Print the groups that have failed. The result lists all groups that had calls. */
 struct routine_result schedule_finish(struct schedule *s, const char *verb, const char *success,
                                       const char *standing, const char *advice);
 

@@ -9,12 +9,12 @@
 
 #include "clients/routines/routine.h"
 
-/* Read the record as a sorted map, which is empty if there is none. For a plan. */
+/* While planning: read the record as a sorted map, which is empty if there is none. */
 bool stop_record_read(struct routine *r, struct value *ret);
 
 /* The following functions halt the routine if they fail. */
 
-/* Make this command the one that began last. Returns its `run`. */
+/* Claim the record, so that an earlier stop or start can no longer write it. Returns the `run`. */
 uint64_t stop_record_claim(struct routine *r);
 /* Store the numbers of the map `changes`, in order, and delete the names that have nil. Unless
  * `run` is 0, fail if another command has begun since; an empty map only checks that. Returns the

@@ -1,14 +1,14 @@
-/* The words that the cluster knows for a place on the command line: for completing a word, and for
- * suggesting a correction of a wrong one. */
+/* Asks the cluster which words are valid at a position of the command line, for shell completion
+ * and for "did you mean" suggestions. */
 #ifndef HOLDFAST_CLIENTS_CLI_CALL_CANDIDATES_H
 #define HOLDFAST_CLIENTS_CLI_CALL_CANDIDATES_H
 
 #include "base/format/units.h"
 #include "clients/cli/cli.h"
 
-/* The receiver of the words. All calls to the cluster together take at most half a second. If the
- * cluster does not answer, there are no words. The caller sets cli->quiet, so that no error is
- * reported. The words live as long as the run. */
+/* A search for candidate words, which go to `take`. All calls to the cluster together take at most
+ * half a second. If the cluster does not answer, there are no words. The caller sets cli->quiet, so
+ * that no error is reported. The words live as long as the run. */
 struct candidates {
     struct cli *cli;
     const char *prefix; /* Words without this prefix may be skipped; "" asks for all. */
@@ -26,7 +26,7 @@ void candidates_registry_values(const struct candidates *c, const char *key);
 /* Find the properties of the object that the command line is about. If the object does not exist
  * yet, find the properties that it will have. */
 void candidates_properties(const struct candidates *c);
-/* Get the words that this property may have instead of a number; NULL if it has none. */
+/* Get the names, such as "never", that this property takes in place of numbers; NULL: none. */
 const struct measure *candidates_named_values(const struct candidates *c, const char *property);
 
 #endif

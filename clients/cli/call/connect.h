@@ -16,8 +16,7 @@ int connect_choose_addresses(struct cli *cli);
 uint32_t connect_to_node(struct cli *cli, unsigned timeout_ms, unsigned besides, struct arena *a,
                          const char **ret_why);
 void cli_disconnect(struct cli *cli);
-/* Let the next call begin with the first of cli->addresses, and set cli->where to all addresses as
- * text. */
+/* Make the next call try the first of cli->addresses first, and list them all in cli->where. */
 void cli_reset_address_order(struct cli *cli);
 /* Add the addresses of `nodes`, the answer to node.list or NULL, to those that are asked. */
 void cli_learn_addresses(struct cli *cli, const struct value *nodes);

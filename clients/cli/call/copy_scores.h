@@ -5,12 +5,12 @@
 
 #include "clients/cli/call/call.h"
 
-/* Get the score of a resource; negative if it could not be promoted. */
+/* Get the promotion score of a resource; negative if it could not be promoted. */
 int64_t copy_score(const struct value *copy);
 /* Return whether a resource is a running standby that could not be promoted. A copy is Online long
  * before its data is current, and only its score shows that. */
 bool copy_is_behind(const struct value *copy);
-/* Return whether another standby could be promoted, and has a higher score than `copy`. */
+/* Return whether another promotable standby has a higher promotion score than `copy`. */
 bool copy_is_outscored(const struct value *resources, const struct value *copy);
 /* Return whether `group` is or follows a primary that does not fail back to `node`, because another
  * standby has a higher score.

@@ -21,7 +21,7 @@ struct obstacles {
     unsigned count;
 };
 
-/* ------------------------------------------------------------------- finding */
+/* ----------------------------------------------------------------- obstacles */
 
 /* Find what keeps the node from taking any group. */
 static bool find_node_obstacle(struct arena *a, const struct value *node, struct obstacle *o)
@@ -53,8 +53,8 @@ const char *blockers_refusal_remedy(struct arena *a, const char *group, const ch
                         resource, nodes, shell_operand(group).text);
 }
 
-/* Find a resource of `group`, which may be NULL, that must not or cannot run on the node.
- * `refusals`: count a failed start, too. */
+/* Find a resource of `group`, which may be NULL, that must not or cannot run on the node. With
+ * `refusals`, a start that has failed there counts, too. */
 static bool find_resource_obstacle(struct arena *a, const struct value *group, bool refusals,
                                    struct obstacle *o)
 {
@@ -79,7 +79,7 @@ static bool find_resource_obstacle(struct arena *a, const struct value *group, b
     return o->text != NULL;
 }
 
-/* Rehearse a move that ignores locks. Returns the cluster's reply; NULL: no answer. */
+/* Simulate a move that ignores locks. Returns the cluster's reply; NULL: no answer. */
 static const struct value *simulate_move(struct cli *cli, const char *group, const char *node)
 {
     enum { IGNORE_LOCKED = 0x1 };
@@ -101,7 +101,7 @@ static const struct value *simulate_move(struct cli *cli, const char *group, con
 }
 
 /* Find obstacles that depend on other groups or on the owner. Only the cluster's rules know these
- * obstacles, so rehearse the move. */
+ * obstacles, so simulate the move. */
 static void find_obstacle_by_dry_run(struct cli *cli, const struct value *group, struct obstacle *o)
 {
     struct arena *a = &cli->arena;
@@ -122,8 +122,7 @@ static void find_obstacle_by_dry_run(struct cli *cli, const struct value *group,
                                text_field(a, group, "owner"));
     else if (code == ERROR_INVALID_STATE)
         o->text = "has to wait, since the group is busy";
-    /* A refusal comes last: from functional level 4 on it only explains a move that has returned.
-     */
+    /* Check failed starts last: from functional level 4 on they only explain a rollback. */
     else if (!find_resource_obstacle(a, group, true, o) && code != 0 && code != ERROR_IO_PENDING)
         o->text = arena_printf(a, "is refused: %s", text_field(a, reply, "message"));
 }
@@ -239,8 +238,7 @@ bool blockers_of_target(struct cli *cli, const char *name, const char *node, con
     return true;
 }
 
-/* Get the reason why a drain leaves the group in place even if another node could
- * take it: "app is locked; ", or "". */
+/* Get why a drain leaves a group although another node could take it: "app is locked; ", or "". */
 static const char *text_why_group_stays(struct arena *a, const struct value *group)
 {
     const struct value *placed = value_get_map(value_get_map(group, "placement"), "why");

@@ -14,9 +14,8 @@
 bool blockers_explain(struct cli *cli, const struct reason *reason, const char **ret_text,
                       const char **ret_advice);
 
-/* Get why the group called `name` stays on a node whose drain has failed: "n1 is paused; n2 has not
- * enough room". *ret_remedy is NULL if none is known. Returns false if the cluster does not
- * answer. */
+/* Get why the group called `name` stays on a node whose drain has failed: "n1 is paused; n2 lacks
+ * capacity". *ret_remedy is NULL if none is known. Returns false if the cluster does not answer. */
 bool blockers_of_drain(struct cli *cli, const char *name, const char **ret_text,
                        const char **ret_remedy);
 
@@ -25,7 +24,7 @@ bool blockers_of_drain(struct cli *cli, const char *name, const char **ret_text,
 bool blockers_of_target(struct cli *cli, const char *name, const char *node, const char **ret_text,
                         const char **ret_remedy);
 
-/* Get how `nodes` become candidates again after the handler of `resource` has refused them. */
+/* Get the advice for making `nodes` eligible again after `resource` has failed to start there. */
 const char *blockers_refusal_remedy(struct arena *a, const char *group, const char *resource,
                                     const char *nodes);
 

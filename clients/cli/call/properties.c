@@ -64,7 +64,7 @@ const struct measure *instruction_named_values(const char *type)
 
 /* -------------------------------------------------------- their values */
 
-/* Returns whether every number that the property may have has a word. */
+/* Returns whether the property is an enumeration: each number that it allows has a name. */
 static bool has_only_named_values(const struct property_info *info)
 {
     uint64_t number = info->min;
@@ -103,8 +103,7 @@ const char *properties_noun(const struct cli *cli)
     return strcmp(cli->noun, "what-if") == 0 ? "group" : cli->noun;
 }
 
-/* Read from the node's own copy of the state, even if it is old: a resource's type never
- * changes. */
+/* A stale read is enough here, because a resource's type never changes. */
 const struct type *properties_type(struct cli *cli)
 {
     const char *type = NULL;

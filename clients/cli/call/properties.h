@@ -15,13 +15,12 @@ bool property_may_need_type(const char *name);
  * Returns "" if no other object has it. */
 const char *property_owner_hint(struct arena *a, const char *noun, const char *verb,
                                 const char *name);
-/* Get the words for the values that --set takes for resources of `type`. NULL if the type is
- * unknown. */
+/* Get the named values that --set takes for resources of `type`. NULL if the type is unknown. */
 const struct measure *instruction_named_values(const char *type);
 
 /* Get the values allowed after PROP=, for help: "none|restart|failover", "never|TIME", "TEXT". */
 const char *property_syntax_text(struct arena *a, const struct property_info *info);
-/* Get the default, for people; "-" if there is none. */
+/* Get the property's default value as text; "-" if there is none. */
 const char *property_default_text(struct arena *a, const struct property_info *info);
 
 /* ------------------------------------------------------- of one object */
@@ -59,11 +58,11 @@ bool properties_print_pending(struct cli *cli, struct arena *a, const char *inde
 /* Get the noun whose properties the command line is about. */
 const char *properties_noun(const struct cli *cli);
 /* Get the type of the resource that the command line is about; NULL if it is about no resource, or
- * the type is unknown. A member of a family is taken as its family. */
+ * the type is unknown. For an agent or a unit, the result is the generic type, such as ocf. */
 const struct type *properties_type(struct cli *cli);
 
-/* Get the type of `resource`, an answer to resource.get; NULL if it is unknown. For a member of a
- * family, the node is asked; if it has no description, the result is the family. */
+/* Get the type of `resource`, an answer to resource.get; NULL if it is unknown. For an agent or a
+ * unit, the node is asked for its metadata; without any, the result is the generic type. */
 const struct type *type_of_resource(struct cli *cli, const struct value *resource);
 
 #endif

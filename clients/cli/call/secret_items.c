@@ -40,7 +40,7 @@ static bool is_revision_conflict(uint32_t code)
     return code == ERROR_REVISION_MISMATCH;
 }
 
-/* Get the items that the resource has, masked, as an array. */
+/* Read the resource's present secrets, whose values are masked, as an array. */
 static int read_current_secrets(struct cli *cli, struct call *call, struct value *ret)
 {
     const struct value *resource, *v;

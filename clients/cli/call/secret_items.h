@@ -1,5 +1,5 @@
 /* The items NAME=VALUE of the property Secrets on a command line. Nobody can read a secret back, so
- * a slip must neither lose one nor turn it into a NAME, which every reader sees. */
+ * a typing error must neither lose a secret nor turn it into a NAME, which every reader sees. */
 #ifndef HOLDFAST_CLIENTS_CLI_CALL_SECRET_ITEMS_H
 #define HOLDFAST_CLIENTS_CLI_CALL_SECRET_ITEMS_H
 

@@ -8,8 +8,8 @@
 #include "clients/cli/call/properties.h"
 #include "clients/cli/output/output.h"
 
-/* Get what takes the place of Pacemaker's meta attribute `word`, or of its type `word` such as
- * "lsb:nginx", for the end of a message. Both return "" for any other word. */
+/* Get a hint at Holdfast's equivalent of Pacemaker's meta attribute `word`, or of its type `word`
+ * such as "lsb:nginx", for the end of a message. Both functions return "" for any other word. */
 static const char *hint_for_meta_attribute(const char *word)
 {
     static const struct {
@@ -55,7 +55,7 @@ static const char *unknown_word(const char *about, uint32_t code, const struct r
     return strchr(about, ' ') == NULL ? about : strchr(about, ' ') + 1;
 }
 
-/* Take a type. An agent also matches by the last part of its name: IPaddr2. */
+/* Compare a type's name with the unknown word. An agent also matches by its last part: IPaddr2. */
 static void consider_type_name(const char *candidate, void *nearest)
 {
     struct nearest *n = nearest;
@@ -91,8 +91,7 @@ static void collect_candidates(const struct candidates *c, uint32_t code, const 
         candidates_fence_devices(c);
 }
 
-/* Get a hint on how to rename the object, for a user who tried to set a property called "name".
- * Returns "" if `word` is another property. */
+/* Get a hint on renaming for a user who tried to set the property "name"; otherwise "". */
 static const char *hint_for_renaming(const struct cli *cli, const char *word)
 {
     static const struct {
@@ -124,8 +123,7 @@ static const char *hint_for_unknown_property(struct cli *cli, const char *word)
                : property_owner_hint(&cli->arena, properties_noun(cli), "set", word);
 }
 
-/* Get a hint if `word` was given as a group but names a resource, or the other way round; else
- * "". */
+/* Get a hint if `word` names a resource instead of a group, or the reverse; otherwise "". */
 static const char *hint_for_wrong_kind(struct cli *cli, uint32_t code, const char *word)
 {
     struct nearest n = {.word = word};

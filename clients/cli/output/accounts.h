@@ -1,6 +1,6 @@
-/* Names of this machine's accounts and groups. The cluster knows only numbers, since a name service
- * may hang; the command may wait for one. It asks only if it calls a node's own socket: on another
- * machine the numbers may mean somebody else. */
+/* Names of this machine's accounts and groups. The cluster knows only numeric ids, since a name
+ * service may hang; the command can afford to wait. It resolves names only when it calls a node's
+ * own Unix socket: on another machine the same id may be another user. */
 #ifndef HOLDFAST_CLIENTS_CLI_OUTPUT_ACCOUNTS_H
 #define HOLDFAST_CLIENTS_CLI_OUTPUT_ACCOUNTS_H
 

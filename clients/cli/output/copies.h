@@ -1,4 +1,4 @@
-/* Words and tables for group sets. */
+/* Texts and tables that describe group sets. */
 #ifndef HOLDFAST_CLIENTS_CLI_OUTPUT_COPIES_H
 #define HOLDFAST_CLIENTS_CLI_OUTPUT_COPIES_H
 
@@ -6,7 +6,7 @@
 
 /* Get "2 of 3 Online (Copies=all)". */
 const char *text_copies(struct arena *a, const struct value *set);
-/* Return whether `group` is a member that its set's row in a table accounts for. */
+/* Return whether `group` is a set's member in its usual state, which tables leave out. */
 bool member_needs_no_row(const struct value *group);
 /* Print the members of a set, each with the reason why it does not run. */
 void show_members(const struct cli *cli, struct arena *a, const struct value *set);

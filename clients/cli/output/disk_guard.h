@@ -1,4 +1,4 @@
-/* The lines about DiskGuard (docs/api/calls.md). The node words them. */
+/* Prints the node's texts on how shared disks are protected: DiskGuard in docs/api/calls.md. */
 #ifndef HOLDFAST_CLIENTS_CLI_OUTPUT_DISK_GUARD_H
 #define HOLDFAST_CLIENTS_CLI_OUTPUT_DISK_GUARD_H
 

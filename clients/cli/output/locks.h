@@ -1,4 +1,4 @@
-/* Locks, in words. `object` is the view of a group or resource. Texts are clean, and in `a`. */
+/* Describes resource locks. Texts are sanitized for a terminal, and allocated in `a`. */
 #ifndef HOLDFAST_CLIENTS_CLI_OUTPUT_LOCKS_H
 #define HOLDFAST_CLIENTS_CLI_OUTPUT_LOCKS_H
 
@@ -7,12 +7,12 @@
 
 enum { LOCK_TEXT_BYTES = 1024 };
 
-/* Get all about one item of `locks`: "by root: nightly backup (lock 42, taken 5 min ago, expires in
- * 55 min unless renewed)". */
+/* Describe one item of `locks`: "by root: nightly backup (lock 42, taken 5 min ago, expires in 55
+ * min unless renewed)". */
 const char *text_lock(struct arena *a, const struct value *lock);
 
-/* Say on standard error that the command waits for `lock` (NULL: for none), unless `said` has that
- * text already. Keeps the text in `said`. */
+/* Print on standard error that the command waits for `lock` (NULL: for none), unless `said` has
+ * that text already. Keeps the text in `said`. */
 void lock_wait_print(const struct cli *cli, const char *lock, char said[LOCK_TEXT_BYTES]);
 
 #endif

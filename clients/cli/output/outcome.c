@@ -1,5 +1,4 @@
-/* Finds resources that stopped on their own or cannot be stopped, and puts that into
- * words, so that all commands print it alike. */
+/* Describes resources that stopped on their own or cannot be stopped, alike for all commands. */
 #include "base/format/shell_quote.h"
 #include "clients/cli/output/output.h"
 

@@ -1,4 +1,4 @@
-/* Puts the result of a dry run into words, so that `what-if` and the drill print it alike. */
+/* Describes the result of a dry run, so that `what-if` and the drill print it alike. */
 #ifndef HOLDFAST_CLIENTS_CLI_OUTPUT_PREDICTED_H
 #define HOLDFAST_CLIENTS_CLI_OUTPUT_PREDICTED_H
 

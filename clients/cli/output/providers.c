@@ -1,4 +1,4 @@
-/* The providers of a group, in words. */
+/* Describes the groups that a group depends on. */
 #include "clients/cli/output/output.h"
 
 const char *text_providers(struct arena *a, const struct value *group)

@@ -1,4 +1,4 @@
-/* Turns the nodes' parts into the files of the archive, and lists what is missing. */
+/* Turns the data that each node has sent into files of the archive, and lists what is missing. */
 #include <ctype.h>
 
 #include "api/packed.h"
@@ -54,7 +54,7 @@ static bool decompress_field(const struct value *record, const char *key, struct
            packed_read(packed, len, REPORT_FILE_BYTES_MAX, out);
 }
 
-/* Every other file may have text that a program or a person has written. */
+/* All other files may hold free text from a program or a person, and so a password. */
 static bool is_free_of_secrets(const char *file)
 {
     return strcmp(file, "holdfast.conf") == 0 || strcmp(file, "machine.txt") == 0 ||
@@ -69,7 +69,7 @@ static void add_file(struct bug_report *r, const char *path, const struct bytes 
         tree_append(&r->cli->arena, &r->review, copy_text(r, path));
 }
 
-/* COMPAT(level 4): such a node sends arguments and the services' logs unasked. */
+/* COMPAT(level 4): older nodes send arguments and service logs even if they were not requested. */
 static bool is_unrequested_file(const struct bug_report *r, const struct value *record)
 {
     const char *file = value_text(record, "file");

@@ -1,4 +1,4 @@
-/* Gets the nodes' parts: through the contacted daemon, or from a collector on this machine. */
+/* Fetches each node's report data, through the contacted daemon or from `holdfastd --report`. */
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -56,7 +56,7 @@ static bool on_export_call(struct remote *remote, struct remote_call *request, s
     return code == 0;
 }
 
-/* The manifest notes that the definition is missing. */
+/* Ignore a failed export: the manifest notes that the definition is missing. */
 static void on_export_refusal(struct remote *remote, const char *about, uint32_t code,
                               const char *cause, const char *remedy)
 {
@@ -108,7 +108,7 @@ static void add_transfer(struct bug_report *r, struct transfer *t, const char *n
         }
 }
 
-/* Any node may know members that the contacted one does not. */
+/* Store a chunk, and add the nodes that it lists: the contacted node may not know all members. */
 static void store_chunk(struct bug_report *r, struct transfer *first, struct transfer *t,
                         const struct value *answer)
 {
@@ -176,7 +176,7 @@ static void finish_transfer(struct bug_report *r, struct transfer *t, uint32_t c
     bytes_release(&t->part);
 }
 
-/* All nodes collect at the same time, and are asked in turn for one piece each. */
+/* All nodes collect their data in parallel. Poll them round-robin, for one chunk each. */
 static uint32_t transfer_from_all_nodes(struct bug_report *r)
 {
     struct transfer first = {.id = request_new_client_id()};
@@ -213,7 +213,7 @@ uint32_t report_fetch_cluster(struct bug_report *r)
     uint32_t code = call_with_own_timeout(r, &call, &r->cli->arena, &settings);
     if (code != 0)
         return code;
-    /* An unread replica would give an empty definition. */
+    /* A replica that is not loaded yet would give an empty definition. */
     if (!replica_is_not_loaded(value_get(settings, "copy")))
         export_definition(r);
     return transfer_from_all_nodes(r);
@@ -238,7 +238,7 @@ static bool write_collector_request(const struct bug_report *r, int fd)
     return written;
 }
 
-/* Returns the exit status, or -1. A collector on a hung disk may not die, so it is not awaited. */
+/* Returns the exit status, or -1. A killed collector is not reaped: a hung disk may block it. */
 static int await_collector(pid_t pid, uint64_t deadline_ms)
 {
     int status = -1;

@@ -20,15 +20,15 @@ struct bug_report {
     struct value review;  /* The files that may hold a password, as paths in the archive. */
 };
 
-/* contents.c. `node` NULL: the part is of this machine, and names its node. `is_plain`: the
- * options --with-... have not reached the node. */
+/* Add the data that `node` has sent to the archive. `node` NULL: the data is this machine's, and
+ * names its node. `is_plain`: the options --with-... have not reached the node. */
 void report_add_node_part(struct bug_report *r, const char *node, const struct bytes *part,
                           bool is_plain);
 /* Complete `missing`, add the manifest to the archive, and return the manifest. */
 struct value report_add_manifest(struct bug_report *r);
 
-/* fetch.c. Both report nothing. report_fetch_cluster() returns 0, or the error of the contacted
- * node. report_fetch_local() returns 0, or why the collector has delivered nothing. */
+/* Fetch the nodes' data, without printing errors. report_fetch_cluster() returns 0, or the error of
+ * the contacted node. report_fetch_local() returns 0, or why the collector has sent nothing. */
 uint32_t report_fetch_cluster(struct bug_report *r);
 uint32_t report_fetch_local(struct bug_report *r, const char *holdfastd, const char *config);
 

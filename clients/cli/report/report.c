@@ -36,7 +36,7 @@ static int parse_time_span(struct bug_report *r)
 
     if (!parse_time_option(r->cli, OPTION_UNTIL, &end_ms))
         return CLI_USAGE;
-    /* Without --until the span is open, since a node's clock may be ahead. */
+    /* Without --until the period has no end, since a node's clock may be ahead. */
     r->until_ms = cli_has(r->cli, OPTION_UNTIL) ? end_ms : 0;
     end_ms = end_ms < now_ms ? end_ms : now_ms;
     r->since_ms = end_ms > SPAN_MS ? end_ms - SPAN_MS : 0;
@@ -59,7 +59,7 @@ static int report_bad_path(struct cli *cli, const char *path, int error)
     return CLI_FAILED;
 }
 
-/* Refuse before the nodes do any work. Even --force never replaces a device or a link. */
+/* Check the path before the nodes do any work. Even --force never replaces a device or a link. */
 static int check_output_path(struct cli *cli, const char *path)
 {
     struct stat st;

@@ -65,7 +65,8 @@ static char *replace_placeholder(struct arena *a, const char *text, const char *
     return arena_printf(a, "%s%s", head, text);
 }
 
-/* A placeholder may be inside a line of shell, here or behind ssh, where no quoting is right. */
+/* Refuse a value that needs quoting. Its placeholder may be inside a shell command, local or run by
+ * ssh, so no quoting is right in all cases. */
 static bool check_shell_safe(struct roll *r, const char *placeholder, const char *text)
 {
     if (!command_mentions(r->cli, placeholder) || strcmp(shell_operand(text).text, text) == 0)
@@ -98,7 +99,7 @@ bool roll_child_start(struct roll *r, const struct value *node)
 
     if (words == NULL)
         return false;
-    signal(SIGCHLD, SIG_DFL); /* If it is ignored, the exit status is lost. */
+    signal(SIGCHLD, SIG_DFL); /* An ignored SIGCHLD would lose the exit status. */
     pid_t pid = fork();
     if (pid < 0)
         return roll_block(

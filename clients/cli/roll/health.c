@@ -1,10 +1,10 @@
-/* Decides whether the cluster is fit to lose a node. */
+/* Checks whether the cluster is healthy enough for a roll to take a node down. */
 #include "base/format/shell_quote.h"
 #include "clients/cli/call/copy_scores.h"
 #include "clients/cli/call/settle.h"
 #include "clients/cli/roll/private.h"
 
-/* The attention items that hold a roll up, besides the critical ones. */
+/* The kinds of attention items that block a roll, besides all critical items. */
 static const char blocking_kinds[] =
     "group-late,group-incomplete,group-unstartable,copies-missing,standby-unfit,maintenance,"
     "cluster-maintenance,refused-by,node-deviant,node-trouble,nodes-apart,network-lost,node-disk,"
@@ -22,7 +22,7 @@ bool comma_list_has(const char *list, const char *name)
     return false;
 }
 
-/* Return true if --ignore names the finding's reason. Otherwise set the finding. */
+/* Return true if --ignore names the blocker's reason. Otherwise block the roll with it. */
 static bool block_unless_ignored(struct roll *r, struct roll_blocker f)
 {
     if (comma_list_has(r->cli->options[OPTION_IGNORE], f.reason))
@@ -32,7 +32,7 @@ static bool block_unless_ignored(struct roll *r, struct roll_blocker f)
     return roll_block(r, f);
 }
 
-/* Get a finding whose text is "KIND NAME REST", with the advice to ask `why`. */
+/* Build a blocker whose text is "KIND NAME REST", with the advice to run `holdfast why`. */
 static struct roll_blocker blocker_for(struct roll *r, const char *reason, const char *kind,
                                        const struct value *object, const char *rest)
 {
@@ -132,8 +132,8 @@ bool roll_is_healthy(struct roll *r)
            all_pass(r, &r->resources, copy_is_current);
 }
 
-/* A group that fails on the changed node is soon Online on another, and the cluster looks healthy.
- * The same change would then break it on every node. */
+/* A group that fails on an updated node is soon Online on another, and the cluster looks healthy.
+ * So search the events: the same update would otherwise break the group on every node. */
 bool roll_had_no_failure(struct roll *r)
 {
     const struct value *events =
@@ -249,7 +249,7 @@ bool roll_can_drain(struct roll *r, const struct value *node)
     const struct value *answer =
         roll_call(r, "whatif.run", false, TREE_OF(TREE_PAIR("steps", steps)));
     struct value effects = tree_array_at(answer, "groups");
-    /* A dry run that was cut short proves nothing. The real drain is checked in any case. */
+    /* A dry run that has hit its limit proves nothing. The real drain is checked in any case. */
     for (uint32_t i = 0;
          answer != NULL && !field_equals(answer, "end", "limit") && i < r->groups.len; i++) {
         const struct value *group = &r->groups.items[i];

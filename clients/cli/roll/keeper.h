@@ -1,7 +1,7 @@
 /* The parent process of a roll's command.
  *
  * A shell that is terminated leaves its children running. One of them could reboot its node after
- * the roll has moved on, and so take a second node down. The keeper adopts these processes, and
+ * the roll has moved on, and so take a second node down. This subreaper adopts such processes, and
  * terminates them when the roll stops or is killed. It leaves alone what a finished command has
  * left behind, such as ssh's ControlMaster. A process group would not do: the command must stay in
  * the terminal's foreground. */
@@ -11,7 +11,7 @@
 #include <signal.h>
 #include <sys/types.h>
 
-/* After SIGTERM, the keeper exits within about this time. */
+/* After SIGTERM, the subreaper exits within about this time. */
 enum { SUBREAPER_STOP_MS = 6000 };
 
 /* Run `program` in a new child of this process, which `parent` has just forked. Exits with the

@@ -27,7 +27,7 @@ struct roll_record {
     unsigned failback;          /* The flags of node.resume. */
     struct value pending, done; /* Names. The current node is pending. */
     bool takes_all;             /* No --nodes: a node that joins becomes pending. */
-    struct value holder;        /* The process that runs the roll; nil if that has stopped. */
+    struct value holder;        /* The process that runs the roll; nil: none does. */
     uint64_t index;             /* The events up to this command have been searched for failures. */
     enum roll_step step;
     struct roll_node {
@@ -37,7 +37,7 @@ struct roll_record {
         bool was_paused;      /* The operator had paused the node. */
         bool was_avoided;     /* The node had AvoidPlacement, which a resume clears. */
         bool is_local;        /* The holder runs on this node, and dies in its reboot. */
-        bool is_cut;          /* The command's result is unknown; only a reboot speaks for it. */
+        bool is_cut;          /* The command was cut off: only a reboot proves success. */
         bool stays_up;        /* The command has reported that no reboot or restart follows. */
     } node;
 };
@@ -54,9 +54,9 @@ struct roll {
     char boot[BOOT_ID_BYTES];    /* Of this machine. */
     const char *own_node;        /* The node on this machine, if it will be rebooted; or "". */
     sigset_t signals;            /* The signals that stop the roll. They are blocked. */
-    int signal;                  /* The one that has arrived, or 0. */
-    uint64_t heartbeat_ms;       /* When the last one was sent, by clock_boot_ms(). */
-    pid_t child;                 /* The keeper of the running command, or 0. */
+    int signal;                  /* The signal that has arrived, or 0. */
+    uint64_t heartbeat_ms;       /* Of the last heartbeat, by clock_boot_ms(). */
+    pid_t child;                 /* The subreaper of the running command, or 0. */
 
     struct roll_record record;
     struct value stored; /* The record's bytes in the registry; nil if there is no roll. */
@@ -67,29 +67,28 @@ struct roll {
     struct roll_blocker blocker;
 };
 
-/* A function below that returns bool and takes a changeable roll sets r->finding if it returns
- * false. */
+/* Each function below that returns bool and takes a non-const roll sets r->blocker on false. */
 
 /* --------------------------------------------------------------- report.c */
 
-/* Set r->finding, and return false. */
+/* Set r->blocker, and return false. */
 bool roll_block(struct roll *r, struct roll_blocker blocker);
-/* Print a line of progress. `finding` may be NULL. */
+/* Print a line of progress. `blocker` may be NULL. */
 void roll_print(struct roll *r, const char *event, const struct roll_blocker *blocker,
                 const char *text);
-/* Report r->finding as the command's error. Returns `status`. */
+/* Report r->blocker as the command's error. Returns `status`. */
 int roll_report_error(struct roll *r, int status);
 
 /* -------------------------------------------------------------- observe.c */
 
-/* Make a call without reporting an error. Returns the answer in r->poll, or NULL with a finding. */
+/* Make a call without reporting an error. Returns the answer in r->poll, or NULL with a blocker. */
 const struct value *roll_call(struct roll *r, const char *method, bool changing,
                               const struct value *params);
 /* Free the last poll, and read the state of the cluster. */
 bool roll_read_cluster(struct roll *r);
-/* Get the boot id of a node's machine. Returns NULL with a finding if it is unknown. */
+/* Get the boot id of a node's machine. Returns NULL with a blocker if it is unknown. */
 const char *roll_read_boot_id(struct roll *r, const char *node);
-/* Get the observed node that the record names, or NULL. */
+/* Get the node that is being rolled, from the last poll; or NULL. */
 const struct value *roll_current_node(const struct roll *r);
 bool roll_node_is_up(const struct value *node);
 
@@ -103,18 +102,18 @@ bool roll_load(struct roll *r);
 bool roll_save(struct roll *r, const struct roll_record *next);
 /* Check that no other process has changed the record. */
 bool roll_record_is_ours(struct roll *r);
-/* Show the cluster that this process still runs the roll, if that is due. May change r->finding. */
+/* Write the roll's heartbeat to the registry, if it is due. May change r->blocker. */
 void roll_send_heartbeat(struct roll *r);
 /* Describe this process, as a record's holder. */
 struct value roll_describe_holder(struct roll *r);
-/* Check that the record's holder has certainly stopped. Needs an observation. */
+/* Check that the process that held the roll has certainly exited. Needs roll_read_cluster(). */
 bool roll_holder_is_gone(struct roll *r);
 
 /* --------------------------------------------------------------- health.c */
 
 /* Return whether `name` is in the comma-separated `list`, which may be NULL. */
 bool comma_list_has(const char *list, const char *name);
-/* Check that the observed nodes, groups and copies are healthy. */
+/* Check that the nodes, groups and copies of the last poll are healthy. */
 bool roll_is_healthy(struct roll *r);
 /* Check that the cluster would keep its quorum without `node`. */
 bool roll_check_quorum(struct roll *r, const struct value *node);
@@ -130,7 +129,7 @@ bool roll_had_no_failure(struct roll *r);
 
 /* Check that the command exists and mentions the node. Returns CLI_DONE or reports CLI_USAGE. */
 int roll_check_command(struct cli *cli);
-/* Get the command's words for `node`, in r->poll. Returns NULL with a finding on failure. */
+/* Get the command's arguments for `node`, in r->poll. Returns NULL with a blocker on failure. */
 char **roll_command_for(struct roll *r, const struct value *node);
 bool roll_child_start(struct roll *r, const struct value *node);
 /* Get the command's exit status, as a shell shows it; -1 while it runs. */
@@ -140,9 +139,9 @@ void roll_child_stop(struct roll *r);
 
 /* ---------------------------------------------------------------- steps.c */
 
-/* Get the observed node of `pending` that goes first; NULL if none is a member. */
+/* Choose the node of `pending` to roll next; NULL if none of them is a member. */
 const struct value *roll_next_node(const struct roll *r, const struct value *pending);
-/* Get the names of the observed machines that are not done: all, or those of `list` (--nodes). */
+/* Get the names of the machines that are not rolled yet: all, or those of `list` (--nodes). */
 struct value roll_remaining_nodes(const struct roll *r, struct arena *a, const char *list);
 struct value names_without(struct arena *a, const struct value *names, const char *name);
 /* Run the roll from its record, which this process holds. Returns an enum cli_exit. */

@@ -177,15 +177,15 @@ bool roll_save(struct roll *r, const struct roll_record *next)
         return use_stored_record(r, &data);
     if (r->cli->refused == ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED)
         return block_on_takeover(r);
-    /* Only the answer may have been lost. If the write is applied even later, this process takes it
-     * for another's and stops, which is safe. */
+    /* The write may have been applied, and only its answer lost. If it is applied even later, this
+     * process mistakes it for a takeover and stops, which is safe. */
     return read_record_bytes(r, &found) && bytes_are_equal(&found, &data) &&
            use_stored_record(r, &data);
 }
 
 /* ----------------------------------------------------------------- holder */
 
-/* The record itself is not rewritten: a write whose answer is lost would stop the roll. */
+/* The heartbeat is not in the record: an unanswered write to the record would stop the roll. */
 void roll_send_heartbeat(struct roll *r)
 {
     uint64_t now_ms = clock_boot_ms();
@@ -226,7 +226,7 @@ struct value roll_describe_holder(struct roll *r)
     return holder;
 }
 
-/* A hold has no expiry: a holder that is silent may still be running the command. */
+/* A claim on a roll never expires: a holder without heartbeats may still run the command. */
 bool roll_holder_is_gone(struct roll *r)
 {
     const struct value *holder = &r->record.holder;

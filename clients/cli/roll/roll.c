@@ -10,7 +10,7 @@
 #include "clients/cli/roll/private.h"
 
 enum {
-    ANSWER_MS = 10000, /* For one call. Most are repeated by the next poll. */
+    ANSWER_MS = 10000, /* Timeout of one call. The next poll repeats most calls. */
     ROLL_LEVEL = 3,    /* The first level with a registry. */
 };
 
@@ -110,8 +110,8 @@ static int select_nodes(struct roll *r)
     return CLI_DONE;
 }
 
-/* Choose the step at which this process continues. A command whose exit nobody saw runs again,
- * unless its own reboot has killed the roll. */
+/* Choose the step at which this process continues. If the command's exit status is unknown, the
+ * command runs again, unless it has rebooted this machine and so killed the roll. */
 static void choose_resume_step(struct roll_record *record)
 {
     if (record->step == ROLL_COMMAND) {

@@ -8,7 +8,7 @@
 enum {
     POLL_MS = 50,
     POLL_MS_MAX = 1000,
-    PRINT_AFTER_MS = 2000, /* Shorter waits are not worth a line. */
+    PRINT_AFTER_MS = 2000, /* Shorter waits are not printed. */
     LASTS_MS = 3000,       /* The shortest time after which a problem counts as lasting. */
     /* A reboot that has cut the command off takes the node down within this time. */
     CUT_MS = 120000,
@@ -17,23 +17,22 @@ enum {
     STATUS_SSH_FAILED = 255,
 };
 
-/* What this process knows of the present step. Times are of clock_boot_ms(). */
+/* This process's state of the current step. Times are of clock_boot_ms(). */
 struct step_state {
     uint64_t begun_ms;
     bool acted;      /* The drain was requested, or the command was started. */
     int exit_status; /* Of the command, once it has exited. */
     bool unchanged;  /* At the last poll the node was up, and had not rebooted. */
 
-    uint64_t
-        stable_since_ms; /* Since when the cluster has been healthy and unchanged; 0: it is not. */
+    uint64_t stable_since_ms; /* The cluster is healthy and unchanged since; 0: it is not. */
     uint64_t changes; /* A number that differs after any change of a node or group. */
     struct {
         uint64_t last;
         unsigned count;
     } renewals[NODES_MAX];
 
-    char blocker_key[1024];    /* The reason and subject of the last finding. */
-    uint64_t blocked_since_ms; /* Since when these have been the same. */
+    char blocker_key[1024];    /* The reason and subject of the last blocker. */
+    uint64_t blocked_since_ms; /* When that blocker first appeared. */
     bool printed;
 };
 
@@ -99,8 +98,7 @@ static bool is_blocked_by(const struct roll *r, const char *reason)
     return strcmp(r->blocker.reason, reason) == 0;
 }
 
-/* A dead node is Up until its lease expires, so each must renew it twice: one renewal may be old.
- */
+/* A dead node is Up until its lease expires. Wait for two renewals each: the first may be old. */
 static bool all_leases_renewed(struct roll *r, struct step_state *t)
 {
     /* An idle cluster records renewals only while node.list is polled. */
@@ -158,7 +156,7 @@ static bool restore_avoid_placement(struct roll *r)
     return !r->record.node.was_avoided || set_avoid_placement(r);
 }
 
-/* Only a resume cancels a failback, and only a paused or avoided node can be resumed. */
+/* Only node.resume cancels a failback, and it needs a node that is paused or has AvoidPlacement. */
 static bool cancel_outscored_failback(struct roll *r)
 {
     const char *node = r->record.node.name;
@@ -209,7 +207,7 @@ static bool step_choose(struct roll *r)
     return node != NULL && roll_is_healthy(r) && roll_save(r, &next);
 }
 
-/* A group that fails on its new node comes back, and a locked one stays or is waited for. */
+/* The drain moves back a group that fails on its target, and skips or awaits a locked group. */
 static unsigned drain_flags(const struct roll *r)
 {
     if (!cli_has(r->cli, OPTION_WAIT_FOR_LOCKS))
@@ -243,7 +241,7 @@ static bool step_drain(struct roll *r, struct step_state *t, const struct value 
         !roll_is_healthy(r) || !roll_check_quorum(r, node))
         return false;
     if (!t->acted && next.node.was_paused && !value_is_true(node, "paused")) {
-        next.node.was_paused = false; /* The operator has resumed it since. */
+        next.node.was_paused = false; /* The operator has resumed the node. */
         return roll_save(r, &next);
     }
     if (!t->acted) {
@@ -336,7 +334,7 @@ static bool step_return(struct roll *r, struct step_state *t, const struct value
     next.step = ROLL_RESUME;
     if (!node_has_restarted(r, t, node) || !roll_had_no_failure(r))
         return false;
-    /* The groups of another node that is down may need this one. The next step waits for both. */
+    /* Go on if another node is down: its groups may need this one. The next step awaits both. */
     bool is_fit = roll_is_healthy(r) || (is_blocked_by(r, "node-down") && roll_node_is_up(node));
     if (!is_fit || !cluster_has_settled(r, t) || !roll_save(r, &next))
         return false;
@@ -348,7 +346,7 @@ static bool step_return(struct roll *r, struct step_state *t, const struct value
     return true;
 }
 
-/* Take the current node off the list. `is_done` false: it was evicted. */
+/* Remove the current node from the pending ones. `is_done` is false if the node was evicted. */
 static bool finish_node(struct roll *r, bool is_done)
 {
     struct roll_record next = r->record;
@@ -378,7 +376,7 @@ static bool step_resume(struct roll *r, struct step_state *t, const struct value
             roll_print(r, "resume", NULL, "resumed");
         return t->acted && wait_because(r, "node-resuming", "the node is being resumed", NULL);
     }
-    t->acted = true; /* A later pause is the operator's. */
+    t->acted = true; /* From now on, a paused node was paused by the operator. */
     return roll_had_no_failure(r) && roll_is_healthy(r) && cluster_has_settled(r, t) &&
            (value_is_true(node, "paused") ||
             (cancel_outscored_failback(r) && restore_avoid_placement(r))) &&
@@ -406,7 +404,7 @@ static bool poll_step(struct roll *r, struct step_state *t)
 
 /* ---------------------------------------------------------------- waiting */
 
-/* Print the finding once it has lasted a while. Returns for how long it has. */
+/* Print the blocker once it has lasted a while. Returns how long it has lasted. */
 static uint64_t print_lasting_blocker(struct roll *r, struct step_state *t)
 {
     const struct roll_blocker *f = &r->blocker;
@@ -430,7 +428,7 @@ static uint64_t print_lasting_blocker(struct roll *r, struct step_state *t)
     return now_ms - t->blocked_since_ms;
 }
 
-/* Sleep. Returns false with a finding if a signal arrives. */
+/* Sleep for `ms`. Returns false with a blocker if a signal arrives. */
 static bool sleep_unless_signalled(struct roll *r, uint64_t ms)
 {
     struct timespec time = {(time_t)(ms / 1000), (long)(ms % 1000) * 1000000};
@@ -466,8 +464,8 @@ static int run_step(struct roll *r, struct step_state *t)
     return CLI_FAILED;
 }
 
-/* Resume a node whose command has never started. Its groups return only if a service is down,
- * which may be able to run nowhere else. */
+/* Resume a node whose command has never started. Its groups fail back only if a service is down,
+ * since that service may be unable to run elsewhere. */
 static bool undo_drain(struct roll *r)
 {
     bool is_down = is_blocked_by(r, "group-offline") || is_blocked_by(r, "group-failed");
@@ -478,7 +476,7 @@ static bool undo_drain(struct roll *r)
     return restore_avoid_placement(r);
 }
 
-/* Leave the record to the next process, and report why the roll has stopped. */
+/* Release the record, so that another process can continue, and report why the roll has stopped. */
 static int stop_roll(struct roll *r, const struct step_state *t, int status)
 {
     const struct roll_blocker blocker = r->blocker;
@@ -499,7 +497,7 @@ static int stop_roll(struct roll *r, const struct step_state *t, int status)
     if (strcmp(blocker.reason, "resource-failed") == 0) /* Each failure stops the roll once. */
         next.index = value_number(roll_call(r, "cluster.get", false, NULL), "index");
     next.holder = TREE_NIL;
-    roll_save(r, &next); /* If this fails, the record is that of a killed process. */
+    roll_save(r, &next); /* A failure leaves the record as a killed process would. */
     r->blocker = blocker;
     roll_print(r, "stopped", &blocker,
                arena_printf(&r->poll,

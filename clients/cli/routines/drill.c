@@ -19,7 +19,7 @@
 #include "clients/cli/wait/drain_report.h"
 #include "clients/cli/wait/wait.h"
 
-/* Agents rate a returned standby at their next health check. */
+/* Agents give a restarted standby its promotion score at their next health check. */
 enum { CATCH_UP_MS = 2 * 60 * 1000, SCORE_POLL_MS = 500 };
 enum { FAILURE_POLL_MS = 200 };
 
@@ -29,17 +29,17 @@ struct drill {
     const char *name, *about, *undo_command;
     const struct value *node;
     const struct value *loss, *plan; /* whatif.run of the node's loss, and of the drain. */
-    /* Arrays in one order: the running groups concerned before the drill, and after the drain. */
+    /* Parallel arrays: the affected running groups before the drill, and after the drain. */
     struct value before, away;
     struct value drained; /* Of drain_report_read(). */
-    struct value groups;  /* All, before the drill. */
+    struct value groups;  /* All groups, before the drill. */
     /* All resources before the drain, and after the resume. Empty if the node has no copies. */
     struct value resources_before, resources;
     struct action drain, resume;
     const char *fence_fault; /* Why the node's fence devices would fail; NULL: nothing is known. */
     uint64_t settle_ms;
     struct failure_watch failures; /* Of `before`. */
-    bool is_cut_short;             /* A failure has ended the stay on the other nodes early. */
+    bool is_cut_short;             /* A failure has ended the settling time early. */
 };
 
 /* -------------------------------------------------------------- preparing */
@@ -75,7 +75,7 @@ static bool is_on_node(const struct drill *d, const struct value *group)
     return name_equal(value_text(group, "owner"), d->name);
 }
 
-/* The resume at the end would undo an operator's pause, or a quarantine. */
+/* Refuse a node that is not simply Up: the final resume would undo a pause or a quarantine. */
 static int check_node(const struct drill *d, const struct value *status)
 {
     const char *why = arena_printf(&d->cli->arena, "holdfast why %s", shell_operand(d->name).text);
@@ -155,7 +155,7 @@ static int prepare_drill(struct drill *d)
     return status == CLI_DONE ? find_affected_groups(d, cluster) : status;
 }
 
-/* A dry run assumes that fence devices work, but a drill can ask them. */
+/* A dry run assumes that fence devices work, so the drill queries their status. */
 static void test_fence_devices(struct drill *d)
 {
     if (d->before.len > 0 && value_is_true(d->node, "fenceable"))
@@ -180,7 +180,7 @@ static bool lacks_fencing(const struct drill *d, const struct value *group)
            value_is_true(find_group_in(d->loss, "groups", group), "needs_fencing");
 }
 
-/* Get placement_of() `group` after a real loss of the node. */
+/* Get the placement that `group` would have after a real loss of the node. */
 static struct value predict_placement(const struct drill *d, const struct value *group)
 {
     const struct value *effect = find_group_in(d->loss, "groups", group);
@@ -248,8 +248,8 @@ static bool group_has_moved(const struct drill *d, uint32_t i)
     return find_group_in(&d->drained, "stayed", &d->before.items[i]) == NULL;
 }
 
-/* Stay for the settling time. A group that has failed is down because of the drill, so it ends the
- * stay at once. */
+/* Watch the moved groups for the settling time. Stop at the first failure: that group is down
+ * because of the drill, and should move back at once. */
 static void watch_moved_groups(struct drill *d)
 {
     uint64_t end_ms = clock_boot_ms() + d->settle_ms;
@@ -370,7 +370,7 @@ static bool group_is_outscored(const struct drill *d, const struct value *before
            failback_is_outscored(&d->groups, &d->resources, before, d->name);
 }
 
-/* Only a resume cancels a failback, and only a paused or avoided node can be resumed. */
+/* Only node.resume cancels a failback, and it needs a node that is paused or has AvoidPlacement. */
 static void cancel_failback(struct drill *d)
 {
     struct arena *a = &d->cli->arena;
@@ -397,7 +397,7 @@ static void await_failback(struct drill *d)
     if (returning.len == d->before.len || d->routine.halt.reason != NULL)
         return;
     cancel_failback(d);
-    routine_await_groups(&d->routine, &d->before, false); /* It may just have begun. */
+    routine_await_groups(&d->routine, &d->before, false); /* A failback may be under way. */
 }
 
 static void move_away_and_back(struct drill *d)
@@ -420,11 +420,11 @@ static void move_away_and_back(struct drill *d)
     if (has_copies(d))
         await_copies_current(d);
     await_failback(d);
-    /* A failback has no outcome. Give a service that is Online once spawned the time to fail. */
+    /* A failback reports no outcome, so give a service without a readiness check time to fail. */
     routine_pause(r, MOVE_WATCH_MS);
     failure_watch_update(&d->failures, r);
     if (value_number(value_get_map(d->node, "properties"), "AvoidPlacement") != 0)
-        set_avoid_placement(d); /* A resume clears it. */
+        set_avoid_placement(d); /* The resume has cleared AvoidPlacement. */
 }
 
 /* -------------------------------------------------------------- reporting */
@@ -452,7 +452,7 @@ static const char *obstacle_to_failover(const struct drill *d, const struct valu
                         text_predicted(a, &after), shell_operand(d->name).text);
 }
 
-/* Get what has become of a group. The code is 0 if that is what a drill should do. */
+/* Get the drill's verdict on a group. The code is 0 if the group has passed. */
 static struct setback assess_group(const struct drill *d, uint32_t i, const struct value *away,
                                    const struct value *now)
 {
@@ -561,7 +561,7 @@ static void print_results(struct cli *cli, const struct value *results)
                 field_equals(g, "reason", "stayed") ? " stayed" : "", value_text(g, "text"));
 }
 
-/* Get the command that helps with a group that has not passed. */
+/* Get the commands to suggest for a group that has failed the drill. */
 static const char *advice_for_group(struct arena *a, const struct value *result,
                                     const struct value *before, const struct first_failure *failure)
 {
@@ -640,7 +640,7 @@ int run_cluster_drill(struct cli *cli)
     bool has_both = cli_has(cli, OPTION_TIMEOUT) && cli_has(cli, OPTION_SETTLE);
     int status = settle_time_parse(cli, has_both ? cli->timeout_ms : UINT64_MAX, &d.settle_ms);
 
-    /* COMPAT(978ad1f4): the drill did not stay, so a script's --timeout leaves no time for that. */
+    /* COMPAT(978ad1f4): that drill had no settling time, so a script's --timeout allows none. */
     if (cli->deadline_ms != 0 && !has_both)
         cli->deadline_ms += d.settle_ms;
     if (cli_has(cli, OPTION_WAIT_FOR_LOCKS))
@@ -654,7 +654,7 @@ int run_cluster_drill(struct cli *cli)
     if (status == CLI_DONE && d.before.len > 0 && !cli_has(cli, OPTION_YES)) {
         status = cli_confirm(cli, "Each group that moves is interrupted twice. Begin the drill?");
         if (status == CLI_DONE)
-            status = prepare_drill(&d); /* The answer may have taken long. */
+            status = prepare_drill(&d); /* The user may have taken long to confirm. */
     }
     if (status != CLI_DONE)
         return status;

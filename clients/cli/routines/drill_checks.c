@@ -12,7 +12,7 @@ void failure_watch_init(struct failure_watch *w, struct arena *a, const struct v
                                 index - 1};
 }
 
-/* A service that exits with status 0 has not failed, but it is just as gone. */
+/* A service that exits with status 0 has not failed, but the drill counts it as down. */
 static bool is_service_exit(const struct value *event)
 {
     return field_equals(event, "object", "resource") &&
@@ -71,8 +71,8 @@ void failure_watch_update(struct failure_watch *w, struct routine *r)
 
 /* ---------------------------------------------------------- fence devices */
 
-/* Get the first device of `level` that does not say "on"; NULL: all do. One that calls the running
- * node off controls another machine. */
+/* Get the first device of `level` that does not report "on"; NULL: all do. A device that reports
+ * the running node as off controls another machine. */
 static const struct value *failing_device(const struct value *rows, uint64_t level)
 {
     VALUE_EACH (row, rows)

@@ -17,7 +17,7 @@ struct failure_watch {
     uint64_t index;                    /* The events up to this command have been read. */
 };
 
-/* Watch the commands from `index` on. */
+/* Watch the events from command index `index` on. */
 void failure_watch_init(struct failure_watch *w, struct arena *a, const struct value *watched,
                         const struct value *all, uint64_t index);
 /* Read the events since the last call. */

@@ -22,7 +22,7 @@
 
 enum {
     HOLD_MS = 30000, /* Longer than the election of a leader, or the restart of a daemon. */
-    RENEW_MS = 5000, /* Also the time for one call, during which signals wait. */
+    RENEW_MS = 5000, /* Also the timeout of one call, during which signals wait. */
     RETRY_MS = 1000,
     STARTING_MS = 10000, /* How long a service waits until its node can identify it. */
     STARTING_POLL_MS = 50,
@@ -36,8 +36,8 @@ struct held_lock {
     const char *name, *about;
     uint64_t id;       /* 0: no lock is held. */
     uint64_t until_ms; /* The lock lasts at least until this time of clock_boot_ms(). */
-    uint64_t end_ms;   /* Of --for, with a command; UINT64_MAX: none. */
-    bool is_lost;      /* The user was told that the command runs without the lock. */
+    uint64_t end_ms;   /* When --for expires, with a command; UINT64_MAX: never. */
+    bool is_lost;      /* A warning that the command runs without the lock is printed. */
 };
 
 /* The command and its descendants. */
@@ -56,8 +56,7 @@ static bool tolerate_any_error(uint32_t code)
     return code != 0;
 }
 
-/* Call for the lock h->id: with `for_ms` to take or renew it, with 0 to release it. Reports
- * nothing. */
+/* Take or renew the lock h->id for `for_ms`, or release it if that is 0. Reports no errors. */
 static struct call_outcome call_lock(struct held_lock *h, uint64_t for_ms, struct arena *a,
                                      const struct value **ret)
 {
@@ -239,7 +238,7 @@ static void job_signal(struct job *j, int signal_number)
             kill(j->tree.processes[i].pid, signal_number);
 }
 
-/* Name a process that outlives the command. Returns false if there is none. */
+/* Warn of a process that outlives the command. Returns false if there is none. */
 static bool warn_of_orphans(const struct held_lock *h, struct job *j, struct arena *a)
 {
     if (j->command != 0 || job_list_processes(j) == 0)
@@ -273,7 +272,7 @@ static void job_await(struct held_lock *h, struct job *j, const sigset_t *signal
         int caught = sigtimedwait(signals, &info, &pause);
         struct arena a = {0};
 
-        /* The command has had a key such as Ctrl-C from the terminal already. */
+        /* Forward the signal, unless the terminal has sent it to the command too, as for Ctrl-C. */
         if (caught > 0 && caught != SIGCHLD && caught != SIGPIPE &&
             (info.si_code != SI_KERNEL || caught == SIGHUP))
             job_signal(j, caught);
@@ -296,7 +295,7 @@ static int run_command_under_lock(struct held_lock *h)
     sigemptyset(&signals);
     for (size_t i = 0; i < sizeof awaited / sizeof awaited[0]; i++)
         sigaddset(&signals, awaited[i]);
-    signal(SIGCHLD, SIG_DFL); /* If it is ignored, the exit status is lost. */
+    signal(SIGCHLD, SIG_DFL); /* An ignored SIGCHLD would lose the exit status. */
     sigprocmask(SIG_BLOCK, &signals, &before);
     cli->deadline_ms = 0;
     cli->timeout_ms = RENEW_MS;

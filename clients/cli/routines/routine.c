@@ -8,7 +8,7 @@
 
 struct run {
     struct cli *cli;
-    int status; /* Of the failure that a plan has reported. */
+    int status; /* The exit status of the error that planning has reported. */
     sigset_t signals, former_mask;
 };
 

@@ -1,6 +1,6 @@
 /* Runs a routine of clients/routines/routine.h in the command.
  *
- * Between routine_begin() and routine_finish(), neither a signal nor --timeout ends the process.
+ * Between routine_begin() and routine_finish(), neither a signal nor --timeout kills the process.
  * They halt the routine, and only routine_finish() reports an error. */
 #ifndef HOLDFAST_CLIENTS_CLI_ROUTINES_ROUTINE_H
 #define HOLDFAST_CLIENTS_CLI_ROUTINES_ROUTINE_H
@@ -8,15 +8,15 @@
 #include "clients/cli/call/call.h"
 #include "clients/routines/routine.h"
 
-/* Set up `r` for a plan. Nothing has changed yet, so a signal may still end the process. */
+/* Set up `r` for planning. Nothing has changed yet, so a signal may still kill the process. */
 void routine_init(struct routine *r, struct cli *cli);
 /* Get the enum cli_exit of a plan that has failed. */
 int routine_exit_status(const struct routine *r);
 
 /* Set up `r` for its changes, with or without routine_init() before. */
 void routine_begin(struct routine *r, struct cli *cli);
-/* Report the halt, or else `failure` if it has a reason. The texts are as in struct routine_result.
- * Returns an enum cli_exit. */
+/* Report why the routine was halted, or else `failure` if it has a reason. The texts are as in
+ * struct routine_result. Returns an enum cli_exit. */
 int routine_finish(struct routine *r, const char *about, const struct setback *failure,
                    const char *standing, const char *advice);
 

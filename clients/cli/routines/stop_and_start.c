@@ -1,5 +1,5 @@
-/* `cluster stop`, `start`, `release` and `adopt`, and the restarts: the questions and the output
- * around clients/routines/. */
+/* `cluster stop`, `start`, `release` and `adopt`, and the restarts: confirmation prompts and output
+ * for the routines of clients/routines/. */
 #include "base/clock.h"
 #include "base/error.h"
 #include "clients/cli/call/confirm.h"
@@ -19,7 +19,7 @@ static int report_routine_result(struct cli *cli, struct routine *r, struct rout
     return routine_finish(r, result.about, &result.failure, result.standing, result.advice);
 }
 
-/* Wait until no group is locked. Nothing has stopped yet, so a signal may end the process. */
+/* Wait until no group is locked. Nothing has stopped yet, so a signal may kill the process. */
 static int await_locks_released(struct cli *cli)
 {
     char said[LOCK_TEXT_BYTES] = "";
@@ -62,7 +62,7 @@ int run_cluster_stop(struct cli *cli)
             status = await_locks_released(cli);
         if (status != CLI_DONE)
             return status;
-        /* The answer may have taken long. */
+        /* The plan may be outdated by now. */
         if ((r->waits_for_locks || !cli_has(cli, OPTION_YES)) && !cluster_stop_plan(&s))
             return routine_exit_status(r);
     }
@@ -122,7 +122,7 @@ int run_cluster_release(struct cli *cli)
     if (status != CLI_DONE)
         return status;
     if (!cli_has(cli, OPTION_YES) &&
-        !cluster_release_plan(&h)) /* The answer may have taken long. */
+        !cluster_release_plan(&h)) /* The plan may be outdated by now. */
         return routine_exit_status(r);
     routine_begin(r, cli);
     return report_routine_result(cli, r, cluster_release_run(&h));

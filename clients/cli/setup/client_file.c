@@ -14,7 +14,7 @@ static const char ABOUT[] = "client file";
 
 /* What the holdfast-web of a node has answered. */
 struct server {
-    bool is_running; /* The answer is to the present question, and not to an earlier one. */
+    bool is_running; /* It has answered this request, not only an earlier one. */
     struct address listen;
     struct key_id key;
     bool is_issued;
@@ -47,8 +47,8 @@ static int publish_question(struct cli *cli)
     return cli_call(cli, &call, ABOUT, &cli->arena, &result);
 }
 
-/* Read the answer of `node` among the registry's `values`. Returns false if it has none. The
- * question may be a later command's, which an answer is then newer than, too. */
+/* Read what the holdfast-web of `node` has published among the registry's `values`. Returns false
+ * if there is nothing. An answer to a later command's question is recent enough, too. */
 static bool read_server_answer(const struct value *values, const struct value *node,
                                struct arena *a, struct server *ret)
 {

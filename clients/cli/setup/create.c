@@ -24,7 +24,7 @@
 enum { ADDRESSES_MAX = 16, LOOK_UP_MS = 2000, POLL_MS = 50 };
 
 struct choice {
-    struct reachable all[ADDRESSES_MAX]; /* The first is taken if there is no --address. */
+    struct reachable all[ADDRESSES_MAX]; /* The first is the default of --address. */
     unsigned count;
 };
 

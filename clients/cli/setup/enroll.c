@@ -99,7 +99,7 @@ int enrollment_use_token(struct enrollment *v, const struct token *token)
 struct attempt {
     uint32_t code;
     const char *why;
-    bool is_authenticated; /* The member has proved itself, and the call was sent. */
+    bool is_authenticated; /* The member is authenticated, and the call was sent. */
 };
 
 static struct attempt call_one_member(struct enrollment *v, const struct call *call,
@@ -155,8 +155,8 @@ static int report_enroll_error(const struct enrollment *v, uint32_t code, const 
     return CLI_NO_CLUSTER;
 }
 
-/* A refusal counts at once only from a member that has proved itself: an address of the token may
- * belong to another cluster by now. */
+/* Try each member. Only an authenticated member's refusal is final at once: an address in the token
+ * may belong to another cluster by now. */
 static int call_members_in_turn(struct enrollment *v, const struct call *call, struct arena *a,
                                 const struct value **ret)
 {

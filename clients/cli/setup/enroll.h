@@ -20,7 +20,7 @@ struct enrollment {
 
 /* Return whether the command line gives a token: as its words, as `-`, or with --token-file. */
 bool cli_has_token(const struct cli *cli);
-/* Read that token, and take credential and members from it. */
+/* Read the invitation token, and take the credential and the members' addresses from it. */
 int enrollment_read_token(struct enrollment *v, struct token *ret);
 int enrollment_use_token(struct enrollment *v, const struct token *token);
 /* Make `call` with the enrollment proof, and release it. Asks one member after the other. If an

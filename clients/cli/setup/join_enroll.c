@@ -20,7 +20,7 @@ static const char *token_path(const struct join *j)
     return arena_printf(&j->cli->arena, "%s/%s", j->data, TOKEN_FILE);
 }
 
-/* ---------------------------------------------------------------- what to show */
+/* ----------------------------------------------------------------- credentials */
 
 /* Take the token that an earlier run has left for the daemon. Returns false if there is none. */
 static bool load_saved_token(struct join *j)
@@ -99,7 +99,7 @@ int join_preview(struct join *j)
     }
     if (j->settings == NULL && value_is_true(answer, "needs_tls") && refuse_without_tls(j))
         return CLI_FAILED;
-    if (j->settings == NULL) { /* These outlive `answers`. */
+    if (j->settings == NULL) { /* The copies outlive `answers`. */
         j->settings = value_copy(&j->cli->arena, value_get(answer, "settings"));
         j->name = arena_printf(&j->cli->arena, "%s", name);
         j->about = arena_printf(&j->cli->arena, "node %s", name);

@@ -95,8 +95,8 @@ static const struct value *read_interfaces(struct join *j, unsigned ms)
     return NULL;
 }
 
-/* Return whether the network of `interface` would be one more way to other nodes. A second subnet
- * on the same adapter, such as its IPv6 prefix, fails together with the first. */
+/* Return whether the network of `interface` would be a redundant path to other nodes. A second
+ * subnet on the same adapter, such as its IPv6 prefix, fails together with the first. */
 static bool network_adds_redundancy(struct join *j, const struct value *all,
                                     const struct value *interface)
 {

@@ -1,5 +1,5 @@
-/* Chooses the networks that carry the cluster, its property ClusterNetworks. Functions that return
- * an int return CLI_DONE, or the exit status after reporting why. */
+/* Chooses the networks for cluster traffic, the property ClusterNetworks. Functions that return an
+ * int return CLI_DONE, or the exit status after reporting why. */
 #ifndef HOLDFAST_CLIENTS_CLI_SETUP_NETWORKS_H
 #define HOLDFAST_CLIENTS_CLI_SETUP_NETWORKS_H
 
@@ -15,7 +15,7 @@ int networks_begin_change(struct cli *cli, const char *subnet, bool adds, struct
 int join_check_networks(struct join *j);
 /* Once the node is up: add the networks of --networks. */
 int join_add_networks(struct join *j);
-/* After that, print which further networks the node uses, and offer the others. */
+/* Print which further networks the node uses for cluster traffic, and suggest adding the others. */
 void join_show_networks(struct join *j);
 
 #endif

@@ -180,7 +180,7 @@ int run_access_undeny(struct cli *cli)
     return change_access_entry(cli, "access.undeny", NULL, "not denied");
 }
 
-/* Name the entries of `list` whose access `name` has given. These stay when `name` goes. */
+/* Warn of the entries of `list` to which `name` has granted access: they outlast its removal. */
 static void warn_of_access_granted_by(struct cli *cli, const struct value *list, const char *name)
 {
     struct arena *a = &cli->arena;

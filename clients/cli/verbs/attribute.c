@@ -110,7 +110,8 @@ static int delete_attribute(struct cli *cli, const char *name)
     return change_attribute(cli, &call, CLI_DONE, "deleted");
 }
 
-/* The call succeeds for a missing attribute, as agents expect. An operator has mistyped then. */
+/* attribute.delete succeeds for a missing attribute, as agents expect. From an operator that is a
+ * typing error, so check first. */
 int run_attribute_delete(struct cli *cli)
 {
     const struct value *answer = NULL;

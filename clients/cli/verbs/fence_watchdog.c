@@ -16,9 +16,9 @@ enum { POLL_MS = 100, BACK_MS_MAX = 15 * 60000 };
 
 struct watchdog_test {
     const char *about;
-    const char *boot; /* Boot id of the machine before the trial. */
+    const char *boot; /* Boot id of the machine before the test. */
     uint64_t timeout_ms, lasts_ms;
-    uint64_t begun_ms; /* Start of the trial; `alive_ms` and `back_ms` count from here. */
+    uint64_t begun_ms; /* Start of the test; `alive_ms` and `back_ms` count from here. */
     uint64_t alive_ms; /* When the node last answered. */
     uint64_t back_ms;  /* First answer after the reset; 0: none yet. */
 };
@@ -77,7 +77,7 @@ static void poll_boot_id(struct cli *cli, struct watchdog_test *t)
     arena_release(&a);
 }
 
-/* Ask until the node is back after the reset, or has lived on for longer than `lasts_ms`. */
+/* Poll until the node is back after the reset, or has kept running for longer than `lasts_ms`. */
 static int await_reset(struct cli *cli, struct watchdog_test *t)
 {
     uint64_t end_ms =
@@ -99,7 +99,7 @@ static int await_reset(struct cli *cli, struct watchdog_test *t)
     return CLI_DONE;
 }
 
-/* The node warns of its watchdog until it has a pass on record. */
+/* Store the result: the node warns of an untested watchdog until a test has passed. */
 static void record_test_result(struct cli *cli, const struct watchdog_test *t, bool passed)
 {
     struct call call;

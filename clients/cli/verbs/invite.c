@@ -85,7 +85,7 @@ static bool has_invited_name(const struct invite *v, const struct value *item)
     return value_get_str(item, "name", SIZE_MAX, &name) && name_equal(name, v->name);
 }
 
-/* Look for a user of this name. That user keeps its level, unless the command line has one. */
+/* Find an existing user of this name, who keeps that access unless --read or --full is given. */
 static int find_user(struct invite *v)
 {
     const struct value *list;

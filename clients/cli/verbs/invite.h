@@ -1,4 +1,4 @@
-/* Invitations that a command uses itself. */
+/* Creates a node invitation on behalf of another command. */
 #ifndef HOLDFAST_CLIENTS_CLI_VERBS_INVITE_H
 #define HOLDFAST_CLIENTS_CLI_VERBS_INVITE_H
 

@@ -14,8 +14,8 @@
 #include "clients/cli/setup/enroll.h"
 #include "net/client/login_file.h"
 
-/* Refuse before the token is used up if the login could not be kept. The directory may not exist
- * yet, so check the nearest one above it that does. */
+/* Check that the login can be saved, before the token is used up. The directory may not exist yet,
+ * so check the nearest one above it that does. */
 static int check_login_writable(struct cli *cli)
 {
     struct arena *a = &cli->arena;
@@ -59,7 +59,7 @@ static int check_nothing_overwritten(struct cli *cli)
     return CLI_DONE;
 }
 
-/* Ask for the keys of the nodes, on the connection on which the member has proved itself. */
+/* Enroll, and read the nodes' keys over the same, authenticated connection. */
 static int read_identity(struct enrollment *v, const struct value **ret)
 {
     enum { TRIES = 3, CALL_MS = 10000 };

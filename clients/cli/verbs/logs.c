@@ -13,7 +13,7 @@
 enum {
     LINES_PRESET = 20,
     POLL_MS = 250,
-    QUORUM_WAIT_MS = 2000, /* After this time the node's own copy of the state is good enough. */
+    QUORUM_WAIT_MS = 2000, /* After this time a stale read is good enough. */
 };
 
 int cli_read_logs(struct cli *cli, const char *resource, const char *node, unsigned lines,
@@ -35,8 +35,7 @@ int cli_read_logs(struct cli *cli, const char *resource, const char *node, unsig
     return cli_call(cli, &call, arena_printf(a, "resource %s", resource), a, ret);
 }
 
-/* Clean the text for a terminal, so that it cannot control the terminal. If the output is not a
- * terminal, print the text unchanged. */
+/* Print the text, sanitized if the output is a terminal, so that it cannot control that. */
 static void print_log_text(const struct cli *cli, struct arena *a, const char *text)
 {
     FILE *out = cli->io->out;
@@ -65,8 +64,7 @@ static void print_logs(const struct cli *cli, struct arena *a, const struct valu
     fflush(cli->io->out);
 }
 
-/* After a failover, report where the reason is: in the log of the node on which the service
- * failed. */
+/* After a failover, point to the log of the node on which the service failed: it has the cause. */
 static void point_to_failed_node(const struct cli *cli, struct arena *a, const char *name,
                                  const struct value *logs)
 {

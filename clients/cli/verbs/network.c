@@ -101,7 +101,7 @@ int run_network_show(struct cli *cli)
                     print_network);
 }
 
-/* Return whether `subnet` carries the cluster, and no other network of `list` does. */
+/* Return whether `subnet` carries cluster traffic, and no other network of `list` does. */
 static bool is_only_cluster_network(struct arena *a, const struct value *list, const char *subnet)
 {
     if (list->type != VALUE_ARRAY)

@@ -46,8 +46,8 @@ static bool texts_decode(struct arena *a, const struct value *data, struct value
     return data->len % PROPLIST_UTF16 == 0;
 }
 
-/* Get what the data of `value` means by its type: a number, a text or a list of texts. Nil if the
- * type has no such meaning, or the data does not fit it. */
+/* Decode the data of `value` by its type into a number, a string or a list of strings. Returns nil
+ * for other types, or if the data does not fit its type. */
 static struct value decode_value_data(struct arena *a, const struct value *value)
 {
     const struct value *data = value_get(value, "data");
@@ -219,7 +219,7 @@ int run_registry_set(struct cli *cli)
     return write_registry(cli, &call, "set");
 }
 
-/* The condition makes a mistyped name an error: the steps that delete accept what is absent. */
+/* The first step makes a mistyped name an error: a step that deletes ignores a missing name. */
 int run_registry_delete(struct cli *cli)
 {
     bool of_value = cli->rest_count == 2;

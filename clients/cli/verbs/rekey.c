@@ -1,4 +1,4 @@
-/* `holdfast node rekey`: has a node make a new key, and waits until the old one is void. */
+/* `holdfast node rekey`: rotates a node's key, and waits until the old key is revoked. */
 #include <string.h>
 #include <unistd.h>
 
@@ -9,7 +9,7 @@
 
 enum { POLL_US = 100000, TEXT_BYTES_MAX = 100 };
 
-/* Get the key that `node` shows; NULL: it has announced none. */
+/* Get the key that `node` currently presents; NULL: it has announced none. */
 static const char *current_key(const struct value *node)
 {
     const struct value *keys = value_get_array(node, "keys");

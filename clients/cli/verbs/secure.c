@@ -110,7 +110,7 @@ int run_cluster_secure(struct cli *cli)
 
     if (off && cli_has(cli, OPTION_CHECK))
         return cli_usage(cli, "give --check or --off, not both");
-    /* Ask first: this caller itself may be refused afterwards. */
+    /* Check before the change: afterwards this caller itself may be refused. */
     if (!off) {
         call_init(&call, "cluster.secure", false);
         call_true(&call, "check");

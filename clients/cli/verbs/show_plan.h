@@ -7,8 +7,8 @@
 
 /* Prints nothing if there is no difference. */
 void plan_print(struct cli *cli, const struct planned *p);
-/* Print the plan's warnings, and each resource that the steps leave short of the definition, on
- * standard error. */
+/* Print on standard error the plan's warnings, and each resource that will still need a manual
+ * restart, start or stop. */
 void plan_print_warnings(struct cli *cli, const struct planned *p);
 
 #endif

@@ -1,5 +1,4 @@
-/* Shows the properties of an object to people: each with its value in words, whether it was set,
- * and its purpose. */
+/* Prints the properties of an object, each with its value, its origin and its description. */
 #include <string.h>
 
 #include "base/text.h"
@@ -104,8 +103,7 @@ static void add_unset_properties(struct arena *a, const char *noun, const struct
     }
 }
 
-/* Returns whether the property has a new value that takes effect only when the resource next comes
- * online. */
+/* Returns whether the property has a new value that takes effect only at the next start. */
 static bool is_pending(const struct value *object, const char *name)
 {
     const struct value *pending = value_get_map(object, "pending_properties");
@@ -147,8 +145,7 @@ unsigned properties_collect(struct cli *cli, const char *noun, const struct valu
     return count;
 }
 
-/* Get the text of a property that has several lines, like a script in CommandLine; NULL: it has
- * only one. */
+/* Get a property's value if it has several lines, like a script in CommandLine; else NULL. */
 static const char *multiline_text(const struct property_shown *p)
 {
     const struct value *v = &p->pair->value;

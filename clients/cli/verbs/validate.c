@@ -37,7 +37,7 @@ static void show_nodes(struct cli *cli, const struct value *nodes)
     table_print(&t, cli);
 }
 
-/* Neighbours with the same text are shown once, with all their nodes. */
+/* Print consecutive findings with the same text only once, with all their nodes. */
 static void show_findings(struct cli *cli, const struct value *findings)
 {
     struct arena *a = &cli->arena;

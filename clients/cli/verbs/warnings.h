@@ -9,7 +9,7 @@ struct warning {
     bool urgent;
     const char *text;   /* One line. */
     const char *remedy; /* NULL: the text has it. */
-    const char *reaction; /* Holdfast's own reaction to the trouble; may be NULL. */
+    const char *reaction; /* What Holdfast does about the problem; may be NULL. */
 };
 struct warnings {
     struct warning *items; /* Owned; the texts are in the arena of the run. */

@@ -1,14 +1,13 @@
-/* Adds details to the warning of a lost quorum: which voters are missing, and how old the
- * rest of its output is. */
+/* Adds to the warning of a lost quorum which voters are missing, and how old the status is. */
 #include <string.h>
 
 #include "api/witness.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/verbs/warnings.h"
 
-/* Ask which voters are missing. NULL if the node does not report: users who may only read are
- * refused. The answer takes a second or two, because the node asks the others; so do not ask with
- * --json, which programs use often. */
+/* Ask which voters are missing. Returns NULL if the node refuses, as it does to read-only users.
+ * The answer takes a second or two, because the node asks the others; so do not ask with --json,
+ * which programs use often. */
 static const struct value *read_voter_survey(struct cli *cli)
 {
     enum { TIMEOUT_MS = 4000 };

@@ -27,7 +27,7 @@ struct setup {
     const struct value *member;  /* The witness among the nodes, or NULL. */
     const char *hosts[2];        /* The answering node, and another one. */
     unsigned node_count;         /* Without the disk witness. */
-    const char *down;            /* One of them that is down, or NULL. */
+    const char *down;            /* A node that is down, or NULL. */
     /* The parameters of the steps; NULL until they are known. */
     const char *disk, *uuid, *token, *address;
     uint32_t port;
@@ -195,8 +195,7 @@ static int evict_witness(struct setup *s)
     return cli_call(s->cli, &call, ABOUT, &s->cli->arena, &result);
 }
 
-/* A disk that has died must not keep the cluster from getting rid of it. `is_inspected`: the disk
- * answers, and is about to get a new witness. */
+/* Remove the witness, even if its disk is dead. `is_inspected`: the disk works, and is reused. */
 static int remove_witness(const struct setup *from, bool is_inspected)
 {
     struct setup s = *from;
@@ -254,7 +253,8 @@ static int test_port(struct setup *s)
     return status;
 }
 
-/* Each node takes the disk from the other one, which must then fail to write. */
+/* Test the reservations, and format the disk. Each node takes the disk from the other one, which
+ * must then fail to write. */
 static int prepare_disk(struct setup *s)
 {
     static const struct {

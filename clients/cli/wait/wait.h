@@ -18,8 +18,8 @@ struct wait {
 
     enum outcome_stage stage;
     const struct value *outcome; /* The last answer of operation.get; may be NULL. */
-    uint64_t watched_ms;         /* Since when a service has had to stay Online; 0: none has. */
-    bool extended;               /* --timeout was extended for that. */
+    uint64_t watched_ms;         /* When the check that a service stays Online began; 0: none. */
+    bool extended;               /* --timeout was extended for that check. */
     unsigned turns;              /* Updates of the live line. */
     uint64_t watched_run;        /* Private to wait_old.c. */
 };

@@ -21,7 +21,7 @@ struct drain {
     char lock[LOCK_TEXT_BYTES]; /* The lock that the drain waits for; "": none. */
     /* The rest is used only with STAGE_MISSING. */
     uint64_t changed; /* Index of the last change of a group that has left. */
-    uint64_t rest_ms; /* When all groups were first seen at rest after `changed`; 0: not yet. */
+    uint64_t rest_ms; /* Since when all groups are settled after `changed`; 0: not yet. */
     bool needs_proof; /* A group that left has a service that cannot report when it is ready. */
 };
 
@@ -37,8 +37,7 @@ static bool group_is_starting(const struct value *group)
     return field_equals(group, "state", "Pending") || value_is_true(group, "recovers");
 }
 
-/* Find a group that has left the node, but for which group_is_starting() is still true on its new
- * node. The drain itself is over once all groups have left. */
+/* Find a group that is still starting on its new node. The drain itself does not wait for that. */
 static const struct value *find_starting_group(const struct drain *d)
 {
     VALUE_EACH (group, d->left)
@@ -78,9 +77,8 @@ static bool has_service_without_readiness(const struct drain *d)
     return false;
 }
 
-/* Returns whether the groups that have left the node have been unchanged for long enough.
- * wait_old.c makes the same check after a single move. Call this only while group_is_starting() is
- * false for all of these groups. */
+/* Returns whether the groups that have left the node have been unchanged for long enough, as
+ * wait_old.c checks after a single move. Call this only while none of them is starting. */
 static bool moved_groups_are_stable(struct drain *d)
 {
     uint64_t now_ms = clock_boot_ms(), changed = 0;

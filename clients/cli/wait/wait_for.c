@@ -48,8 +48,7 @@ const char *const *wait_states(const struct cli *cli)
                                                     : node_states;
 }
 
-/* Get the state that follows the object on the command line. The default is the first of
- * wait_states(). */
+/* Get the state to wait for from the command line. The default is the first of wait_states(). */
 static int parse_goal_state(struct cli *cli, const char **ret)
 {
     const char *const *states = wait_states(cli);
@@ -84,7 +83,7 @@ static bool is_on_goal_node(const struct goal *g, const struct value *object)
            (g->not_node == NULL || !runs_on_node(object, g->not_node));
 }
 
-/* A member that its set does not miss may stay queued for ever, so its start is no work. */
+/* Count the operations, except queued starts of a set's spare members: those may wait for ever. */
 static unsigned count_in_progress(const struct value *operations)
 {
     unsigned count = 0;
@@ -106,8 +105,7 @@ static bool goal_is_reached(const struct goal *g, struct arena *a, const struct 
            (name_equal(text_state(a, v, "state"), g->state) && is_on_goal_node(g, v));
 }
 
-/* Describe the present state: "Online on n2". If `v` is a list, name the objects that do not have
- * the desired state yet. */
+/* Describe the present state: "Online on n2". For a list, name the objects that lag behind. */
 static const char *describe_current_state(const struct goal *g, struct arena *a,
                                           const struct value *v)
 {
@@ -164,8 +162,8 @@ static int check_not_node(struct cli *cli, const struct goal *g, struct arena *a
     return cli_call(cli, &call, arena_printf(a, "node %s", g->not_node), a, &node);
 }
 
-/* Ask once. If `quiet`, report no errors: they may be temporary (no node answers, or none has a
- * quorum). */
+/* Read the object once. If `quiet`, report no errors: they may be temporary (no node answers, or
+ * none has a quorum). */
 static int poll_object(struct cli *cli, struct goal *g, bool quiet, struct arena *a,
                        const struct value **ret)
 {
@@ -195,7 +193,7 @@ struct proof {
     const char *silent;        /* Name of a node that is not known to be alive; NULL: none. */
 };
 
-/* Returns whether the goal is a state that only a living node has. */
+/* Returns whether the goal is a state that a dead node keeps until its lease expires. */
 static bool goal_needs_live_node(const struct goal *g)
 {
     return g->state != NULL &&
@@ -244,9 +242,9 @@ static void check_lease_renewals(struct cli *cli, struct proof *p, struct arena 
     p->given = p->silent == NULL;
 }
 
-/* Returns whether to believe `v`, which has the desired state. After a renewal, believe only the
- * next poll_object(), not the present `v`: a node that has restarted has lost what it ran. If
- * --timeout is too short to see a renewal, do not fail: accept `v` with a warning. */
+/* Returns whether `v`, which has the desired state, can be trusted. After a lease renewal, trust
+ * only the next poll: a node that has restarted has lost what it ran. If --timeout is too short to
+ * see a renewal, do not fail: accept `v` with a warning. */
 static bool is_state_confirmed(struct cli *cli, const struct goal *g, struct proof *p,
                                struct arena *a, const struct value *v)
 {
@@ -280,7 +278,7 @@ static int print_goal_reached(struct cli *cli, const struct goal *g, struct aren
     return CLI_DONE;
 }
 
-/* Get the resource that has just stayed online, and so keeps `v` from the goal; NULL: none. */
+/* Get the resource whose stop has just failed, and so keeps `v` from the goal; NULL: none. */
 static const struct value *find_failed_stop(const struct goal *g, const struct value *v)
 {
     const struct value *r =
@@ -317,8 +315,7 @@ static int wait_for_goal(struct cli *cli, struct goal *g)
         bool reached = status == CLI_DONE && goal_is_reached(g, &a, v);
         bool settled = reached || (status == CLI_DONE && find_failed_stop(g, v) != NULL);
 
-        /* An object that gets its state during the wait needs no proof: its node has reported
-         * that state. */
+        /* A state reached during the wait needs no lease check: its node has just reported it. */
         if (!settled)
             proof = (struct proof){.given = status == CLI_DONE && v->type != VALUE_ARRAY};
         if (settled && is_state_confirmed(cli, g, &proof, &a, v)) {

@@ -15,10 +15,9 @@ static bool will_recover(const struct value *object)
     return value_is_true(object, "recovers") || value_get_map(object, "recovery") != NULL;
 }
 
-/* Get the run of a resource that must stay Online for a while; otherwise 0. A resource must do so
- * if this operation or a later one brought it Online, and it cannot report when it is ready. A run
- * lasts from one start to the next; its number is the index at which the resource last began to
- * start or stop. */
+/* Get the run of a resource that must stay Online for a while, because it has no readiness check
+ * and this operation or a later one started it; otherwise 0. A run's number is the index at which
+ * the resource last began to start or stop. */
 static uint64_t run_to_watch(const struct wait *w, const struct value *resource)
 {
     bool tells_ready = true;
@@ -53,8 +52,7 @@ static bool services_are_stable(struct wait *w, const struct value *object)
            (w->cli->deadline_ms != 0 && now_ms + WAIT_POLL_MS >= w->cli->deadline_ms);
 }
 
-/* If another operation has begun meanwhile, the state stays
- * Pending: wait for that one, too, and take the state in which it finishes. */
+/* If another operation has begun meanwhile, wait for that one too, and take its final state. */
 bool wait_is_over_by_state(struct wait *w, struct arena *a, const struct value *object)
 {
     uint64_t running = value_number(value_get(object, "operation"), "id");

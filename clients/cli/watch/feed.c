@@ -13,7 +13,7 @@
 #include "net/client/client.h"
 
 enum {
-    ELECTION_MS = 2500, /* A node without a leader may be electing one for so long. */
+    ELECTION_MS = 2500, /* How long to wait for a leader election. */
     /* No event reports a loss of quorum, or a node that hangs. So in quiet times a small
      * call is made this often, and must be answered within PING_TIMEOUT_MS. */
     PING_MS = 1000,
@@ -33,11 +33,11 @@ struct feed {
     int fd;
     const char *method;
     struct arena arena;         /* Holds `answer`. */
-    const struct value *answer; /* The last one that was sent; NULL: none. */
+    const struct value *answer; /* The last answer that was sent; NULL: none. */
     uint64_t answered_ms;
     bool changed;
     struct arena scratch; /* For one call. */
-    const char *why;      /* Words for the last failure, in `scratch`. */
+    const char *why;      /* The message of the last failure, in `scratch`. */
 };
 
 bool feed_seek_quorum(struct cli *cli)
@@ -50,7 +50,7 @@ bool feed_seek_quorum(struct cli *cli)
         cli->deadline_ms = end_ms;
     bool found = cli_read_quietly(cli, "cluster.get", NULL) != NULL;
     cli->deadline_ms = deadline_ms;
-    if (!found) { /* Stay with one node, or each answer would be another node's story. */
+    if (!found) { /* Keep to one node: without quorum, each node has another view. */
         cli_disconnect(cli);
         cli->asked = asked;
         cli->reached = reached;
@@ -137,7 +137,7 @@ static uint32_t await_change(struct feed *f, uint64_t pause_ms)
     return 0;
 }
 
-/* Follow the connected node. Returns why that has stopped; 0: another node is better. */
+/* Follow the connected node's events. Returns the error that stopped it; 0: another has quorum. */
 static uint32_t follow_node(struct feed *f)
 {
     uint32_t code = read_on_connection(f, "events.follow", PING_TIMEOUT_MS, &f->scratch, NULL);

@@ -1,14 +1,14 @@
-/* The tasks of `holdfast watch`'s askers: follow one call, or ask why. */
+/* The tasks of the query workers of `holdfast watch`: keep an answer up to date, or run `why`. */
 #ifndef HOLDFAST_CLIENTS_CLI_WATCH_FEED_H
 #define HOLDFAST_CLIENTS_CLI_WATCH_FEED_H
 
 #include "clients/cli/cli.h"
 
-/* Why a node that refuses cluster.overview with ERROR_INVALID_FUNCTION cannot be watched. */
+/* The error message for a node that refuses cluster.overview with ERROR_INVALID_FUNCTION. */
 extern const char feed_too_old[];
 
-/* Wait a moment for a node that has quorum; `cli` is then connected to it, and its copy of the
- * state is current. Returns false if there is none. Reports nothing. */
+/* Wait a moment for a node that has quorum; `cli` is then connected to it, and its replica is
+ * current. Returns false if there is none. Reports nothing. */
 bool feed_seek_quorum(struct cli *cli);
 
 /* For query_worker_start(): make the read `method`, a string, again whenever an event has happened

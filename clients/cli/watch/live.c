@@ -15,12 +15,12 @@
 #include "clients/cli/watch/screen.h"
 
 enum {
-    TICK_MS = 1000,      /* Ages go on without any news. */
+    TICK_MS = 1000,      /* Redraw this often, so that ages stay current. */
     SEQUENCE_MS = 100,   /* The bytes of one key come within this time. */
-    WHY_PAUSE_MS = 1000, /* An open why is asked again after a change, but not more often. */
+    WHY_PAUSE_MS = 1000, /* Shortest interval between refreshes of the `why` view. */
 };
 
-/* The risk has a feed of its own, so that a forecast never holds up the overview. */
+/* cluster.risk has a worker of its own, so that a slow forecast never delays the overview. */
 enum { WORKER_OVERVIEW, WORKER_RISK, WORKER_WHY, WORKER_COUNT };
 
 enum exit_cause { EXIT_NOT_YET, EXIT_REQUESTED, EXIT_TIMEOUT, EXIT_NO_WORKER };
@@ -34,7 +34,7 @@ struct live {
     uint64_t answered_ms;      /* When the overview that is shown was made. */
     bool why_is_old;
     uint64_t why_asked_ms;
-    uint8_t typed[256]; /* Bytes that are no whole key yet. */
+    uint8_t typed[256]; /* Input that is not a complete key yet. */
     size_t typed_len;
     uint64_t typed_ms;
     enum exit_cause exit_cause;
@@ -89,7 +89,7 @@ static void start_why_query(struct live *l)
         l->screen.why.text = "Cannot start a process to query the cluster.";
 }
 
-/* Act on the keys that are whole; with `final`, on all that was typed. */
+/* Handle the complete keys in the input; with `final`, also an incomplete escape sequence. */
 static void handle_typed_keys(struct live *l, bool final)
 {
     uint32_t key;
@@ -157,7 +157,7 @@ static bool handle_next_event(struct live *l, uint64_t until_ms)
     if (l->typed_len > 0 && l->typed_ms + SEQUENCE_MS < until_ms)
         until_ms = l->typed_ms + SEQUENCE_MS;
     poll(fds, WORKER_COUNT + 2, until_ms > now_ms ? (int)(until_ms - now_ms) : 0);
-    if (signals->revents != 0) { /* Go no further: after a stop, a shell may have read the keys. */
+    if (signals->revents != 0) { /* Return now: after Ctrl-Z, a shell may have read the keys. */
         l->signal = terminal_handle_signal(l->terminal);
         l->exit_cause = l->signal != 0 ? EXIT_REQUESTED : l->exit_cause;
         return true;

@@ -1,4 +1,4 @@
-/* The live page of `holdfast watch`: joins terminal, screen and feeds. */
+/* The interactive mode of `holdfast watch`: connects the terminal, the screen and the workers. */
 #ifndef HOLDFAST_CLIENTS_CLI_WATCH_LIVE_H
 #define HOLDFAST_CLIENTS_CLI_WATCH_LIVE_H
 

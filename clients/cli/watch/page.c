@@ -7,9 +7,9 @@
 #include "clients/cli/watch/page_private.h"
 
 enum {
-    BESIDE_WIDTH_MIN = 130, /* From this width on, the stories stand beside the rest. */
+    BESIDE_WIDTH_MIN = 130, /* From this width on, the stories get a column. */
     GAP = 3,
-    STORY_ROWS = 4, /* Lines for the stories that other details give way to. */
+    STORY_ROWS = 4, /* Rows reserved for the stories. */
     /* Up to these numbers a cluster is small: its groups and nodes keep their names and cards. */
     FEW_GROUPS = 12,
     FEW_NODES = 6,
@@ -131,8 +131,8 @@ static bool density_suits_cluster(const struct page *p, enum density density)
     return density == DENSITY_TILES ? groups > FEW_GROUPS : groups <= NAMED_GROUPS_MAX;
 }
 
-/* Get the most detailed plan that takes at most `rows`, or else the least detailed one. The
- * selection has no say, or the page would jump as it moves. */
+/* Get the most detailed layout that takes at most `rows`, or else the least detailed one. Ignore
+ * the selection, or the page would jump as it moves. */
 static struct plan choose_layout(const struct page *p, unsigned rows, const struct sheet *like)
 {
     static const struct plan plans[] = {

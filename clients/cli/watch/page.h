@@ -1,6 +1,5 @@
-/* Lays out what `holdfast watch` shows: answers and a size go in, lines come out. All verdicts
- * and most words are the daemon's (cluster.overview, cluster.risk); missing fields do no harm.
- * Pure. */
+/* Lays out the page of `holdfast watch` from answers and a size. The daemon assesses the health and
+ * writes most texts (cluster.overview, cluster.risk); missing fields do no harm. Pure. */
 #ifndef HOLDFAST_CLIENTS_CLI_WATCH_PAGE_H
 #define HOLDFAST_CLIENTS_CLI_WATCH_PAGE_H
 
@@ -11,17 +10,16 @@ struct page {
     const struct value *overview;
     const struct value *risk; /* NULL: not known. */
     uint64_t since_answer_ms; /* How long ago the overview came. */
-    bool live;                /* The page follows the cluster, */
-    const char *lost;         /* or would, but for this reason; NULL: none. */
-    const char *find;         /* Show only what has this in its name; NULL or "": all. */
+    bool live;                /* The page is refreshed continuously. */
+    const char *lost;         /* Why no node answers; NULL: one does. */
+    const char *find;         /* Show only names that contain this; NULL or "": all. */
     const char *selected;     /* Id of a target; NULL: none. */
 };
 
-/* Add who speaks, the verdict and the three facts. */
+/* Add the cluster's name, the answering node, the health summary, the counts and the risk. */
 void page_put_head(const struct page *p, struct sheet *s);
-/* Add what needs attention, what runs where, and what happened last. Details are left out until the
- * first two, and the beginning of the third, take at most `rows` lines; the sheet may still get
- * longer than that. */
+/* Add what needs attention, what runs where, and the stories. Details are left out until the first
+ * two sections and the first stories fit into `rows`; the sheet may still get longer. */
 void page_put_body(const struct page *p, unsigned rows, struct sheet *s);
 
 #endif

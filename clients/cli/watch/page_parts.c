@@ -1,4 +1,4 @@
-/* Shared parts of the page's sections: fields, marks, headings, ages. */
+/* Shared parts of the page's sections: fields, status badges, headings, ages. */
 #include "base/format/duration.h"
 #include "clients/cli/watch/page_private.h"
 

@@ -1,5 +1,5 @@
-/* The section of places: nodes in fixed order, as cards or as a grid of counts; and the list of
- * what a search has found. */
+/* The section "What runs where": nodes in fixed order, as cards or as a grid of counts. Also the
+ * list of search results. */
 #include <limits.h>
 
 #include "base/text.h"
@@ -21,7 +21,7 @@ struct place {
     const struct value *node; /* NULL: no node. */
     const char *name;
     const struct value *groups;
-    const struct value *risk; /* NULL: nothing is to be said. */
+    const struct value *risk; /* The effect of the node's failure; may be NULL. */
     unsigned badges[BADGE_COUNT];
 };
 
@@ -65,7 +65,7 @@ static struct places collect_node_views(const struct page *p, struct arena *a)
 
 /* ------------------------------------------------------------------ lines */
 
-/* Get the word of a group or node, with its age: "Down for 4 s". */
+/* Get the state of a group or node, with its age: "Down for 4 s". */
 static const char *state_text(const struct page *p, struct arena *a, const struct value *v)
 {
     const char *age = page_age(p, a, v, "since_ms");
@@ -108,7 +108,7 @@ static void put_group_name(const struct page *p, const struct place *at, const s
     page_put_target(s, "at", target, INK_PLAIN, target.name, most);
 }
 
-/* Add a line that has all about a group, for lists without cards. */
+/* Add a line with a group's name, node and state, for lists without cards. */
 static void put_group_row(const struct page *p, const struct place *at, const struct value *group,
                           struct sheet *s)
 {
@@ -146,7 +146,7 @@ static void put_risk(const struct value *risk, const char *lead, struct sheet *s
 
 /* ------------------------------------------------------------------ cards */
 
-/* `all`: also the resources that are healthy. */
+/* Add a group's resources that need notice; with `all`, also the healthy ones. */
 static void put_resources(const struct value *group, bool all, struct sheet *s)
 {
     unsigned shown = 0;

@@ -5,7 +5,7 @@
 #include "clients/cli/watch/page.h"
 #include "clients/common/answers.h"
 
-/* The worst comes first. */
+/* Status badges, the worst first. */
 enum badge { BADGE_CRITICAL, BADGE_WARNING, BADGE_BUSY, BADGE_OK, BADGE_OFF, BADGE_COUNT };
 
 /* How groups that are healthy are shown. The others always have their names. */
@@ -23,7 +23,7 @@ enum badge badge_of(const struct value *v);
 const char *badge_symbol(enum badge badge); /* "✓" */
 enum ink badge_ink(enum badge badge);
 
-/* Add a badge of the present state, and a space. While the page is lost, nothing looks healthy. */
+/* Add a status badge and a space. While no node answers, nothing is shown as healthy. */
 void page_put_badge(const struct page *p, enum badge badge, struct sheet *s);
 void page_put_heading(const char *text, struct sheet *s);
 /* Add the name of something that can be selected. `place` tells targets of equal names apart. */
@@ -34,8 +34,7 @@ const char *page_age(const struct page *p, struct arena *a, const struct value *
 /* Get the answer of cluster.risk if it is to be shown; else NULL. */
 const struct value *page_risk(const struct page *p);
 
-/* The first `open` items are shown in full, and so is the selected one; of others only the title.
- */
+/* Show the first `open` attention items and the selected one in full, and the others by title. */
 void page_put_attention(const struct page *p, unsigned open, struct sheet *s);
 void page_put_nodes(const struct page *p, enum density density, struct sheet *s);
 void page_put_matches(const struct page *p, struct sheet *s);

@@ -3,7 +3,7 @@
 
 #include "clients/cli/watch/page_private.h"
 
-/* The badges of a story show how it went then, so a lost page leaves them as they are. */
+/* A story's badge describes the past, so it stays valid while no node answers. */
 static void put_story_badge(const struct value *v, struct sheet *s)
 {
     sheet_put(s, badge_ink(badge_of(v)), badge_symbol(badge_of(v)));

@@ -6,7 +6,7 @@
 
 #include "clients/cli/watch/keys.h"
 
-/* A head that stands still, a body that scrolls, and a last line for hints. */
+/* A fixed head, a body that scrolls, and a last line for hints. */
 struct layout {
     struct sheet head, body;
     unsigned rows; /* For the body. */
@@ -24,8 +24,8 @@ static bool shows_why(const struct screen *s)
     return s->why.kind[0] != '\0';
 }
 
-/* `why` breaks its sentences for 100 columns. Where a line had to be broken again, the rest of its
- * sentence follows at once. */
+/* Add the output of `why`, which is wrapped for 100 columns. If a line must be wrapped again, join
+ * it with the rest of its sentence. */
 static void put_why_text(const struct screen *s, struct sheet *body)
 {
     const char *text = s->why.text != NULL ? s->why.text : "Asking…";
@@ -106,8 +106,7 @@ static unsigned selection_distance(struct spot from, struct spot to, uint32_t ke
     return (unsigned)(abs(down) + (abs(right) > INDENTS ? 64 + abs(right) : 0));
 }
 
-/* Find the next target for an arrow or Tab. Without a selection in sight, that is the first one in
- * sight. */
+/* Find the next target for an arrow or Tab; the first visible one if the selection is hidden. */
 static struct spot find_next_target(const struct layout *l, struct spot from, uint32_t key)
 {
     struct spot best = {0};
@@ -136,7 +135,7 @@ static void scroll_by(const struct layout *l, int lines)
     *l->top = lines < 0 && (unsigned)-lines > *l->top ? 0 : (unsigned)((int)*l->top + lines);
 }
 
-/* Select the next target, and bring it into sight with what it opens. If there is none, scroll. */
+/* Select the next target, and scroll it and its details into view. Without one, only scroll. */
 static void move_selection(struct screen *s, const struct page *page, const struct layout *l,
                            uint32_t key)
 {
@@ -258,7 +257,7 @@ enum screen_action screen_handle_key(struct screen *s, const struct page *page, 
     if (s->typing && type_into_search(s, key))
         return SCREEN_CONTINUES;
     if (s->typing && key == KEY_ENTER)
-        key = KEY_DOWN; /* Selects the first that was found. */
+        key = KEY_DOWN; /* Selects the first match. */
     s->typing = false;
     struct layout l = lay_out_screen(s, page, &a);
     enum screen_action action = handle_command_key(s, page, &l, translate_vi_key(key));

@@ -1,5 +1,5 @@
-/* The part of the page that a terminal shows, and what the keys do to it: scrolling, selecting,
- * finding, asking why. Pure. */
+/* The part of the page that a terminal shows, and what the keys do to it: scroll, select, search,
+ * and open the `why` view. Pure. */
 #ifndef HOLDFAST_CLIENTS_CLI_WATCH_SCREEN_H
 #define HOLDFAST_CLIENTS_CLI_WATCH_SCREEN_H
 
@@ -15,7 +15,7 @@ struct screen {
     char find[NAME_BYTES_MAX + 1];
     bool typing; /* Keys go into `find`. */
     struct {
-        char kind[16]; /* "": the page is shown, and not why. */
+        char kind[16]; /* "": the page is shown, not the `why` view. */
         char name[NAME_BYTES_MAX + 1];
         const char *text; /* The caller puts the answer here; borrowed. NULL: none yet. */
         unsigned top;

@@ -20,7 +20,7 @@ static const char *ascii_replacement(uint32_t c)
     return "?";
 }
 
-/* Get `text` as the terminal may get it. */
+/* Get `text` without control characters, and in ASCII if the sheet needs that. */
 static const char *make_printable(const struct sheet *s, const char *text)
 {
     const char *clean = text_clean(s->arena, text, strlen(text));

@@ -1,5 +1,5 @@
-/* Lines of styled text that never get wider than their sheet. All text passes through here on its
- * way to the terminal, and is made harmless here (base/format/sanitize.h). Pure. */
+/* Lines of styled text with a maximum width. All text for the terminal passes through here, and is
+ * sanitized here (base/format/sanitize.h). Pure. */
 #ifndef HOLDFAST_CLIENTS_CLI_WATCH_SHEET_H
 #define HOLDFAST_CLIENTS_CLI_WATCH_SHEET_H
 
@@ -11,9 +11,9 @@ enum ink { INK_PLAIN, INK_FAINT, INK_STRONG, INK_GOOD, INK_BUSY, INK_WARNING, IN
 /* Something that the user can select. */
 struct target {
     const char *id;   /* Unique in a page, and equal in the next one. */
-    const char *kind; /* "group", "node" or "resource"; NULL: there is no why to ask. */
+    const char *kind; /* "group", "node" or "resource"; NULL: `why` does not apply. */
     const char *name;
-    const char *hint; /* Said of it while it is selected. */
+    const char *hint; /* Shown in the footer while it is selected. */
 };
 
 struct span {
@@ -33,7 +33,7 @@ struct line {
 struct sheet {
     struct arena *arena; /* Borrowed; holds lines and texts. */
     unsigned width;
-    bool ascii;                  /* Signs become ASCII, and other characters beyond it `?`. */
+    bool ascii;                  /* Symbols become ASCII, other non-ASCII characters `?`. */
     const struct target *target; /* For the texts that are put from now on. */
     struct line *lines;
     unsigned count;

@@ -16,7 +16,7 @@
 
 enum { COLUMNS_DEFAULT = 80, ROWS_DEFAULT = 24, SIZE_MAX_CELLS = 1000 };
 
-/* An error is left alone: a terminal that is gone also sends SIGHUP, and ends its input. */
+/* Ignore write errors: a terminal that is gone also sends SIGHUP, and closes its input. */
 static void send_bytes(const struct terminal *t, const void *data, size_t len)
 {
     for (size_t sent = 0; sent < len;) {
@@ -112,8 +112,7 @@ static void suspend_process(struct terminal *t)
     raise(SIGTSTP);
     sigprocmask(SIG_UNBLOCK, &stop, NULL); /* The process stops here. */
     sigprocmask(SIG_BLOCK, &stop, NULL);
-    enter_full_screen(
-        t); /* No SIGCONT comes if the kernel has left out the stop, as without a shell. */
+    enter_full_screen(t); /* Without a shell the kernel ignores the stop, and sends no SIGCONT. */
 }
 
 int terminal_handle_signal(struct terminal *t)
@@ -138,7 +137,7 @@ static bool bytes_are_equal(const struct bytes *a, const struct bytes *b)
     return a->len == b->len && memcmp(a->data, b->data, a->len) == 0;
 }
 
-/* Rows are written over, in one write, and never cleared first: that would flicker. */
+/* Overwrite the rows in one write, without clearing them first: that would flicker. */
 void terminal_show(struct terminal *t, const struct sheet *frame, enum paint paint,
                    const char *selected)
 {

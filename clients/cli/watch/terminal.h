@@ -17,14 +17,14 @@ struct terminal {
     struct bytes *shown; /* The text of each row; NULL: not known. */
 };
 
-/* Take the terminal over. Returns false, having changed nothing, if `in` is no terminal. */
+/* Switch to full screen. Returns false, having changed nothing, if `in` is no terminal. */
 bool terminal_open(struct terminal *t, int in, int out);
-/* Put the terminal back. If `signal` is not 0, the process then dies of it. */
+/* Restore the terminal. If `signal` is not 0, the process then dies of it. */
 void terminal_close(struct terminal *t, int signal);
-/* Act on a signal: take a new size, or stop the process until it is continued. Returns the signal
- * if it asks for the end, else 0. */
+/* Handle a signal: read the new size, or suspend the process until it is continued. Returns the
+ * signal if it asks the process to exit, else 0. */
 int terminal_handle_signal(struct terminal *t);
-/* Take the size again, and let the next frame be written in full. */
+/* Read the terminal's size again, and have the next frame written in full. */
 void terminal_refresh(struct terminal *t);
 /* Write the lines of `frame` that differ from those shown. It has `rows` lines. */
 void terminal_show(struct terminal *t, const struct sheet *frame, enum paint paint,

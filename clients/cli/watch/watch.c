@@ -1,6 +1,6 @@
 /* `holdfast watch`: the console's page in a terminal.
  *
- *     feed.h, in askers -> page.h -> screen.h -> terminal.h        joined by live.h
+ *     feed.h, in workers -> page.h -> screen.h -> terminal.h       joined by live.h
  *
  * This file gets the first answer, and prints the page once where it cannot or need not be live. */
 #include "base/error.h"
@@ -12,7 +12,7 @@
 
 enum {
     PRINTED_COLUMNS = 100, /* Without a terminal. */
-    PRINTED_ROWS = 200,    /* A printed page gives up details only beyond this length. */
+    PRINTED_ROWS = 200,    /* A printed page omits details only beyond this length. */
 };
 
 /* COMPAT(level 2): that release knows history.get, but not its `detail`. */
@@ -89,7 +89,7 @@ int run_watch(struct cli *cli)
         status = read_past_overview(cli, &page.overview);
         return status == CLI_DONE && page.overview != NULL ? print_page(cli, &page) : status;
     }
-    (void)feed_seek_quorum(cli); /* Without one, the page says so. */
+    (void)feed_seek_quorum(cli); /* The page reports a missing quorum. */
     status = read_current(cli, "cluster.overview", &page.overview);
     if (status != CLI_DONE)
         return status;

@@ -53,14 +53,13 @@ void why_print_next(struct why_run *s);
 /* Find the group's resource called `name`; NULL if there is none. */
 const struct value *why_find_resource(const struct why_run *s, const char *name);
 void why_print_resource(struct why_run *s, const struct value *r);
-/* Describe the resources that are not as usual or failed lately, except the one called `but`. */
+/* Describe the resources that have a problem or failed lately, except the one called `but`. */
 void why_print_resources(struct why_run *s, const char *but);
 
 /* Describe the node that was asked for. */
 void why_print_node(const struct why_run *s);
-/* Report one fact about a node; the story of a group uses these functions, too.
- * why_print_trouble(): the trouble that the node reports. why_print_lease_expiry(): why the node
- * lost its last lease. why_print_double_run_risk(): why its services could outlive Holdfast. */
+/* Print one fact about a node, also for a group's explanation: the trouble that the node reports,
+ * why it lost its last lease, or why its services could outlive Holdfast. */
 void why_print_trouble(const struct why_run *s, const struct value *node);
 void why_print_lease_expiry(const struct why_run *s, const struct value *node);
 void why_print_double_run_risk(const struct why_run *s, const struct value *node);

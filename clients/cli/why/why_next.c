@@ -25,8 +25,7 @@ static int compare_timers(const void *x, const void *y)
     return strcmp(a->text, b->text);
 }
 
-/* Add the ends of quarantines that keep nodes from taking the group: the quarantine of its owner,
- * and those of other nodes. */
+/* Add a timer for each quarantine that keeps a node, even the owner, from taking the group. */
 static void add_quarantine_timers(struct why_run *s)
 {
     const struct value *nowhere = value_get_map(s->group, "nowhere");
@@ -56,8 +55,8 @@ static void add_owner_timers(struct why_run *s)
                            "the wait for %s after a cold start of the cluster "
                            "(ClusterGroupWaitDelay) expires, and another node takes the group",
                            owner));
-    /* The group may wait only for its turn, since few groups go at a time. COMPAT(level 2): older
-     * daemons know no turns, and send no `awaits_owner`. */
+    /* The group may only be queued, since few groups fail over at a time. COMPAT(level 2): older
+     * daemons have no such queue, and send no `awaits_owner`. */
     bool in_turn =
         value_get(s->group, "awaits_owner") != NULL && !value_is_true(s->group, "awaits_owner");
     add_timer(s, s->group, "rescue_at_ms",
@@ -138,7 +137,7 @@ static unsigned print_pending_resources(const struct why_run *s)
     return count;
 }
 
-/* Get the resource whose TerminateBudget is awaited. A copy's is set on its original. */
+/* Get the resource whose TerminateBudget is awaited. For a copy, that is its original. */
 static const char *resource_with_budget(const struct why_run *s)
 {
     const char *name = text_field(s->a, s->group, "ending_resource");

@@ -191,7 +191,7 @@ static void print_readiness(const struct why_run *s, const struct value *r)
     }
 }
 
-/* If the resource's node is down and may still be stopping the resource, say so. */
+/* Warn if the resource's node is down, and may still be running or stopping the resource. */
 static void print_may_still_run(const struct why_run *s, const struct value *r)
 {
     uint64_t until_ms = value_number(r, "ending_at_ms");
