@@ -338,6 +338,7 @@ int run_cluster_recover(struct cli *cli);
 int run_cluster_witness(struct cli *cli);
 int run_cluster_create(struct cli *cli);
 int run_cluster_validate(struct cli *cli);
+int run_cluster_roll(struct cli *cli);
 int run_cluster_drill(struct cli *cli);
 int run_cluster_stop(struct cli *cli);
 int run_cluster_start(struct cli *cli);
@@ -421,6 +422,9 @@ int run_network_show(struct cli *cli);
 int run_network_add(struct cli *cli);
 int run_network_remove(struct cli *cli);
 int run_network_set(struct cli *cli);
+int run_attribute_list(struct cli *cli);
+int run_attribute_set(struct cli *cli);
+int run_attribute_delete(struct cli *cli);
 int run_registry_get(struct cli *cli);
 int run_registry_set(struct cli *cli);
 int run_registry_delete(struct cli *cli);
@@ -452,5 +456,6 @@ int run_whatif_move(struct cli *cli);
 int run_whatif_fail(struct cli *cli);
 int run_whatif_restart(struct cli *cli);
 int run_whatif_set(struct cli *cli);
+int run_whatif_attribute(struct cli *cli);
 
 #endif

@@ -1,8 +1,6 @@
 #include <string.h>
 
 #include "clients/cli/cli.h"
-#include "clients/cli/roll/roll.h"
-#include "clients/cli/verbs/attribute.h"
 
 #define WHATIF OPTION_STALE, OPTION_VERBOSE, OPTION_HORIZON
 #define CHANGES OPTION_IGNORE_LOCKED, OPTION_SET, OPTION_WAIT

@@ -98,6 +98,10 @@ const char *setting_parse(struct arena *a, const char *text, struct setting *ret
  * list. If there are no such words, nothing is added. Returns CLI_DONE, or CLI_USAGE after
  * reporting what is wrong. */
 int cli_add_properties(struct cli *cli, struct call *call);
+/* cli_add_properties() in two steps, for a command that makes its call more than once: standard
+ * input can be read only once. settings_read() gives cli->rest_count settings, in cli->arena. */
+int settings_read(struct cli *cli, struct setting **ret);
+int settings_add(struct cli *cli, struct call *call, struct setting *all);
 /* Add two parameters. `instructions` holds the --set options, as a property list in the 16-bit
  * layout. `flags` holds the argument `flags`, plus the flag for --ignore-locked if that option is
  * given. Returns as cli_add_properties(). */
@@ -138,6 +142,7 @@ int params_group_move(struct cli *cli, struct call *call, const char *to);
 int params_group_set(struct cli *cli, struct call *call); /* Also for group.create. */
 int params_resource_online(struct cli *cli, struct call *call);
 int params_resource_offline(struct cli *cli, struct call *call);
+int params_attribute_set(struct cli *cli, struct call *call);
 
 /* ---------------------------------------------------------------- changes */
 

@@ -11,7 +11,6 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/call/properties.h"
 #include "clients/cli/call/secret_items.h"
-#include "clients/cli/call/settings.h"
 #include "clients/cli/call/suggest.h"
 
 /* CLUSAPI_GROUP_OFFLINE_IGNORE_RESOURCE_STATUS, and the same flag of the other calls. */

@@ -1,6 +1,4 @@
 /* The command line of `cluster roll`: begins, continues, shows or aborts a roll. */
-#include "clients/cli/roll/roll.h"
-
 #include "api/roll.h"
 #include "base/clock.h"
 #include "base/digest.h"

@@ -14,7 +14,6 @@
 #include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/output/predicted.h"
-#include "clients/cli/routines/downtime.h"
 #include "clients/cli/routines/drill_checks.h"
 #include "clients/cli/wait/drain_report.h"
 #include "clients/cli/wait/wait.h"

@@ -1,5 +1,4 @@
-#include "clients/cli/verbs/attribute.h"
-
+/* `holdfast attribute` and `holdfast node attributes`. */
 #include <string.h>
 
 #include "base/error.h"

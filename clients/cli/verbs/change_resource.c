@@ -7,7 +7,6 @@
 #include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "clients/cli/call/call.h"
-#include "clients/cli/call/settings.h"
 #include "clients/cli/output/output.h"
 
 /* Add the name of the resource to `call`, and make the change. Check only here that the resource is

@@ -9,7 +9,6 @@
 #include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/output/predicted.h"
-#include "clients/cli/verbs/attribute.h"
 
 /* The calls to rehearse, each with its parameters. */
 struct steps {

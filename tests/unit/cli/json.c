@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "clients/cli/output/output.h"
-#include "clients/cli/roll/roll.h"
 #include "tests/unit/cli/fake.h"
 
 /* Every command that asks or changes, with --json. */
