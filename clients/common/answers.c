@@ -74,6 +74,14 @@ const char *text_field(struct arena *a, const struct value *v, const char *key)
     return text_value(a, value_get(v, key));
 }
 
+const char *text_field_or(struct arena *a, const struct value *v, const char *key,
+                          const char *otherwise)
+{
+    const char *text = text_field(a, v, key);
+
+    return text_is_known(text) ? text : otherwise;
+}
+
 const char *text_state(struct arena *a, const struct value *v, const char *key)
 {
     const char *state = text_field(a, v, key);

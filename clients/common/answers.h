@@ -13,6 +13,9 @@ bool field_equals(const struct value *v, const char *key, const char *text);
 const char *text_value(struct arena *a, const struct value *v);
 /* Get text_value() of the value that map `v` has under `key`. */
 const char *text_field(struct arena *a, const struct value *v, const char *key);
+/* Like text_field(), with `otherwise` in place of "-". */
+const char *text_field_or(struct arena *a, const struct value *v, const char *key,
+                          const char *otherwise);
 /* Get the state that `v` has under `key`: "Online". For a group, resource or event, the state is
  * "Offline (unconfirmed)" or "Pending (unconfirmed)" if a lost node may still run the object. */
 const char *text_state(struct arena *a, const struct value *v, const char *key);

@@ -10,6 +10,11 @@ void call_release(struct call *call)
     params_release(&call->params);
 }
 
+bool call_tolerates_all(uint32_t code)
+{
+    return code != 0;
+}
+
 struct sink *call_value(struct call *call, const char *key)
 {
     return params_add(&call->params, key);

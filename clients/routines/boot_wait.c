@@ -9,11 +9,6 @@ enum {
     PRINT_AFTER_MS = 2000,
 };
 
-static bool node_is_down(const struct value *node)
-{
-    return field_equals(node, "state", "Down");
-}
-
 static bool may_be_booting(const struct value *nodes, const struct value *node)
 {
     bool was_stopped = field_equals(node, "cause", "node-stopped");
@@ -21,7 +16,7 @@ static bool may_be_booting(const struct value *nodes, const struct value *node)
     VALUE_EACH (n, nodes) {
         uint64_t up_ms = value_number(n, "since_ms");
 
-        if (!node_is_down(n) && !value_is_true(n, "witness") &&
+        if (!field_equals(n, "state", "Down") && !value_is_true(n, "witness") &&
             (up_ms + BOOT_MS_MAX < clock_wall_ms() ||
              (was_stopped && up_ms < value_number(node, "since_ms"))))
             return false;
@@ -54,7 +49,7 @@ static const char *find_what_to_await(struct routine *r, struct arena *a,
         *first = nodes;
     VALUE_EACH (n, nodes)
         if (!value_is_true(n, "witness") &&
-            (node_is_down(n)
+            (field_equals(n, "state", "Down")
                  ? may_be_booting(nodes, n)
                  : !has_renewed_lease(n, tree_find_named(*first, value_text(n, "name")))))
             return arena_printf(a, "node %s", text_field(a, n, "name"));

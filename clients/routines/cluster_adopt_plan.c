@@ -90,17 +90,11 @@ static bool runs_unmanaged(const struct plan *p, const struct value *r, const ch
            runs_by_cib(p, r, node);
 }
 
-static bool is_desired(const struct scheduled_group *g, const struct value *r)
-{
-    return field_equals(field_equals(r, "persistent", "inherited") ? g->view : r, "persistent",
-                        "Online");
-}
-
 /* Return whether `r` should run, but nothing will start it: its node has restarted in a release. */
 static bool is_down_since_release(const struct plan *p, const struct scheduled_group *g,
                                   const struct value *r)
 {
-    return cluster_management_mode(p->s->status) != NULL && is_desired(g, r) &&
+    return cluster_management_mode(p->s->status) != NULL && resource_should_run(g, r) &&
            field_equals(r, "state", "Offline") && value_text(g->view, "spare")[0] == '\0' &&
            !value_is_true(value_get(g->view, "operation"), "queued");
 }
@@ -400,7 +394,7 @@ static bool needs_start(const struct plan *p, const struct scheduled_group *g,
                         const struct value *r)
 {
     return should_run(p, g, r) && !awaits_adoption(p, g, r) &&
-           (!is_desired(g, r) || field_equals(r, "state", "Failed") ||
+           (!resource_should_run(g, r) || field_equals(r, "state", "Failed") ||
             (!is_set(g) && is_down_since_release(p, g, r)));
 }
 

@@ -13,12 +13,6 @@ static bool is_desired_online(const struct value *object)
     return field_equals(object, "persistent", "Online");
 }
 
-static bool resource_should_run(const struct scheduled_group *g, const struct value *resource)
-{
-    return is_desired_online(field_equals(resource, "persistent", "inherited") ? g->view
-                                                                               : resource);
-}
-
 static bool is_offline(const struct value *object)
 {
     return field_equals(object, "state", "Offline") && !value_is_true(object, "may_still_run");

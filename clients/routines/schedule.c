@@ -86,6 +86,13 @@ bool schedule_read(struct schedule *s)
     return stop_record_read(&s->routine, &s->record);
 }
 
+bool resource_should_run(const struct scheduled_group *g, const struct value *resource)
+{
+    bool inherits = field_equals(resource, "persistent", "inherited");
+
+    return field_equals(inherits ? g->view : resource, "persistent", "Online");
+}
+
 const char *schedule_record_key(const struct schedule *s, const struct scheduled_group *g,
                                 const struct value *object)
 {

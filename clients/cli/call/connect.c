@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -123,11 +124,6 @@ void cli_learn_addresses(struct cli *cli, const struct value *nodes)
     cli_reset_address_order(cli);
 }
 
-static unsigned at_most(unsigned ms, unsigned most)
-{
-    return ms < most ? ms : most;
-}
-
 /* Try to connect to the node cli->asked. On failure, append the reason to *ret_why (in `a`).
  * *ret_late says whether `timeout_ms` ran out. It is false if the node refuses the connection,
  * since a refusal comes at once. */
@@ -164,7 +160,7 @@ uint32_t connect_to_node(struct cli *cli, unsigned timeout_ms, unsigned besides,
     *ret_why = "";
     if (count == 1) {
         bool late;
-        return connect_to_address(cli, at_most(timeout_ms, CONNECT_ONLY_MS), a, ret_why, &late);
+        return connect_to_address(cli, MIN(timeout_ms, CONNECT_ONLY_MS), a, ret_why, &late);
     }
     for (unsigned round = 0; round < 2; round++) {
         for (unsigned i = 0; i < count && cli->client == NULL; i++) {
@@ -174,7 +170,7 @@ uint32_t connect_to_node(struct cli *cli, unsigned timeout_ms, unsigned besides,
             cli->asked = (first + i) % count;
             if ((besides >> cli->asked & 1) != 0)
                 continue;
-            code = connect_to_address(cli, at_most(timeout_ms, limits_ms[round]), a, &why, &late);
+            code = connect_to_address(cli, MIN(timeout_ms, limits_ms[round]), a, &why, &late);
             if (code != 0 && late && round == 0)
                 continue;
             besides |= 1U << cli->asked;

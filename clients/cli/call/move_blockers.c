@@ -83,21 +83,18 @@ static bool find_resource_obstacle(struct arena *a, const struct value *group, b
 static const struct value *simulate_move(struct cli *cli, const char *group, const char *node)
 {
     enum { IGNORE_LOCKED = 0x1 };
-    const struct value *replies;
     struct call call;
-    struct sink *s;
 
     call_init(&call, "whatif.run", false);
     call_uint(&call, "horizon_ms", 0);
-    s = call_value(&call, "steps");
+    struct sink *s = call_value(&call, "steps");
     sink_array(s, 1);
     sink_map(s, 4);
     sink_kv_str(s, "method", "group.move");
     sink_kv_str(s, "name", group);
     sink_kv_str(s, "node", node);
     sink_kv_uint(s, "flags", IGNORE_LOCKED);
-    replies = value_get_array(cli_call_quietly(cli, &call), "replies");
-    return replies != NULL && replies->len > 0 ? &replies->items[0] : NULL;
+    return value_next_item(value_get(cli_call_quietly(cli, &call), "replies"), NULL);
 }
 
 /* Find obstacles that depend on other groups or on the owner. Only the cluster's rules know these

@@ -97,12 +97,12 @@ const char *drill_fence_fault(struct cli *cli, const char *node)
         if (failing_device(rows, value_number(item, "level")) == NULL)
             return NULL;
     const struct value *row = failing_device(rows, value_number(&rows->items[0], "level"));
-    const char *device = text_field(a, row, "device"), *text = text_field(a, row, "text");
+    const char *device = text_field(a, row, "device");
 
     if (field_equals(row, "result", "off"))
         return arena_printf(a, "fence device %s reports that %s is off", device, node);
     return arena_printf(a, "fence device %s does not work: %s", device,
-                        text_is_known(text) ? text : text_field(a, row, "result"));
+                        text_field_or(a, row, "text", text_field(a, row, "result")));
 }
 
 /* --------------------------------------------------------------- downtime */

@@ -51,11 +51,6 @@ struct job {
     struct tree tree;
 };
 
-static bool tolerate_any_error(uint32_t code)
-{
-    return code != 0;
-}
-
 /* Take or renew the lock h->id for `for_ms`, or release it if that is 0. Reports no errors. */
 static struct call_outcome call_lock(struct held_lock *h, uint64_t for_ms, struct arena *a,
                                      const struct value **ret)
@@ -71,7 +66,7 @@ static struct call_outcome call_lock(struct held_lock *h, uint64_t for_ms, struc
         call_str(&call, "reason", h->cli->options[OPTION_REASON]);
         call_uint(&call, "for_ms", for_ms);
     }
-    call.tolerates = tolerate_any_error;
+    call.tolerates = call_tolerates_all;
     h->cli->quiet = true;
     if (cli_call(h->cli, &call, NULL, a, ret) == CLI_DONE) {
         h->id = value_number(*ret, "lock");

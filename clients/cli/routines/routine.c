@@ -12,17 +12,12 @@ struct run {
     sigset_t signals, former_mask;
 };
 
-static bool tolerate_any_error(uint32_t code)
-{
-    return code != 0;
-}
-
 static const struct value *on_routine_call(struct routine *r, struct call *call, struct arena *a)
 {
     const struct run *run = r->data;
     const struct value *answer;
 
-    call->tolerates = tolerate_any_error;
+    call->tolerates = call_tolerates_all;
     run->cli->quiet = true;
     int status = cli_call(run->cli, call, NULL, a, &answer);
     run->cli->quiet = false;

@@ -19,14 +19,6 @@ static int read_attributes(struct cli *cli, const char *node, const char *name,
                     &cli->arena, ret);
 }
 
-static const char *text_field_or(struct arena *a, const struct value *v, const char *key,
-                                 const char *otherwise)
-{
-    const char *text = text_field(a, v, key);
-
-    return text_is_known(text) ? text : otherwise;
-}
-
 int run_attribute_list(struct cli *cli)
 {
     static const struct column columns[] = {

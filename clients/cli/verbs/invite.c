@@ -78,13 +78,6 @@ static int choose_members(struct invite *v)
     return CLI_FAILED;
 }
 
-static bool has_invited_name(const struct invite *v, const struct value *item)
-{
-    const char *name;
-
-    return value_get_str(item, "name", SIZE_MAX, &name) && name_equal(name, v->name);
-}
-
 /* Find an existing user of this name, who keeps that access unless --read or --full is given. */
 static int find_user(struct invite *v)
 {
@@ -92,7 +85,7 @@ static int find_user(struct invite *v)
     int status = cli_read(v->cli, "access.list", NULL, v->about, &list);
 
     VALUE_EACH (entry, status == CLI_DONE ? value_get(list, "entries") : NULL)
-        if (has_invited_name(v, entry))
+        if (name_equal(value_text(entry, "name"), v->name))
             v->user = entry;
     if (v->role == NULL)
         v->role = field_equals(v->user, "access", "full") ? "full" : "read";
@@ -102,7 +95,7 @@ static int find_user(struct invite *v)
 static bool has_open_invitation(const struct invite *v)
 {
     VALUE_EACH (one, cli_read_quietly(v->cli, "invitation.list", NULL))
-        if (has_invited_name(v, one) && field_equals(one, "state", "open") &&
+        if (name_equal(value_text(one, "name"), v->name) && field_equals(one, "state", "open") &&
             field_equals(one, "role", "node") == is_for_node(v))
             return true;
     return false;

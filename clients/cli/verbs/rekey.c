@@ -12,10 +12,9 @@ enum { POLL_US = 100000, TEXT_BYTES_MAX = 100 };
 /* Get the key that `node` currently presents; NULL: it has announced none. */
 static const char *current_key(const struct value *node)
 {
-    const struct value *keys = value_get_array(node, "keys");
+    const struct value *key = value_next_item(value_get(node, "keys"), NULL);
 
-    return keys != NULL && keys->len > 0 && keys->items[0].type == VALUE_STR ? keys->items[0].str
-                                                                             : NULL;
+    return key != NULL && key->type == VALUE_STR ? key->str : NULL;
 }
 
 static int wait_for_key_rotation(struct cli *cli, const char *about, const char *key)

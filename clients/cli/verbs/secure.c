@@ -23,11 +23,9 @@ static void show_callers(const struct cli *cli, struct arena *a, const struct va
     table_init(&t, a, columns, 6);
     t.indent = "  ";
     VALUE_EACH (caller, callers) {
-        const char *address = text_field(a, caller, "address");
-
         table_add(&t, text_field(a, caller, "name"));
         table_add(&t, text_author_kind(a, caller));
-        table_add(&t, text_is_known(address) ? address : "the socket");
+        table_add(&t, text_field_or(a, caller, "address", "the socket"));
         table_add(&t, text_field(a, caller, "node"));
         table_add(&t, text_field(a, caller, "calls"));
         table_add(&t, arena_printf(a, "%s ago", text_duration(a, value_number(caller, "ago_ms"))));

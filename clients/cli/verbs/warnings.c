@@ -15,21 +15,14 @@ void warnings_add(struct warnings *w, struct warning one)
     w->items[w->count++] = one;
 }
 
-static const char *text_or_null(struct arena *a, const struct value *item, const char *key)
-{
-    const char *text = text_field(a, item, key);
-
-    return text_is_known(text) ? text : NULL;
-}
-
 static void add_attention_item(struct warnings *w, struct cli *cli, const struct value *status,
                                const struct value *item)
 {
     struct arena *a = &cli->arena;
     const struct warning one = {.urgent = !field_equals(item, "severity", "notice"),
                                 .text = text_field(a, item, "text"),
-                                .remedy = text_or_null(a, item, "advice"),
-                                .reaction = text_or_null(a, item, "does")};
+                                .remedy = text_field_or(a, item, "advice", NULL),
+                                .reaction = text_field_or(a, item, "does", NULL)};
 
     if (field_equals(item, "kind", "no-quorum"))
         warnings_add_no_quorum(w, cli, status, one);

@@ -16,18 +16,13 @@ static void add_notice(struct warnings *w, const char *text, const char *remedy)
     warnings_add(w, (struct warning){.text = text, .remedy = remedy});
 }
 
-static bool node_is_down(const struct value *node)
-{
-    return field_equals(node, "state", "Down");
-}
-
 static void add_node_warnings(struct warnings *w, struct arena *a, const struct value *node)
 {
     const char *name = text_field(a, node, "name");
     const char *why = arena_printf(a, "`holdfast why %s`", shell_operand(name).text);
     uint64_t until_ms = value_number(node, "quarantined_until_ms");
 
-    if (node_is_down(node))
+    if (field_equals(node, "state", "Down"))
         add_urgent(w, arena_printf(a, "node %s has been Down%s", name, text_for(a, node)), why);
     if (value_is_true(node, "disk_low"))
         add_urgent(w,
@@ -55,7 +50,7 @@ static void add_quorum_warning(struct warnings *w, struct arena *a, const struct
         bool votes = field_equals(node, "role", "voter");
 
         voters += votes;
-        up += votes && !node_is_down(node);
+        up += votes && !field_equals(node, "state", "Down");
     }
     if (up == voters / 2 + 1 && up < voters)
         add_notice(w,

@@ -64,14 +64,12 @@ static bool has_service_without_readiness(const struct drain *d)
     d->wait.cli->quiet = true;
     int status = cli_read_list(d->wait.cli, &call, &list);
     d->wait.cli->quiet = quiet;
-    for (uint32_t i = 0; status == CLI_DONE && i < list->len; i++) {
-        const struct value *r = &list->items[i];
-        const char *group;
+    VALUE_EACH (r, status == CLI_DONE ? list : NULL) {
         bool tells_ready = true;
 
         value_get_bool(r, "tells_ready", &tells_ready);
         if (!tells_ready && !field_equals(r, "state", "Offline") &&
-            value_get_str(r, "group", SIZE_MAX, &group) && group_has_left(d, group))
+            group_has_left(d, value_text(r, "group")))
             return true;
     }
     return false;

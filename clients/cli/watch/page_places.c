@@ -1,6 +1,7 @@
 /* The section "What runs where": nodes in fixed order, as cards or as a grid of counts. Also the
  * list of search results. */
 #include <limits.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 #include "clients/cli/watch/page_private.h"
@@ -29,11 +30,6 @@ struct places {
     struct place *all;
     unsigned count;
 };
-
-static unsigned at_most(unsigned n, unsigned most)
-{
-    return n < most ? n : most;
-}
 
 static const struct value *find_node_risk(const struct page *p, const char *node)
 {
@@ -95,7 +91,7 @@ static unsigned space_before(const struct sheet *s, const char *right)
 {
     unsigned space = sheet_space(s), taken = sheet_measure(s, right) + 1;
 
-    return space - at_most(taken, space / 2);
+    return space - MIN(taken, space / 2);
 }
 
 static void put_group_name(const struct page *p, const struct place *at, const struct value *group,
@@ -112,7 +108,7 @@ static void put_group_name(const struct page *p, const struct place *at, const s
 static void put_group_row(const struct page *p, const struct place *at, const struct value *group,
                           struct sheet *s)
 {
-    unsigned column = at_most(s->width / 3, CARD_WIDTH_MAX);
+    unsigned column = MIN(s->width / 3, CARD_WIDTH_MAX);
     enum badge badge = badge_of(group);
 
     sheet_new_line(s, 0);
@@ -235,13 +231,13 @@ static void put_node_card(const struct page *p, const struct place *at, enum den
     unsigned most = density == DENSITY_TILES ? CARD_TROUBLES_MAX : UINT_MAX, count = 0;
 
     sheet_new_line(s, 0);
-    put_node_name(p, at, space_before(s, note) - at_most(2, space_before(s, note)), s);
+    put_node_name(p, at, space_before(s, note) - MIN(2, space_before(s, note)), s);
     sheet_put_right(s, INK_FAINT, note);
     for (enum badge badge = 0; badge < end; badge++)
         for (uint32_t i = 0; at->badges[badge] > 0 && i < at->groups->len; i++)
             if (badge_of(&at->groups->items[i]) == badge && count++ < most)
                 put_group(p, at, &at->groups->items[i], density, s);
-    put_omitted_count(count - at_most(count, most), " unhealthy", s);
+    put_omitted_count(count - MIN(count, most), " unhealthy", s);
     if (density == DENSITY_TILES)
         put_healthy_tiles(p, at, s);
     if (at->risk != NULL)
@@ -252,8 +248,8 @@ static void put_node_cards(const struct page *p, struct places places, enum dens
                            struct sheet *s)
 {
     unsigned fit = (s->width + GAP) / (CARD_WIDTH_MIN + GAP), top = s->count;
-    unsigned columns = fit == 0 ? 1 : at_most(fit, places.count);
-    unsigned width = at_most((s->width + GAP) / columns - GAP, CARD_WIDTH_MAX);
+    unsigned columns = fit == 0 ? 1 : MIN(fit, places.count);
+    unsigned width = MIN((s->width + GAP) / columns - GAP, CARD_WIDTH_MAX);
 
     for (unsigned i = 0; i < places.count; i++) {
         struct sheet card = sheet_with_width(s, width);
@@ -290,7 +286,7 @@ static void put_unhealthy_groups(const struct page *p, struct places places, str
             for (uint32_t i = 0; at->badges[badge] > 0 && i < at->groups->len; i++)
                 if (badge_of(&at->groups->items[i]) == badge && count++ < GRID_TROUBLES_MAX)
                     put_group_row(p, at, &at->groups->items[i], s);
-    put_omitted_count(count - at_most(count, GRID_TROUBLES_MAX), " unhealthy groups", s);
+    put_omitted_count(count - MIN(count, GRID_TROUBLES_MAX), " unhealthy groups", s);
 }
 
 static void put_node_grid(const struct page *p, struct places places, struct sheet *s)
@@ -300,13 +296,13 @@ static void put_node_grid(const struct page *p, struct places places, struct she
 
     put_unhealthy_groups(p, places, s);
     for (const struct place *at = places.all; at < places.all + places.count; at++) {
-        unsigned width = at_most(sheet_measure(s, at->name), NAME_WIDTH_MAX);
+        unsigned width = MIN(sheet_measure(s, at->name), NAME_WIDTH_MAX);
 
         name_width = width > name_width ? width : name_width;
         width = sheet_measure(s, group_count_text(s->arena, at, &ink));
         count_width = width > count_width ? width : count_width;
     }
-    unsigned width = at_most(2 + name_width + 1 + count_width, s->width);
+    unsigned width = MIN(2 + name_width + 1 + count_width, s->width);
     unsigned columns = (s->width + GAP) / (width + GAP);
     top = s->count;
     for (unsigned i = 0; i < places.count; i++) {
@@ -365,7 +361,7 @@ void page_put_matches(const struct page *p, struct sheet *s)
             if ((whole || matches_search(p, group)) && count++ < FOUND_MAX)
                 put_group_row(p, at, group, &list);
     }
-    put_omitted_count(count - at_most(count, FOUND_MAX), "", &list);
+    put_omitted_count(count - MIN(count, FOUND_MAX), "", &list);
     page_put_heading(arena_printf(s->arena, "Found: %u", count), s);
     sheet_paste(s, s->count, 0, &list);
 }
