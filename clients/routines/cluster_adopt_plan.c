@@ -118,11 +118,12 @@ static void compare_with_cib(struct plan *p, const struct value *r)
 
         if (!runs_unmanaged(p, r, node) && field_equals(r, "state", "Offline") &&
             !field_equals(&probe, "state", "unknown") && !field_equals(&probe, "state", "managed"))
-            hand_over_block(p->h,
-                            "By the CIB %s runs on %s, but it is not found there%s%s. Check its "
-                            "properties, and that the CIB is current.",
-                            name, node, value_text(&probe, "obstacle")[0] != '\0' ? ": " : "",
-                            value_text(&probe, "obstacle"));
+            hand_over_block(
+                p->h,
+                "The CIB says that %s runs on %s, but it is not found there%s%s. Check its "
+                "properties, and that the CIB is current.",
+                name, node, value_text(&probe, "obstacle")[0] != '\0' ? ": " : "",
+                value_text(&probe, "obstacle"));
     }
 }
 
@@ -146,7 +147,7 @@ static void check_probe(struct plan *p, const struct scheduled_group *g, const s
     else if (!value_is_true(&probe, "possible"))
         hand_over_block(p->h, "Resource %s runs on %s, which is not a possible owner.", name, node);
     else if (tree_find_sorted(&p->running, name).type != VALUE_NIL && !runs_by_cib(p, r, node))
-        hand_over_block(p->h, "Resource %s runs on %s, but not by the CIB: save the CIB again.",
+        hand_over_block(p->h, "Resource %s runs on %s, but the CIB disagrees: save the CIB again.",
                         name, node);
 }
 

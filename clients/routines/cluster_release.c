@@ -16,13 +16,13 @@ bool cluster_release_plan(struct hand_over *h)
         const struct value *p = &h->probes.pairs[i].value;
 
         if (field_equals(p, "state", "managed") && value_text(p, "obstacle")[0] != '\0')
-            hand_over_block(h, "Resource %s on %s cannot be let go while it runs: %s.",
+            hand_over_block(h, "Resource %s on %s cannot be released while it runs: %s.",
                             value_text(p, "resource"), value_text(p, "node"),
                             value_text(p, "obstacle"));
     }
     if (!hand_over_check_obstacles(
             h, "released",
-            "fix that: start all nodes, and take resources that cannot be let go "
+            "fix that: start all nodes, and take resources that cannot be released "
             "offline"))
         return false;
     schedule_announce(s, "release");

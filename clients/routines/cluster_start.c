@@ -341,7 +341,7 @@ struct routine_result cluster_start_run(struct schedule *s)
     return schedule_finish(
         s, "start",
         s->call_count > 0
-            ? "the stop has ended, and the groups that waited for that are online again"
+            ? "the cluster is started, and the groups that were stopped with it are online again"
             : "nothing was started: `holdfast cluster stop` has left no group to start",
         "The cluster still remembers which groups should be online",
         "holdfast cluster status; fix the cause, and repeat holdfast cluster start");

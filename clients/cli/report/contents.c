@@ -165,7 +165,7 @@ void report_add_node_part(struct bug_report *r, const char *node, const struct b
             add_missing(
                 r, node, "interrupted", node,
                 "The node has delivered only some of its files. Check that its disks respond, and "
-                "try again with a shorter span.");
+                "try again with a shorter time range.");
     }
     arena_release(&a);
 }

@@ -45,7 +45,7 @@ static int parse_time_span(struct bug_report *r)
     return r->since_ms < end_ms
                ? CLI_DONE
                : cli_usage(r->cli,
-                           "the span is empty: --since must be in the past, before --until");
+                           "the time range is empty: --since must be in the past, before --until");
 }
 
 static int report_bad_path(struct cli *cli, const char *path, int error)
@@ -169,7 +169,7 @@ static void print_summary(const struct bug_report *r, const char *path)
         fprintf(err, "! %s: %s\n", subject, text_field(a, m, "text"));
     }
     if (cut > NOTES_SHOWN)
-        fputs("! More files are cut. manifest.json lists them.\n", err);
+        fputs("! More files are truncated. manifest.json lists them.\n", err);
     fprintf(r->cli->io->out, "Wrote %s (%zu KiB) with node%s %s, since %s.\n", path,
             (r->archive.bytes.len + 1023) >> 10, plural_s(r->nodes.len), text_value(a, &r->nodes),
             text_time(a, r->since_ms));

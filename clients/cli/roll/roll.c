@@ -78,11 +78,12 @@ static int abort_roll(struct roll *r)
         return roll_report_error(r, CLI_FAILED);
     print_progress(r, "aborted", "the roll was given up");
     if (value_is_true(roll_current_node(r), "paused") && !r->record.node.was_paused)
-        roll_print(r, "paused", NULL,
-                   arena_printf(&r->poll,
-                                "the node stays paused. When it is fit and no reboot is due, run "
-                                "`holdfast node resume %s`",
-                                shell_operand(r->record.node.name).text));
+        roll_print(
+            r, "paused", NULL,
+            arena_printf(&r->poll,
+                         "the node stays paused. When it is healthy and no reboot is pending, run "
+                         "`holdfast node resume %s`",
+                         shell_operand(r->record.node.name).text));
     return CLI_DONE;
 }
 
@@ -98,7 +99,7 @@ static int select_nodes(struct roll *r)
         const char *name = strsep(&rest, ",");
 
         if (tree_find_named(&r->nodes, name) == NULL || strcasecmp(name, witness) == 0)
-            return cli_usage(r->cli, "--nodes: `%s` is no machine of this cluster", name);
+            return cli_usage(r->cli, "--nodes: `%s` is not a machine of this cluster", name);
     }
     if (list != NULL && roll_current_node(r) != NULL && !comma_list_has(list, record->node.name))
         return cli_usage(r->cli, "--nodes lacks %s, which the roll has begun: add it, or --abort",

@@ -322,7 +322,7 @@ static bool node_has_restarted(struct roll *r, struct step_state *t, const struc
                          before->name),
             "read the command's output");
     return wait_because(r, until == UNTIL_REBOOT ? "no-reboot" : "no-restart",
-                        arena_printf(a, "node %s has not %sed; if it need not, see --until",
+                        arena_printf(a, "node %s has not %sed; if that is expected, see --until",
                                      before->name, roll_until_names[until]),
                         "holdfast cluster roll --help");
 }

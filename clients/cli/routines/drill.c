@@ -440,7 +440,7 @@ static const char *obstacle_to_failover(const struct drill *d, const struct valu
     if (value_get_bool(d->loss, "quorum", &quorum) && !quorum)
         return "it would stop after a real loss, because quorum would be lost";
     if (lacks_fencing(d, before))
-        return arena_printf(a, "it would wait for you after a real loss, because %s",
+        return arena_printf(a, "it would wait for an operator after a real loss, because %s",
                             d->fence_fault);
     if (value_is_true(&after, "may_still_run"))
         return arena_printf(a, "after a real loss, it would wait until %s is known to be off",

@@ -361,7 +361,8 @@ static int check_lock_options(struct cli *cli, uint64_t *ret_ms)
     if (!cli_has(cli, OPTION_LOCK) && !cli_has(cli, OPTION_REASON))
         return cli_usage(cli, "`resource lock` needs --reason TEXT");
     if (time == NULL && cli->rest_count == 0)
-        return cli_usage(cli, "every lock must end: give --for TIME, or a command after `--`");
+        return cli_usage(cli,
+                         "a lock needs a time limit: give --for TIME, or a command after `--`");
     if (time != NULL && !duration_parse(time, 1, LOCK_MS_MAX, ret_ms))
         return cli_usage(cli, "--for %s: not a time from 1ms to 7d, such as 90 (seconds) or 2h",
                          time);

@@ -141,7 +141,7 @@ int run_cluster_adopt(struct cli *cli)
     if (!cluster_adopt_plan(&h))
         return routine_exit_status(r);
     if (h.is_dry)
-        return report_dry_run(cli, "the rehearsal has found no obstacle");
+        return report_dry_run(cli, "the dry run has found no obstacle");
     routine_begin(r, cli);
     return report_routine_result(cli, r, cluster_adopt_run(&h));
 }

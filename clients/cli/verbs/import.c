@@ -67,7 +67,7 @@ static void print_report(struct cli *cli, const struct imported *result)
     const char *command = hand_over_command(cli, result);
     if (command != NULL)
         fprintf(to,
-                "\nTo hand over, apply the definition, and rehearse this command with --dry-run.\n"
+                "\nTo hand over, apply the definition, and try this command with --dry-run.\n"
                 "Then stop Pacemaker in maintenance mode, and run it:\n    %s\n",
                 sanitize_text(cli, command));
 }
