@@ -13,7 +13,7 @@
 enum { READ_BYTES_MIN = 16384 };
 
 /* Close `fd` without changing errno, and return `result`. */
-static bool close_with(int fd, bool result)
+static bool close_keeping_errno(int fd, bool result)
 {
     int error = errno;
 
@@ -22,7 +22,7 @@ static bool close_with(int fd, bool result)
     return result;
 }
 
-static bool fail_with(int error)
+static bool fail_with_errno(int error)
 {
     errno = error;
     return false;
@@ -34,7 +34,7 @@ ssize_t file_read_start(const char *path, char *text, size_t size)
     ssize_t len = fd >= 0 ? read(fd, text, size - 1) : -1;
 
     if (fd >= 0)
-        close_with(fd, true);
+        close_keeping_errno(fd, true);
     text[len > 0 ? len : 0] = '\0';
     return len;
 }
@@ -52,7 +52,7 @@ bool file_read_number(const char *path, uint64_t *ret)
     char text[32];
 
     return file_read_line(path, text, sizeof text) &&
-           (sscanf(text, "%" SCNu64, ret) == 1 || fail_with(EINVAL));
+           (sscanf(text, "%" SCNu64, ret) == 1 || fail_with_errno(EINVAL));
 }
 
 bool file_find_line(const char *path, const char *prefix, char *text, size_t size)
@@ -70,7 +70,7 @@ bool file_find_line(const char *path, const char *prefix, char *text, size_t siz
     int error = ferror(file) ? errno : ENODATA;
     fclose(file);
     if (!found)
-        return fail_with(error);
+        return fail_with_errno(error);
     text[strcspn(text, "\n")] = '\0';
     memmove(text, text + len, strlen(text + len) + 1);
     return true;
@@ -87,14 +87,14 @@ bool file_load_fd(int fd, size_t bytes_max, struct bytes *out)
         else if (n == 0 || errno != EINTR)
             return n == 0;
     }
-    return fail_with(EFBIG);
+    return fail_with_errno(EFBIG);
 }
 
 bool file_load(const char *path, int flags, size_t bytes_max, struct bytes *out)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | flags);
 
-    return fd >= 0 && close_with(fd, file_load_fd(fd, bytes_max, out));
+    return fd >= 0 && close_keeping_errno(fd, file_load_fd(fd, bytes_max, out));
 }
 
 bool file_write_all(int fd, const void *data, size_t len)
@@ -105,7 +105,7 @@ bool file_write_all(int fd, const void *data, size_t len)
         if (n > 0)
             done += (size_t)n;
         else if (n == 0 || errno != EINTR)
-            return fail_with(n == 0 ? ENOSPC : errno);
+            return fail_with_errno(n == 0 ? ENOSPC : errno);
     }
     return true;
 }
@@ -114,14 +114,14 @@ bool file_write_setting(const char *path, const char *text)
 {
     int fd = open(path, O_WRONLY | O_CLOEXEC);
 
-    return fd >= 0 && close_with(fd, write(fd, text, strlen(text)) > 0);
+    return fd >= 0 && close_keeping_errno(fd, write(fd, text, strlen(text)) > 0);
 }
 
 bool file_sync(const char *path)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
 
-    return fd >= 0 && close_with(fd, fsync(fd) == 0);
+    return fd >= 0 && close_keeping_errno(fd, fsync(fd) == 0);
 }
 
 static int temporary_open(char *name, const struct file_options *o)
@@ -139,7 +139,7 @@ static bool temporary_fill(int fd, const void *data, size_t len, const struct fi
     ssize_t written = write(fd, data, len);
 
     if (written != (ssize_t)len)
-        return fail_with(written < 0 ? errno : ENOSPC);
+        return fail_with_errno(written < 0 ? errno : ENOSPC);
     if (o->suffix == NULL && o->mode != 0 && fchmod(fd, o->mode) != 0)
         return false;
     if (o->owner != NULL && *o->owner != geteuid() && fchown(fd, *o->owner, (gid_t)-1) != 0)
@@ -160,16 +160,16 @@ bool file_replace(const char *path, const void *data, size_t len, struct file_op
     char name[PATH_MAX];
 
     if (snprintf(name, sizeof name, "%s%s", path, suffix) >= (int)sizeof name)
-        return fail_with(ENAMETOOLONG);
+        return fail_with_errno(ENAMETOOLONG);
     int fd = temporary_open(name, &options);
-    if (fd >= 0 && close_with(fd, temporary_fill(fd, data, len, &options)) &&
+    if (fd >= 0 && close_keeping_errno(fd, temporary_fill(fd, data, len, &options)) &&
         temporary_publish(name, path, &options))
         return options.durability != FILE_SYNC_DIRECTORY || file_sync(dirname(name));
     int error = errno;
     /* A leftover that cannot be opened must not block the next attempt, either. */
     if (fd >= 0 || options.suffix != NULL)
         unlink(name);
-    return fail_with(error);
+    return fail_with_errno(error);
 }
 
 bool file_is_private_directory(const char *path)

@@ -10,7 +10,7 @@ bool apply_queue_is_empty(const struct apply_queue *b)
     return b->first == b->count;
 }
 
-void apply_queue_add(struct apply_queue *b, const struct late_entry *e)
+void apply_queue_add(struct apply_queue *b, const struct committed_entry *e)
 {
     if (b->count == b->size) {
         b->size = b->size == 0 ? 256 : 2 * b->size;
@@ -19,10 +19,10 @@ void apply_queue_add(struct apply_queue *b, const struct late_entry *e)
     b->entries[b->count++] = *e;
 }
 
-struct late_entry apply_queue_take(struct apply_queue *b)
+struct committed_entry apply_queue_take(struct apply_queue *b)
 {
     assert(!apply_queue_is_empty(b));
-    struct late_entry e = b->entries[b->first++];
+    struct committed_entry e = b->entries[b->first++];
 
     if (apply_queue_is_empty(b))
         apply_queue_clear(b);

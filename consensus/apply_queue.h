@@ -23,21 +23,21 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct late_entry {
+struct committed_entry {
     const void *data; /* Borrowed from raft's log. */
     size_t len;
     uint64_t arrived_ms;
 };
 
 struct apply_queue {
-    struct late_entry *entries; /* From `first` on. Owned. */
+    struct committed_entry *entries; /* From `first` on. Owned. */
     size_t first, count, size;
 };
 
 bool apply_queue_is_empty(const struct apply_queue *b);
-void apply_queue_add(struct apply_queue *b, const struct late_entry *e);
+void apply_queue_add(struct apply_queue *b, const struct committed_entry *e);
 /* Take the entry that has waited longest; there must be one. */
-struct late_entry apply_queue_take(struct apply_queue *b);
+struct committed_entry apply_queue_take(struct apply_queue *b);
 /* Forget all. */
 void apply_queue_clear(struct apply_queue *b);
 

@@ -19,7 +19,7 @@ static const char *disk_of(uint32_t id, void *data)
     return c->callbacks.disk_of != NULL ? c->callbacks.disk_of(id, c->data) : NULL;
 }
 
-static void known_by(uint32_t id, const char *disk, void *data)
+static void on_known_by(uint32_t id, const char *disk, void *data)
 {
     const struct consensus *c = data;
 
@@ -27,7 +27,7 @@ static void known_by(uint32_t id, const char *disk, void *data)
         c->callbacks.known_by(id, disk, c->data);
 }
 
-static void outlived(const char *message, void *data)
+static void on_epoch_outdated(const char *message, void *data)
 {
     const struct consensus *c = data;
 
@@ -44,14 +44,14 @@ static const char *address_of(uint32_t id, const char *known, void *data)
     return newer != NULL ? newer : known;
 }
 
-static const char *own_mark(void *data)
+static const char *own_generation(void *data)
 {
     const struct consensus *c = data;
 
     return c->callbacks.mark != NULL ? c->callbacks.mark(c->data) : NULL;
 }
 
-static const char *refuse_mark(uint32_t id, const char *mark, void *data)
+static const char *refuse_generation(uint32_t id, const char *mark, void *data)
 {
     const struct consensus *c = data;
 
@@ -89,7 +89,7 @@ static uint64_t own_origin(void *data)
     return c->callbacks.origin != NULL ? c->callbacks.origin(c->data) : 0;
 }
 
-static void receive(struct raft_message *message, void *data)
+static void on_raft_message(struct raft_message *message, void *data)
 {
     const struct consensus *c = data;
 
@@ -124,16 +124,16 @@ struct transport *connections_open(struct consensus *c, const struct consensus_c
         .retry_ms = config->election_ms / 3,
         .epoch = config->epoch != 0 ? config->epoch : 1,
         .founders = config->founders,
-        .receive = receive,
+        .receive = on_raft_message,
         .wants_snapshot = wants_snapshot,
         .send_detached = send_detached,
         .refuse_peer = refuse_peer,
         .disk_of = disk_of,
-        .known_by = known_by,
+        .known_by = on_known_by,
         .origin = own_origin,
-        .mark = own_mark,
-        .refuse_mark = refuse_mark,
-        .outlived = outlived,
+        .mark = own_generation,
+        .refuse_mark = refuse_generation,
+        .outlived = on_epoch_outdated,
         .key_for = key_for,
         .vouchers = own_vouchers,
         .refuse_key = refuse_key,
@@ -165,9 +165,9 @@ const char *consensus_accept(struct consensus *c, struct rpc_conn *conn,
     return transport_accept(c->transport, conn, request, params);
 }
 
-void consensus_judge_connections(struct consensus *c)
+void consensus_recheck_connections(struct consensus *c)
 {
-    transport_judge(c->transport);
+    transport_recheck_keys(c->transport);
 }
 
 void consensus_redial(struct consensus *c, uint32_t id)

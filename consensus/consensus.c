@@ -117,7 +117,7 @@ static void on_turn_end(uv_check_t *handle)
 
     if (c->closing)
         return;
-    state_machine_go_on(c);
+    state_machine_apply_backlog(c);
     guard_watch(c->guard);
     snapshot_replace_if_unreadable(c);
     c->round.has_contact |= guard_take_contact(c->guard);
@@ -280,8 +280,8 @@ static uint32_t open_raft(struct consensus *c, const struct consensus_config *co
     guard_hold(c->guard, config->held);
     if (c->callbacks.reached != NULL)
         guard_on_reach(c->guard, on_reach, c);
-    guard_on_install(c->guard, image_installing, c);
-    guard_on_get(c->guard, image_checking, c);
+    guard_on_install(c->guard, snapshot_decode_in_thread, c);
+    guard_set_snapshot_checker(c->guard, snapshot_verify_in_thread, c);
     rv = raft_init(&c->raft, &c->io, &c->fsm, config->id, config->address);
     if (rv != 0)
         goto failed;
@@ -310,13 +310,13 @@ failed:
 
 static void start_turns(struct consensus *c)
 {
-    uv_check_init(c->loop, &c->memory_slot_end);
+    uv_check_init(c->loop, &c->iteration_end);
     uv_idle_init(c->loop, &c->hurry);
-    c->memory_slot_end.data = c;
+    c->iteration_end.data = c;
     c->hurry.data = c;
     c->handles_open += 2;
     c->nudge = nudge_open(c->loop, &c->raft, c->guard);
-    uv_check_start(&c->memory_slot_end, on_turn_end);
+    uv_check_start(&c->iteration_end, on_turn_end);
     uv_idle_start(&c->hurry, consensus_on_hurry); /* A lone voter may have a backlog already. */
 }
 
@@ -351,7 +351,7 @@ uint32_t consensus_open(uv_loop_t *loop, const struct consensus_config *config,
     code = open_raft(c, config, ret_why);
     if (code != 0)
         goto free_all;
-    aio_leave_loop();
+    aio_start_submit_thread();
     start_turns(c);
     *ret = c;
     return 0;
@@ -413,12 +413,12 @@ static void maybe_closed(struct consensus *c)
     closed(data);
 }
 
-void consensus_hold(struct consensus *c)
+void consensus_ref(struct consensus *c)
 {
     c->handles_open++;
 }
 
-void consensus_unhold(struct consensus *c)
+void consensus_unref(struct consensus *c)
 {
     assert(c->handles_open > 0);
     c->handles_open--;
@@ -461,10 +461,10 @@ void consensus_close(struct consensus *c, void (*done)(void *data), void *data)
     apply_queue_clear(&c->backlog);
     proposals_tell_refused(c);
     c->raft.data = c;
-    image_cancel(c);
+    snapshot_cancel_fork(c);
     c->handles_open += 2; /* For raft and the nudge. */
     nudge_close(c->nudge, part_closed, c);
-    uv_close((uv_handle_t *)&c->memory_slot_end, handle_closed);
+    uv_close((uv_handle_t *)&c->iteration_end, handle_closed);
     uv_close((uv_handle_t *)&c->hurry, handle_closed);
     raft_close(&c->raft, raft_closed);
 }
@@ -520,7 +520,7 @@ uint64_t consensus_arrived_ms(const struct consensus *c)
 
 uint64_t consensus_progress_ms(const struct consensus *c)
 {
-    uint64_t told_ms = guard_told_commit_ms(c->guard), idle_ms = guard_idle_ms(c->guard);
+    uint64_t told_ms = guard_leader_commit_ms(c->guard), idle_ms = guard_idle_ms(c->guard);
 
     if (idle_ms > told_ms)
         told_ms = idle_ms;
@@ -544,7 +544,7 @@ uint64_t consensus_writing_ms(const struct consensus *c)
 
 bool consensus_is_low(struct consensus *c)
 {
-    if (snapshot_disk_answers(c))
+    if (snapshot_disk_is_responsive(c))
         c->is_low = room_is_low(c->dir, c->io.capacity);
     return c->is_low;
 }
@@ -561,7 +561,7 @@ uint64_t consensus_snapshot_bytes(const struct consensus *c)
 
 uint64_t consensus_free_bytes(const struct consensus *c)
 {
-    return snapshot_disk_answers(c) ? room_free(c->dir) : UINT64_MAX;
+    return snapshot_disk_is_responsive(c) ? room_free(c->dir) : UINT64_MAX;
 }
 
 const struct histogram *consensus_write_times(const struct consensus *c)

@@ -284,7 +284,7 @@ const char *consensus_accept(struct consensus *c, struct rpc_conn *conn,
  * connection that is refused now is closed at once. One that was dialled with another key than
  * key_for() gives now, or with none, is replaced, and serves until its successor is there. May be
  * called from any callback but those three. */
-void consensus_judge_connections(struct consensus *c);
+void consensus_recheck_connections(struct consensus *c);
 /* Close the connection to server `id`, which has moved to another machine. */
 void consensus_redial(struct consensus *c, uint32_t id);
 

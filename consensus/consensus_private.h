@@ -60,7 +60,7 @@ struct consensus {
     bool measuring;            /* A snapshot is wanted to measure the state. */
     bool preparing, prepared;  /* Memory for the child that writes the next snapshot. */
     struct fork_snapshot *forked; /* The memory that was prepared; NULL: none was free. */
-    struct image_take *taking; /* Snapshot that is being written; NULL: none. */
+    struct snapshot_fork *taking; /* Snapshot that is being written; NULL: none. */
     const void *read_from;     /* Start of the snapshot that `read` was made from; NULL. */
     void *read;                /* For callbacks.replace(); NULL: none. */
     uint64_t read_position;
@@ -82,7 +82,7 @@ struct consensus {
     unsigned waiting;      /* Requests not finished. */
     struct batch *refused; /* Not proposed; their callers are told at the end of the turn. */
 
-    uv_check_t memory_slot_end;
+    uv_check_t iteration_end;
     uv_idle_t hurry; /* Keeps poll from sleeping while there is a batch or a backlog. */
     struct raft_transfer *transfer;
     struct raft_change *change; /* Change of the configuration that was begun here; NULL: none. */
@@ -129,7 +129,7 @@ void proposals_give_up_late(struct consensus *c);
 /* Set the methods that libraft calls. */
 void state_machine_init(struct raft_fsm *fsm, struct consensus *c);
 /* Apply a part of the backlog. Called in each turn. */
-void state_machine_go_on(struct consensus *c);
+void state_machine_apply_backlog(struct consensus *c);
 
 /* ----------------------------------------------------------------- snapshot.c */
 
@@ -137,16 +137,16 @@ void state_machine_go_on(struct consensus *c);
  * state runs on the loop. */
 int snapshot_take(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigned *n_bufs);
 /* Append the state, with its envelope, to `image`. */
-void image_make(struct consensus *c, struct bytes *image);
+void snapshot_encode(struct consensus *c, struct bytes *image);
 /* Return whether the disk answers, so that looking at the folder does not block. */
-bool snapshot_disk_answers(const struct consensus *c);
+bool snapshot_disk_is_responsive(const struct consensus *c);
 /* Return whether there is room for a snapshot of `bytes`; log it once if not. */
-bool snapshot_has_room(struct consensus *c, size_t bytes);
+bool snapshot_has_disk_space(struct consensus *c, size_t bytes);
 /* Take a snapshot soon if the one on the disk could not be read for a follower. Called in each
  * turn. */
 void snapshot_replace_if_unreadable(struct consensus *c);
 /* Have raft ask for a snapshot again after a while, because this one could not be taken. */
-void snapshot_try_later(struct consensus *c);
+void snapshot_retry_later(struct consensus *c);
 /* Note that a snapshot of `bytes` was taken at `position`. `applied`: bytes of the log applied
  * between the snapshot before and this one. */
 void snapshot_was_taken(struct consensus *c, size_t bytes, uint64_t position, uint64_t applied);
@@ -155,18 +155,18 @@ void snapshot_was_taken(struct consensus *c, size_t bytes, uint64_t position, ui
 
 /* Return whether the state is known to be so large that its snapshot must be written outside the
  * loop. */
-bool image_is_large(const struct consensus *c);
-/* Return whether image_take() may be called. If not, have a thread prepare memory for it. */
-bool image_is_prepared(struct consensus *c);
+bool snapshot_is_large(const struct consensus *c);
+/* Return whether snapshot_fork() may be called. If not, have a thread prepare memory for it. */
+bool snapshot_prepare_fork(struct consensus *c);
 /* Write the snapshot that raft has requested, outside the loop. Returns false if that is not
  * possible. */
-bool image_take(struct consensus *c);
+bool snapshot_fork(struct consensus *c);
 /* See guard_on_install(). */
-bool image_installing(const struct raft_buffer *image, void *consensus);
-/* Have a thread check a large snapshot before it is sent: see guard_on_get(). */
-bool image_checking(const struct raft_buffer *image, void *consensus);
+bool snapshot_decode_in_thread(const struct raft_buffer *image, void *consensus);
+/* Have a thread check a large snapshot before it is sent: see guard_set_snapshot_checker(). */
+bool snapshot_verify_in_thread(const struct raft_buffer *image, void *consensus);
 /* Do not wait for snapshots under way, since `c` is being closed. */
-void image_cancel(struct consensus *c);
+void snapshot_cancel_fork(struct consensus *c);
 
 /* -------------------------------------------------------------- connections.c */
 
@@ -181,8 +181,8 @@ void connections_replace_send(struct consensus *c);
  * a code with *ret_why (to free). The caller closes *acked, also after an error. */
 uint32_t consensus_open_dir(const char *dir, struct acked **acked, char **ret_why);
 
-/* consensus_hold() keeps `c` from being released until the matching consensus_unhold(). */
-void consensus_hold(struct consensus *c);
-void consensus_unhold(struct consensus *c);
+/* consensus_ref() keeps `c` from being released until the matching consensus_unref(). */
+void consensus_ref(struct consensus *c);
+void consensus_unref(struct consensus *c);
 
 #endif

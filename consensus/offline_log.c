@@ -12,7 +12,7 @@
 #include "consensus/guard/guard.h"
 #include "consensus/storage/image.h"
 
-enum { LOOK_US = 1000 };
+enum { POLL_US = 1000 };
 
 struct offline_log {
     uv_loop_t loop;
@@ -34,7 +34,7 @@ static void on_fatal(const char *message, void *data)
     exit(1);
 }
 
-static int transport_begin(struct raft_uv_transport *t, raft_id id, const char *address)
+static int null_transport_init(struct raft_uv_transport *t, raft_id id, const char *address)
 {
     (void)t;
     (void)id;
@@ -42,19 +42,19 @@ static int transport_begin(struct raft_uv_transport *t, raft_id id, const char *
     return 0;
 }
 
-static void transport_end(struct raft_uv_transport *t, raft_uv_transport_close_cb cb)
+static void null_transport_close(struct raft_uv_transport *t, raft_uv_transport_close_cb cb)
 {
     cb(t);
 }
 
-static int load(struct offline_log *l, const char *dir)
+static int load_log(struct offline_log *l, const char *dir)
 {
     raft_term term;
     raft_id vote;
 
     uv_loop_init(&l->loop);
-    l->transport =
-        (struct raft_uv_transport){.version = 1, .init = transport_begin, .close = transport_end};
+    l->transport = (struct raft_uv_transport){
+        .version = 1, .init = null_transport_init, .close = null_transport_close};
     int rv = raft_uv_init(&l->io, &l->loop, dir, &l->transport);
     if (rv != 0)
         return rv;
@@ -77,7 +77,7 @@ uint32_t offline_log_open(const char *dir, struct offline_log **ret, char **ret_
         free(l);
         return code;
     }
-    int rv = load(l, dir);
+    int rv = load_log(l, dir);
     if (rv != 0) { /* As in consensus_open(), the caller exits. The guard has `l`. */
         *ret_why = xasprintf("%s: %s: %s", dir, raft_strerror(rv), l->io.errmsg);
         return rv == RAFT_CORRUPT ? ERROR_FILE_CORRUPT : ERROR_OPEN_FAILED;
@@ -138,12 +138,12 @@ bool offline_log_entry(const struct offline_log *l, uint64_t index, const void *
     return e->type == RAFT_COMMAND;
 }
 
-void offline_log_cut(struct offline_log *l, uint64_t index)
+void offline_log_truncate(struct offline_log *l, uint64_t index)
 {
     assert(index >= offline_log_first(l) && index <= offline_log_last(l));
     l->io.truncate(&l->io, index);
     while (acked_cut(l->acked) != 0) {
-        usleep(LOOK_US);
+        usleep(POLL_US);
         uv_run(&l->loop, UV_RUN_NOWAIT);
         guard_watch_cut(l->guard);
     }

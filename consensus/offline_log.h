@@ -28,6 +28,6 @@ bool offline_log_entry(const struct offline_log *l, uint64_t index, const void *
 
 /* Remove entry `index` and all later ones from the disk. This node then lacks entries that it has
  * acknowledged, so it must never take part in its epoch again. */
-void offline_log_cut(struct offline_log *l, uint64_t index);
+void offline_log_truncate(struct offline_log *l, uint64_t index);
 
 #endif

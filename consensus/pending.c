@@ -3,7 +3,7 @@
 #include "consensus/consensus_private.h"
 #include "consensus/guard/guard.h"
 
-static bool votes_in(const struct raft_configuration *conf, raft_id id)
+static bool is_voter_in(const struct raft_configuration *conf, raft_id id)
 {
     for (unsigned i = 0; i < conf->n; i++)
         if (conf->servers[i].id == id)
@@ -12,13 +12,13 @@ static bool votes_in(const struct raft_configuration *conf, raft_id id)
 }
 
 /* Count the voters of `conf` that do not vote in `other`, and note one of them in *ret_id. */
-static unsigned count_own_voters(const struct raft_configuration *conf,
-                                 const struct raft_configuration *other, uint32_t *ret_id)
+static unsigned count_voters_not_in(const struct raft_configuration *conf,
+                                    const struct raft_configuration *other, uint32_t *ret_id)
 {
     unsigned count = 0;
 
     for (unsigned i = 0; i < conf->n; i++) {
-        if (conf->servers[i].role != RAFT_VOTER || votes_in(other, conf->servers[i].id))
+        if (conf->servers[i].role != RAFT_VOTER || is_voter_in(other, conf->servers[i].id))
             continue;
         *ret_id = (uint32_t)conf->servers[i].id;
         count++;
@@ -35,8 +35,9 @@ bool consensus_pending_change(const struct consensus *c, struct consensus_change
     if (change.former == 0 || r->configuration_uncommitted_index <= change.former)
         return false;
     unsigned gained =
-        count_own_voters(&r->configuration, &r->configuration_committed, &change.voter);
-    unsigned lost = count_own_voters(&r->configuration_committed, &r->configuration, &change.voter);
+        count_voters_not_in(&r->configuration, &r->configuration_committed, &change.voter);
+    unsigned lost =
+        count_voters_not_in(&r->configuration_committed, &r->configuration, &change.voter);
     if (gained + lost > 1)
         return false; /* A forced recovery continues no former configuration. */
     *ret = change;

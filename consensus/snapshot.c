@@ -15,13 +15,13 @@
 
 enum {
     BACKLOG_MS = 100,
-    NO_ROOM_MS = 5000,
+    NO_SPACE_MS = 5000,
     UNCLOSED_MS = 1000,
-    UNCLOSED_LOOKS = 10, /* A count, not a time: this process may have stood still. */
+    UNCLOSED_CHECKS = 10, /* A count, not a time: this process may have stood still. */
 };
 
 /* Put the snapshot off for `ms`. Also keeps libraft from asking for it with each entry. */
-static void put_off(struct consensus *c, unsigned ms)
+static void postpone_snapshot(struct consensus *c, unsigned ms)
 {
     c->snapshot_retry_ms = clock_boot_ms() + ms;
     raft_set_snapshot_threshold(&c->raft, UINT_MAX);
@@ -36,12 +36,12 @@ static void put_off(struct consensus *c, unsigned ms)
  * does not show, and the entries in the open segment are mistaken for later entries. Therefore no
  * snapshot is taken while a full segment is open. The process terminates before a later segment is
  * closed, so that the next start reads all in order. */
-static bool is_closed(struct consensus *c)
+static bool check_segments_closed(struct consensus *c)
 {
     bool closed = segments_are_closed(c->dir);
 
     c->unclosed = closed ? 0 : c->unclosed + 1;
-    if (c->unclosed >= UNCLOSED_LOOKS)
+    if (c->unclosed >= UNCLOSED_CHECKS)
         c->callbacks.fatal("closing a full segment of the Raft log failed (several raft/open-* "
                            "files are in use): stopping before a snapshot hides the damage",
                            c->data);
@@ -51,26 +51,26 @@ static bool is_closed(struct consensus *c)
 /* Return whether the disk answers. If it does not, reading a directory would block. A write that
  * does not finish shows that the disk hangs; an idle node that doubts its disk causes
  * one. A snapshot that was put off because the disk hung is taken when the disk answers again. */
-bool snapshot_disk_answers(const struct consensus *c)
+bool snapshot_disk_is_responsive(const struct consensus *c)
 {
     enum { HANGS_MS = 500 };
 
     return guard_stalled_ms(c->guard) < HANGS_MS;
 }
 
-bool snapshot_has_room(struct consensus *c, size_t bytes)
+bool snapshot_has_disk_space(struct consensus *c, size_t bytes)
 {
-    bool room = room_for_snapshot(c->dir, bytes);
+    bool has_space = room_for_snapshot(c->dir, bytes);
 
-    if (!room && c->snapshot_retry_ms == 0)
+    if (!has_space && c->snapshot_retry_ms == 0)
         log_error("raft",
                   "no disk space for a snapshot in %s (%llu KiB left): the Raft log and memory use "
                   "will grow until you free some space there",
                   c->dir, (unsigned long long)(room_free(c->dir) >> 10));
-    return room;
+    return has_space;
 }
 
-void image_make(struct consensus *c, struct bytes *image)
+void snapshot_encode(struct consensus *c, struct bytes *image)
 {
     INVARIANT(apply_queue_is_empty(&c->backlog));
     image_begin(image);
@@ -78,8 +78,8 @@ void image_make(struct consensus *c, struct bytes *image)
     image_end(image, c->position);
 }
 
-static void image_give(struct consensus *c, const struct bytes *image, struct raft_buffer *bufs[],
-                       unsigned *n_bufs)
+static void copy_image_for_raft(struct consensus *c, const struct bytes *image,
+                                struct raft_buffer *bufs[], unsigned *n_bufs)
 {
     *bufs = raft_malloc(sizeof **bufs);
     void *copy = raft_malloc(image->len);
@@ -111,9 +111,9 @@ void snapshot_replace_if_unreadable(struct consensus *c)
     consensus_measure(c);
 }
 
-void snapshot_try_later(struct consensus *c)
+void snapshot_retry_later(struct consensus *c)
 {
-    put_off(c, NO_ROOM_MS);
+    postpone_snapshot(c, NO_SPACE_MS);
 }
 
 void snapshot_was_taken(struct consensus *c, size_t bytes, uint64_t position, uint64_t applied)
@@ -134,37 +134,37 @@ int snapshot_take(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigned *n_
     struct consensus *c = fsm->data;
     struct bytes image = BYTES_INIT;
 
-    if (!apply_queue_is_empty(&c->backlog) || !snapshot_disk_answers(c)) {
-        put_off(c, BACKLOG_MS);
+    if (!apply_queue_is_empty(&c->backlog) || !snapshot_disk_is_responsive(c)) {
+        postpone_snapshot(c, BACKLOG_MS);
         return RAFT_BUSY;
     }
-    if (!is_closed(c)) {
-        put_off(c, UNCLOSED_MS);
+    if (!check_segments_closed(c)) {
+        postpone_snapshot(c, UNCLOSED_MS);
         return RAFT_BUSY;
     }
-    bool is_large = image_is_large(c);
-    if (is_large && !snapshot_has_room(c, c->image_bytes)) {
-        put_off(c, NO_ROOM_MS);
+    bool is_large = snapshot_is_large(c);
+    if (is_large && !snapshot_has_disk_space(c, c->image_bytes)) {
+        postpone_snapshot(c, NO_SPACE_MS);
         return RAFT_NOSPACE;
     }
-    if (is_large && !image_is_prepared(c)) {
-        put_off(c, BACKLOG_MS);
+    if (is_large && !snapshot_prepare_fork(c)) {
+        postpone_snapshot(c, BACKLOG_MS);
         return RAFT_BUSY;
     }
     /* libraft reads this after it has asked for the state. */
     raft_set_snapshot_trailing(&c->raft, retention_trailing(&c->retention));
-    if (is_large && image_take(c)) {
+    if (is_large && snapshot_fork(c)) {
         *bufs = NULL;
         *n_bufs = 0;
         return 0;
     }
-    image_make(c, &image);
-    if (!snapshot_has_room(c, image.len)) {
-        put_off(c, NO_ROOM_MS);
+    snapshot_encode(c, &image);
+    if (!snapshot_has_disk_space(c, image.len)) {
+        postpone_snapshot(c, NO_SPACE_MS);
         bytes_release(&image);
         return RAFT_NOSPACE;
     }
-    image_give(c, &image, bufs, n_bufs);
+    copy_image_for_raft(c, &image, bufs, n_bufs);
     snapshot_was_taken(c, image.len, c->position, c->retention.bytes);
     bytes_release(&image);
     return 0;

@@ -26,7 +26,7 @@ enum { LARGE_BYTES = 1 << 20 }; /* Smaller snapshots take at most about 10 ms. *
 /* The next snapshot may be larger than the last one by all that was applied since. But most
  * commands replace something, and a fork copies the heap with the whole log in it. So a state that
  * was small is measured. */
-bool image_is_large(const struct consensus *c)
+bool snapshot_is_large(const struct consensus *c)
 {
     if (c->image_bytes + c->retention.bytes < LARGE_BYTES)
         return false;
@@ -42,14 +42,14 @@ struct image_prepare {
     struct fork_snapshot *forked;
 };
 
-static void prepare(uv_work_t *work)
+static void prepare_fork_memory(uv_work_t *work)
 {
     struct image_prepare *p = work->data;
 
     p->forked = fork_snapshot_prepare(2 * HEAP_BYTES_MAX);
 }
 
-static void prepared(uv_work_t *work, int status)
+static void on_fork_prepared(uv_work_t *work, int status)
 {
     struct image_prepare *p = work->data;
     struct consensus *c = p->consensus;
@@ -59,10 +59,10 @@ static void prepared(uv_work_t *work, int status)
     c->prepared = true;
     c->forked = p->forked;
     free(p);
-    consensus_unhold(c);
+    consensus_unref(c);
 }
 
-bool image_is_prepared(struct consensus *c)
+bool snapshot_prepare_fork(struct consensus *c)
 {
     if (c->prepared || c->preparing)
         return c->prepared;
@@ -70,15 +70,15 @@ bool image_is_prepared(struct consensus *c)
     p->consensus = c;
     p->work.data = p;
     c->preparing = true;
-    consensus_hold(c);
-    if (uv_queue_work(c->loop, &p->work, prepare, prepared) != 0)
+    consensus_ref(c);
+    if (uv_queue_work(c->loop, &p->work, prepare_fork_memory, on_fork_prepared) != 0)
         abort(); /* Fails only if it is given no function. */
     return false;
 }
 
 /* ------------------------------------------------------------------------ taken */
 
-struct image_take {
+struct snapshot_fork {
     uv_work_t work;
     struct consensus *consensus;
     struct fork_snapshot *forked;
@@ -91,51 +91,51 @@ struct image_take {
 
 static void write_image(struct bytes *out, void *data)
 {
-    image_make(data, out);
+    snapshot_encode(data, out);
 }
 
-static void take_wait(uv_work_t *work)
+static void wait_for_child(uv_work_t *work)
 {
-    struct image_take *t = work->data;
+    struct snapshot_fork *t = work->data;
 
     t->complete = fork_snapshot_wait(t->forked, &t->data, &t->len);
 }
 
-static void take_free(uv_work_t *work)
+static void free_child(uv_work_t *work)
 {
-    struct image_take *t = work->data;
+    struct snapshot_fork *t = work->data;
 
     fork_snapshot_free(t->forked);
 }
 
-static void take_freed(uv_work_t *work, int status)
+static void on_child_freed(uv_work_t *work, int status)
 {
-    struct image_take *t = work->data;
+    struct snapshot_fork *t = work->data;
     struct consensus *c = t->consensus;
 
     (void)status;
     free(t);
-    consensus_unhold(c);
+    consensus_unref(c);
 }
 
-static void take_release(void *data)
+static void free_child_in_thread(void *data)
 {
-    struct image_take *t = data;
+    struct snapshot_fork *t = data;
 
-    if (uv_queue_work(t->consensus->loop, &t->work, take_free, take_freed) != 0)
+    if (uv_queue_work(t->consensus->loop, &t->work, free_child, on_child_freed) != 0)
         abort(); /* Fails only if it is given no function. */
 }
 
-static void take_done(uv_work_t *work, int status)
+static void on_child_done(uv_work_t *work, int status)
 {
-    struct image_take *t = work->data;
+    struct snapshot_fork *t = work->data;
     struct consensus *c = t->consensus;
     struct raft_buffer image = {.base = (void *)t->data, .len = t->len};
 
     (void)status;
     c->taking = NULL;
     if (c->closing) { /* The guard cancels the snapshot. */
-        take_release(t);
+        free_child_in_thread(t);
         return;
     }
     if (t->complete && t->len > HEAP_BYTES_MAX) {
@@ -147,16 +147,16 @@ static void take_done(uv_work_t *work, int status)
     } else if (!t->complete)
         log_error("raft", "the process that was writing a snapshot died (out of memory?); the "
                           "snapshot will be retried later");
-    if (!t->complete || !snapshot_disk_answers(c) || !snapshot_has_room(c, t->len)) {
-        guard_give_image(c->guard, NULL, take_release, t);
-        snapshot_try_later(c);
+    if (!t->complete || !snapshot_disk_is_responsive(c) || !snapshot_has_disk_space(c, t->len)) {
+        guard_give_image(c->guard, NULL, free_child_in_thread, t);
+        snapshot_retry_later(c);
         return;
     }
     snapshot_was_taken(c, t->len, t->position, t->applied);
-    guard_give_image(c->guard, &image, take_release, t);
+    guard_give_image(c->guard, &image, free_child_in_thread, t);
 }
 
-bool image_take(struct consensus *c)
+bool snapshot_fork(struct consensus *c)
 {
     struct fork_snapshot *forked = c->forked;
 
@@ -170,19 +170,19 @@ bool image_take(struct consensus *c)
         fork_snapshot_free(forked);
         return false;
     }
-    struct image_take *t = xcalloc(1, sizeof *t);
-    *t = (struct image_take){
+    struct snapshot_fork *t = xcalloc(1, sizeof *t);
+    *t = (struct snapshot_fork){
         .consensus = c, .forked = forked, .position = c->position, .applied = c->retention.bytes};
     t->work.data = t;
     c->taking = t;
-    consensus_hold(c);
+    consensus_ref(c);
     guard_expect_image(c->guard);
-    if (uv_queue_work(c->loop, &t->work, take_wait, take_done) != 0)
+    if (uv_queue_work(c->loop, &t->work, wait_for_child, on_child_done) != 0)
         abort(); /* Fails only if it is given no function. */
     return true;
 }
 
-void image_cancel(struct consensus *c)
+void snapshot_cancel_fork(struct consensus *c)
 {
     if (c->taking != NULL)
         fork_snapshot_cancel(c->taking->forked);
@@ -193,7 +193,7 @@ void image_cancel(struct consensus *c)
 struct image_check {
     uv_work_t work;
     struct consensus *consensus;
-    struct raft_buffer image; /* Borrowed until guard_has_checked(). */
+    struct raft_buffer image; /* Borrowed until guard_on_snapshot_checked(). */
     bool intact;
 };
 
@@ -204,18 +204,18 @@ static void check_image(uv_work_t *work)
     k->intact = image_is_intact(k->image.base, k->image.len);
 }
 
-static void image_was_checked(uv_work_t *work, int status)
+static void on_image_checked(uv_work_t *work, int status)
 {
     struct image_check *k = work->data;
     struct consensus *c = k->consensus;
 
     (void)status;
-    guard_has_checked(c->guard, k->intact);
+    guard_on_snapshot_checked(c->guard, k->intact);
     free(k);
-    consensus_unhold(c);
+    consensus_unref(c);
 }
 
-bool image_checking(const struct raft_buffer *image, void *consensus)
+bool snapshot_verify_in_thread(const struct raft_buffer *image, void *consensus)
 {
     struct consensus *c = consensus;
 
@@ -224,8 +224,8 @@ bool image_checking(const struct raft_buffer *image, void *consensus)
     struct image_check *k = xcalloc(1, sizeof *k);
     *k = (struct image_check){.consensus = c, .image = *image};
     k->work.data = k;
-    consensus_hold(c);
-    if (uv_queue_work(c->loop, &k->work, check_image, image_was_checked) != 0)
+    consensus_ref(c);
+    if (uv_queue_work(c->loop, &k->work, check_image, on_image_checked) != 0)
         abort(); /* Fails only if it is given no function. */
     return true;
 }
@@ -250,7 +250,7 @@ static void read_image(uv_work_t *work)
         r->read = r->consensus->callbacks.read(state, len);
 }
 
-static void image_was_read(uv_work_t *work, int status)
+static void on_image_read(uv_work_t *work, int status)
 {
     struct image_read *r = work->data;
     struct consensus *c = r->consensus;
@@ -262,10 +262,10 @@ static void image_was_read(uv_work_t *work, int status)
     c->read_position = r->position;
     free(r);
     guard_has_read(c->guard);
-    consensus_unhold(c);
+    consensus_unref(c);
 }
 
-bool image_installing(const struct raft_buffer *image, void *consensus)
+bool snapshot_decode_in_thread(const struct raft_buffer *image, void *consensus)
 {
     struct consensus *c = consensus;
 
@@ -278,8 +278,8 @@ bool image_installing(const struct raft_buffer *image, void *consensus)
     struct image_read *r = xcalloc(1, sizeof *r);
     *r = (struct image_read){.consensus = c, .image = *image};
     r->work.data = r;
-    consensus_hold(c);
-    if (uv_queue_work(c->loop, &r->work, read_image, image_was_read) != 0)
+    consensus_ref(c);
+    if (uv_queue_work(c->loop, &r->work, read_image, on_image_read) != 0)
         abort(); /* Fails only if it is given no function. */
     return true;
 }

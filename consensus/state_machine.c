@@ -29,7 +29,7 @@ enum {
 };
 #endif
 
-static void apply_entry(struct consensus *c, const struct late_entry *e)
+static void apply_entry(struct consensus *c, const struct committed_entry *e)
 {
     struct batch_cursor cursor;
     struct batch_header h;
@@ -59,11 +59,11 @@ static void apply_entry(struct consensus *c, const struct late_entry *e)
         batch_applied(own);
 }
 
-void state_machine_go_on(struct consensus *c)
+void state_machine_apply_backlog(struct consensus *c)
 {
     c->turn_bytes = 0;
     while (!apply_queue_is_empty(&c->backlog) && c->turn_bytes < LATER_BYTES && !c->closing) {
-        struct late_entry e = apply_queue_take(&c->backlog);
+        struct committed_entry e = apply_queue_take(&c->backlog);
         apply_entry(c, &e);
     }
 }
@@ -71,7 +71,7 @@ void state_machine_go_on(struct consensus *c)
 static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **result)
 {
     struct consensus *c = fsm->data;
-    struct late_entry e = {buf->base, buf->len, arrived_ms(c)};
+    struct committed_entry e = {buf->base, buf->len, arrived_ms(c)};
 
     *result = NULL;
     if (!apply_queue_is_empty(&c->backlog) || (c->turn_bytes >= AT_ONCE_BYTES && !c->closing)) {
@@ -106,7 +106,7 @@ static int fsm_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
         if (code != 0)
             c->callbacks.fatal("this version cannot read the state in a snapshot", c->data);
     }
-    assert(apply_queue_is_empty(&c->backlog)); /* See image_installing(). */
+    assert(apply_queue_is_empty(&c->backlog)); /* See snapshot_decode_in_thread(). */
     proposals_give_up_late(c);
     c->position = position;
     c->image_bytes = buf->len;

@@ -6,7 +6,7 @@
 #include <netinet/in.h>
 #include <string.h>
 
-void reachable_default_device(FILE *table, char ret[IF_NAMESIZE])
+void local_default_route_device(FILE *table, char ret[IF_NAMESIZE])
 {
     unsigned best = UINT_MAX;
     char line[256];
@@ -26,7 +26,7 @@ void reachable_default_device(FILE *table, char ret[IF_NAMESIZE])
     }
 }
 
-static bool is_of_this_link(const struct sockaddr *a)
+static bool is_link_local(const struct sockaddr *a)
 {
     const struct sockaddr_in *four = (const void *)a;
     const struct sockaddr_in6 *six = (const void *)a;
@@ -35,14 +35,14 @@ static bool is_of_this_link(const struct sockaddr *a)
                                    : IN6_IS_ADDR_LINKLOCAL(&six->sin6_addr);
 }
 
-static bool take(const struct ifaddrs *i, int family, struct reachable *ret)
+static bool read_usable_address(const struct ifaddrs *i, int family, struct reachable *ret)
 {
-    const unsigned wanted = IFF_UP | IFF_RUNNING;
+    const unsigned required = IFF_UP | IFF_RUNNING;
     socklen_t len = family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
 
     *ret = (struct reachable){.device = ""};
     if (i->ifa_addr == NULL || i->ifa_addr->sa_family != family ||
-        (i->ifa_flags & (wanted | IFF_LOOPBACK)) != wanted || is_of_this_link(i->ifa_addr))
+        (i->ifa_flags & (required | IFF_LOOPBACK)) != required || is_link_local(i->ifa_addr))
         return false;
     snprintf(ret->device, sizeof ret->device, "%s", i->ifa_name);
     return getnameinfo(i->ifa_addr, len, ret->address.host, sizeof ret->address.host, NULL, 0,
@@ -52,13 +52,13 @@ static bool take(const struct ifaddrs *i, int family, struct reachable *ret)
 
 /* If `best` is set, add the addresses on the device of the default route. Otherwise add all other
  * addresses. */
-static unsigned add(const struct ifaddrs *all, int family, const char *default_device, bool best,
-                    struct reachable *ret, unsigned max)
+static unsigned add_addresses(const struct ifaddrs *all, int family, const char *default_device,
+                              bool best, struct reachable *ret, unsigned max)
 {
     unsigned count = 0;
 
     for (const struct ifaddrs *i = all; i != NULL && count < max; i = i->ifa_next) {
-        if (!take(i, family, &ret[count]))
+        if (!read_usable_address(i, family, &ret[count]))
             continue;
         ret[count].has_default_route = strcmp(ret[count].device, default_device) == 0;
         count += ret[count].has_default_route == best;
@@ -75,14 +75,14 @@ unsigned reachable_list(struct reachable *ret, unsigned max)
     unsigned count = 0;
 
     if (table != NULL) {
-        reachable_default_device(table, device);
+        local_default_route_device(table, device);
         fclose(table);
     }
     if (getifaddrs(&all) != 0)
         return 0;
     for (unsigned i = 0; i < 2 && count == 0; i++) {
-        count = add(all, families[i], device, true, ret, max);
-        count += add(all, families[i], device, false, ret + count, max - count);
+        count = add_addresses(all, families[i], device, true, ret, max);
+        count += add_addresses(all, families[i], device, false, ret + count, max - count);
     }
     freeifaddrs(all);
     return count;

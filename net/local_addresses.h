@@ -23,6 +23,6 @@ unsigned reachable_list(struct reachable *ret, unsigned max);
 
 /* Get the device of the best default route in `table`, or "" if there is none. `table` has the
  * format of /proc/net/route. */
-void reachable_default_device(FILE *table, char ret[IF_NAMESIZE]);
+void local_default_route_device(FILE *table, char ret[IF_NAMESIZE]);
 
 #endif

@@ -59,7 +59,7 @@ __attribute__((always_inline)) static inline struct head head_of(uint8_t byte)
 /* -------------------------------------------------------------------- scan */
 
 /* Count the items that must still come, each of at least one byte. */
-static uint64_t outstanding(const struct msgpack_scan *scan)
+static uint64_t count_pending_items(const struct msgpack_scan *scan)
 {
     uint64_t items = 0;
 
@@ -70,7 +70,7 @@ static uint64_t outstanding(const struct msgpack_scan *scan)
 
 /* Consume the header of the item at `scan->position`. All bytes of the header must have arrived.
  * Returns false if the object exceeds a limit. */
-static bool item_take(struct msgpack_scan *scan, struct head head, uint64_t *items)
+static bool scan_item_header(struct msgpack_scan *scan, struct head head, uint64_t *items)
 {
     if (scan->depth > 0) {
         scan->pending[scan->depth - 1]--;
@@ -97,7 +97,7 @@ static bool item_take(struct msgpack_scan *scan, struct head head, uint64_t *ite
 enum msgpack_scan_result msgpack_scan(struct msgpack_scan *scan, const uint8_t *data, size_t len,
                                       size_t len_max)
 {
-    uint64_t items = outstanding(scan);
+    uint64_t items = count_pending_items(scan);
 
     assert(scan->depth <= MSGPACK_DEPTH_MAX);
     while (scan->position == 0 || scan->depth > 0) {
@@ -112,7 +112,7 @@ enum msgpack_scan_result msgpack_scan(struct msgpack_scan *scan, const uint8_t *
             return MSGPACK_SCAN_MORE;
         if (head.width > 0)
             head.count = big_endian(data + scan->position + 1, head.width);
-        if (!item_take(scan, head, &items))
+        if (!scan_item_header(scan, head, &items))
             return MSGPACK_SCAN_BAD;
         /* Refuse an object that is too large as soon as its headers announce it, not
          * when it has arrived. */
@@ -133,7 +133,7 @@ struct decoder {
     struct arena *arena;
 };
 
-static bool claim(struct decoder *d, uint64_t bytes)
+static bool reserve_input(struct decoder *d, uint64_t bytes)
 {
     if (bytes > d->spare)
         return false;
@@ -200,7 +200,7 @@ static bool container_read(struct decoder *d, struct head head, unsigned depth, 
 {
     uint64_t count = head.kind == HEAD_MAP ? 2 * head.count : head.count;
 
-    if (depth == MSGPACK_DEPTH_MAX || !claim(d, count))
+    if (depth == MSGPACK_DEPTH_MAX || !reserve_input(d, count))
         return false;
     void *items = count > 0 ? arena_alloc(d->arena, count * sizeof(struct value)) : NULL;
     if (head.kind == HEAD_MAP)
@@ -217,7 +217,7 @@ static bool items_read(struct decoder *d, struct value *items, uint64_t count, u
         uint8_t first = *d->at++;
         struct head head = head_of(first);
 
-        if (head.kind == HEAD_BAD || !claim(d, head.width))
+        if (head.kind == HEAD_BAD || !reserve_input(d, head.width))
             return false;
         if (head.width > 0)
             head.count = big_endian(d->at, head.width);
@@ -227,7 +227,7 @@ static bool items_read(struct decoder *d, struct value *items, uint64_t count, u
                 return false;
             continue;
         }
-        if (!claim(d, head.count))
+        if (!reserve_input(d, head.count))
             return false;
         items[i] = plain_value(d, first, (uint32_t)head.count);
         d->at += head.count;
@@ -241,7 +241,7 @@ uint32_t msgpack_read(const void *data, size_t len, struct arena *a, const struc
     bool was_empty = a->chunks == NULL;
     struct value root;
 
-    if (!claim(&d, 1) || !items_read(&d, &root, 1, 0) || d.spare != 0) {
+    if (!reserve_input(&d, 1) || !items_read(&d, &root, 1, 0) || d.spare != 0) {
         if (was_empty)
             arena_release(a); /* The caller has nothing to release. */
         return ERROR_INVALID_DATA;

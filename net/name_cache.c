@@ -48,7 +48,7 @@ static struct name *name_find(const char *host)
 }
 
 /* Find or add a name. A full cache forgets the one that was not needed for longest. */
-static struct name *name_take(const char *host)
+static struct name *name_find_or_add(const char *host)
 {
     struct name *n = name_find(host);
 
@@ -109,7 +109,7 @@ void name_cache_recall(const char *dir, bool writes)
     snprintf(cache.path, sizeof cache.path, "%s/names", dir);
     FILE *file = fopen(cache.path, "re");
     while (file != NULL && fscanf(file, "%63s %255s", address, host) == 2) {
-        struct name *n = is_literal(address) ? name_take(host) : NULL;
+        struct name *n = is_literal(address) ? name_find_or_add(host) : NULL;
 
         if (n != NULL)
             addresses_add(&n->known, address);
@@ -121,14 +121,14 @@ void name_cache_recall(const char *dir, bool writes)
     cache.is_recalled = true;
 }
 
-bool name_cache_is_recalled(void)
+bool name_cache_is_loaded(void)
 {
     return cache.is_recalled;
 }
 
 /* Called with the lock. One thread writes at a time, and also what others change meanwhile. After a
  * failure the next look-up tries again. */
-static void save(void)
+static void save_cache(void)
 {
     const struct file_options options = {.suffix = ".new", .durability = FILE_SYNC_DIRECTORY};
 
@@ -153,7 +153,7 @@ static void save(void)
 
 /* Container engines drop the name of a stopped container, and give its address to another one.
  * EAI_NONAME alone proves nothing: with some NSS modules it also stands for a dead name server. */
-static bool has_new_owner(const struct name *gone)
+static bool is_address_reassigned(const struct name *gone)
 {
     for (const struct name *n = cache.names; n < cache.names + cache.count; n++)
         if (n->is_confirmed && addresses_have(&n->known, gone->known.items[0]))
@@ -161,7 +161,7 @@ static bool has_new_owner(const struct name *gone)
     return false;
 }
 
-static void *look_up(void *data)
+static void *resolver_thread(void *data)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
     struct addresses found = {0};
@@ -179,12 +179,12 @@ static void *look_up(void *data)
     pthread_mutex_lock(&cache.lock);
     n->is_asked = false;
     n->is_confirmed = found.count > 0;
-    if ((n->is_confirmed || (rc == EAI_NONAME && has_new_owner(n))) &&
+    if ((n->is_confirmed || (rc == EAI_NONAME && is_address_reassigned(n))) &&
         !addresses_equal(&n->known, &found)) {
         n->known = found;
         cache.is_unsaved = true;
     }
-    save();
+    save_cache();
     pthread_mutex_unlock(&cache.lock);
     return NULL;
 }
@@ -196,11 +196,11 @@ void name_cache_refresh(const char *host)
     if (is_literal(host))
         return;
     pthread_mutex_lock(&cache.lock);
-    struct name *n = name_take(host);
+    struct name *n = name_find_or_add(host);
     if (n != NULL && !n->is_asked &&
         (!n->is_confirmed || cache.is_unsaved || now_ms >= n->asked_ms + FRESH_MS)) {
         n->asked_ms = now_ms;
-        n->is_asked = resolve_start_thread(look_up, n);
+        n->is_asked = resolve_start_thread(resolver_thread, n);
     }
     pthread_mutex_unlock(&cache.lock);
 }

@@ -19,7 +19,7 @@ enum { NAME_CACHE_POLL_MS = 5 };
 /* Load DIR/names, and have resolve() use the cache from now on. With `writes`, keep the file up to
  * date. Call it before any other function. */
 void name_cache_recall(const char *dir, bool writes);
-bool name_cache_is_recalled(void);
+bool name_cache_is_loaded(void);
 
 /* Begin to look `host` up, unless it is a literal, or that is under way or has just succeeded. */
 void name_cache_refresh(const char *host);

@@ -128,7 +128,7 @@ const char *resolve(const char *host, uint16_t port, unsigned timeout_ms, struct
         *ret = literal;
         return NULL;
     }
-    if (name_cache_is_recalled())
+    if (name_cache_is_loaded())
         return resolve_cached(host, port, timeout_ms, ret);
     l = lookup_new(host, port);
     if (!resolve_start_thread(lookup_run, l)) {

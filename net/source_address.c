@@ -15,7 +15,7 @@ static bool address_from(const struct sockaddr *name, socklen_t len, struct addr
 
 /* Get the address from which this machine sends to `to`. Connecting a datagram socket chooses that
  * address, and sends nothing. */
-static bool facing_one(const struct addrinfo *to, struct address *ret)
+static bool source_address_toward(const struct addrinfo *to, struct address *ret)
 {
     struct sockaddr_storage own;
     socklen_t len = sizeof own;
@@ -38,7 +38,7 @@ bool source_address_find(const struct address *other, unsigned timeout_ms, struc
     if (resolve(other->host, other->port, timeout_ms, &list) != NULL)
         return false;
     for (const struct addrinfo *to = list; !found && to != NULL; to = to->ai_next)
-        found = facing_one(to, ret);
+        found = source_address_toward(to, ret);
     freeaddrinfo(list);
     return found;
 }

@@ -70,10 +70,10 @@ static void open_founding(struct daemon *d)
                                            .peers = d->peers,
                                            .self = d->self,
                                            .founders = d->joined.founders,
-                                           .expelled = daemon_on_expelled,
+                                           .expelled = daemon_on_evicted,
                                            .data = d};
 
-    d->founding = bootstrap_keys_open(&config);
+    d->bootstrap_keys = bootstrap_keys_open(&config);
 }
 
 static void open_core(struct daemon *d)
@@ -83,7 +83,7 @@ static void open_core(struct daemon *d)
     struct peers_config peers = {.loop = &d->loop,
                                  .keyring = d->keyring,
                                  .cluster = d->config->cluster_given,
-                                 .disk = data_dir_disk(d->folder),
+                                 .disk = data_dir_disk(d->data_dir),
                                  .address = config_self(d->config)->address,
                                  .id = d->self,
                                  .level_max = d->config->functional_level,
@@ -96,13 +96,13 @@ static void open_core(struct daemon *d)
                                  .data = d};
     struct pulse_config pulse = {.loop = &d->loop,
                                  .config = d->config,
-                                 .disk = data_dir_disk(d->folder),
+                                 .disk = data_dir_disk(d->data_dir),
                                  .keyring = d->keyring,
                                  .data = d};
     struct rollback_config marks = {.loop = &d->loop,
                                     .store = d->mark_store,
                                     .self = d->self,
-                                    .disk = data_dir_disk(d->folder),
+                                    .disk = data_dir_disk(d->data_dir),
                                     .address = config_self(d->config)->address,
                                     .election_ms = t->election_ms,
                                     .salvaged = d->recovery.salvaged,
@@ -115,8 +115,8 @@ static void open_core(struct daemon *d)
         machine_id_read(d->config->data_dir, &pulse.place);
 
     daemon_set_peers_callbacks(&peers);
-    daemon_hear_marks(&marks);
-    daemon_hear_pulse(&pulse);
+    daemon_set_rollback_callbacks(&marks);
+    daemon_set_pulse_callbacks(&pulse);
 
     d->replica = replica_new(d->config->node, d->self, &listener);
     recall_names(d);
@@ -125,7 +125,7 @@ static void open_core(struct daemon *d)
     d->peers = peers_open(&peers);
     open_founding(d);
     marks.peers = d->peers;
-    d->marks = rollback_open(&marks);
+    d->rollback = rollback_open(&marks);
     d->executor = executor_new(&d->loop, d->replica, d->relay, d->self);
     d->members = members_open(&d->loop, d->config, d->replica, d->relay);
     d->key_announcer = key_announcer_open(&d->loop, d->keyring, d->replica, d->relay);
@@ -135,18 +135,18 @@ static void open_core(struct daemon *d)
     pulse.relay = d->relay;
     pulse.metrics = d->metrics;
     d->pulse = pulse_open(&pulse);
-    d->exposure = self_report_open(&d->loop, d->replica, d->peers, d->self);
-    members_set_reports(d->members, d->exposure);
+    d->self_report = self_report_open(&d->loop, d->replica, d->peers, d->self);
+    members_set_reports(d->members, d->self_report);
     d->standby = standby_open(
         &(struct standby_config){&d->loop, d->config, d->replica, d->relay, d->peers, d->self});
     d->resets = resets_open(&(struct resets_config){&d->loop, d->config->data_dir, d->replica,
                                                     d->peers, d->executor, d->self});
-    d->catalog = type_report_open(&d->loop, d->replica, d->relay, d->self);
+    d->type_report = type_report_open(&d->loop, d->replica, d->relay, d->self);
     d->interface_report = interface_report_open(&d->loop, d->replica, d->relay, d->self,
                                                 daemon_local_address(d, (char[300]){0}));
     d->fence = fence_open(&d->loop, d->replica, d->relay, d->pulse, d->members, d->self);
     d->witness_host = witness_host_open(
-        &(struct witness_host_config){&d->loop, d->config, d->replica, d->exposure, d->pulse,
+        &(struct witness_host_config){&d->loop, d->config, d->replica, d->self_report, d->pulse,
                                       d->self, interface_report_neighbours(d->interface_report)});
 }
 
@@ -160,11 +160,11 @@ static uint32_t open_consensus(struct daemon *d, char **ret_why)
         if (c->peers[i].id != 0) /* A peer without an id is not one of the first servers. */
             servers[count++] =
                 (struct consensus_server){c->peers[i].id, c->peers[i].address, c->peers[i].role};
-    struct consensus_config config = {.dir = data_dir_raft_dir(d->folder),
+    struct consensus_config config = {.dir = data_dir_raft_dir(d->data_dir),
                                       .cluster = c->cluster_given,
                                       .id = d->self,
                                       .address = config_self(c)->address,
-                                      .disk = data_dir_disk(d->folder),
+                                      .disk = data_dir_disk(d->data_dir),
                                       .epoch = d->recovery.epoch,
                                       .founders = d->joined.founders,
                                       .alone = d->recovery.pending,
@@ -214,36 +214,36 @@ static uint32_t open_api(struct daemon *d, char **ret_why)
                                 .has_other_addresses =
                                     address_book_next(d->address_book, d->self - 1) == d->self,
                                 .cluster = d->config->cluster_given,
-                                .disk = data_dir_disk(d->folder),
-                                .raft_dir = data_dir_raft_dir(d->folder),
+                                .disk = data_dir_disk(d->data_dir),
+                                .raft_dir = data_dir_raft_dir(d->data_dir),
                                 .self = d->self,
                                 .epoch = d->recovery.epoch,
                                 .founders = d->joined.founders,
                                 .lease_ms = d->config->timing.lease_ms,
                                 .file = d->config,
-                                .gap = &d->gap,
+                                .gap = &d->loop_latency,
                                 .metrics = d->metrics,
-                                .aio_room = &d->aio_room,
+                                .aio_room = &d->aio_limit,
                                 .keyring = d->keyring,
                                 .replica = d->replica,
                                 .credential = &d->credential,
-                                .founding = d->founding,
+                                .founding = d->bootstrap_keys,
                                 .peers = d->peers,
-                                .marks = d->marks,
+                                .marks = d->rollback,
                                 .witness_host = d->witness_host,
                                 .witness = config_self(d->config)->witness,
                                 .relay = d->relay,
                                 .pulse = d->pulse,
                                 .executor = d->executor,
                                 .fence = d->fence,
-                                .exposure = d->exposure,
+                                .exposure = d->self_report,
                                 .standby = d->standby,
                                 .resets = d->resets,
-                                .catalog = d->catalog,
+                                .catalog = d->type_report,
                                 .calls = &node_calls,
                                 .refuse_peer = daemon_refuse_peer,
                                 .recover = on_recover,
-                                .learn = daemon_learn,
+                                .learn = daemon_learn_address,
                                 .majority_ends = daemon_on_majority_ends,
                                 .data = d};
 
@@ -295,7 +295,7 @@ static void open_signals(struct daemon *d)
     d->sigint.data = d;
     uv_signal_start(&d->sigterm, on_signal, SIGTERM);
     uv_signal_start(&d->sigint, on_signal, SIGINT);
-    hangup_open(d);
+    sighup_start(d);
 }
 
 /* --------------------------------------------------------------------- closing */
@@ -315,15 +315,15 @@ void daemon_close(struct daemon *d)
         stop_marker_set(d->config->socket,
                         self != NULL && self->paused ? STOP_MARKER_PAUSED : STOP_MARKER_STOPPED);
     keyring_watch(d->keyring, NULL, NULL);
-    loop_latency_close(&d->gap);
-    aio_limit_close(&d->aio_room);
+    loop_latency_close(&d->loop_latency);
+    aio_limit_close(&d->aio_limit);
     fence_close(d->fence); /* Before api_close(): fence_close() answers pending requests. */
     witness_host_close(d->witness_host);
     paths_close(d->paths);
     api_close(d->api);
     standby_close(d->standby);
     resets_close(d->resets);
-    type_report_close(d->catalog);
+    type_report_close(d->type_report);
     interface_report_close(d->interface_report);
     pulse_close(d->pulse);
     members_close(d->members);
@@ -333,9 +333,9 @@ void daemon_close(struct daemon *d)
     dir_keeper_close(d->dir_keeper);
     executor_close(d->executor);
     relay_close(d->relay);
-    self_report_close(d->exposure);
-    rollback_close(d->marks);
-    bootstrap_keys_close(d->founding);
+    self_report_close(d->self_report);
+    rollback_close(d->rollback);
+    bootstrap_keys_close(d->bootstrap_keys);
     peers_close(d->peers);
     if (d->monitor != NULL)
         monitor_close(d->monitor);
@@ -343,7 +343,7 @@ void daemon_close(struct daemon *d)
     uv_close((uv_handle_t *)&d->recover_exit, NULL);
     uv_close((uv_handle_t *)&d->sigterm, NULL);
     uv_close((uv_handle_t *)&d->sigint, NULL);
-    hangup_close(d);
+    sighup_stop(d);
     consensus_close(d->consensus, on_consensus_closed, d);
 }
 
@@ -355,9 +355,9 @@ static void free_all(struct daemon *d)
     witness_host_free(d->witness_host);
     standby_free(d->standby);
     resets_free(d->resets);
-    type_report_free(d->catalog);
+    type_report_free(d->type_report);
     interface_report_free(d->interface_report);
-    self_report_free(d->exposure);
+    self_report_free(d->self_report);
     pulse_free(d->pulse);
     members_free(d->members);
     key_announcer_free(d->key_announcer);
@@ -365,9 +365,9 @@ static void free_all(struct daemon *d)
     log_keeper_free(d->log_keeper);
     executor_free(d->executor);
     relay_free(d->relay);
-    rollback_free(d->marks);
+    rollback_free(d->rollback);
     mark_store_close(d->mark_store);
-    bootstrap_keys_free(d->founding);
+    bootstrap_keys_free(d->bootstrap_keys);
     peers_free(d->peers);
     paths_free(d->paths);
     address_book_close(d->address_book);
@@ -375,7 +375,7 @@ static void free_all(struct daemon *d)
     keyring_free(d->keyring);
     stop_free(d->stop);
     metrics_free(d->metrics);
-    data_dir_close(d->folder);
+    data_dir_close(d->data_dir);
 }
 
 /* ------------------------------------------------------------------------ run */
@@ -394,7 +394,7 @@ static void start_failed(const struct daemon *d, uint32_t code, const char *why)
     fprintf(stderr, "holdfastd: cannot start: %s\n", text);
     fflush(stderr);
     /* Tell the other nodes, unless another daemon runs on this folder already. */
-    if (d->folder != NULL || !farewell_daemon_runs(config))
+    if (d->data_dir != NULL || !farewell_daemon_runs(config))
         farewell_tell_trouble(config, "its daemon cannot start", text);
     if (code == ERROR_FILE_CORRUPT)
         log_exit(EXIT_UNUSABLE);
@@ -412,9 +412,9 @@ void daemon_start(struct daemon *d, struct config *config)
     char *why = NULL;
 
     *d = (struct daemon){.config = config};
-    uint32_t code = daemon_recall_addresses(d, config, &why);
+    uint32_t code = daemon_load_addresses(d, config, &why);
     if (code == 0)
-        code = data_dir_open(config->data_dir, &d->folder, &why);
+        code = data_dir_open(config->data_dir, &d->data_dir, &why);
     if (code == 0)
         code = peer_ids_recall(config, &why);
     if (code == 0)
@@ -424,27 +424,27 @@ void daemon_start(struct daemon *d, struct config *config)
     if (code == 0)
         code = credential_of_file(config, &d->credential, &why);
     if (code == 0)
-        code = own_id_find(config, d->folder, &(struct own_keys){&d->credential, d->keyring},
+        code = own_id_find(config, d->data_dir, &(struct own_keys){&d->credential, d->keyring},
                            &d->joined, &why);
     if (code == 0)
-        code =
-            recovery_open(config->data_dir, d->folder, config->timing.lease_ms, &d->recovery, &why);
+        code = recovery_open(config->data_dir, d->data_dir, config->timing.lease_ms, &d->recovery,
+                             &why);
     if (code == 0)
         code = mark_store_open(config->data_dir, config_self(config)->id, &d->mark_store, &why);
     if (code != 0)
         start_failed(d, code, why);
     d->self = config_self(config)->id;
-    divergence_retry_open(&d->doubt, config->data_dir);
+    divergence_retry_open(&d->divergence_retry, config->data_dir);
     uv_loop_init(&d->loop);
-    loop_latency_open(&d->gap, &d->loop);
-    aio_limit_open(&d->aio_room, &d->loop);
+    loop_latency_open(&d->loop_latency, &d->loop);
+    aio_limit_open(&d->aio_limit, &d->loop);
     uv_timer_init(&d->loop, &d->monitor_retry);
     d->monitor_retry.data = d;
     uv_timer_init(&d->loop, &d->recover_exit);
     keyring_start(d->keyring, &d->loop);
     d->metrics = metrics_new(d->self);
     open_core(d);
-    daemon_recall_lost(d);
+    daemon_load_lost_starts(d);
     code = open_api(d, &why);
     if (code == 0)
         code = recovery_begin(&d->recovery, &why);
@@ -455,25 +455,25 @@ void daemon_start(struct daemon *d, struct config *config)
     daemon_open_paths(d);
     own_id_note_log(config);
     d->dir_keeper =
-        dir_keeper_open(&d->loop, config->data_dir, d->folder, d->mark_store, d->keyring);
+        dir_keeper_open(&d->loop, config->data_dir, d->data_dir, d->mark_store, d->keyring);
     relay_start(d->relay, d->consensus, d->peers);
     pulse_start(d->pulse, d->consensus, d->peers);
     members_start(d->members, d->consensus, d->peers);
     key_announcer_start(d->key_announcer, d->consensus, d->peers);
-    space_start(d->space, d->consensus, d->exposure);
+    space_start(d->space, d->consensus, d->self_report);
     relay_set_space(d->relay, d->space);
     fence_start(d->fence, d->consensus);
     witness_host_start(d->witness_host, d->consensus);
     api_start(d->api, d->consensus);
     stop_marker_set(config->socket, STOP_MARKER_NONE);
-    keyring_watch(d->keyring, daemon_on_keys, d);
-    daemon_on_keys(d);
+    keyring_watch(d->keyring, daemon_on_keys_changed, d);
+    daemon_on_keys_changed(d);
     open_signals(d);
     if (!daemon_is_disk_witness(d))
         open_monitor(d);
-    rollback_start(d->marks, d->consensus);
+    rollback_start(d->rollback, d->consensus);
     if (daemon_is_disk_witness(d))
-        daemon_on_lost(d); /* It has no monitor whose incarnation it could resume. */
+        daemon_on_incarnation_lost(d); /* It has no monitor whose incarnation it could resume. */
     if (config->profile_unused)
         log_warn("daemon", "profile = %s has no effect: [timing] overrides all its values",
                  config->profile);
@@ -482,7 +482,7 @@ void daemon_start(struct daemon *d, struct config *config)
     /* Report ready now that calls are answered, and do not wait for a quorum: otherwise the start
      * of the first of three nodes would wait for the second. */
     notify_state("READY=1");
-    daemon_tell_status(d);
+    daemon_notify_status(d);
 }
 
 void daemon_finish(struct daemon *d)

@@ -62,7 +62,7 @@ struct daemon {
     uv_loop_t loop;
     const struct config *config;
     uint32_t self;
-    struct data_dir *folder;
+    struct data_dir *data_dir;
     struct dir_keeper *dir_keeper;
     struct keyring *keyring;
     struct key_announcer *key_announcer;
@@ -72,7 +72,7 @@ struct daemon {
     struct address_book *address_book;
     struct paths *paths;
     struct mark_store *mark_store;
-    struct rollback *marks;
+    struct rollback *rollback;
     struct pulse *pulse;
     struct members *members;
     struct witness_host *witness_host;
@@ -80,7 +80,7 @@ struct daemon {
     struct space *space;
     struct log_keeper *log_keeper;
     struct credential credential;
-    struct bootstrap_keys *founding;
+    struct bootstrap_keys *bootstrap_keys;
     struct joined joined;
     struct {
         uint32_t id;
@@ -88,22 +88,23 @@ struct daemon {
     } known_by[NODES_MAX];   /* Callers that named this node's data folder, at id % NODES_MAX. */
     struct node_label label; /* Last result of daemon_label_of(). */
     struct recovery recovery;
-    struct divergence_retry doubt;
-    struct loop_latency gap;
-    struct aio_limit aio_room;
+    struct divergence_retry divergence_retry;
+    struct loop_latency loop_latency;
+    struct aio_limit aio_limit;
     struct executor *executor;
     struct fence *fence;
-    struct self_report *exposure;
+    struct self_report *self_report;
     struct resets *resets;
     struct standby *standby;
-    struct type_report *catalog;
+    struct type_report *type_report;
     struct interface_report *interface_report;
     struct consensus *consensus;
     struct api *api;
     struct monitor *monitor;
     struct stop *stop;      /* Orderly stop under way, or NULL. */
     enum daemon_state state;
-    uint64_t lapse_told_ms; /* When the monitor last reported a lease that had ended; 0: never. */
+    uint64_t
+        expiry_reported_ms; /* When the monitor last reported a lease that had ended; 0: never. */
     bool stranded;          /* The monitor died, and what it ran may go on until a reset. */
     uint64_t incarnation;
     uint64_t lease_asked_ms, lease_deadline_ms;

@@ -8,7 +8,7 @@
 #include "node/membership/rejoin_advice.h"
 
 /* Stop this node permanently: nothing may run here any more. Peers need not be notified. */
-static void end_for_good(struct daemon *d, const char *message)
+static void stop_permanently(struct daemon *d, const char *message)
 {
     char *text = remedy_for_lost_data(message, d->config);
 
@@ -16,7 +16,7 @@ static void end_for_good(struct daemon *d, const char *message)
               d->config->data_dir, text);
     fprintf(stderr, "holdfastd: %s must not be used: %s\n", d->config->data_dir, text);
     free(text);
-    data_dir_condemn(d->folder, message);
+    data_dir_condemn(d->data_dir, message);
     d->exit_status = EXIT_UNUSABLE;
     pulse_stop(d->pulse);
     d->incarnation = 0;
@@ -25,19 +25,19 @@ static void end_for_good(struct daemon *d, const char *message)
     d->stop = stop_begin(d);
 }
 
-void daemon_on_expelled(const char *message, void *data)
+void daemon_on_evicted(const char *message, void *data)
 {
     struct daemon *d = data;
 
     if (d->stop != NULL || d->state == DAEMON_OPENING)
         return;
-    end_for_good(d, message);
+    stop_permanently(d, message);
 }
 
-void daemon_on_forgotten(const char *message, void *data)
+void daemon_on_rolled_back(const char *message, void *data)
 {
     struct daemon *d = data;
 
     if (d->stop == NULL)
-        end_for_good(d, message);
+        stop_permanently(d, message);
 }

@@ -23,7 +23,7 @@
 /* Get the end of the lease as the monitor must know it. While a virtual machine is paused its clock
  * stands still (base/os/vm_pause.h), so the lease expires earlier on that clock. The monitor
  * subtracts the pauses since it became ready; this function subtracts the earlier pauses. */
-static uint64_t lease_end(const struct daemon *d)
+static uint64_t monitor_deadline_ms(const struct daemon *d)
 {
     enum { LONG_PAST_MS = 1 };
     uint64_t paused_ms = d->lease_asked_ms > d->monitor_ready_ms ? 0 : pulse_paused_ms(d->pulse);
@@ -34,10 +34,10 @@ static uint64_t lease_end(const struct daemon *d)
 /* Give the monitor the lease. A monitor without a deadline enforces none, so always give it one.
  * Until a renewal of this process has been accepted, the deadline is long past. A monitor that
  * holds a later deadline for this incarnation keeps its own, and a new monitor starts nothing. */
-static void give_lease(struct daemon *d)
+static void send_lease_to_monitor(struct daemon *d)
 {
     if (d->monitor != NULL && d->incarnation != 0)
-        monitor_set_lease(d->monitor, d->incarnation, d->lease_asked_ms, lease_end(d));
+        monitor_set_lease(d->monitor, d->incarnation, d->lease_asked_ms, monitor_deadline_ms(d));
 }
 
 /* Set the trouble of `kind` to as much of `text` as the other nodes accept. Takes `text`. */
@@ -48,12 +48,12 @@ static void set_trouble(struct daemon *d, enum trouble_kind kind, char *text)
     while (!utf8_is_valid(text, len))
         len--;
     text[len] = '\0';
-    self_report_set_trouble(d->exposure, kind, text);
+    self_report_set_trouble(d->self_report, kind, text);
     free(text);
 }
 
 /* Get the words for resources that run elsewhere while they have not stopped here; to free. */
-static char *doubled_text(const struct daemon *d)
+static char *describe_double_run(const struct daemon *d)
 {
     unsigned count;
     const struct resource *r = executor_doubled(d->executor, &count);
@@ -66,7 +66,7 @@ static char *doubled_text(const struct daemon *d)
                      count > 1 ? ", and so may others" : "");
 }
 
-void daemon_tell_of_obstacle(struct daemon *d)
+void daemon_report_stop_obstacle(struct daemon *d)
 {
     uint64_t id;
     char *doubled;
@@ -74,11 +74,11 @@ void daemon_tell_of_obstacle(struct daemon *d)
     const struct resource *r;
 
     if (obstacle == NULL) {
-        self_report_set_trouble(d->exposure, TROUBLE_ENDING, NULL);
+        self_report_set_trouble(d->self_report, TROUBLE_ENDING, NULL);
         return;
     }
     r = cluster_resource(replica_cluster(d->replica), id);
-    doubled = doubled_text(d);
+    doubled = describe_double_run(d);
     set_trouble(d, TROUBLE_ENDING,
                 xasprintf("%sthe node rejoins once it has stopped resource %s; read the resource's "
                           "log there and fix the cause, or reboot the node. The stop %s",
@@ -89,7 +89,7 @@ void daemon_tell_of_obstacle(struct daemon *d)
 /* Join again after this node was down, once nothing of its old incarnation runs any more. */
 static void join_when_idle(struct daemon *d)
 {
-    daemon_tell_of_obstacle(d);
+    daemon_report_stop_obstacle(d);
     if (d->state != DAEMON_DOWN || d->stop != NULL || !executor_runs_nothing_leased(d->executor) ||
         (!daemon_is_disk_witness(d) && !monitor_is_ready(d->monitor)))
         return;
@@ -99,7 +99,7 @@ static void join_when_idle(struct daemon *d)
 }
 
 /* Count and log suspensions. `before` resources were suspended until the monitor's last word. */
-static void follow_suspension(const struct daemon *d, unsigned before)
+static void report_suspensions(const struct daemon *d, unsigned before)
 {
     unsigned count = executor_suspended(d->executor);
 
@@ -117,14 +117,14 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
     struct daemon *d = data;
 
     log_info("monitor", "monitor ready with %u resource%s", count, plural_s(count));
-    self_report_set(d->exposure, supervisor_ends_container() ? "" : monitor_exposed(d->monitor),
+    self_report_set(d->self_report, supervisor_ends_container() ? "" : monitor_exposed(d->monitor),
                     monitor_is_old(d->monitor));
-    self_report_set_trouble(d->exposure, TROUBLE_MONITOR, NULL);
-    type_report_on_monitor(d->catalog, monitor_runs_drivers(d->monitor));
+    self_report_set_trouble(d->self_report, TROUBLE_MONITOR, NULL);
+    type_report_on_monitor(d->type_report, monitor_runs_drivers(d->monitor));
     d->monitor_ready_ms = clock_boot_ms();
-    give_lease(d); /* The monitor needs it before any order. */
+    send_lease_to_monitor(d); /* The monitor needs it before any order. */
     executor_on_ready(d->executor, d->monitor, resources, count);
-    follow_suspension(d, 0);
+    report_suspensions(d, 0);
     if (d->stop != NULL)
         daemon_give_up_starts(d);
     if (d->incarnation == 0 && d->state != DAEMON_JOINING && d->state != DAEMON_DOWN) {
@@ -145,31 +145,31 @@ static void log_lease_expiry(struct daemon *d)
     enum { SAME_MS = 10000 };
     uint64_t now_ms = clock_boot_ms();
 
-    if (d->lapse_told_ms == 0 || now_ms - d->lapse_told_ms > SAME_MS)
+    if (d->expiry_reported_ms == 0 || now_ms - d->expiry_reported_ms > SAME_MS)
         log_error("monitor",
                   "this node's lease has run out: quorum is lost, or this node is cut off. Its "
                   "services are killed, and restarted when the cluster allows it");
-    d->lapse_told_ms = now_ms;
+    d->expiry_reported_ms = now_ms;
 }
 
 static void on_monitor_changed(const struct monitor_resource *resource, void *data)
 {
     struct daemon *d = data;
 
-    loop_latency_note(&d->gap, "handling monitor messages");
+    loop_latency_note(&d->loop_latency, "handling monitor messages");
     if (resource->state == MONITOR_FAILED && resource->code == ERROR_CLUSTER_NODE_DOWN)
         log_lease_expiry(d);
     unsigned suspended = executor_suspended(d->executor);
 
     executor_set_lapse(d->executor, metrics_suspension_cause(d->metrics));
     executor_on_changed(d->executor, resource);
-    follow_suspension(d, suspended);
+    report_suspensions(d, suspended);
     join_when_idle(d);
     if (d->stop != NULL)
         stop_on_progress(d->stop);
 }
 
-static void write_lost(const struct daemon *d)
+static void save_lost_starts(const struct daemon *d)
 {
     char text[24];
 
@@ -184,10 +184,10 @@ static void write_lost(const struct daemon *d)
 void daemon_give_up_starts(struct daemon *d)
 {
     if (executor_give_up_starts(d->executor))
-        write_lost(d);
+        save_lost_starts(d);
 }
 
-void daemon_recall_lost(struct daemon *d)
+void daemon_load_lost_starts(struct daemon *d)
 {
     char *text = small_file_read(d->config->data_dir, LOST_FILE);
 
@@ -216,7 +216,7 @@ static void on_monitor_gone(void *data)
     /* Write the file before the next monitor starts. If this daemon then dies, its successor finds
      * that monitor, and learns only from the file that there was an earlier monitor. Only a reboot
      * can lose the file, and a reboot also ends this node's incarnation. */
-    write_lost(d);
+    save_lost_starts(d);
     if (ran && monitor_was_killed(d))
         pulse_on_crash(d->pulse);
 }
@@ -258,7 +258,8 @@ const struct monitor_callbacks daemon_monitor_callbacks = {.ready = on_monitor_r
 
 /* ---------------------------------------------------------------------- pulse */
 
-static void on_lease(uint64_t incarnation, uint64_t asked_ms, uint64_t deadline_ms, void *data)
+static void on_lease_renewed(uint64_t incarnation, uint64_t asked_ms, uint64_t deadline_ms,
+                             void *data)
 {
     struct daemon *d = data;
 
@@ -268,7 +269,7 @@ static void on_lease(uint64_t incarnation, uint64_t asked_ms, uint64_t deadline_
     d->lease_asked_ms = asked_ms;
     d->lease_deadline_ms = deadline_ms;
     if (d->monitor != NULL)
-        monitor_set_lease(d->monitor, incarnation, asked_ms, lease_end(d));
+        monitor_set_lease(d->monitor, incarnation, asked_ms, monitor_deadline_ms(d));
 }
 
 static void on_joined(uint64_t incarnation, bool resumed, void *data)
@@ -279,17 +280,17 @@ static void on_joined(uint64_t incarnation, bool resumed, void *data)
     d->incarnation = incarnation;
     if (!resumed && executor_lost(d->executor) != 0) { /* All runs are new: forget the lost ones. */
         executor_set_lost(d->executor, 0);
-        write_lost(d);
+        save_lost_starts(d);
     }
-    give_lease(d); /* The monitor needs it before any order. */
+    send_lease_to_monitor(d); /* The monitor needs it before any order. */
     executor_set_incarnation(d->executor, incarnation);
-    type_report_on_state(d->catalog, incarnation);
+    type_report_on_state(d->type_report, incarnation);
     if (!daemon_is_disk_witness(d))
         interface_report_on_state(d->interface_report, incarnation);
-    daemon_tell_status(d);
+    daemon_notify_status(d);
 }
 
-void daemon_on_lost(void *data)
+void daemon_on_incarnation_lost(void *data)
 {
     struct daemon *d = data;
 
@@ -298,7 +299,7 @@ void daemon_on_lost(void *data)
     d->lease_deadline_ms = 0;
     executor_set_incarnation(d->executor, 0);
     executor_terminate_leased(d->executor);
-    daemon_tell_status(d);
+    daemon_notify_status(d);
     join_when_idle(d);
 }
 
@@ -316,7 +317,7 @@ static bool has_disk_witness(void *data)
     return disk_witness_of(replica_cluster(d->replica)) != NULL;
 }
 
-static bool owes_outcome(void *data)
+static bool has_unreported_outcome(void *data)
 {
     const struct daemon *d = data;
 
@@ -331,7 +332,7 @@ static uint64_t generation_of(uint32_t id, void *data)
     return mark_store_get(d->mark_store, id, &known) ? known.mark.count : 0;
 }
 
-static uint64_t silent_ms(void *data)
+static uint64_t monitor_silence_ms(void *data)
 {
     const struct daemon *d = data;
 
@@ -342,18 +343,18 @@ static void on_trouble(const char *text, void *data)
 {
     const struct daemon *d = data;
 
-    self_report_set_trouble(d->exposure, TROUBLE_MEMBERSHIP, text);
+    self_report_set_trouble(d->self_report, TROUBLE_MEMBERSHIP, text);
 }
 
-void daemon_hear_pulse(struct pulse_config *config)
+void daemon_set_pulse_callbacks(struct pulse_config *config)
 {
     config->trouble = on_trouble;
-    config->monitor_silent_ms = silent_ms;
+    config->monitor_silent_ms = monitor_silence_ms;
     config->hears_majority = hears_majority;
     config->has_disk_witness = has_disk_witness;
     config->generation_of = generation_of;
-    config->owes_outcome = owes_outcome;
-    config->lease = on_lease;
+    config->owes_outcome = has_unreported_outcome;
+    config->lease = on_lease_renewed;
     config->joined = on_joined;
-    config->lost = daemon_on_lost;
+    config->lost = daemon_on_incarnation_lost;
 }

@@ -7,13 +7,13 @@
 #include "node/peers/datagrams.h"
 #include "node/server/tcp_listeners.h"
 
-uint32_t daemon_recall_addresses(struct daemon *d, struct config *config, char **ret_why)
+uint32_t daemon_load_addresses(struct daemon *d, struct config *config, char **ret_why)
 {
     d->address_book = address_book_open(config);
     if (daemon_is_disk_witness(d))
         return 0;
     uint32_t code = advertise_address_look(config, ret_why);
-    if (!address_book_recall_facing(d->address_book, config, code != 0))
+    if (!address_book_restore_own_address(d->address_book, config, code != 0))
         return code;
     free(*ret_why);
     *ret_why = NULL;
@@ -59,7 +59,7 @@ static void on_addresses_changed(void *data)
     datagrams_on_addresses(peers_datagrams(d->peers));
 }
 
-static void on_looked(void *data)
+static void on_paths_checked(void *data)
 {
     const struct daemon *d = data;
 
@@ -76,7 +76,7 @@ void daemon_open_paths(struct daemon *d)
                                                  .self = d->self,
                                                  .address_of = daemon_address_of,
                                                  .addresses_changed = on_addresses_changed,
-                                                 .looked = on_looked,
+                                                 .looked = on_paths_checked,
                                                  .data = d});
     on_addresses_changed(d);
     paths_start(d->paths, d->consensus);

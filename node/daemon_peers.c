@@ -84,9 +84,10 @@ const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data)
         !own_id_admits(&d->joined, id, disk) && !has_joined_later(d, id, disk))
         return "the caller is not one of the members that let this node join the cluster";
     /* For a node that is to be replaced, the state does not say which data directory it has. */
-    bool known = cluster_is_vacant(replica_cluster(d->replica), id)
-                     ? rollback_know_disk(d->marks, id, disk) || own_id_admits(&d->joined, id, disk)
-                     : n == NULL || strcmp(n->disk, disk) == 0;
+    bool known =
+        cluster_is_vacant(replica_cluster(d->replica), id)
+            ? rollback_know_disk(d->rollback, id, disk) || own_id_admits(&d->joined, id, disk)
+            : n == NULL || strcmp(n->disk, disk) == 0;
     if (!known)
         return "the node's data directory is not the one that the cluster knows: a node must not "
                "rejoin under its old name with an emptied disk";
@@ -115,16 +116,16 @@ const char *daemon_refuse_key(uint32_t id, const struct tls_peer *peer,
     return keyring_refuse(d->keyring, id, peer, vouchers);
 }
 
-void daemon_on_keys(void *data)
+void daemon_on_keys_changed(void *data)
 {
     const struct daemon *d = data;
 
     api_on_keys(d->api);
     peers_judge(d->peers);
-    consensus_judge_connections(d->consensus);
+    consensus_recheck_connections(d->consensus);
 }
 
-void daemon_learn(uint32_t id, const char *address, void *data)
+void daemon_learn_address(uint32_t id, const char *address, void *data)
 {
     struct daemon *d = data;
 
@@ -146,51 +147,51 @@ void daemon_on_majority_ends(uint32_t id, void *data)
     d->stop = stop_begin_for_majority(d);
 }
 
-static void on_released(void *data)
+static void on_rollback_check_passed(void *data)
 {
     struct daemon *d = data;
 
     consensus_release(d->consensus);
 }
 
-void daemon_hear_marks(struct rollback_config *config)
+void daemon_set_rollback_callbacks(struct rollback_config *config)
 {
     config->label_of = daemon_label_of;
-    config->released = on_released;
-    config->forgotten = daemon_on_forgotten;
+    config->released = on_rollback_check_passed;
+    config->forgotten = daemon_on_rolled_back;
 }
 
-void daemon_on_reached(uint32_t id, uint64_t term, uint64_t index, void *data)
+void daemon_on_log_progress(uint32_t id, uint64_t term, uint64_t index, void *data)
 {
     const struct daemon *d = data;
 
-    rollback_on_reach(d->marks, id, &(struct reach){term, index});
+    rollback_on_reach(d->rollback, id, &(struct reach){term, index});
     if (index == 0)
         return;
     members_on_follow(d->members, id, index);
     pulse_on_answer(d->pulse, id);
 }
 
-const char *daemon_own_mark(void *data)
+const char *daemon_own_generation(void *data)
 {
     const struct daemon *d = data;
 
-    return rollback_text(d->marks);
+    return rollback_text(d->rollback);
 }
 
-const char *daemon_refuse_mark(uint32_t id, const char *mark, void *data)
+const char *daemon_refuse_generation(uint32_t id, const char *mark, void *data)
 {
     const struct daemon *d = data;
 
-    return rollback_refuse(d->marks, id, mark);
+    return rollback_refuse(d->rollback, id, mark);
 }
 
 static void on_peer_connected(uint32_t id, void *data)
 {
     struct daemon *d = data;
 
-    rollback_on_connected(d->marks, id);
-    self_report_on_connected(d->exposure, id);
+    rollback_on_connected(d->rollback, id);
+    self_report_on_connected(d->self_report, id);
     pulse_on_leadership(d->pulse); /* Renew the lease before calls are sent. */
     relay_on_peer(d->relay);
 }
@@ -199,14 +200,14 @@ uint64_t daemon_own_origin(void *data)
 {
     const struct daemon *d = data;
 
-    return rollback_origin(d->marks);
+    return rollback_origin(d->rollback);
 }
 
-static bool awaits_founder(uint32_t id, const char **ret_refusal, void *data)
+static bool awaits_initial_member(uint32_t id, const char **ret_refusal, void *data)
 {
     const struct daemon *d = data;
 
-    return bootstrap_keys_awaits(d->founding, id, ret_refusal);
+    return bootstrap_keys_awaits(d->bootstrap_keys, id, ret_refusal);
 }
 
 /* An evicted node counts until it has lost its vote for certain: a lease may need its grant, and a
@@ -227,13 +228,13 @@ static bool has_left(uint32_t id, void *data)
 
 void daemon_set_peers_callbacks(struct peers_config *config)
 {
-    config->withholds = awaits_founder;
+    config->withholds = awaits_initial_member;
     config->origin = daemon_own_origin;
     config->address_of = daemon_dial_address;
     config->addresses_of = daemon_addresses_of;
     config->label_of = daemon_label_of;
     config->refuse_peer = daemon_refuse_peer;
     config->has_left = has_left;
-    config->expelled = daemon_on_expelled;
+    config->expelled = daemon_on_evicted;
     config->connected = on_peer_connected;
 }

@@ -14,21 +14,21 @@ extern const struct monitor_callbacks daemon_monitor_callbacks;
 struct replica_listener daemon_replica_listener(struct daemon *d);
 /* Set the callbacks in `config`; the caller sets its `data`. */
 void daemon_set_peers_callbacks(struct peers_config *config);
-void daemon_hear_pulse(struct pulse_config *config);
-void daemon_hear_marks(struct rollback_config *config);
+void daemon_set_pulse_callbacks(struct pulse_config *config);
+void daemon_set_rollback_callbacks(struct rollback_config *config);
 
 /* Read the address book, and complete `config` as advertise_address_look() does. */
-uint32_t daemon_recall_addresses(struct daemon *d, struct config *config, char **ret_why);
+uint32_t daemon_load_addresses(struct daemon *d, struct config *config, char **ret_why);
 /* Get the HOST:PORT by which this machine knows the node's configured address. */
 const char *daemon_local_address(const struct daemon *d, char text[300]);
 /* Begin to use all networks. Needs the API and consensus. */
 void daemon_open_paths(struct daemon *d);
 
 /* Tell systemd the node's state, for `systemctl status`. */
-void daemon_tell_status(const struct daemon *d);
+void daemon_notify_status(const struct daemon *d);
 
 /* Read the file that a former daemon has left for executor_set_lost(). */
-void daemon_recall_lost(struct daemon *d);
+void daemon_load_lost_starts(struct daemon *d);
 
 /* Callbacks that several parts have in common. `data` is the daemon. */
 
@@ -52,23 +52,23 @@ const struct bytes *daemon_vouchers(void *data);
 const char *daemon_refuse_key(uint32_t id, const struct tls_peer *peer,
                               const struct value *vouchers, void *data);
 /* The keyring has changed: show its key, and judge all connections between nodes again. */
-void daemon_on_keys(void *data);
+void daemon_on_keys_changed(void *data);
 /* Note the address that a node gives. */
-void daemon_learn(uint32_t id, const char *address, void *data);
+void daemon_learn_address(uint32_t id, const char *address, void *data);
 /* See rollback.h. */
-void daemon_on_reached(uint32_t id, uint64_t term, uint64_t index, void *data);
-const char *daemon_own_mark(void *data);
-const char *daemon_refuse_mark(uint32_t id, const char *mark, void *data);
+void daemon_on_log_progress(uint32_t id, uint64_t term, uint64_t index, void *data);
+const char *daemon_own_generation(void *data);
+const char *daemon_refuse_generation(uint32_t id, const char *mark, void *data);
 uint64_t daemon_own_origin(void *data);
-/* End this node for good. daemon_on_expelled(): the node is no longer a member.
- * daemon_on_forgotten(): its data folder has forgotten what it had acknowledged. `message` is the
+/* End this node for good. daemon_on_evicted(): the node is no longer a member.
+ * daemon_on_rolled_back(): its data folder has forgotten what it had acknowledged. `message` is the
  * reason. */
-void daemon_on_expelled(const char *message, void *data);
-void daemon_on_forgotten(const char *message, void *data);
+void daemon_on_evicted(const char *message, void *data);
+void daemon_on_rolled_back(const char *message, void *data);
 /* Handle the end of this node's life: rejoin once no resource of that life runs. */
-void daemon_on_lost(void *data);
+void daemon_on_incarnation_lost(void *data);
 /* Tell the other nodes if a resource that cannot be ended keeps this node down, and if it runs
  * elsewhere meanwhile. A node that is down reports nothing to the state. */
-void daemon_tell_of_obstacle(struct daemon *d);
+void daemon_report_stop_obstacle(struct daemon *d);
 
 #endif

@@ -8,14 +8,14 @@
 #include "node/daemon_supervisor.h"
 #include "resources/link/log_reopen.h"
 
-static void on_files_read(uint32_t code, const char *why, void *data)
+static void on_certificate_reloaded(uint32_t code, const char *why, void *data)
 {
     (void)data;
     if (code != 0)
         log_error("keys", "cannot reload [tls], keeping the current certificate: %s", why);
 }
 
-static void on_hangup(uv_signal_t *handle, int signum)
+static void on_sighup(uv_signal_t *handle, int signum)
 {
     const struct daemon *d = handle->data;
     unsigned code = log_reopen();
@@ -30,18 +30,18 @@ static void on_hangup(uv_signal_t *handle, int signum)
     if (d->monitor != NULL)
         monitor_reopen_log(d->monitor);
     if (d->config->tls.key != NULL && d->stop == NULL)
-        (void)keyring_rekey(d->keyring, on_files_read, NULL);
+        (void)keyring_rekey(d->keyring, on_certificate_reloaded, NULL);
 }
 
-void hangup_open(struct daemon *d)
+void sighup_start(struct daemon *d)
 {
     sigaction(SIGHUP, NULL, &d->before_sighup);
     uv_signal_init(&d->loop, &d->sighup);
     d->sighup.data = d;
-    uv_signal_start(&d->sighup, on_hangup, SIGHUP);
+    uv_signal_start(&d->sighup, on_sighup, SIGHUP);
 }
 
-void hangup_close(struct daemon *d)
+void sighup_stop(struct daemon *d)
 {
     uv_close((uv_handle_t *)&d->sighup, NULL);
     /* uv_close() has set the default action, by which SIGHUP terminates the process. */

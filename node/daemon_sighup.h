@@ -5,9 +5,9 @@
 
 struct daemon;
 
-/* hangup_open() begins handling SIGHUP, and hangup_close() ends it. Outside that time main.c
+/* sighup_start() begins handling SIGHUP, and sighup_stop() ends it. Outside that time main.c
  * handles the signal, and the log is reopened when its next line is written. */
-void hangup_open(struct daemon *d);
-void hangup_close(struct daemon *d);
+void sighup_start(struct daemon *d);
+void sighup_stop(struct daemon *d);
 
 #endif

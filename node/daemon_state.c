@@ -22,20 +22,20 @@ static void on_apply(uint64_t position, uint64_t stamp_ms, const uint8_t *comman
 {
     struct daemon *d = data;
 
-    loop_latency_note(&d->gap, "applying commands");
+    loop_latency_note(&d->loop_latency, "applying commands");
     replica_apply(d->replica, position, stamp_ms, command, len, request);
-    rollback_learn_origin(d->marks, replica_origin(d->replica));
+    rollback_learn_origin(d->rollback, replica_origin(d->replica));
 }
 
 static void on_entry_applied(uint64_t position, void *data)
 {
     struct daemon *d = data;
 
-    loop_latency_note(&d->gap, "acting on applied commands");
+    loop_latency_note(&d->loop_latency, "acting on applied commands");
     replica_applied(d->replica, position);
 }
 
-static void on_finished(void *request, uint32_t code, void *data)
+static void on_proposal_finished(void *request, uint32_t code, void *data)
 {
     struct proposal *p = request;
 
@@ -47,11 +47,11 @@ static void on_snapshot(struct bytes *out, void *data)
 {
     struct daemon *d = data;
 
-    loop_latency_note(&d->gap, "writing a snapshot");
+    loop_latency_note(&d->loop_latency, "writing a snapshot");
     replica_snapshot(d->replica, out);
 }
 
-static bool is_smaller(size_t bytes, void *data)
+static bool is_state_smaller(size_t bytes, void *data)
 {
     const struct daemon *d = data;
 
@@ -62,7 +62,7 @@ static void on_forking(void *data)
 {
     struct daemon *d = data;
 
-    loop_latency_note(&d->gap, "forking for a snapshot");
+    loop_latency_note(&d->loop_latency, "forking for a snapshot");
 }
 
 static uint32_t on_restore(const uint8_t *bytes, size_t len, void *data)
@@ -77,14 +77,14 @@ static uint32_t on_restore(const uint8_t *bytes, size_t len, void *data)
     log_exit(EXIT_CONFIG);
 }
 
-static void *on_read(const uint8_t *bytes, size_t len)
+static void *decode_snapshot(const uint8_t *bytes, size_t len)
 {
     struct cluster *c;
 
     return replica_read(bytes, len, &c) == 0 ? c : NULL;
 }
 
-static void on_discard(void *read)
+static void discard_decoded_snapshot(void *read)
 {
     cluster_free(read);
 }
@@ -99,7 +99,7 @@ static void free_state(uv_work_t *work)
     cluster_free(((struct state_to_free *)work)->cluster);
 }
 
-static void state_freed(uv_work_t *work, int status)
+static void on_state_freed(uv_work_t *work, int status)
 {
     (void)status;
     free(work);
@@ -107,25 +107,25 @@ static void state_freed(uv_work_t *work, int status)
 
 /* Replace the state by one from a snapshot. Another thread frees the former state: it may have so
  * many pieces of memory that freeing them would hold up the loop. */
-static void on_replace(void *read, void *data)
+static void install_decoded_snapshot(void *read, void *data)
 {
     struct daemon *d = data;
     struct state_to_free *f = xcalloc(1, sizeof *f);
 
-    loop_latency_note(&d->gap, "installing a snapshot");
+    loop_latency_note(&d->loop_latency, "installing a snapshot");
     f->cluster = replica_replace(d->replica, read);
-    if (uv_queue_work(&d->loop, &f->work, free_state, state_freed) != 0)
+    if (uv_queue_work(&d->loop, &f->work, free_state, on_state_freed) != 0)
         free(f); /* The former state leaks; this process is exiting. */
 }
 
-static uint64_t reached_ms(void *data)
+static uint64_t cluster_time_ms(void *data)
 {
     const struct daemon *d = data;
 
     return cluster_now_ms(replica_cluster(d->replica));
 }
 
-void daemon_tell_status(const struct daemon *d)
+void daemon_notify_status(const struct daemon *d)
 {
     if (d->consensus == NULL || consensus_leader(d->consensus) == 0)
         notify_state("STATUS=no quorum: waiting for a majority of the voters");
@@ -135,7 +135,7 @@ void daemon_tell_status(const struct daemon *d)
         notify_state("STATUS=member of the cluster");
 }
 
-static uint64_t setback_ms(void *data)
+static uint64_t clock_setback_limit_ms(void *data)
 {
     const struct daemon *d = data;
 
@@ -157,7 +157,7 @@ static void on_leadership(uint32_t leader, uint64_t term, bool is_self, void *da
     pulse_on_leadership(d->pulse); /* Renew the lease before calls are sent. */
     relay_on_leadership(d->relay);
     fence_look(d->fence);
-    daemon_tell_status(d);
+    daemon_notify_status(d);
 }
 
 static void on_fatal(const char *message, void *data) __attribute__((noreturn));
@@ -170,28 +170,29 @@ static void on_fatal(const char *message, void *data)
 
 const struct consensus_callbacks daemon_consensus_callbacks = {.apply = on_apply,
                                                                .applied = on_entry_applied,
-                                                               .finished = on_finished,
+                                                               .finished = on_proposal_finished,
                                                                .snapshot = on_snapshot,
-                                                               .is_smaller = is_smaller,
+                                                               .is_smaller = is_state_smaller,
                                                                .forking = on_forking,
                                                                .restore = on_restore,
-                                                               .read = on_read,
-                                                               .replace = on_replace,
-                                                               .discard = on_discard,
-                                                               .reached_ms = reached_ms,
-                                                               .setback_ms = setback_ms,
+                                                               .read = decode_snapshot,
+                                                               .replace = install_decoded_snapshot,
+                                                               .discard = discard_decoded_snapshot,
+                                                               .reached_ms = cluster_time_ms,
+                                                               .setback_ms = clock_setback_limit_ms,
                                                                .leadership = on_leadership,
                                                                .refuse_peer = daemon_refuse_peer,
                                                                .disk_of = daemon_disk_of,
                                                                .known_by = daemon_on_known_by,
-                                                               .reached = daemon_on_reached,
-                                                               .mark = daemon_own_mark,
-                                                               .refuse_mark = daemon_refuse_mark,
+                                                               .reached = daemon_on_log_progress,
+                                                               .mark = daemon_own_generation,
+                                                               .refuse_mark =
+                                                                   daemon_refuse_generation,
                                                                .origin = daemon_own_origin,
                                                                .key_for = daemon_key_for,
                                                                .vouchers = daemon_vouchers,
                                                                .refuse_key = daemon_refuse_key,
-                                                               .outlived = daemon_on_expelled,
+                                                               .outlived = daemon_on_evicted,
                                                                .address_of = daemon_dial_address,
                                                                .fatal = on_fatal};
 
@@ -258,7 +259,7 @@ static void rejoin_if_leaving(struct daemon *d)
         return;
     }
     log_warn("daemon", "the daemon restarted during this node's shutdown: rejoining the cluster");
-    daemon_on_lost(d);
+    daemon_on_incarnation_lost(d);
 }
 
 static void on_applied(void *data)
@@ -269,14 +270,14 @@ static void on_applied(void *data)
         return; /* consensus_open() has not returned yet, so no call waits. */
     key_announcer_on_applied(d->key_announcer);
     relay_on_applied(d->relay);
-    paths_on_state(d->paths);
+    paths_on_state_changed(d->paths);
     pulse_on_applied(d->pulse);
     if (replica_rests(d->replica) && space_doubts_disk(d->space))
         relay_wake(d->relay); /* Writes will show what is wrong. */
     rejoin_if_leaving(d);
     if (d->state == DAEMON_DOWN)
-        daemon_tell_of_obstacle(d);
-    type_report_on_state(d->catalog, d->incarnation);
+        daemon_report_stop_obstacle(d);
+    type_report_on_state(d->type_report, d->incarnation);
     if (!daemon_is_disk_witness(d))
         interface_report_on_state(d->interface_report, d->incarnation);
     fence_look(d->fence);
@@ -293,7 +294,7 @@ static void on_restored(void *data)
     metrics_on_restored(d->metrics, replica_cluster(d->replica));
     pulse_on_restored(d->pulse);
     if (d->paths != NULL)
-        paths_on_state(d->paths);
+        paths_on_state_changed(d->paths);
     if (d->api != NULL)
         api_on_restored(d->api);
     executor_look_at_all(d->executor);
@@ -308,7 +309,7 @@ static void on_diverged(const char *message, void *data)
 
     log_error("replica", "this node stops permanently, and the data in %s must not be used: %s",
               d->config->data_dir, text);
-    data_dir_condemn(d->folder, message);
+    data_dir_condemn(d->data_dir, message);
     farewell_tell_trouble(d->config, "its data must not be used", text);
     log_exit(EXIT_UNUSABLE);
 }
@@ -332,7 +333,7 @@ static void on_digested(uint64_t position, uint64_t digest, void *data)
     message_notify(conn, "peer.digest", &m);
 }
 
-static unsigned copy_holders(struct copy_holder ret[NODES_MAX], void *data)
+static unsigned list_replica_holders(struct replica_holder ret[NODES_MAX], void *data)
 {
     const struct daemon *d = data;
     struct consensus_server server;
@@ -342,7 +343,7 @@ static unsigned copy_holders(struct copy_holder ret[NODES_MAX], void *data)
         return 0;
     for (unsigned i = 0; count < NODES_MAX && consensus_server_at(d->consensus, i, &server); i++)
         if (server.role != CONSENSUS_SPARE)
-            ret[count++] = (struct copy_holder){server.id, server.role == CONSENSUS_VOTER};
+            ret[count++] = (struct replica_holder){server.id, server.role == CONSENSUS_VOTER};
     return count;
 }
 
@@ -354,7 +355,7 @@ static void on_outvoted(uint64_t position, const char *message, void *data)
 {
     struct daemon *d = data;
 
-    if (!divergence_retry_raise(&d->doubt, position))
+    if (!divergence_retry_raise(&d->divergence_retry, position))
         on_diverged(message, data);
     log_error("replica",
               "%s: the daemon restarts to reload the state from disk. If the replica still "
@@ -363,18 +364,18 @@ static void on_outvoted(uint64_t position, const char *message, void *data)
     log_exit(EXIT_FAILSTOP);
 }
 
-static void on_confirmed(uint64_t position, void *data)
+static void on_digest_confirmed(uint64_t position, void *data)
 {
     struct daemon *d = data;
 
-    divergence_retry_settle(&d->doubt, position);
+    divergence_retry_settle(&d->divergence_retry, position);
 }
 
-static void on_returned(enum story_kind kind, uint64_t away_ms, void *data)
+static void on_group_back_online(enum story_kind kind, uint64_t away_ms, void *data)
 {
     const struct daemon *d = data;
 
-    metrics_on_return(d->metrics, kind, away_ms);
+    metrics_on_group_back_online(d->metrics, kind, away_ms);
 }
 
 struct replica_listener daemon_replica_listener(struct daemon *d)
@@ -384,9 +385,9 @@ struct replica_listener daemon_replica_listener(struct daemon *d)
                                      .restored = on_restored,
                                      .diverged = on_diverged,
                                      .digested = on_digested,
-                                     .holders = copy_holders,
+                                     .holders = list_replica_holders,
                                      .outvoted = on_outvoted,
-                                     .confirmed = on_confirmed,
-                                     .returned = on_returned,
+                                     .confirmed = on_digest_confirmed,
+                                     .returned = on_group_back_online,
                                      .data = d};
 }

@@ -21,7 +21,7 @@
 #include "node/identity/keyring.h"
 #include "node/membership/generation_file.h"
 
-enum { LOOK_MS = 250, TEXT_BYTES = 1 << 16 };
+enum { CHECK_MS = 250, TEXT_BYTES = 1 << 16 };
 
 /* The files that are written back as they were last read. The daemon never removes them. */
 enum { IDENTITY, MEMBER, EPOCH, PEERS, PID, ADDRESSES, NAMES, COPIED_COUNT };
@@ -40,7 +40,7 @@ struct dir_keeper {
     uv_work_t work;
     bool working;
     const char *dir;
-    struct data_dir *folder;
+    struct data_dir *data_dir;
     struct mark_store *marks;
     struct keyring *keyring;
     /* The thread has the rest while `working`. */
@@ -52,7 +52,7 @@ struct dir_keeper {
     bool failed, was_failing; /* In this poll, and in the one before. */
 };
 
-static void tell(struct dir_keeper *k, const char *name, uint32_t code)
+static void log_restore_result(struct dir_keeper *k, const char *name, uint32_t code)
 {
     if (code == 0)
         log_warn("daemon",
@@ -67,7 +67,7 @@ static void tell(struct dir_keeper *k, const char *name, uint32_t code)
 }
 
 /* Get the file's status; false if it is missing. Other errors leave *ret unchanged. */
-static bool is_there(const struct dir_keeper *k, const char *name, struct stat *ret)
+static bool file_exists(const struct dir_keeper *k, const char *name, struct stat *ret)
 {
     char *path = xasprintf("%s/%s", k->dir, name);
     bool there = stat(path, ret) == 0 || errno != ENOENT;
@@ -76,7 +76,7 @@ static bool is_there(const struct dir_keeper *k, const char *name, struct stat *
     return there;
 }
 
-static void read_copy(const struct dir_keeper *k, const char *name, struct copied *c)
+static void cache_file(const struct dir_keeper *k, const char *name, struct copied *c)
 {
     char *path = xasprintf("%s/%s", k->dir, name), *text = xmalloc(TEXT_BYTES);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -93,20 +93,20 @@ static void read_copy(const struct dir_keeper *k, const char *name, struct copie
     free(path);
 }
 
-static void keep_copied(struct dir_keeper *k, const char *name, struct copied *c)
+static void restore_or_cache_file(struct dir_keeper *k, const char *name, struct copied *c)
 {
     struct stat st = c->st;
 
-    if (!is_there(k, name, &st)) {
+    if (!file_exists(k, name, &st)) {
         if (c->text != NULL)
-            tell(k, name, small_file_put_back(k->dir, name, c->text));
+            log_restore_result(k, name, small_file_put_back(k->dir, name, c->text));
     } else if (st.st_ino != c->st.st_ino || st.st_mtim.tv_nsec != c->st.st_mtim.tv_nsec) {
-        read_copy(k, name, c);
+        cache_file(k, name, c);
     }
 }
 
 /* Make the directories. The keeper of raft/ may have been first, and does not know the mode. */
-static void keep_dirs(struct dir_keeper *k)
+static void restore_directories(struct dir_keeper *k)
 {
     struct stat st;
 
@@ -118,28 +118,28 @@ static void keep_dirs(struct dir_keeper *k)
                      strerror(errno));
         k->dir_st.st_ino = st.st_ino;
     }
-    if (!is_there(k, "resources", &st)) {
+    if (!file_exists(k, "resources", &st)) {
         char *path = xasprintf("%s/resources", k->dir);
 
-        tell(k, "resources", mkdir(path, 0700) == 0 ? 0 : error_from_errno(errno));
+        log_restore_result(k, "resources", mkdir(path, 0700) == 0 ? 0 : error_from_errno(errno));
         free(path);
     }
 }
 
 /* Returns whether the lock file was missing or replaced. An old copy of the whole directory may
  * then have been put back, to whose marks the daemon does not write. */
-static bool keep_lock(struct dir_keeper *k)
+static bool restore_lock(struct dir_keeper *k)
 {
     struct stat st = k->lock_st;
 
-    if (is_there(k, "lock", &st) && st.st_ino == k->lock_st.st_ino)
+    if (file_exists(k, "lock", &st) && st.st_ino == k->lock_st.st_ino)
         return false;
-    uint32_t code = data_dir_lock_again(k->folder);
-    tell(k, "lock", code);
-    return code == 0 && is_there(k, "lock", &k->lock_st);
+    uint32_t code = data_dir_lock_again(k->data_dir);
+    log_restore_result(k, "lock", code);
+    return code == 0 && file_exists(k, "lock", &k->lock_st);
 }
 
-static void look(uv_work_t *work)
+static void check_files(uv_work_t *work)
 {
     struct dir_keeper *k = work->data;
     unsigned keys_seen = 0;
@@ -148,23 +148,23 @@ static void look(uv_work_t *work)
     k->was_failing = k->failed;
     k->failed = false;
     dir_watch_renew(&k->watch, k->dir, "keys");
-    keep_dirs(k);
-    bool may_be_old = keep_lock(k);
+    restore_directories(k);
+    bool may_be_old = restore_lock(k);
     for (unsigned i = 0; i < COPIED_COUNT; i++)
-        keep_copied(k, copied_names[i], &k->copied[i]);
-    if (may_be_old || !is_there(k, "marks", &st))
-        tell(k, "marks", mark_store_restore(k->marks));
+        restore_or_cache_file(k, copied_names[i], &k->copied[i]);
+    if (may_be_old || !file_exists(k, "marks", &st))
+        log_restore_result(k, "marks", mark_store_restore(k->marks));
     for (unsigned i = 0; i < COUNT(key_names); i++)
-        keys_seen |= is_there(k, key_names[i], &st) ? 1U << i : 0;
+        keys_seen |= file_exists(k, key_names[i], &st) ? 1U << i : 0;
     k->lacks_keys = (k->keys_seen & ~keys_seen) != 0;
     k->keys_seen |= keys_seen;
-    k->lacks_secured = !is_there(k, "secured", &st);
+    k->lacks_secured = !file_exists(k, "secured", &st);
 }
 
 /* Take the epoch from memory: a file of the former epoch must never come back. */
-static void note_epoch(struct dir_keeper *k)
+static void cache_epoch(struct dir_keeper *k)
 {
-    uint32_t epoch = data_dir_epoch(k->folder);
+    uint32_t epoch = data_dir_epoch(k->data_dir);
 
     if (epoch == EPOCH_FIRST)
         return;
@@ -177,7 +177,7 @@ static bool lacks_keyring(const struct dir_keeper *k)
     return k->lacks_keys || (k->lacks_secured && keyring_is_secured(k->keyring));
 }
 
-static void looked(uv_work_t *work, int status)
+static void on_files_checked(uv_work_t *work, int status)
 {
     struct dir_keeper *k = work->data;
 
@@ -191,29 +191,29 @@ static void on_timer(uv_timer_t *timer)
 {
     struct dir_keeper *k = timer->data;
 
-    housekeeping_schedule(timer, on_timer, LOOK_MS);
+    housekeeping_schedule(timer, on_timer, CHECK_MS);
     if (k->working || (!k->failed && !lacks_keyring(k) && dir_watch_is_quiet(&k->watch)))
         return;
-    note_epoch(k);
+    cache_epoch(k);
     k->working = true;
-    if (uv_queue_work(timer->loop, &k->work, look, looked) != 0)
+    if (uv_queue_work(timer->loop, &k->work, check_files, on_files_checked) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
-struct dir_keeper *dir_keeper_open(uv_loop_t *loop, const char *dir, struct data_dir *folder,
+struct dir_keeper *dir_keeper_open(uv_loop_t *loop, const char *dir, struct data_dir *data_dir,
                                    struct mark_store *marks, struct keyring *keyring)
 {
     struct dir_keeper *k = xcalloc(1, sizeof *k);
 
-    *k = (struct dir_keeper){.dir = dir, .folder = folder, .marks = marks, .keyring = keyring};
+    *k = (struct dir_keeper){.dir = dir, .data_dir = data_dir, .marks = marks, .keyring = keyring};
     k->dir_st = (struct stat){.st_mode = 0700, .st_uid = getuid(), .st_gid = getgid()};
     (void)stat(dir, &k->dir_st);
-    (void)is_there(k, "lock", &k->lock_st);
+    (void)file_exists(k, "lock", &k->lock_st);
     k->work.data = k;
-    look(&k->work);
+    check_files(&k->work);
     uv_timer_init(loop, &k->timer);
     k->timer.data = k;
-    housekeeping_schedule(&k->timer, on_timer, LOOK_MS);
+    housekeeping_schedule(&k->timer, on_timer, CHECK_MS);
     return k;
 }
 
@@ -224,10 +224,10 @@ void dir_keeper_close(struct dir_keeper *k)
 
 void dir_keeper_free(struct dir_keeper *k)
 {
-    note_epoch(k);
-    look(&k->work);
+    cache_epoch(k);
+    check_files(&k->work);
     keyring_stop(k->keyring);
-    looked(&k->work, 0);
+    on_files_checked(&k->work, 0);
     dir_watch_release(&k->watch);
     for (unsigned i = 0; i < COPIED_COUNT; i++)
         free(k->copied[i].text);

@@ -18,13 +18,13 @@ enum { KEPT_LINES = 10, LOST_LINES = 1000, FAILED = 1 };
 
 struct salvage {
     const struct config *config;
-    struct data_dir *folder;
+    struct data_dir *data_dir;
     struct offline_log *log;
     struct replay_node node;
 };
 
 /* Print `why` and free it. */
-static int fail(char *why)
+static int print_failure(char *why)
 {
     fflush(stdout);
     fprintf(stderr, "holdfastd: %s\n", why);
@@ -32,7 +32,7 @@ static int fail(char *why)
     return FAILED;
 }
 
-static void show_kept(const struct salvage *s, uint64_t cut)
+static void print_kept_commands(const struct salvage *s, uint64_t cut)
 {
     puts("\nThe last commands that are kept:");
     salvage_list(s->log, offline_log_first(s->log), cut - 1, KEPT_LINES);
@@ -40,7 +40,7 @@ static void show_kept(const struct salvage *s, uint64_t cut)
 
 /* Find the first entry to cut off: the one that crashes, or `before` if that is earlier. The
  * recovery must work on what stays. Returns 0 after printing why there is none. */
-static uint64_t find_cut(const struct salvage *s, uint64_t before)
+static uint64_t find_truncation_point(const struct salvage *s, uint64_t before)
 {
     uint64_t end = offline_log_last(s->log) + 1, cut = before != 0 ? before : end;
     struct replay_result r = salvage_replay(s->log, &s->node, cut - 1);
@@ -53,40 +53,44 @@ static uint64_t find_cut(const struct salvage *s, uint64_t before)
     if (r.end == REPLAY_DONE && cut < end)
         return cut;
     if (r.end == REPLAY_DONE || r.end == REPLAY_RECOVERY)
-        show_kept(s, cut);
+        print_kept_commands(s, cut);
     if (r.end == REPLAY_DONE)
-        fail(xstrdup("no entry of this node's Raft log causes a crash, so nothing was changed. If "
-                     "other nodes crash, their logs may be longer: try there. To truncate the log "
-                     "anyway, name the first entry to drop with --before ENTRY"));
+        print_failure(
+            xstrdup("no entry of this node's Raft log causes a crash, so nothing was changed. If "
+                    "other nodes crash, their logs may be longer: try there. To truncate the log "
+                    "anyway, name the first entry to drop with --before ENTRY"));
     else if (r.end == REPLAY_RECOVERY)
-        fail(xasprintf("the recovery from the state before entry %" PRIu64 " %s, so nothing was "
-                       "changed. An earlier command has caused this: name its entry with --before "
-                       "ENTRY",
-                       cut, r.how));
+        print_failure(
+            xasprintf("the recovery from the state before entry %" PRIu64 " %s, so nothing was "
+                      "changed. An earlier command has caused this: name its entry with --before "
+                      "ENTRY",
+                      cut, r.how));
     else if (r.end == REPLAY_SNAPSHOT)
-        fail(xasprintf("reading the snapshot %s, so nothing was changed. Try another node, or "
-                       "restore a backup",
-                       r.how));
+        print_failure(
+            xasprintf("reading the snapshot %s, so nothing was changed. Try another node, or "
+                      "restore a backup",
+                      r.how));
     else if (r.end == REPLAY_ENTRY)
-        fail(xasprintf("applying entry %" PRIu64 " %s, although it worked the first time. Nothing "
-                       "was changed. Check this machine's memory, or try another node",
-                       r.entry, r.how));
+        print_failure(xasprintf("applying entry %" PRIu64
+                                " %s, although it worked the first time. Nothing "
+                                "was changed. Check this machine's memory, or try another node",
+                                r.entry, r.how));
     return 0;
 }
 
-static int cut_off(const struct salvage *s, uint64_t cut)
+static int back_up_and_truncate(const struct salvage *s, uint64_t cut)
 {
     char *copy = NULL;
 
     if (salvage_copy(s->config->data_dir, &copy) != 0)
-        return fail(copy);
+        return print_failure(copy);
     printf("\nA copy of the data is in %s.\n", copy);
     free(copy);
-    uint32_t code = recovery_note_salvage(s->folder);
+    uint32_t code = recovery_note_salvage(s->data_dir);
     if (code != 0)
-        return fail(xasprintf("cannot write to %s: %s. Nothing was dropped",
-                              data_dir_raft_dir(s->folder), error_text(code)));
-    offline_log_cut(s->log, cut);
+        return print_failure(xasprintf("cannot write to %s: %s. Nothing was dropped",
+                                       data_dir_raft_dir(s->data_dir), error_text(code)));
+    offline_log_truncate(s->log, cut);
     printf("The Raft log now ends with entry %" PRIu64
            ". Keep holdfastd stopped on all other nodes. Start it on this one, and run `holdfast "
            "cluster recover` here.\n",
@@ -101,20 +105,20 @@ static int salvage_log(const struct salvage *s, struct salvage_request request)
     uint64_t last = offline_log_last(s->log);
 
     if (request.before != 0 && (request.before < first || request.before > last))
-        return fail(xasprintf(
+        return print_failure(xasprintf(
             "entry %" PRIu64
             " cannot be dropped: the Raft log after the newest snapshot has the entries %" PRIu64
             " to %" PRIu64,
             request.before, first, last));
-    uint64_t cut = find_cut(s, request.before);
+    uint64_t cut = find_truncation_point(s, request.before);
     if (cut == 0)
         return FAILED;
-    show_kept(s, cut);
+    print_kept_commands(s, cut);
     printf("\nThe commands that are lost with the entries %" PRIu64 " to %" PRIu64 ":\n", cut,
            last);
     salvage_list(s->log, cut, last, LOST_LINES);
     if (request.confirmed)
-        return cut_off(s, cut);
+        return back_up_and_truncate(s, cut);
     puts("\nNothing was changed. Add --yes to drop these entries.");
     return 0;
 }
@@ -127,32 +131,34 @@ int salvage_run(const struct config *config, struct salvage_request request)
     char *why = NULL;
 
     if (!own_id_recall(config->data_dir, &joined) || joined.id == 0)
-        return fail(xasprintf("%s has no cluster data that this user can read: run --salvage on a "
-                              "node of the cluster, as the user of its daemon",
-                              config->data_dir));
-    uint32_t code = data_dir_open(config->data_dir, &s.folder, &why);
+        return print_failure(
+            xasprintf("%s has no cluster data that this user can read: run --salvage on a "
+                      "node of the cluster, as the user of its daemon",
+                      config->data_dir));
+    uint32_t code = data_dir_open(config->data_dir, &s.data_dir, &why);
     if (code == ERROR_BUSY) {
         free(why);
-        return fail(xasprintf("holdfastd runs on %s: stop it first", config->data_dir));
+        return print_failure(xasprintf("holdfastd runs on %s: stop it first", config->data_dir));
     }
     if (code != 0)
-        return fail(why);
-    const char *raft_dir = data_dir_raft_dir(s.folder);
+        return print_failure(why);
+    const char *raft_dir = data_dir_raft_dir(s.data_dir);
     s.node = (struct replay_node){.name = config->node,
-                                  .disk = data_dir_disk(s.folder),
+                                  .disk = data_dir_disk(s.data_dir),
                                   .id = joined.id,
-                                  .epoch = data_dir_epoch(s.folder)};
+                                  .epoch = data_dir_epoch(s.data_dir)};
     int status;
     if (stat(raft_dir, &st) == 0 && st.st_uid != geteuid()) {
-        status = fail(xasprintf("%s belongs to user %u, who could not read the new files: run "
-                                "--salvage as that user",
-                                raft_dir, (unsigned)st.st_uid));
+        status =
+            print_failure(xasprintf("%s belongs to user %u, who could not read the new files: run "
+                                    "--salvage as that user",
+                                    raft_dir, (unsigned)st.st_uid));
     } else if (offline_log_open(raft_dir, &s.log, &why) != 0) {
-        status = fail(why);
+        status = print_failure(why);
     } else {
         status = salvage_log(&s, request);
         offline_log_close(s.log);
     }
-    data_dir_close(s.folder);
+    data_dir_close(s.data_dir);
     return status;
 }

@@ -60,7 +60,7 @@ static uint32_t copy_dir(struct arena *a, const char *from, const char *to)
     return code != 0 ? code : small_file_sync(to);
 }
 
-static uint32_t copy_parts(struct arena *a, const char *from, const char *to)
+static uint32_t copy_node_data(struct arena *a, const char *from, const char *to)
 {
     static const char *const dirs[] = {"raft", "keys"};
     static const char *const files[] = {"identity", "member", "epoch", "marks", "secured", "peers"};
@@ -85,7 +85,7 @@ uint32_t salvage_copy(const char *dir, char **ret_text)
     if (gmtime_r(&now, &utc) != NULL)
         strftime(stamp, sizeof stamp, "%Y%m%dT%H%M%SZ", &utc);
     char *to = xasprintf("%s/before-salvage-%s-XXXXXX", dir, stamp);
-    uint32_t code = mkdtemp(to) != NULL ? copy_parts(&arena, dir, to) : error_from_errno(errno);
+    uint32_t code = mkdtemp(to) != NULL ? copy_node_data(&arena, dir, to) : error_from_errno(errno);
     if (code == 0)
         code = small_file_sync(dir);
     *ret_text = code == 0 ? xstrdup(to)

@@ -26,7 +26,7 @@ enum {
 };
 
 /* Returns the child's pid, 0 in the child, or -1 after printing why. */
-static pid_t child_begin(void)
+static pid_t fork_child(void)
 {
     fflush(NULL);
     signal(SIGCHLD, SIG_DFL);
@@ -46,15 +46,15 @@ static int child_wait(pid_t pid)
 }
 
 /* Have SIGPROF kill this process if the next step does not finish. */
-static void limit_time(void)
+static void limit_cpu_time(void)
 {
     setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = ENDLESS_S}, NULL);
 }
 
 /* -------------------------------------------------------------------- applying */
 
-static void refuse(const char *message, void *data) __attribute__((noreturn));
-static void refuse(const char *message, void *data)
+static void exit_with_refusal(const char *message, void *data) __attribute__((noreturn));
+static void exit_with_refusal(const char *message, void *data)
 {
     const struct replay_result *progress = data;
 
@@ -73,7 +73,7 @@ static void on_command(const struct command *cmd, const struct reply *reply, voi
     (void)data;
 }
 
-static void on_step(void *data)
+static void ignore_event(void *data)
 {
     (void)data;
 }
@@ -86,16 +86,17 @@ static void apply_entry(struct replica *r, const void *data, size_t len, uint64_
     const uint8_t *command;
 
     if (!batch_open(&cursor, data, len, &header))
-        refuse("the entry is not readable by this version", progress);
+        exit_with_refusal("the entry is not readable by this version", progress);
     while (batch_next(&cursor, &command, &len))
         replica_apply(r, position, header.stamp_ms, command, len, NULL);
     if (cluster_level(replica_cluster(r)) > LEVEL_MAX)
-        refuse("the entry raises the functional level above what this version supports", progress);
+        exit_with_refusal("the entry raises the functional level above what this version supports",
+                          progress);
     replica_applied(r, position);
 }
 
 /* Timers that fell due meanwhile fire with the next command, and may be what crashes. */
-static void rehearse_recovery(struct replica *r, const struct replay_node *node)
+static void simulate_recovery(struct replica *r, const struct replay_node *node)
 {
     struct command cmd = {
         .kind = COMMAND_CLUSTER_RECOVER,
@@ -106,7 +107,7 @@ static void rehearse_recovery(struct replica *r, const struct replay_node *node)
 }
 
 /* A state of which no snapshot can be written or read would stop the daemon again. */
-static void rehearse_snapshot(const struct replica *r)
+static void simulate_snapshot(const struct replica *r)
 {
     struct bytes state = BYTES_INIT;
     struct cluster *read;
@@ -119,13 +120,13 @@ static void rehearse_snapshot(const struct replica *r)
 }
 
 /* Before each step, note in `progress` what a crash would mean. */
-static void replay(const struct offline_log *log, const struct replay_node *node, uint64_t last,
-                   struct replay_result *progress)
+static void replay_log(const struct offline_log *log, const struct replay_node *node, uint64_t last,
+                       struct replay_result *progress)
 {
     struct replica_listener listener = {.command = on_command,
-                                        .applied = on_step,
-                                        .restored = on_step,
-                                        .diverged = refuse,
+                                        .applied = ignore_event,
+                                        .restored = ignore_event,
+                                        .diverged = exit_with_refusal,
                                         .data = progress};
     struct replica *r = replica_new(node->name, node->id, &listener);
     uint64_t position = 0;
@@ -136,23 +137,23 @@ static void replay(const struct offline_log *log, const struct replay_node *node
     progress->end = REPLAY_SNAPSHOT;
     progress->entry = offline_log_first(log) - 1;
     if (offline_log_snapshot(log, &position, &state, &len) && replica_restore(r, state, len) != 0)
-        refuse("this version cannot read the state in the snapshot", progress);
+        exit_with_refusal("this version cannot read the state in the snapshot", progress);
     progress->end = REPLAY_ENTRY;
     for (uint64_t index = offline_log_first(log); index <= last; index++) {
         progress->entry = index;
-        limit_time();
+        limit_cpu_time();
         if (offline_log_entry(log, index, &data, &len))
             apply_entry(r, data, len, ++position, progress);
     }
     progress->end = REPLAY_RECOVERY;
-    limit_time();
-    rehearse_recovery(r, node);
-    limit_time();
-    rehearse_snapshot(r);
+    limit_cpu_time();
+    simulate_recovery(r, node);
+    limit_cpu_time();
+    simulate_snapshot(r);
     progress->end = REPLAY_DONE;
 }
 
-static void judge(int status, struct replay_result *r)
+static void describe_exit(int status, struct replay_result *r)
 {
     if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_REFUSED)
         r->end = REPLAY_REFUSED;
@@ -175,15 +176,15 @@ struct replay_result salvage_replay(const struct offline_log *log, const struct 
     if (progress == MAP_FAILED)
         abort(); /* Out of memory: see base/memory.h. */
     *progress = result;
-    pid_t pid = child_begin();
+    pid_t pid = fork_child();
     if (pid == 0) {
-        replay(log, node, last, progress);
+        replay_log(log, node, last, progress);
         _exit(0);
     }
     if (pid > 0) {
         int status = child_wait(pid);
         result = *progress;
-        judge(status, &result);
+        describe_exit(status, &result);
     }
     munmap(progress, sizeof *progress);
     return result;
@@ -193,8 +194,8 @@ struct replay_result salvage_replay(const struct offline_log *log, const struct 
 
 /* Get the line for a command; NULL if it is not worth one. Values are left out: they may be
  * secrets. */
-static const char *line_of(struct arena *a, uint64_t index, uint64_t stamp_ms,
-                           const uint8_t *command, size_t len)
+static const char *format_command(struct arena *a, uint64_t index, uint64_t stamp_ms,
+                                  const uint8_t *command, size_t len)
 {
     time_t seconds = (time_t)(stamp_ms / 1000);
     const struct value *v;
@@ -212,7 +213,8 @@ static const char *line_of(struct arena *a, uint64_t index, uint64_t stamp_ms,
                         cmd.name != NULL ? text_clean(a, cmd.name, strlen(cmd.name)) : "");
 }
 
-static void list(const struct offline_log *log, uint64_t first, uint64_t last, unsigned lines)
+static void print_commands(const struct offline_log *log, uint64_t first, uint64_t last,
+                           unsigned lines)
 {
     char **ring = xcalloc(lines, sizeof *ring);
     uint64_t count = 0;
@@ -225,11 +227,11 @@ static void list(const struct offline_log *log, uint64_t first, uint64_t last, u
         const void *data;
         size_t len;
 
-        limit_time();
+        limit_cpu_time();
         if (!offline_log_entry(log, index, &data, &len) || !batch_open(&cursor, data, len, &header))
             continue;
         while (batch_next(&cursor, &command, &len)) {
-            const char *line = line_of(&arena, index, header.stamp_ms, command, len);
+            const char *line = format_command(&arena, index, header.stamp_ms, command, len);
             if (line == NULL)
                 continue;
             free(ring[count % lines]);
@@ -250,10 +252,10 @@ static void list(const struct offline_log *log, uint64_t first, uint64_t last, u
 
 void salvage_list(const struct offline_log *log, uint64_t first, uint64_t last, unsigned lines)
 {
-    pid_t pid = child_begin();
+    pid_t pid = fork_child();
 
     if (pid == 0) {
-        list(log, first, last, lines);
+        print_commands(log, first, last, lines);
         fflush(stdout);
         _exit(0);
     }

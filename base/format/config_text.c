@@ -6,13 +6,13 @@
 #include "base/array.h"
 #include "base/memory.h"
 
-#define BLANKS " \t\r\n\v\f"
+#define WHITESPACE " \t\r\n\v\f"
 #define NO_BREAK_SPACE "\xC2\xA0" /* Often comes along with text copied from a web page. */
 
-static char *skip_blanks(char *at)
+static char *skip_whitespace(char *at)
 {
     for (;;) {
-        size_t len = strspn(at, BLANKS);
+        size_t len = strspn(at, WHITESPACE);
 
         if (len == 0 && strncmp(at, NO_BREAK_SPACE, 2) == 0)
             len = 2;
@@ -22,14 +22,14 @@ static char *skip_blanks(char *at)
     }
 }
 
-static void cut_blanks(char *text)
+static void trim_trailing_whitespace(char *text)
 {
     size_t len = strlen(text);
 
     for (;;) {
         if (len >= 2 && strcmp(text + len - 2, NO_BREAK_SPACE) == 0)
             len -= 2;
-        else if (len >= 1 && strchr(BLANKS, text[len - 1]) != NULL)
+        else if (len >= 1 && strchr(WHITESPACE, text[len - 1]) != NULL)
             len--;
         else
             return;
@@ -44,11 +44,11 @@ static bool is_comment(const char *at)
     return at[0] == ';' || (at[0] == '#' && !(at[1] >= '0' && at[1] <= '9'));
 }
 
-static void cut_comment(char *text)
+static void strip_comment(char *text)
 {
     if (text[0] == '#' && is_comment(text))
         text[0] = '\0';
-    for (char *at = strpbrk(text, BLANKS); at != NULL; at = strpbrk(at + 1, BLANKS))
+    for (char *at = strpbrk(text, WHITESPACE); at != NULL; at = strpbrk(at + 1, WHITESPACE))
         if (is_comment(at + 1)) {
             *at = '\0';
             return;
@@ -56,20 +56,20 @@ static void cut_comment(char *text)
 }
 
 /* Get the text inside quotation marks that enclose the whole value; NULL if there are none. */
-static char *quoted(char *text)
+static char *unquote(char *text)
 {
-    static const char *const marks[][2] = {
+    static const char *const quotes[][2] = {
         {"\"", "\""}, {"'", "'"}, {"\u201C", "\u201D"}, {"\u201E", "\u201C"}, {"\u2018", "\u2019"}};
 
-    for (size_t i = 0; i < COUNT(marks); i++) {
-        const char *open = marks[i][0], *close = marks[i][1];
+    for (size_t i = 0; i < COUNT(quotes); i++) {
+        const char *open = quotes[i][0], *close = quotes[i][1];
         if (strncmp(text, open, strlen(open)) != 0)
             continue;
         char *inside = text + strlen(open);
         char *end = strstr(inside, close);
         if (end == NULL)
             continue;
-        const char *rest = skip_blanks(end + strlen(close));
+        const char *rest = skip_whitespace(end + strlen(close));
         if (*rest != '\0' && *rest != '#' && *rest != ';')
             continue;
         *end = '\0';
@@ -80,13 +80,13 @@ static char *quoted(char *text)
 
 char *config_text_value(char *text)
 {
-    char *value = skip_blanks(text);
-    char *inside = quoted(value);
+    char *value = skip_whitespace(text);
+    char *inside = unquote(value);
 
     if (inside != NULL)
         return inside;
-    cut_comment(value);
-    cut_blanks(value);
+    strip_comment(value);
+    trim_trailing_whitespace(value);
     return value;
 }
 
@@ -102,11 +102,11 @@ bool config_text_equal(const char *a, const char *b)
 
 bool config_text_is_peer(const char *line)
 {
-    const char *word = line + strspn(line, BLANKS ",");
-    size_t name = strcspn(word, BLANKS ",=:");
+    const char *word = line + strspn(line, WHITESPACE ",");
+    size_t name = strcspn(word, WHITESPACE ",=:");
 
     if (name == 0 || word[name] != '=' || word[0] == '#' || word[0] == ';')
         return false;
-    size_t address = strcspn(word + name, BLANKS ",");
+    size_t address = strcspn(word + name, WHITESPACE ",");
     return memchr(word + name, ':', address) != NULL;
 }

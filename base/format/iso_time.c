@@ -28,7 +28,7 @@ static bool take_char(const char **text, char c)
 
 /* Take "2026-11-22T", or a blank instead of the T. If there is no day, sets tm_year to
  * INT32_MIN. */
-static bool take_day(const char **text, struct tm *tm)
+static bool take_date(const char **text, struct tm *tm)
 {
     const char *p = *text;
     int year, month;
@@ -46,7 +46,7 @@ static bool take_day(const char **text, struct tm *tm)
 }
 
 /* Take "15:04", "15:04:05" or "15:04:05.123". */
-static bool take_hours(const char **text, struct tm *tm, unsigned *ret_ms)
+static bool take_time_of_day(const char **text, struct tm *tm, unsigned *ret_ms)
 {
     unsigned weight = 100;
 
@@ -82,14 +82,14 @@ static bool parse_zone(const char *text, int *ret_s)
     return *text == '\0' && hours <= 14 && minutes <= 59;
 }
 
-static bool parse(const char *text, uint64_t now_ms, bool needs_all, uint64_t *ret_ms)
+static bool parse_time(const char *text, uint64_t now_ms, bool needs_all, uint64_t *ret_ms)
 {
     time_t now = (time_t)(now_ms / 1000), t;
     struct tm tm = {0}, today, asked;
     unsigned ms;
     int offset_s = 0;
 
-    if (!take_day(&text, &tm) || !take_hours(&text, &tm, &ms))
+    if (!take_date(&text, &tm) || !take_time_of_day(&text, &tm, &ms))
         return false;
     bool has_zone = *text != '\0';
     if ((has_zone && !parse_zone(text, &offset_s)) ||
@@ -117,10 +117,10 @@ static bool parse(const char *text, uint64_t now_ms, bool needs_all, uint64_t *r
 
 bool iso_time_parse(const char *text, uint64_t now_ms, uint64_t *ret_ms)
 {
-    return parse(text, now_ms, false, ret_ms);
+    return parse_time(text, now_ms, false, ret_ms);
 }
 
 bool iso_time_parse_full(const char *text, uint64_t *ret_ms)
 {
-    return parse(text, 0, true, ret_ms);
+    return parse_time(text, 0, true, ret_ms);
 }

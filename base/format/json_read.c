@@ -19,7 +19,7 @@ struct reader {
 };
 
 /* Note the fault. If the character there is a common slip, name that instead. */
-static bool fail(struct reader *r, const char *fault)
+static bool syntax_error(struct reader *r, const char *fault)
 {
     uint32_t code = 0;
 
@@ -34,7 +34,7 @@ static bool fail(struct reader *r, const char *fault)
     return false;
 }
 
-static bool take(struct reader *r, const char *word)
+static bool take_literal(struct reader *r, const char *word)
 {
     size_t len = strlen(word);
 
@@ -44,16 +44,16 @@ static bool take(struct reader *r, const char *word)
     return true;
 }
 
-static void skip_blanks(struct reader *r)
+static void skip_whitespace(struct reader *r)
 {
     while (r->at < r->end && (*r->at == ' ' || *r->at == '\n' || *r->at == '\t' || *r->at == '\r'))
         r->at++;
 }
 
-static bool take_mark(struct reader *r, const char *mark)
+static bool take_punctuation(struct reader *r, const char *mark)
 {
-    skip_blanks(r);
-    return take(r, mark);
+    skip_whitespace(r);
+    return take_literal(r, mark);
 }
 
 /* ------------------------------------------------------------------ strings */
@@ -84,11 +84,12 @@ static bool read_escape(struct reader *r)
         r->at++;
         return true;
     }
-    if (!take(r, "u") || !take_hex(r, &code))
-        return fail(r, "invalid escape sequence");
+    if (!take_literal(r, "u") || !take_hex(r, &code))
+        return syntax_error(r, "invalid escape sequence");
     if (code >= 0xD800 && code <= 0xDFFF) {
-        if (code >= 0xDC00 || !take(r, "\\u") || !take_hex(r, &low) || low < 0xDC00 || low > 0xDFFF)
-            return fail(r, "unpaired UTF-16 surrogate");
+        if (code >= 0xDC00 || !take_literal(r, "\\u") || !take_hex(r, &low) || low < 0xDC00 ||
+            low > 0xDFFF)
+            return syntax_error(r, "unpaired UTF-16 surrogate");
         code = 0x10000 + ((code - 0xD800) << 10) + (low - 0xDC00);
     }
     bytes_append(&r->text, utf8, utf8_encode_one(code, utf8));
@@ -99,12 +100,12 @@ static bool read_escape(struct reader *r)
 static bool read_string(struct reader *r, struct value *ret)
 {
     bytes_clear(&r->text);
-    while (!take(r, "\"")) {
+    while (!take_literal(r, "\"")) {
         uint32_t code = 0;
         size_t len = utf8_decode(r->at, (size_t)(r->end - r->at), &code);
 
         if (len == 0 || code < ' ')
-            return fail(r, "a string has a control character, or is not UTF-8");
+            return syntax_error(r, "a string has a control character, or is not UTF-8");
         r->at += len;
         if (code != '\\')
             bytes_append(&r->text, r->at - len, len);
@@ -131,21 +132,21 @@ static bool read_number(struct reader *r, struct value *ret)
 {
     const char *first = r->at;
     char digits[NUMBER_BYTES_MAX + 1] = "";
-    bool negative = take(r, "-");
+    bool negative = take_literal(r, "-");
 
-    if (!take(r, "0") && !take_digits(r))
-        return fail(r, "a value is expected");
+    if (!take_literal(r, "0") && !take_digits(r))
+        return syntax_error(r, "a value is expected");
     const char *integer_end = r->at;
-    if (take(r, ".") && !take_digits(r))
-        return fail(r, "a digit is expected");
-    if (take(r, "e") || take(r, "E")) {
-        if (!take(r, "+"))
-            take(r, "-");
+    if (take_literal(r, ".") && !take_digits(r))
+        return syntax_error(r, "a digit is expected");
+    if (take_literal(r, "e") || take_literal(r, "E")) {
+        if (!take_literal(r, "+"))
+            take_literal(r, "-");
         if (!take_digits(r))
-            return fail(r, "a digit is expected");
+            return syntax_error(r, "a digit is expected");
     }
     if (r->at - first > NUMBER_BYTES_MAX)
-        return fail(r, "a number is too long");
+        return syntax_error(r, "a number is too long");
     memcpy(digits, first, (size_t)(r->at - first));
     errno = 0;
     if (r->at != integer_end)
@@ -157,7 +158,7 @@ static bool read_number(struct reader *r, struct value *ret)
     if (ret->type == VALUE_REAL ? isfinite(ret->real) : errno == 0)
         return true;
     r->at = first;
-    return fail(r, "a number is out of range");
+    return syntax_error(r, "a number is out of range");
 }
 
 /* --------------------------------------------------------------- containers */
@@ -170,16 +171,16 @@ static bool read_member(struct reader *r, unsigned depth, bool is_map)
     struct value v;
 
     if (is_map) {
-        skip_blanks(r);
+        skip_whitespace(r);
         if (r->at < r->end && *r->at == '}')
-            return fail(r, "a trailing comma is not allowed");
+            return syntax_error(r, "a trailing comma is not allowed");
         if (r->at == r->end || *r->at != '"')
-            return fail(r, "a key in quotation marks is expected");
+            return syntax_error(r, "a key in quotation marks is expected");
         if (!read_value(r, depth, &v))
             return false;
         bytes_append(&r->open, &v, sizeof v);
-        if (!take_mark(r, ":"))
-            return fail(r, "a colon is expected");
+        if (!take_punctuation(r, ":"))
+            return syntax_error(r, "a colon is expected");
     }
     if (!read_value(r, depth, &v))
         return false;
@@ -214,17 +215,17 @@ static bool read_container(struct reader *r, unsigned depth, bool is_map, struct
     size_t first = r->open.len;
 
     if (depth > JSON_READ_DEPTH_MAX)
-        return fail(r, "the values are nested too deep");
+        return syntax_error(r, "the values are nested too deep");
     *ret = (struct value){.type = is_map ? VALUE_MAP : VALUE_ARRAY};
-    if (take_mark(r, closing))
+    if (take_punctuation(r, closing))
         return true;
     do {
         if (!read_member(r, depth, is_map))
             return false;
         ret->len++;
-    } while (take_mark(r, ","));
-    if (!take(r, closing))
-        return fail(r, "a comma or a closing bracket is expected");
+    } while (take_punctuation(r, ","));
+    if (!take_literal(r, closing))
+        return syntax_error(r, "a comma or a closing bracket is expected");
 
     size_t size = r->open.len - first;
     void *members = memcpy(arena_alloc(r->arena, size), r->open.data + first, size);
@@ -238,18 +239,18 @@ static bool read_container(struct reader *r, unsigned depth, bool is_map, struct
 
 static bool read_value(struct reader *r, unsigned depth, struct value *ret)
 {
-    skip_blanks(r);
+    skip_whitespace(r);
     if (++r->values > JSON_READ_VALUES_MAX)
-        return fail(r, "there are too many values");
-    if (take(r, "\""))
+        return syntax_error(r, "there are too many values");
+    if (take_literal(r, "\""))
         return read_string(r, ret);
-    if (take(r, "{") || take(r, "["))
+    if (take_literal(r, "{") || take_literal(r, "["))
         return read_container(r, depth + 1, r->at[-1] == '{', ret);
-    if (take(r, "null"))
+    if (take_literal(r, "null"))
         *ret = (struct value){.type = VALUE_NIL};
-    else if (take(r, "true"))
+    else if (take_literal(r, "true"))
         *ret = (struct value){.type = VALUE_BOOL, .boolean = true};
-    else if (take(r, "false"))
+    else if (take_literal(r, "false"))
         *ret = (struct value){.type = VALUE_BOOL, .boolean = false};
     else
         return read_number(r, ret);
@@ -262,13 +263,13 @@ uint32_t json_read(const char *text, size_t len, struct arena *a, const struct v
     struct reader r = {.at = text, .end = text + len, .arena = a};
     struct value *v = arena_alloc(a, sizeof *v);
 
-    take(&r, "\xEF\xBB\xBF"); /* A byte order mark, as Windows writes it. */
-    if (take(&r, "\xFF\xFE") || take(&r, "\xFE\xFF")) {
+    take_literal(&r, "\xEF\xBB\xBF"); /* A byte order mark, as Windows writes it. */
+    if (take_literal(&r, "\xFF\xFE") || take_literal(&r, "\xFE\xFF")) {
         r.fault = "the text is UTF-16, and must be saved as UTF-8";
     } else if (read_value(&r, 0, v)) {
-        skip_blanks(&r);
+        skip_whitespace(&r);
         if (r.at != r.end)
-            fail(&r, "unexpected data after the value");
+            syntax_error(&r, "unexpected data after the value");
     }
     bytes_release(&r.open);
     bytes_release(&r.text);

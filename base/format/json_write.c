@@ -12,7 +12,7 @@ static struct json_sink *json_of(struct sink *s)
     return (struct json_sink *)s;
 }
 
-static void put(struct json_sink *j, char c)
+static void put_char(struct json_sink *j, char c)
 {
     bytes_append(j->out, &c, 1);
 }
@@ -30,15 +30,15 @@ static void break_line(struct json_sink *j, unsigned depth)
 
 static void put_separator(struct json_sink *j, char c)
 {
-    put(j, c);
+    put_char(j, c);
     if (j->style == JSON_STYLE_SPACED || (j->style == JSON_STYLE_INDENTED && c == ':'))
-        put(j, ' ');
+        put_char(j, ' ');
     else
         break_line(j, j->depth);
 }
 
 /* Write what follows a value: a separator, or the ends of the containers that it completes. */
-static void value_done(struct json_sink *j)
+static void finish_value(struct json_sink *j)
 {
     for (; j->depth > 0; j->depth--) {
         struct json_level *level = &j->levels[j->depth - 1];
@@ -49,12 +49,12 @@ static void value_done(struct json_sink *j)
             return;
         }
         break_line(j, j->depth - 1);
-        put(j, level->is_map ? '}' : ']');
+        put_char(j, level->is_map ? '}' : ']');
     }
 }
 
 /* Get how many bytes at the beginning of `s` stand for themselves in a string. */
-static size_t plain_len(const char *s, size_t len)
+static size_t unescaped_len(const char *s, size_t len)
 {
     size_t i = 0;
 
@@ -88,9 +88,9 @@ static void write_str(struct sink *s, const char *text, size_t len)
 {
     struct json_sink *j = json_of(s);
 
-    put(j, '"');
+    put_char(j, '"');
     for (size_t i = 0; i < len; i++) {
-        size_t plain = plain_len(text + i, len - i);
+        size_t plain = unescaped_len(text + i, len - i);
 
         bytes_append(j->out, text + i, plain);
         i += plain;
@@ -98,11 +98,11 @@ static void write_str(struct sink *s, const char *text, size_t len)
             break;
         put_escape(j, (unsigned char)text[i]);
     }
-    put(j, '"');
-    value_done(j);
+    put_char(j, '"');
+    finish_value(j);
 }
 
-static void write_word(struct sink *s, const char *word)
+static void write_literal(struct sink *s, const char *word)
 {
     struct json_sink *j = json_of(s);
 
@@ -111,17 +111,17 @@ static void write_word(struct sink *s, const char *word)
         return;
     }
     bytes_append(j->out, word, strlen(word));
-    value_done(j);
+    finish_value(j);
 }
 
 static void write_nil(struct sink *s)
 {
-    write_word(s, "null");
+    write_literal(s, "null");
 }
 
 static void write_bool(struct sink *s, bool b)
 {
-    write_word(s, b ? "true" : "false");
+    write_literal(s, b ? "true" : "false");
 }
 
 static void write_uint(struct sink *s, uint64_t u)
@@ -134,7 +134,7 @@ static void write_uint(struct sink *s, uint64_t u)
     if (u > INT64_MAX)
         write_str(s, first, strlen(first));
     else
-        write_word(s, first);
+        write_literal(s, first);
 }
 
 static void write_int(struct sink *s, int64_t i)
@@ -142,7 +142,7 @@ static void write_int(struct sink *s, int64_t i)
     char digits[24];
 
     snprintf(digits, sizeof digits, "%" PRId64, i);
-    write_word(s, digits);
+    write_literal(s, digits);
 }
 
 static void write_real(struct sink *s, double real)
@@ -152,7 +152,7 @@ static void write_real(struct sink *s, double real)
     snprintf(digits, sizeof digits, "%.15g", real);
     if (strtod(digits, NULL) != real)
         snprintf(digits, sizeof digits, "%.17g", real);
-    write_word(s, isfinite(real) ? digits : "null");
+    write_literal(s, isfinite(real) ? digits : "null");
 }
 
 static void write_bin(struct sink *s, const void *data, size_t len)
@@ -160,25 +160,25 @@ static void write_bin(struct sink *s, const void *data, size_t len)
     static const char hex[] = "0123456789abcdef";
     struct json_sink *j = json_of(s);
 
-    put(j, '"');
+    put_char(j, '"');
     for (const uint8_t *at = data; len > 0; at++, len--)
         bytes_append(j->out, (char[]){hex[*at >> 4], hex[*at & 15]}, 2);
-    put(j, '"');
-    value_done(j);
+    put_char(j, '"');
+    finish_value(j);
 }
 
 static void open_container(struct json_sink *j, uint64_t count, bool is_map)
 {
     assert(j->depth < JSON_WRITE_DEPTH_MAX);
-    put(j, is_map ? '{' : '[');
+    put_char(j, is_map ? '{' : '[');
     if (count > 0) {
         j->levels[j->depth++] =
             (struct json_level){.count = count, .end = j->out->len, .is_map = is_map};
         break_line(j, j->depth);
         return;
     }
-    put(j, is_map ? '}' : ']');
-    value_done(j);
+    put_char(j, is_map ? '}' : ']');
+    finish_value(j);
 }
 
 static void write_array(struct sink *s, uint32_t items)
@@ -207,8 +207,8 @@ static void write_end(struct sink *s)
     j->out->len = level->end;
     if (level->done > 0)
         break_line(j, j->depth);
-    put(j, level->is_map ? '}' : ']');
-    value_done(j);
+    put_char(j, level->is_map ? '}' : ']');
+    finish_value(j);
 }
 
 void json_sink_init(struct json_sink *j, struct bytes *out)

@@ -148,7 +148,7 @@ static bool sentence_matches(const struct sentence *s, const char *text, struct 
 }
 
 /* Fill in `r` if `text` is the sentence `s`. A subject that is too long for a name is left out. */
-static bool reason_take(struct reason *r, const struct sentence *s, const char *text)
+static bool reason_match(struct reason *r, const struct sentence *s, const char *text)
 {
     struct match m;
 
@@ -194,10 +194,10 @@ struct reason reason_of_error(uint32_t code, const char *message)
     /* The refusal of a read is "MEANING" or "MEANING: NAME". */
     const char *rest = message;
     bool found = scan_text(&rest, error_text(code)) &&
-                 (rest[0] == '\0' || reason_take(&r, &(struct sentence){": %s", 1, NULL}, rest));
+                 (rest[0] == '\0' || reason_match(&r, &(struct sentence){": %s", 1, NULL}, rest));
     for (size_t i = 0; !found && i < sizeof errors / sizeof errors[0]; i++)
         found = (errors[i].code == code || errors[i].code == 0) &&
-                reason_take(&r, &errors[i].sentence, message);
+                reason_match(&r, &errors[i].sentence, message);
     return r;
 }
 
@@ -227,7 +227,7 @@ struct reason reason_of_event(const char *cause, const char *topic, const char *
     snprintf(r.word, sizeof r.word, "%s", cause);
     for (size_t i = 0; text != NULL && i < sizeof events / sizeof events[0]; i++)
         if ((strcmp(events[i].scope, cause) == 0 || strcmp(events[i].scope, topic) == 0) &&
-            reason_take(&r, &events[i].sentence, text))
+            reason_match(&r, &events[i].sentence, text))
             break;
     return r;
 }

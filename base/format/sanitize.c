@@ -5,7 +5,7 @@
 
 #define REPLACEMENT "\xef\xbf\xbd" /* U+FFFD */
 
-static bool is_blank(uint32_t c)
+static bool is_tab_or_newline(uint32_t c)
 {
     return c == '\t' || c == '\n' || c == '\r';
 }
@@ -27,7 +27,7 @@ static const char *text_copy(struct arena *a, const char *s, size_t len, bool cl
         uint32_t c = 0;
         size_t n = utf8_decode(s + i, len - i, &c);
 
-        if (clean && n > 0 && is_blank(c))
+        if (clean && n > 0 && is_tab_or_newline(c))
             bytes_append(&out, " ", 1);
         else if (n == 0 || c == 0 || (clean && is_unfit_for_terminals(c)))
             bytes_append(&out, REPLACEMENT, 3);

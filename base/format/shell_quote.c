@@ -8,7 +8,7 @@ static const char PLAIN[] =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-.,:=@/+";
 
 /* Append `len` bytes to the zeroed buffer `word`. Returns false if there is no space for them. */
-static bool append(char *word, size_t size, const char *text, size_t len)
+static bool append_if_fits(char *word, size_t size, const char *text, size_t len)
 {
     size_t used = strlen(word);
 
@@ -18,29 +18,30 @@ static bool append(char *word, size_t size, const char *text, size_t len)
     return true;
 }
 
-static bool quote(char *word, size_t size, const char *text)
+static bool quote_word(char *word, size_t size, const char *text)
 {
-    size_t marks = text[0] == '\0' || text[strspn(text, PLAIN)] != '\0';
-    bool fits = append(word, size, "'", marks);
+    size_t quotes = text[0] == '\0' || text[strspn(text, PLAIN)] != '\0';
+    bool fits = append_if_fits(word, size, "'", quotes);
 
     for (const char *c = text; fits && *c != '\0'; c++)
-        fits = *c == '\'' ? append(word, size, "'\\''", 4) : append(word, size, c, 1);
-    return fits && append(word, size, "'", marks);
+        fits =
+            *c == '\'' ? append_if_fits(word, size, "'\\''", 4) : append_if_fits(word, size, c, 1);
+    return fits && append_if_fits(word, size, "'", quotes);
 }
 
 struct shell_word shell_word(const char *name)
 {
     struct shell_word w = {""};
 
-    return quote(w.text, sizeof w.text, name) ? w : (struct shell_word){"NAME"};
+    return quote_word(w.text, sizeof w.text, name) ? w : (struct shell_word){"NAME"};
 }
 
 struct shell_words shell_path(const char *path)
 {
     struct shell_words w = {""};
 
-    append(w.text, sizeof w.text, "./", path[0] == '-' ? 2 : 0);
-    return quote(w.text, sizeof w.text, path) ? w : (struct shell_words){"PATH"};
+    append_if_fits(w.text, sizeof w.text, "./", path[0] == '-' ? 2 : 0);
+    return quote_word(w.text, sizeof w.text, path) ? w : (struct shell_words){"PATH"};
 }
 
 struct shell_words shell_operand(const char *name)

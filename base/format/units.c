@@ -106,7 +106,7 @@ static bool read_amount(const struct measure *m, const char *text, int64_t *ret)
     return amount <= UINT32_MAX;
 }
 
-static bool read_plain(const struct measure *m, const char *text, int64_t *ret)
+static bool read_word_or_amount(const struct measure *m, const char *text, int64_t *ret)
 {
     return read_word(m, text, ret) || read_amount(m, text, ret);
 }
@@ -120,11 +120,11 @@ bool measure_read(const struct measure *m, const char *text, int64_t *ret)
     bool good;
 
     if (bracket == NULL || text[len - 1] != ')')
-        return read_plain(m, text, ret);
+        return read_word_or_amount(m, text, ret);
     /* The texts before and inside the brackets must mean the same number. */
-    good = read_plain(m, arena_strndup(&a, text, (size_t)(bracket - text)), ret) &&
-           read_plain(m, arena_strndup(&a, bracket + 2, len - (size_t)(bracket - text) - 3),
-                      &inside) &&
+    good = read_word_or_amount(m, arena_strndup(&a, text, (size_t)(bracket - text)), ret) &&
+           read_word_or_amount(
+               m, arena_strndup(&a, bracket + 2, len - (size_t)(bracket - text) - 3), &inside) &&
            inside == *ret;
     arena_release(&a);
     return good;

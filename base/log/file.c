@@ -10,7 +10,8 @@
 
 /* Returns whether all was written. If not, records in `loss` the error, and whether the file now
  * ends in the middle of a line. */
-static bool put(int fd, struct log_loss *loss, const char *text, size_t len, size_t *ret_written)
+static bool write_or_record_loss(int fd, struct log_loss *loss, const char *text, size_t len,
+                                 size_t *ret_written)
 {
     size_t done = 0;
 
@@ -55,11 +56,11 @@ bool log_file_report_loss(int fd, const char *who, struct log_loss *loss)
         format_line(text + 1, who, "%lu %s missing here: %s", loss->lines,
                     loss->lines == 1 ? "log line is" : "log lines are", strerror(loss->error));
     len = log_journal_strip(text + 1, len); /* The lines are missing in the file. */
-    bool told =
-        loss->cut ? put(fd, loss, text, len + 1, &written) : put(fd, loss, text + 1, len, &written);
-    if (told)
+    bool reported = loss->cut ? write_or_record_loss(fd, loss, text, len + 1, &written)
+                              : write_or_record_loss(fd, loss, text + 1, len, &written);
+    if (reported)
         *loss = (struct log_loss){0};
-    return told;
+    return reported;
 }
 
 static void write_lines(int fd, const char *who, struct log_loss *loss, const char *lines,
@@ -67,7 +68,8 @@ static void write_lines(int fd, const char *who, struct log_loss *loss, const ch
 {
     size_t written = 0;
 
-    if (len == 0 || (log_file_report_loss(fd, who, loss) && put(fd, loss, lines, len, &written)))
+    if (len == 0 || (log_file_report_loss(fd, who, loss) &&
+                     write_or_record_loss(fd, loss, lines, len, &written)))
         return;
     /* Also count as missing a line that was written only in part, and a last line without a
      * newline. */

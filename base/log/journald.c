@@ -12,11 +12,11 @@
 static const struct sockaddr_un journal = {AF_UNIX, "/run/systemd/journal/socket"};
 
 /* Find the marks before and after the message. Returns false if the line has no such two. */
-static bool find_marks(const char *line, size_t len, size_t *ret_first, size_t *ret_second)
+static bool find_separators(const char *line, size_t len, size_t *ret_first, size_t *ret_second)
 {
-    const char *first = memchr(line, LOG_LINE_FIELD_MARK, len);
+    const char *first = memchr(line, LOG_LINE_SEPARATOR, len);
     size_t rest = first != NULL ? len - (size_t)(first - line) - 1 : 0;
-    const char *second = rest > 0 ? memchr(first + 1, LOG_LINE_FIELD_MARK, rest) : NULL;
+    const char *second = rest > 0 ? memchr(first + 1, LOG_LINE_SEPARATOR, rest) : NULL;
 
     if (second == NULL)
         return false;
@@ -33,11 +33,11 @@ bool log_journal_send(const char *line, size_t len, bool may_wait)
     ssize_t sent;
 
     assert(len <= LOG_LINE_BYTES);
-    if (!find_marks(line, len, &first, &second))
+    if (!find_separators(line, len, &first, &second))
         return false;
     memcpy(entry, name, size);
     for (size_t i = first + 1; i < len; i++)
-        entry[size++] = (char)(line[i] == LOG_LINE_FIELD_MARK ? '\n' : line[i]);
+        entry[size++] = (char)(line[i] == LOG_LINE_SEPARATOR ? '\n' : line[i]);
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | (may_wait ? 0 : SOCK_NONBLOCK), 0);
     if (fd < 0)
         return false;
@@ -52,7 +52,7 @@ size_t log_journal_strip(char *line, size_t len)
 {
     size_t first, second;
 
-    if (!find_marks(line, len, &first, &second))
+    if (!find_separators(line, len, &first, &second))
         return len;
     memmove(line + first, line + first + 1, second - first - 1);
     line[second - 1] = '\n';

@@ -20,7 +20,7 @@ static const struct {
               [LOG_WARN_] = {" WARN ", "warn", "4"},
               [LOG_ERROR_] = {" ERROR ", "error", "3"}};
 
-static size_t write_stamp(char *out, size_t size)
+static size_t write_timestamp(char *out, size_t size)
 {
     struct timespec now;
     struct tm utc;
@@ -34,7 +34,7 @@ static size_t write_stamp(char *out, size_t size)
 
 /* Replace control characters. Texts also come from clients and scripts, and must not begin a line
  * of their own or steer a terminal. */
-static void clean(char *text, size_t len)
+static void blank_control_characters(char *text, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
         unsigned char c = (unsigned char)text[i];
@@ -44,7 +44,7 @@ static void clean(char *text, size_t len)
 }
 
 /* Convert the result of snprintf() into the number of characters actually written. */
-static size_t printed(int answer, size_t size)
+static size_t printed_len(int answer, size_t size)
 {
     if (answer < 0)
         return 0;
@@ -54,12 +54,12 @@ static size_t printed(int answer, size_t size)
 /* A line that is being made. What does not fit into `room` is left out. */
 struct line {
     char *text;
-    size_t len, room;
+    size_t len, capacity;
 };
 
-static void add(struct line *l, const char *text)
+static void line_append(struct line *l, const char *text)
 {
-    size_t len = strnlen(text, l->room - l->len);
+    size_t len = strnlen(text, l->capacity - l->len);
 
     memcpy(l->text + l->len, text, len);
     l->len += len;
@@ -69,8 +69,8 @@ static void add_cleaned(struct line *l, const char *text)
 {
     size_t start = l->len;
 
-    add(l, text);
-    clean(l->text + start, l->len - start);
+    line_append(l, text);
+    blank_control_characters(l->text + start, l->len - start);
 }
 
 /* Add whole characters only, and `?` for a byte that is not UTF-8: a reader of JSON refuses the
@@ -86,7 +86,7 @@ static void add_utf8(struct line *l, const char *text, bool quoted)
         bool escaped = quoted && (*text == '"' || *text == '\\');
 
         len += len == 0;
-        if (len + escaped > l->room - l->len)
+        if (len + escaped > l->capacity - l->len)
             break;
         if (escaped)
             l->text[l->len++] = '\\';
@@ -95,23 +95,23 @@ static void add_utf8(struct line *l, const char *text, bool quoted)
         text += len;
         left -= len;
     }
-    clean(l->text + start, l->len - start);
+    blank_control_characters(l->text + start, l->len - start);
 }
 
 /* Add the time, the level and the node, as a line of text begins. */
 static void add_head(struct line *l, const struct log_head *head)
 {
-    l->len += write_stamp(l->text + l->len, l->room - l->len);
-    add(l, levels[head->level].in_text);
+    l->len += write_timestamp(l->text + l->len, l->capacity - l->len);
+    line_append(l, levels[head->level].in_text);
     add_cleaned(l, head->who == NULL ? "-" : head->who);
-    add(l, " ");
+    line_append(l, " ");
 }
 
 static void add_as_text(struct line *l, const struct log_head *head, const char *message)
 {
     add_head(l, head);
     add_cleaned(l, head->area);
-    add(l, ": ");
+    line_append(l, ": ");
     add_cleaned(l, message);
 }
 
@@ -120,9 +120,9 @@ static void add_field(struct line *l, const char *name, const char *value, bool 
 {
     if (value == NULL)
         return;
-    add(l, name);
+    line_append(l, name);
     add_utf8(l, value, quoted);
-    add(l, quoted ? "\"" : "");
+    line_append(l, quoted ? "\"" : "");
 }
 
 static void add_index(struct line *l, const char *name, uint64_t index)
@@ -135,8 +135,8 @@ static void add_index(struct line *l, const char *name, uint64_t index)
 
 static void add_as_json(struct line *l, const struct log_head *head, const char *message)
 {
-    add(l, "{\"time\":\"");
-    l->len += write_stamp(l->text + l->len, l->room - l->len);
+    line_append(l, "{\"time\":\"");
+    l->len += write_timestamp(l->text + l->len, l->capacity - l->len);
     add_field(l, "\",\"level\":\"", levels[head->level].in_json, true);
     add_field(l, ",\"program\":\"", program_invocation_short_name, true);
     add_field(l, ",\"source\":\"", head->who, true);
@@ -147,17 +147,17 @@ static void add_as_json(struct line *l, const struct log_head *head, const char 
         add_field(l, ",\"node\":\"", head->about->node, true);
         add_index(l, ",\"index\":", head->about->index);
     }
-    add(l, ",\"message\":\"");
+    line_append(l, ",\"message\":\"");
     /* Keep space for the end, and for the priority: log_line_add_priority() would cut the end. */
     size_t kept = strlen("\"}") + PRIORITY_BYTES;
-    l->room -= kept;
+    l->capacity -= kept;
     add_utf8(l, message, true);
-    l->room += kept;
-    add(l, "\"}");
+    l->capacity += kept;
+    line_append(l, "\"}");
 }
 
 #define FIELD(name) "\x1F" name "="
-_Static_assert(LOG_LINE_FIELD_MARK == '\x1F', "FIELD() begins with the mark");
+_Static_assert(LOG_LINE_SEPARATOR == '\x1F', "FIELD() begins with the mark");
 
 static void add_for_journal(struct line *l, const struct log_head *head, const char *message)
 {
@@ -175,12 +175,12 @@ static void add_for_journal(struct line *l, const struct log_head *head, const c
         add_index(&fields, FIELD("HOLDFAST_INDEX"), head->about->index);
     }
     text[fields.len] = '\0';
-    l->room -= fields.len;
+    l->capacity -= fields.len;
     add_head(l, head);
-    add_field(l, (char[]){LOG_LINE_FIELD_MARK, '\0'}, head->area, false);
+    add_field(l, (char[]){LOG_LINE_SEPARATOR, '\0'}, head->area, false);
     add_field(l, ": ", message, false);
-    l->room += fields.len;
-    add(l, text);
+    l->capacity += fields.len;
+    line_append(l, text);
 }
 
 size_t log_line_format(char line[LOG_LINE_BYTES], const struct log_head *head, const char *format,
@@ -188,9 +188,9 @@ size_t log_line_format(char line[LOG_LINE_BYTES], const struct log_head *head, c
 {
     struct line l = {line, 0, LOG_LINE_BYTES - 2};
     char message[LOG_LINE_BYTES];
-    size_t len = printed(vsnprintf(message, sizeof message, format, args), sizeof message);
+    size_t len = printed_len(vsnprintf(message, sizeof message, format, args), sizeof message);
 
-    clean(message, len); /* Also a NUL that %c has written. */
+    blank_control_characters(message, len); /* Also a NUL that %c has written. */
     message[len] = '\0';
     if (log_line_format_in_use == LOG_FORMAT_JSON)
         add_as_json(&l, head, message);

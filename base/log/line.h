@@ -4,7 +4,7 @@
  *   json      {"time":"2026-01-31T12:00:00.123Z","level":"info","source":"n1",...}
  *   journal   2026-01-31T12:00:00.123Z INFO n1 |state: text|PRIORITY=6|HOLDFAST_GROUP=web
  *
- * `|` stands for LOG_LINE_FIELD_MARK. journald.h makes an entry of the journal from such a line,
+ * `|` stands for LOG_LINE_SEPARATOR. journald.h makes an entry of the journal from such a line,
  * or else a line of text. */
 #ifndef HOLDFAST_BASE_LOG_LINE_H
 #define HOLDFAST_BASE_LOG_LINE_H
@@ -16,7 +16,7 @@
 
 #define LOG_LINE_BYTES 4096
 /* No text in a line has this byte, because control characters become blanks. */
-#define LOG_LINE_FIELD_MARK '\x1F'
+#define LOG_LINE_SEPARATOR '\x1F'
 
 /* The format of this process, and of the processes that it forks: log_set_format(). */
 extern enum log_format log_line_format_in_use;

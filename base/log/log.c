@@ -153,7 +153,7 @@ static void log_take_back(void)
                 dup2(fd, output);
         process_log.fd = fd >= 0 ? fd : STDERR_FILENO;
     }
-    log_writer_leave(&process_log.writer);
+    log_writer_close(&process_log.writer);
 }
 
 /* Open the log's file anew, or have the writer process do it. Lock held. */
@@ -195,7 +195,7 @@ unsigned log_reopen(void)
 static unsigned long log_pass(const char *lines, size_t len)
 {
     struct log_writer *w = &process_log.writer;
-    size_t passed = w->pipe >= 0 ? log_writer_pass(w, lines, len) : 0;
+    size_t passed = w->pipe >= 0 ? log_writer_send(w, lines, len) : 0;
 
     if (passed == len)
         return 0;
@@ -369,7 +369,7 @@ void log_close(void)
         log_tell_last_loss();
     }
     if (process_log.writer.pipe >= 0)
-        log_writer_leave(&process_log.writer);
+        log_writer_close(&process_log.writer);
     log_use(STDERR_FILENO);
     free(process_log.path);
     free(process_log.who);

@@ -18,14 +18,14 @@
 #include "base/log/file.h"
 #include "base/log/line.h"
 
-enum { PIPE_BYTES = 1 << 20, BUFFER_BYTES = 1 << 16, LOOK_MS = 1, RETRY_MS = 1000 };
+enum { PIPE_BYTES = 1 << 20, BUFFER_BYTES = 1 << 16, POLL_MS = 1, RETRY_MS = 1000 };
 
 static const uint64_t ms_ns = 1000000;
 
 /* Asks the writer to reopen its file. No log line has this byte, because control characters in
  * lines become blanks. The mark is a byte and not a line, because the pipe may also carry standard
  * error of other programs. Their output may come in pieces, and may not end with a newline. */
-static const char reopen_mark = '\x01';
+static const char reopen_byte = '\x01';
 
 /* Shared by the writer and all processes that log. */
 struct log_writer_count {
@@ -39,20 +39,21 @@ struct file {
 
 /* ------------------------------------------------------------------- the writer */
 
-static void put(struct file *file, const char *text, size_t len)
+static void write_to_file(struct file *file, const char *text, size_t len)
 {
     log_file_write(STDOUT_FILENO, file->who, &file->loss, text, len, true);
 }
 
-static void tell(struct file *file, const char *format, ...) __attribute__((format(printf, 2, 3)));
-static void tell(struct file *file, const char *format, ...)
+static void log_own_error(struct file *file, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+static void log_own_error(struct file *file, const char *format, ...)
 {
     const struct log_head head = {LOG_ERROR_, file->who, "log", NULL};
     char line[LOG_LINE_BYTES];
     va_list args;
 
     va_start(args, format);
-    put(file, line, log_line_format(line, &head, format, args));
+    write_to_file(file, line, log_line_format(line, &head, format, args));
     va_end(args);
 }
 
@@ -62,8 +63,8 @@ static void reopen_file(struct file *file)
         return;
     int fd = open(file->path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
     if (fd < 0) {
-        tell(file, "cannot reopen %s; still logging to the old file: %s", file->path,
-             strerror(errno));
+        log_own_error(file, "cannot reopen %s; still logging to the old file: %s", file->path,
+                      strerror(errno));
         return;
     }
     dup2(fd, STDOUT_FILENO);
@@ -74,16 +75,16 @@ static void reopen_file(struct file *file)
 
 /* Write only the whole lines of `text`, so that no output of another process gets into the middle
  * of a line. Returns how many bytes were used up. */
-static size_t take(const char *text, size_t len, struct file *file)
+static size_t write_whole_lines(const char *text, size_t len, struct file *file)
 {
     size_t used = 0;
 
     for (;;) {
-        const char *mark = memchr(text + used, reopen_mark, len - used);
-        if (mark == NULL)
+        const char *request = memchr(text + used, reopen_byte, len - used);
+        if (request == NULL)
             break;
-        size_t end = (size_t)(mark - text);
-        put(file, text + used, end - used);
+        size_t end = (size_t)(request - text);
+        write_to_file(file, text + used, end - used);
         reopen_file(file);
         used = end + 1;
     }
@@ -91,7 +92,7 @@ static size_t take(const char *text, size_t len, struct file *file)
     size_t end = newline != NULL ? (size_t)(newline - text) + 1 : used;
     if (end == 0 && len == BUFFER_BYTES)
         end = len;
-    put(file, text + used, end - used);
+    write_to_file(file, text + used, end - used);
     return end;
 }
 
@@ -106,8 +107,8 @@ static ssize_t read_more(struct file *file, char *buffer, size_t size)
     return read(STDIN_FILENO, buffer, size);
 }
 
-static void serve(struct file *file, struct log_writer_count *count) __attribute__((noreturn));
-static void serve(struct file *file, struct log_writer_count *count)
+static void run_writer(struct file *file, struct log_writer_count *count) __attribute__((noreturn));
+static void run_writer(struct file *file, struct log_writer_count *count)
 {
     static char buffer[BUFFER_BYTES];
     size_t len = 0;
@@ -119,12 +120,12 @@ static void serve(struct file *file, struct log_writer_count *count)
         if (n < 0)
             break;
         len += (size_t)n;
-        size_t used = take(buffer, len, file);
+        size_t used = write_whole_lines(buffer, len, file);
         memmove(buffer, buffer + used, len - used);
         len -= used;
         atomic_fetch_add(&count->written, used);
     }
-    put(file, buffer, len);
+    write_to_file(file, buffer, len);
     log_file_report_loss(STDOUT_FILENO, file->who, &file->loss);
     _exit(0);
 }
@@ -145,14 +146,14 @@ static void become_writer(int from, int to, struct file *file, struct log_writer
         _exit(1);
     dup2(STDOUT_FILENO, STDERR_FILENO);
     close_range(STDERR_FILENO + 1, ~0U, 0);
-    serve(file, count);
+    run_writer(file, count);
 }
 
 /* ----------------------------------------------------------- processes that log */
 
 /* Start the writer so that it is not a child of this process. If it were a child, this process
  * would have to reap it, or would mistake it for a process that a service has left behind. */
-static bool start_apart(int from, int to, struct file *file, struct log_writer_count *count)
+static bool start_detached(int from, int to, struct file *file, struct log_writer_count *count)
 {
     pid_t child = fork();
     int status = 0;
@@ -181,7 +182,7 @@ bool log_writer_start(struct log_writer *w, int fd, const char *path, const char
     if (pipe2(ends, O_CLOEXEC) != 0)
         goto unmap;
     fcntl(ends[1], F_SETPIPE_SZ, PIPE_BYTES); /* If refused, the pipe keeps its 64 KiB. */
-    if (!start_apart(ends[0], fd, &file, count))
+    if (!start_detached(ends[0], fd, &file, count))
         goto close_pipe;
     close(ends[0]);
     fcntl(ends[1], F_SETFL, O_NONBLOCK);
@@ -197,9 +198,9 @@ unmap:
 }
 
 /* Wait for space in the pipe, for as long as the present period still allows. */
-static bool room_wait(struct log_writer *w)
+static bool wait_for_pipe_space(struct log_writer *w)
 {
-    struct pollfd room = {.fd = w->pipe, .events = POLLOUT};
+    struct pollfd writable = {.fd = w->pipe, .events = POLLOUT};
     uint64_t begin_ns = clock_boot_ns();
 
     if (begin_ns - w->period_ns >= LOG_WRITER_PERIOD_MS * ms_ns) {
@@ -207,14 +208,14 @@ static bool room_wait(struct log_writer *w)
         w->waited_ns = 0;
     }
     int left_ms = LOG_WRITER_WAIT_MS - (int)(w->waited_ns / ms_ns);
-    bool has_room = left_ms > 0 && poll(&room, 1, left_ms) > 0;
+    bool has_space = left_ms > 0 && poll(&writable, 1, left_ms) > 0;
 
     w->waited_ns += clock_boot_ns() - begin_ns;
-    return has_room;
+    return has_space;
 }
 
 /* Pass at most PIPE_BUF bytes to the writer: the pipe takes all of them or none. */
-static bool pass_piece(struct log_writer *w, const char *text, size_t len)
+static bool send_chunk(struct log_writer *w, const char *text, size_t len)
 {
     for (;;) {
         ssize_t n = write(w->pipe, text, len);
@@ -225,18 +226,18 @@ static bool pass_piece(struct log_writer *w, const char *text, size_t len)
         }
         if (n < 0 && errno == EINTR)
             continue;
-        if (w->stuck || errno != EAGAIN || !room_wait(w))
+        if (w->stuck || errno != EAGAIN || !wait_for_pipe_space(w))
             break;
     }
     w->stuck = true;
     return false;
 }
 
-size_t log_writer_pass(struct log_writer *w, const char *lines, size_t len)
+size_t log_writer_send(struct log_writer *w, const char *lines, size_t len)
 {
     size_t passed = 0;
 
-    if (w->reopen_due && !pass_piece(w, &reopen_mark, 1))
+    if (w->reopen_due && !send_chunk(w, &reopen_byte, 1))
         return 0;
     w->reopen_due = false;
     while (passed < len) {
@@ -245,7 +246,7 @@ size_t log_writer_pass(struct log_writer *w, const char *lines, size_t len)
             const char *end = memrchr(lines + passed, '\n', PIPE_BUF);
             piece = end != NULL ? (size_t)(end - lines) + 1 - passed : PIPE_BUF;
         }
-        if (!pass_piece(w, lines + passed, piece))
+        if (!send_chunk(w, lines + passed, piece))
             break;
         passed += piece;
     }
@@ -254,8 +255,8 @@ size_t log_writer_pass(struct log_writer *w, const char *lines, size_t len)
 
 void log_writer_reopen(struct log_writer *w)
 {
-    /* If the pipe is full, log_writer_pass() sends the mark before the next lines. */
-    w->reopen_due = !pass_piece(w, &reopen_mark, 1);
+    /* If the pipe is full, log_writer_send() sends the mark before the next lines. */
+    w->reopen_due = !send_chunk(w, &reopen_byte, 1);
 }
 
 void log_writer_wait(const struct log_writer *w, unsigned ms)
@@ -264,10 +265,10 @@ void log_writer_wait(const struct log_writer *w, unsigned ms)
 
     while (atomic_load(&w->count->written) < atomic_load(&w->count->passed) &&
            clock_boot_ms() < until)
-        poll(NULL, 0, LOOK_MS);
+        poll(NULL, 0, POLL_MS);
 }
 
-void log_writer_leave(struct log_writer *w)
+void log_writer_close(struct log_writer *w)
 {
     close(w->pipe);
     munmap(w->count, sizeof *w->count);

@@ -8,7 +8,7 @@
  * thread, because a thread that hangs keeps its process from exiting, and because the monitor must
  * have one thread only.
  *
- * Invariant: the waits that log_writer_pass() begins in a period of LOG_WRITER_PERIOD_MS last
+ * Invariant: the waits that log_writer_send() begins in a period of LOG_WRITER_PERIOD_MS last
  * LOG_WRITER_WAIT_MS at most together, also where the writer is only slow. If a wait times out,
  * later calls skip the wait, until the pipe has space again. The writer outlives the processes that
  * pass lines to it: when all of them have exited, it writes what is left, and exits. What cannot be
@@ -39,12 +39,12 @@ struct log_writer {
 bool log_writer_start(struct log_writer *w, int fd, const char *path, const char *who);
 /* Hand over whole lines. Returns how many bytes the pipe had space for. If the result is less than
  * `len` and errno is EPIPE, the writer was killed. */
-size_t log_writer_pass(struct log_writer *w, const char *lines, size_t len);
+size_t log_writer_send(struct log_writer *w, const char *lines, size_t len);
 /* Have the writer reopen `path` once it has written all earlier lines. Does not wait for it. */
 void log_writer_reopen(struct log_writer *w);
 /* Wait at most `ms` until the writer has written, or lost, all lines that were handed over. */
 void log_writer_wait(const struct log_writer *w, unsigned ms);
 /* Close this process's end of the pipe. The writer exits when all processes have closed theirs. */
-void log_writer_leave(struct log_writer *w);
+void log_writer_close(struct log_writer *w);
 
 #endif

@@ -21,7 +21,7 @@ struct background_task {
     _Atomic uint64_t began_ms; /* When the present run began; 0: none is under way. */
 };
 
-static void *serve(void *data)
+static void *task_thread(void *data)
 {
     struct background_task *a = data;
     uint64_t ended_ms = 0;
@@ -56,7 +56,7 @@ struct background_task *background_task_open(void (*run)(void *data), void *data
     /* Block all signals in the new thread: the other threads handle them. */
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
-    int rc = pthread_create(&a->thread, NULL, serve, a);
+    int rc = pthread_create(&a->thread, NULL, task_thread, a);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (rc == 0)
         return a;

@@ -8,7 +8,7 @@
 #include "base/digest.h"
 
 /* Returns 0 if a directory is missing, or its status is not known. */
-static uint64_t stamp_of(const struct dir_watch *w)
+static uint64_t digest_change_times(const struct dir_watch *w)
 {
     uint64_t stamp = 0;
     struct statx s;
@@ -33,7 +33,7 @@ void dir_watch_renew(struct dir_watch *w, const char *dir, const char *other)
     w->fds[0] = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
     w->fds[1] = openat(w->fds[0], other, O_PATH | O_DIRECTORY | O_CLOEXEC);
     w->is_open = true;
-    w->stamp = stamp_of(w);
+    w->stamp = digest_change_times(w);
     /* A new stamp may be so recent that the next change gets the same time. */
     if (w->stamp != 0 && w->stamp == former)
         w->quiet_until_ms = clock_boot_ms() + DIR_WATCH_MS;
@@ -41,7 +41,7 @@ void dir_watch_renew(struct dir_watch *w, const char *dir, const char *other)
 
 bool dir_watch_is_quiet(const struct dir_watch *w)
 {
-    return clock_boot_ms() < w->quiet_until_ms && stamp_of(w) == w->stamp;
+    return clock_boot_ms() < w->quiet_until_ms && digest_change_times(w) == w->stamp;
 }
 
 void dir_watch_release(struct dir_watch *w)

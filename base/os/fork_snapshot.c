@@ -50,7 +50,7 @@ static void write_in_child(const struct fork_snapshot *f,
 {
     struct bytes out = {.data = (uint8_t *)f->shared + HEAD_BYTES, .size = f->size - HEAD_BYTES};
 
-    heap_copy_use(&f->heap);
+    heap_copy_map_in_child(&f->heap);
     /* Make the child die when the parent exits. Close the parent's locks and connections: the child
      * must not keep them open. */
     prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -69,8 +69,8 @@ bool fork_snapshot_begin(struct fork_snapshot *f, void (*write)(struct bytes *ou
     if (f == NULL)
         return false;
     assert(f->pid == 0);
-    heap_copy_take(&f->heap);
-    /* Copy `f` to the stack for the child, which has no heap until heap_copy_use(). */
+    heap_copy_before_fork(&f->heap);
+    /* Copy `f` to the stack for the child, which has no heap until heap_copy_map_in_child(). */
     const struct fork_snapshot in_child = *f;
     /* Block all signals: the child would run the parent's handlers as well. */
     sigfillset(&all);
@@ -81,7 +81,7 @@ bool fork_snapshot_begin(struct fork_snapshot *f, void (*write)(struct bytes *ou
     if (pid == 0)
         write_in_child(&in_child, write, data);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
-    heap_copy_given(&f->heap);
+    heap_copy_after_fork(&f->heap);
     f->pid = pid > 0 ? pid : 0;
     return pid > 0;
 }

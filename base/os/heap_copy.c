@@ -96,7 +96,7 @@ failed:
     heap_copy_free(h);
 }
 
-void heap_copy_take(struct heap_copy *h)
+void heap_copy_before_fork(struct heap_copy *h)
 {
     if (h->fd < 0)
         return;
@@ -105,14 +105,14 @@ void heap_copy_take(struct heap_copy *h)
     madvise(h->heap, h->len, MADV_DONTFORK);
 }
 
-void heap_copy_use(const struct heap_copy *h)
+void heap_copy_map_in_child(const struct heap_copy *h)
 {
     if (h->len > 0 && mmap(h->heap, h->len, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_FIXED, h->fd,
                            0) == MAP_FAILED)
         _exit(1);
 }
 
-void heap_copy_given(const struct heap_copy *h)
+void heap_copy_after_fork(const struct heap_copy *h)
 {
     if (h->len > 0)
         madvise(h->heap, h->len, MADV_DOFORK);

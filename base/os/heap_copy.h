@@ -25,12 +25,12 @@ void heap_copy_prepare(struct heap_copy *h);
 /* Copy the heap, and keep children from inheriting the original. Call this just before the fork.
  * Other threads go on writing meanwhile, so the child can rely only on data that the calling thread
  * writes. */
-void heap_copy_take(struct heap_copy *h);
+void heap_copy_before_fork(struct heap_copy *h);
 /* Put the copy where the heap was. Call this in the child before it reads anything in the heap; `h`
  * must not be in the heap. */
-void heap_copy_use(const struct heap_copy *h);
+void heap_copy_map_in_child(const struct heap_copy *h);
 /* Let later children have the heap again. Call this in the parent just after the fork. */
-void heap_copy_given(const struct heap_copy *h);
+void heap_copy_after_fork(const struct heap_copy *h);
 void heap_copy_free(struct heap_copy *h);
 
 #endif

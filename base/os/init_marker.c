@@ -24,13 +24,13 @@ static bool is_alive(const char *pid, struct process_stat *ret)
 /* Identifies a directory by its path and its inode. A directory that is moved keeps its inode. A
  * directory on a file system that renumbers inodes keeps its path. A copy of the directory has both
  * another path and another inode. */
-struct place {
+struct dir_identity {
     unsigned long long inode, path;
 };
 
-static struct place place_of(const char *dir)
+static struct dir_identity identify_directory(const char *dir)
 {
-    struct place p = {0};
+    struct dir_identity p = {0};
     struct stat st;
     char *path = realpath(dir, NULL);
 
@@ -42,22 +42,22 @@ static struct place place_of(const char *dir)
     return p;
 }
 
-static char *path_in(const char *dir)
+static char *marker_path(const char *dir)
 {
     return xasprintf("%s/monitor.init", dir);
 }
 
 uint32_t init_marker_set(const char *dir, pid_t init)
 {
-    char *path = path_in(dir), boot[BOOT_ID_BYTES], text[BOOT_ID_BYTES + 128];
-    struct place place = place_of(dir);
+    char *path = marker_path(dir), boot[BOOT_ID_BYTES], text[BOOT_ID_BYTES + 128];
+    struct dir_identity dir_identity = identify_directory(dir);
     struct process_stat p = {0};
     uint32_t code = 0;
 
     boot_id(boot);
     process_stat(init, &p);
     snprintf(text, sizeof text, "%s %d %llu %llu %llu", boot, (int)init,
-             (unsigned long long)p.start_ticks, place.inode, place.path);
+             (unsigned long long)p.start_ticks, dir_identity.inode, dir_identity.path);
     unlink(path);
     if (symlink(text, path) != 0)
         code = error_from_errno(errno);
@@ -67,7 +67,7 @@ uint32_t init_marker_set(const char *dir, pid_t init)
 
 void init_marker_clear(const char *dir)
 {
-    char *path = path_in(dir);
+    char *path = marker_path(dir);
 
     unlink(path);
     free(path);
@@ -89,7 +89,7 @@ static bool namespace_of(const char *pid, char *ret, size_t size)
 /* True if the PID namespace of `init` has another living process. Dead processes do not count here.
  * (PID 1 does wait for a dead process if its parent is outside the namespace and does not reap
  * it.) */
-static bool others_live(const char *init)
+static bool has_other_live_process(const char *init)
 {
     char space[64], other[64];
     const struct dirent *entry;
@@ -111,10 +111,10 @@ static bool others_live(const char *init)
 
 bool init_marker_holds(const char *dir)
 {
-    char *path = path_in(dir), here[BOOT_ID_BYTES], boot[BOOT_ID_BYTES], init[24];
+    char *path = marker_path(dir), here[BOOT_ID_BYTES], boot[BOOT_ID_BYTES], init[24];
     char text[BOOT_ID_BYTES + 128];
     ssize_t n = readlink(path, text, sizeof text - 1);
-    struct place here_now = place_of(dir), made;
+    struct dir_identity here_now = identify_directory(dir), made;
     unsigned long long started;
     struct process_stat p;
     int words;
@@ -128,5 +128,5 @@ bool init_marker_holds(const char *dir)
     if (words == 5 && made.inode != here_now.inode && made.path != here_now.path)
         return false; /* This directory is a copy of the one that was marked. */
     return words >= 3 && strcmp(boot, here) == 0 && is_alive(init, &p) &&
-           p.start_ticks == started && others_live(init);
+           p.start_ticks == started && has_other_live_process(init);
 }

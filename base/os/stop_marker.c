@@ -9,17 +9,17 @@
 #include "base/memory.h"
 
 /* The file is empty unless the node was paused. So a reader needs no permission to open it. */
-void stop_marker_set(const char *socket, enum stop_marker mark)
+void stop_marker_set(const char *socket, enum stop_marker marker)
 {
     char *path = xasprintf("%s.stopped", socket);
 
     unlink(path);
     int fd =
-        mark != STOP_MARKER_NONE ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
+        marker != STOP_MARKER_NONE ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
     free(path);
     if (fd < 0)
         return;
-    if (mark == STOP_MARKER_PAUSED)
+    if (marker == STOP_MARKER_PAUSED)
         dprintf(fd, "paused\n");
     close(fd);
 }

@@ -11,7 +11,7 @@ enum stop_marker {
 };
 
 /* A failure is ignored: the stop then looks like a crash. */
-void stop_marker_set(const char *socket, enum stop_marker mark);
+void stop_marker_set(const char *socket, enum stop_marker marker);
 enum stop_marker stop_marker_get(const char *socket);
 
 #endif

@@ -21,17 +21,17 @@ static double tolerance_ns(double span_ns)
 
 /* Return whether both readings of the clocks were quick, compared with the time between them. A
  * slow reading was interrupted. */
-static bool is_steady(const struct pause_look *last, const struct pause_look *now)
+static bool is_steady(const struct pause_reading *last, const struct pause_reading *now)
 {
-    uint64_t looked = (last->after - last->before) + (now->after - now->before);
+    uint64_t reading_ticks = (last->after - last->before) + (now->after - now->before);
 
-    return looked <= (now->before - last->after) / STEADY;
+    return reading_ticks <= (now->before - last->after) / STEADY;
 }
 
 /* Take the counter's rate from a span in which no pause was seen. A pause in the first span looks
  * like a fast counter, and shows only when the next span has a lower rate. Returns the ms of such a
  * pause. */
-static uint64_t learn_rate(struct pause_meter *m, double ticks, double ns, bool steady)
+static uint64_t calibrate_counter(struct pause_meter *m, double ticks, double ns, bool steady)
 {
     bool proves = steady && m->ticks > 0;
 
@@ -50,9 +50,9 @@ static uint64_t learn_rate(struct pause_meter *m, double ticks, double ns, bool 
     return paused ? (uint64_t)(missed_ns / 1e6) : 0;
 }
 
-uint64_t pause_weigh(struct pause_meter *m, const struct pause_look *now)
+uint64_t vm_pause_evaluate(struct pause_meter *m, const struct pause_reading *now)
 {
-    struct pause_look last = m->last;
+    struct pause_reading last = m->last;
     double ns, missed_ns = 0;
 
     /* Start over if this is the first reading, or if the counter or the clock went back. They go
@@ -76,17 +76,17 @@ uint64_t pause_weigh(struct pause_meter *m, const struct pause_look *now)
         return 0; /* Too short a span: go on measuring from `last`. */
     m->doubted = false;
     m->last = *now;
-    return learn_rate(m, (double)(now->before - last.after), ns, is_steady(&last, now));
+    return calibrate_counter(m, (double)(now->before - last.after), ns, is_steady(&last, now));
 }
 
 uint64_t pause_look(struct pause_meter *m)
 {
-    struct pause_look now;
+    struct pause_reading now;
 
     now.before = clock_ticks();
     if (now.before == 0)
         return 0;
     now.boot_ns = clock_boot_ns();
     now.after = clock_ticks();
-    return pause_weigh(m, &now);
+    return vm_pause_evaluate(m, &now);
 }

@@ -19,13 +19,13 @@
 enum { PAUSE_MS_MIN = 10, PAUSE_MS_UNSEEN = 23 };
 
 /* One reading of the counter and the clock. */
-struct pause_look {
+struct pause_reading {
     uint64_t before, after; /* The counter before and after the clock was read. */
     uint64_t boot_ns;       /* The clock: clock_boot_ns(). */
 };
 
 struct pause_meter {
-    struct pause_look last;
+    struct pause_reading last;
     double ticks; /* Counter ticks in a nanosecond; 0: not known yet. */
     /* Ticks and time of the spans in which the rate was unknown, or known from one span only.
      * A pause may hide in these spans. */
@@ -37,6 +37,6 @@ struct pause_meter {
  * without such a counter. */
 uint64_t pause_look(struct pause_meter *m);
 /* Evaluate a reading. pause_look() calls this. */
-uint64_t pause_weigh(struct pause_meter *m, const struct pause_look *now);
+uint64_t vm_pause_evaluate(struct pause_meter *m, const struct pause_reading *now);
 
 #endif

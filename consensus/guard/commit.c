@@ -23,7 +23,8 @@
 #define TURN_BYTES (4 << 10) /* As BATCH_WORK_MAX in propose.c. */
 #endif
 
-void guard_note_sizes(struct guard *g, raft_index first, const struct raft_entry *entries, size_t n)
+void guard_note_entry_sizes(struct guard *g, raft_index first, const struct raft_entry *entries,
+                            size_t n)
 {
     for (size_t i = 0; i < n; i++)
         g->sizes[(first + i) % SIZES_KEPT] = (uint32_t)entries[i].buf.len;
@@ -50,7 +51,7 @@ void guard_count_applied(struct guard *g)
 }
 
 /* Get the last entry that raft may commit in this turn, if it has committed `index`. */
-static raft_index portion(const struct guard *g, raft_index index, raft_index target)
+static raft_index commit_limit(const struct guard *g, raft_index index, raft_index target)
 {
     size_t bytes = g->turn_bytes;
 
@@ -59,7 +60,7 @@ static raft_index portion(const struct guard *g, raft_index index, raft_index ta
     return index;
 }
 
-static void forget(struct later *l)
+static void clear_deferred_commit(struct later *l)
 {
     free(l->address);
     *l = (struct later){0};
@@ -69,7 +70,7 @@ static void forget(struct later *l)
  * for the second time, libraft applies them even if they are not written yet. But the log of a node
  * whose disk hangs must lag, because the cluster gives a node that lags nothing new to do
  * (consistency.md). A disk that is only slow finishes writes, and does not make its node wait. */
-static raft_index writable(const struct guard *g, raft_index target)
+static raft_index limit_while_disk_hangs(const struct guard *g, raft_index target)
 {
     enum { HANGS_MS = 1000 };
     const struct raft *r = g->io->data;
@@ -77,7 +78,7 @@ static raft_index writable(const struct guard *g, raft_index target)
     return guard_stalled_ms(g) >= HANGS_MS && r->last_stored < target ? r->last_stored : target;
 }
 
-uint64_t guard_told_commit_ms(const struct guard *g)
+uint64_t guard_leader_commit_ms(const struct guard *g)
 {
     return g->told_commit_ms;
 }
@@ -94,19 +95,19 @@ void guard_limit_commit(struct guard *g, struct raft_message *message)
     if (a->n_entries == 0 && a->term == raft_current_term(g->io->data) &&
         a->leader_commit == commit_index(g) && a->leader_commit == raft_last_index(g->io->data))
         g->idle_ms = clock_boot_ms();
-    a->leader_commit = writable(g, a->leader_commit);
+    a->leader_commit = limit_while_disk_hangs(g, a->leader_commit);
     raft_index last = a->prev_log_index + a->n_entries;
     raft_index target = a->leader_commit < last ? a->leader_commit : last;
-    guard_note_sizes(g, a->prev_log_index + 1, a->entries, a->n_entries);
+    guard_note_entry_sizes(g, a->prev_log_index + 1, a->entries, a->n_entries);
     if (target <= commit_index(g))
         return;
-    raft_index now = portion(g, commit_index(g), target);
+    raft_index now = commit_limit(g, commit_index(g), target);
     if (now == target)
         return;
     a->leader_commit = now;
     if (l->target >= target && l->message.append_entries.term == a->term)
         return;
-    forget(l);
+    clear_deferred_commit(l);
     *l = (struct later){
         .target = target, .message = *message, .address = xstrdup(message->server_address)};
     l->message.server_address = l->address;
@@ -117,19 +118,19 @@ void guard_limit_commit(struct guard *g, struct raft_message *message)
     l->message.append_entries.n_entries = 0;
 }
 
-bool guard_limit_result(const struct guard *g, struct raft_append_entries_result *r)
+bool guard_limit_acknowledgement(const struct guard *g, struct raft_append_entries_result *r)
 {
     if (raft_state(g->io->data) != RAFT_LEADER || r->rejected != 0 ||
         r->last_log_index <= commit_index(g))
         return false;
-    raft_index now = portion(g, commit_index(g), r->last_log_index);
+    raft_index now = commit_limit(g, commit_index(g), r->last_log_index);
     bool limited = now < r->last_log_index;
 
     r->last_log_index = now;
     return limited;
 }
 
-void guard_go_on_committing(struct guard *g)
+void guard_commit_next_step(struct guard *g)
 {
     struct later *l = &g->commit;
     struct raft *r = g->io->data;
@@ -138,21 +139,22 @@ void guard_go_on_committing(struct guard *g)
         return;
     if (raft_state(r) != RAFT_FOLLOWER || r->current_term != l->message.append_entries.term ||
         commit_index(g) >= l->target) {
-        forget(l);
+        clear_deferred_commit(l);
         return;
     }
     struct raft_message message = l->message; /* raft may change it. */
     raft_index before = commit_index(g);
-    message.append_entries.leader_commit = portion(g, before, writable(g, l->target));
+    message.append_entries.leader_commit =
+        commit_limit(g, before, limit_while_disk_hangs(g, l->target));
     INVARIANT(message.append_entries.leader_commit <= g->told_commit &&
               message.append_entries.leader_commit <= message.append_entries.prev_log_index);
     g->recv(g->io, &message);
     guard_count_applied(g);
     if (commit_index(g) == before)
-        forget(l); /* raft refused those entries: the leader sends them again. */
+        clear_deferred_commit(l); /* raft refused those entries: the leader sends them again. */
 }
 
-void guard_forget_commit(struct guard *g)
+void guard_drop_deferred_commit(struct guard *g)
 {
-    forget(&g->commit);
+    clear_deferred_commit(&g->commit);
 }

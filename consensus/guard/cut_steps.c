@@ -17,7 +17,7 @@
 #include "base/memory.h"
 #include "consensus/guard/guard_private.h"
 
-enum { LOOK_PAUSE_MS = 5, DOUBT_MS = 1000 };
+enum { POLL_PAUSE_MS = 5, SLOW_DISK_MS = 1000 };
 
 struct cut_step {
     uv_work_t work;
@@ -29,37 +29,37 @@ struct cut_step {
     void *data;
 };
 
-static void record(struct cut_step *s)
+static void record_truncation(struct cut_step *s)
 {
     s->code = acked_lower(s->guard->acked, s->cut.index - 1);
     if (s->code == 0)
         s->code = acked_set_cut(s->guard->acked, s->cut.index);
 }
 
-static void look(struct cut_step *s)
+static void poll_truncation(struct cut_step *s)
 {
     s->state = cut_look(&s->cut, clock_boot_ms());
     if (s->state == CUT_DONE)
         s->code = acked_set_cut(s->guard->acked, 0);
     if (s->state != CUT_UNDER_WAY || s->guard->loop == NULL)
         return;
-    nanosleep(&(struct timespec){.tv_nsec = LOOK_PAUSE_MS * 1000000L}, NULL);
+    nanosleep(&(struct timespec){.tv_nsec = POLL_PAUSE_MS * 1000000L}, NULL);
     /* A slow disk is no failure. Wait for it: cut_look() hardly counts a long pause. */
-    if (s->cut.waited_ms >= DOUBT_MS)
+    if (s->cut.waited_ms >= SLOW_DISK_MS)
         (void)acked_set_cut(s->guard->acked, s->cut.index);
 }
 
-static void step_work(uv_work_t *work)
+static void run_step(uv_work_t *work)
 {
     struct cut_step *s = work->data;
 
     if (s->recorded != NULL)
-        record(s);
+        record_truncation(s);
     else
-        look(s);
+        poll_truncation(s);
 }
 
-static void step_end(const struct cut_step *s)
+static void finish_step(const struct cut_step *s)
 {
     struct guard *g = s->guard;
 
@@ -78,7 +78,7 @@ static void step_end(const struct cut_step *s)
     }
 }
 
-static void step_done(uv_work_t *work, int status)
+static void on_step_done(uv_work_t *work, int status)
 {
     struct guard *g = ((struct cut_step *)work->data)->guard;
     struct cut_step step = *g->cut_step;
@@ -86,36 +86,37 @@ static void step_done(uv_work_t *work, int status)
     (void)status;
     free(g->cut_step);
     g->cut_step = NULL;
-    step_end(&step);
+    finish_step(&step);
     guard_go_on_closing(g);
 }
 
-static void step_begin(struct guard *g, void (*recorded)(void *data), void *data)
+static void start_step(struct guard *g, void (*recorded)(void *data), void *data)
 {
     struct cut_step step = {.guard = g, .cut = g->cut, .recorded = recorded, .data = data};
 
     INVARIANT(g->cut_step == NULL && g->cut.index != 0);
     if (g->loop == NULL) {
         step.work.data = &step;
-        step_work(&step.work);
-        step_end(&step);
+        run_step(&step.work);
+        finish_step(&step);
         return;
     }
     g->cut_step = xmalloc(sizeof step);
     *g->cut_step = step;
     g->cut_step->work.data = g->cut_step;
-    if (uv_queue_work(g->loop, &g->cut_step->work, step_work, step_done) != 0)
+    if (uv_queue_work(g->loop, &g->cut_step->work, run_step, on_step_done) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
-void guard_begin_cut(struct guard *g, uint64_t index, void (*recorded)(void *data), void *data)
+void guard_begin_truncation(struct guard *g, uint64_t index, void (*recorded)(void *data),
+                            void *data)
 {
     cut_begin(&g->cut, index);
-    step_begin(g, recorded, data);
+    start_step(g, recorded, data);
 }
 
-void guard_look_at_cut(struct guard *g)
+void guard_poll_truncation(struct guard *g)
 {
     if (g->cut_step == NULL && g->cut.flying == 0)
-        step_begin(g, NULL, NULL);
+        start_step(g, NULL, NULL);
 }

@@ -2,14 +2,14 @@
 
 #include <stddef.h>
 
-void forget_leader_hear(struct forget_leader *s, const struct raft_message *message,
-                        uint64_t now_ms)
+void forget_leader_on_message(struct forget_leader *s, const struct raft_message *message,
+                              uint64_t now_ms)
 {
     if (message->type == RAFT_APPEND_ENTRIES || message->type == RAFT_INSTALL_SNAPSHOT)
         s->heard_ms = now_ms;
 }
 
-static bool votes(const struct raft *raft)
+static bool is_voter(const struct raft *raft)
 {
     for (unsigned i = 0; i < raft->configuration.n; i++)
         if (raft->configuration.servers[i].id == raft->id)
@@ -18,21 +18,21 @@ static bool votes(const struct raft *raft)
 }
 
 /* Forget the leader as convertClearFollower() does. */
-static void forget(struct raft *raft)
+static void clear_leader(struct raft *raft)
 {
     raft_free(raft->follower_state.current_leader.address);
     raft->follower_state.current_leader.address = NULL;
     raft->follower_state.current_leader.id = 0;
 }
 
-void forget_leader_on_turn(const struct forget_leader *s, struct raft *raft, bool waits,
-                           uint64_t now_ms)
+void forget_leader_if_silent(const struct forget_leader *s, struct raft *raft, bool waits,
+                             uint64_t now_ms)
 {
     if (raft->state != RAFT_FOLLOWER || raft->follower_state.current_leader.id == 0 ||
         now_ms - s->heard_ms < raft->election_timeout || raft->snapshot.installing ||
-        (votes(raft) && !waits))
+        (is_voter(raft) && !waits))
         return;
-    forget(raft);
+    clear_leader(raft);
 }
 
 bool forget_leader_is_overdue(const struct forget_leader *s, const struct raft *raft,
@@ -47,5 +47,5 @@ void forget_leader_if_candidate(struct raft *raft, const struct raft_message *re
     if (raft->state == RAFT_FOLLOWER &&
         raft->follower_state.current_leader.id == request->server_id &&
         request->request_vote.term > raft->current_term)
-        forget(raft);
+        clear_leader(raft);
 }

@@ -30,11 +30,11 @@ struct forget_leader {
 };
 
 /* Call it before raft is given `message`. */
-void forget_leader_hear(struct forget_leader *s, const struct raft_message *message,
-                        uint64_t now_ms);
+void forget_leader_on_message(struct forget_leader *s, const struct raft_message *message,
+                              uint64_t now_ms);
 /* Call it at the end of every loop iteration. `waits`: this server lets another one lead. */
-void forget_leader_on_turn(const struct forget_leader *s, struct raft *raft, bool waits,
-                           uint64_t now_ms);
+void forget_leader_if_silent(const struct forget_leader *s, struct raft *raft, bool waits,
+                             uint64_t now_ms);
 /* Return whether this follower has not heard its leader for the longest election timeout. */
 bool forget_leader_is_overdue(const struct forget_leader *s, const struct raft *raft,
                               uint64_t now_ms);

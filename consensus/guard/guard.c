@@ -71,7 +71,7 @@ void guard_go_on_closing(struct guard *g)
         return;
     cut_cancel(&g->cut);
     guard_cancel_put(g);
-    guard_end_keeping(g);
+    guard_finish_file_checks(g);
     g->closed(g->io);
 }
 
@@ -88,10 +88,10 @@ static void guard_io_close(struct raft_io *io, raft_io_close_cb cb)
     struct guard *g = guard_of(io);
 
     g->closed = cb;
-    guard_go_on_saving(g);
+    guard_poll_term_writer(g);
     /* Read all snapshots that still wait to be read: the guard cannot tell raft that a read has
      * failed. */
-    guard_go_on_getting(g, true);
+    guard_start_snapshot_reads(g, true);
     g->original.close(io, on_closed);
 }
 
@@ -141,7 +141,7 @@ void guard_close(struct guard *g)
         }
     }
     guard_stop_term_writer(g);
-    guard_forget_commit(g);
+    guard_drop_deferred_commit(g);
     guard_drop_delayed(g);
     heap_sweep(SIZE_MAX);
     free(g);
@@ -164,14 +164,14 @@ void guard_watch(struct guard *g)
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         if (strncmp(g->io->errmsg, texts[i], strlen(texts[i])) == 0)
             guard_die(g, "writing to the open Raft log segment", RAFT_IOERR);
-    guard_go_on_saving(g);
+    guard_poll_term_writer(g);
     guard_watch_cut(g);
     guard_go_on_putting(g);
-    guard_go_on_getting(g, false);
+    guard_start_snapshot_reads(g, false);
     guard_go_on_receiving(g);
-    guard_go_on_keeping(g);
-    forget_leader_on_turn(&g->forget_leader, g->io->data,
-                          precedence_waits(&g->longest, g->io->data), clock_boot_ms());
+    guard_check_files_if_due(g);
+    forget_leader_if_silent(&g->forget_leader, g->io->data,
+                            longest_log_must_wait(&g->longest, g->io->data), clock_boot_ms());
     heap_sweep(SWEPT_A_TURN);
 }
 

@@ -102,7 +102,7 @@ const struct histogram *guard_write_times(const struct guard *g);
 uint64_t guard_arrived_ms(const struct guard *g, raft_index index);
 
 /* Get when a leader last told of a new commit, by clock_boot_ms(); 0: never. */
-uint64_t guard_told_commit_ms(const struct guard *g);
+uint64_t guard_leader_commit_ms(const struct guard *g);
 uint64_t guard_idle_ms(const struct guard *g); /* See consensus_idle_ms(). */
 
 /* Return whether the leader that raft names has long been silent: see forget_leader.h. */
@@ -134,10 +134,12 @@ void guard_on_install(struct guard *g,
 void guard_has_read(struct guard *g);
 
 /* Call `checking` for each snapshot that was read for a follower. If it returns true, `image` stays
- * valid, and is not sent, until guard_has_checked() is called. Otherwise the guard checks it. */
-void guard_on_get(struct guard *g, bool (*checking)(const struct raft_buffer *image, void *data),
-                  void *data);
-void guard_has_checked(struct guard *g, bool intact);
+ * valid, and is not sent, until guard_on_snapshot_checked() is called. Otherwise the guard checks
+ * it. */
+void guard_set_snapshot_checker(struct guard *g,
+                                bool (*checking)(const struct raft_buffer *image, void *data),
+                                void *data);
+void guard_on_snapshot_checked(struct guard *g, bool intact);
 
 void guard_free_snapshot(struct raft_snapshot *s); /* NULL is fine. */
 /* Check whether the cut under way is done; then go on writing. Ends the process if the cut

@@ -89,7 +89,7 @@ static void truncate_go(struct cut_call *call, bool cancelled)
 
     if (!cancelled) {
         guard_release_files(g, 0, t->index);
-        guard_begin_cut(g, t->index, truncate_recorded, g);
+        guard_begin_truncation(g, t->index, truncate_recorded, g);
     }
     free(t);
 }
@@ -237,7 +237,7 @@ int guard_append(struct raft_io *io, struct raft_io_append *req, const struct ra
     for (unsigned i = 0; i < n; i++)
         a->call.bytes += entries[i].buf.len + ENTRY_OVERHEAD;
     note_arrivals(g, g->next_append, n, a->began_ms);
-    guard_note_sizes(g, g->next_append, entries, n);
+    guard_note_entry_sizes(g, g->next_append, entries, n);
     g->turn_written += a->call.bytes;
     g->next_append += n;
     writing_add(g, a);
@@ -325,7 +325,7 @@ int guard_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
     if (rv != 0)
         return rv;
     entries_part(*entries, *n_entries);
-    guard_note_sizes(g, *start_index, *entries, *n_entries);
+    guard_note_entry_sizes(g, *start_index, *entries, *n_entries);
     uint64_t last = *start_index + *n_entries - 1;
     if (*snapshot != NULL && (*snapshot)->index > last)
         last = (*snapshot)->index;
@@ -563,7 +563,7 @@ static void put_go(struct cut_call *call, bool cancelled)
     if (!p->taken) { /* An installed snapshot also cuts the log, once it is written. */
         guard_release_files(g, UINT64_MAX, 1);
         g->cut.flying++;
-        guard_begin_cut(g, p->index + 1, install_recorded, p);
+        guard_begin_truncation(g, p->index + 1, install_recorded, p);
         return;
     }
     guard_release_files(g, p->index > p->trailing ? p->index - p->trailing + 1 : 1, 0);
@@ -635,7 +635,7 @@ int guard_snapshot_put(struct raft_io *io, unsigned trailing, struct raft_io_sna
 void guard_watch_cut(struct guard *g)
 {
     if (g->cut.index != 0)
-        guard_look_at_cut(g);
+        guard_poll_truncation(g);
     else if (cut_look(&g->cut, clock_boot_ms()) == CUT_UNCLOSED)
         g->fatal("closing a full segment of the Raft log failed (several raft/open-* files are in "
                  "use): stopping before the next segment fills up",

@@ -230,7 +230,7 @@ static void hear_result(struct guard *g, const struct raft_io *io, const struct 
     struct raft *r = io->data;
 
     resend_heard(&g->resend, m->server_id, clock_boot_ms());
-    guard_hurry_snapshot(g, &m->append_entries_result);
+    guard_resend_snapshot_soon(g, &m->append_entries_result);
     if (g->reached != NULL && raft_state(r) == RAFT_LEADER &&
         m->append_entries_result.term == raft_current_term(r))
         tell_reach(g, m->server_id, &m->append_entries_result);
@@ -370,7 +370,7 @@ static void recv_result(struct guard *g, struct raft_io *io, struct raft_message
 
     correct_late_rejection(io->data, message);
     part = *message;
-    if (guard_limit_result(g, &part.append_entries_result)) {
+    if (guard_limit_acknowledgement(g, &part.append_entries_result)) {
         g->recv(io, &part);
         if (raft_commit_index(io->data) > commit) {
             delay_first(g, message);
@@ -410,7 +410,7 @@ static void take(struct guard *g, struct raft_message *message)
     g->has_contact = true;
     /* A leader that is closing has freed what it knew of its followers. */
     if (g->held || g->closed != NULL || is_late_pre_vote(io->data, message) ||
-        !precedence_admits(&g->longest, io->data, message) ||
+        !longest_log_allows_message(&g->longest, io->data, message) ||
         (message->type == RAFT_INSTALL_SNAPSHOT && !can_install(g, &message->install_snapshot))) {
         wire_release(message);
         return;
@@ -420,11 +420,11 @@ static void take(struct guard *g, struct raft_message *message)
         return;
     }
     hear_term(g, message);
-    if (!guard_term_admits(g, message)) {
+    if (!guard_term_allows_message(g, message)) {
         wire_release(message);
         return;
     }
-    forget_leader_hear(&g->forget_leader, message, clock_boot_ms());
+    forget_leader_on_message(&g->forget_leader, message, clock_boot_ms());
     if (message->type == RAFT_APPEND_ENTRIES_RESULT)
         hear_result(g, io, message);
     g->is_stale = is_stale(io, message);
@@ -481,7 +481,7 @@ void guard_go_on_receiving(struct guard *g)
 
     g->turn_bytes = 0;
     g->turn_written = 0;
-    guard_go_on_committing(g);
+    guard_commit_next_step(g);
     if (!g->taking && (d = g->early) != NULL) {
         g->early = NULL;
         take(g, &d->message);
@@ -651,7 +651,7 @@ int guard_io_send(struct raft_io *io, struct raft_io_send *req, const struct raf
     if (message->type != RAFT_APPEND_ENTRIES)
         return g->original.send(io, req, message, cb);
     guard_note_heartbeat(g, message->server_id);
-    return parts_send(g->original.send, io, req, message, cb);
+    return split_entries_send(g->original.send, io, req, message, cb);
 }
 
 int guard_send(struct guard *g, struct raft_io_send *req, const struct raft_message *message,

@@ -143,23 +143,24 @@ void guard_go_on_closing(struct guard *g);
 
 /* Hold all calls, and record a cut before entry `index` on the disk. Then `recorded` must make the
  * cut, unless closing has begun. */
-void guard_begin_cut(struct guard *g, uint64_t index, void (*recorded)(void *data), void *data);
+void guard_begin_truncation(struct guard *g, uint64_t index, void (*recorded)(void *data),
+                            void *data);
 /* End the cut that is under way, once the directory shows it. */
-void guard_look_at_cut(struct guard *g);
+void guard_poll_truncation(struct guard *g);
 
 /* ---------------------------------------------------------------- snapshot_read.c */
 
 int guard_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *req,
                        raft_io_snapshot_get_cb cb);
 /* Read the next snapshot for a follower if it is time; `all`: read all that wait, at once. */
-void guard_go_on_getting(struct guard *g, bool all);
+void guard_start_snapshot_reads(struct guard *g, bool all);
 /* Have a leader send its snapshot again soon, if `result` shows that a follower lacks it. */
-void guard_hurry_snapshot(struct guard *g, const struct raft_append_entries_result *result);
+void guard_resend_snapshot_soon(struct guard *g, const struct raft_append_entries_result *result);
 
 /* --------------------------------------------------------------- keep_files.c */
 
 /* Begin a check of the files if one is due. */
-void guard_go_on_keeping(struct guard *g);
+void guard_check_files_if_due(struct guard *g);
 bool guard_is_checking_files(const struct guard *g);
 /* Note that raft_uv is about to remove files: for a snapshot, the segments that end before entry
  * `before`; for a cut, those from entry `from` on. 0: none. */
@@ -169,7 +170,7 @@ bool guard_has_lost_files(const struct guard *g);
 /* Make the folder again if it has vanished, and return whether it had. Blocks. */
 bool guard_recreate_dir(const struct guard *g);
 /* Check the files for the last time, after raft_uv has closed them. Blocks. */
-void guard_end_keeping(struct guard *g);
+void guard_finish_file_checks(struct guard *g);
 
 /* --------------------------------------------------------------- term_writer.c */
 
@@ -179,12 +180,12 @@ bool guard_is_writing_term(const struct guard *g);
 /* Block until raft's term and vote are on the disk. */
 void guard_await_term(struct guard *g);
 /* Return whether raft may get `m` now. Begins to write the term of a new leader. */
-bool guard_term_admits(struct guard *g, const struct raft_message *m);
+bool guard_term_allows_message(struct guard *g, const struct raft_message *m);
 /* Take over a send while term or vote are unsaved, and return whether it was taken. */
 bool guard_hold_send(struct guard *g, struct raft_io_send *req, const struct raft_message *message,
                      raft_io_send_cb cb);
 /* Send what was held back, if the writes are done. Waits for them once closing has begun. */
-void guard_go_on_saving(struct guard *g);
+void guard_poll_term_writer(struct guard *g);
 void guard_stop_term_writer(struct guard *g);
 
 /* --------------------------------------------------------------- tick.c */
@@ -193,12 +194,12 @@ void guard_tick(struct raft_io *io);
 /* Note that raft sends server `id` an AppendEntries. */
 void guard_note_heartbeat(struct guard *g, raft_id id);
 /* Note that raft asks for a snapshot, for one of its followers. */
-void guard_note_get(struct guard *g);
+void guard_note_snapshot_request(struct guard *g);
 
 /* ------------------------------------------------------------- commit.c */
 
-void guard_note_sizes(struct guard *g, raft_index first, const struct raft_entry *entries,
-                      size_t n);
+void guard_note_entry_sizes(struct guard *g, raft_index first, const struct raft_entry *entries,
+                            size_t n);
 /* Count the entries that raft has committed since the last call as applied in this turn. */
 void guard_count_applied(struct guard *g);
 bool guard_has_applied_enough(const struct guard *g);
@@ -206,10 +207,10 @@ bool guard_has_applied_enough(const struct guard *g);
 void guard_limit_commit(struct guard *g, struct raft_message *message);
 /* Like guard_limit_commit(), for a follower's acknowledgement to this leader. Returns whether it
  * had to be lowered. */
-bool guard_limit_result(const struct guard *g, struct raft_append_entries_result *r);
+bool guard_limit_acknowledgement(const struct guard *g, struct raft_append_entries_result *r);
 /* Let raft commit more of the entries that were held back. */
-void guard_go_on_committing(struct guard *g);
-void guard_forget_commit(struct guard *g);
+void guard_commit_next_step(struct guard *g);
+void guard_drop_deferred_commit(struct guard *g);
 
 /* ----------------------------------------------------------- guard_messages.c */
 

@@ -24,7 +24,7 @@ struct keeper {
     uint64_t next_ms;        /* When the next check is due. */
     unsigned metadata_files; /* Written by raft_uv when the last check began. */
     /* The thread has the rest while `working`. */
-    bool looks; /* This check covers the files. Otherwise only the directory. */
+    bool checks_files; /* This check covers the files. Otherwise only the directory. */
     struct dir_watch watch;
     struct kept_log log;
     struct kept_result result;
@@ -41,16 +41,16 @@ void guard_keep_files(struct guard *g, uv_loop_t *loop, size_t segment_bytes)
     g->cut.needs_check = true;
 }
 
-static bool is_removing(const struct guard *g)
+static bool is_removing_files(const struct guard *g)
 {
     return g->cut.index != 0 || g->cut.taking > 0;
 }
 
-static void prepare(struct keeper *k, bool is_idle)
+static void prepare_check(struct keeper *k, bool is_idle)
 {
     const struct guard *g = k->guard;
 
-    k->looks = !is_removing(g);
+    k->checks_files = !is_removing_files(g);
     k->metadata_files = g->metadata_writes < 2 ? (unsigned)g->metadata_writes : 2;
     k->log = (struct kept_log){
         .snapshot = g->stored_snapshot, .is_idle = is_idle, .last = g->stored_last};
@@ -58,7 +58,7 @@ static void prepare(struct keeper *k, bool is_idle)
 
 /* The mark of acknowledged entries comes first: with it, the next start refuses a directory that
  * was restored only in part. */
-static void check(uv_work_t *work)
+static void check_files(uv_work_t *work)
 {
     struct keeper *k = work->data;
     const struct guard *g = k->guard;
@@ -66,7 +66,7 @@ static void check(uv_work_t *work)
     dir_watch_renew(&k->watch, g->cut.dir, "..");
     kept_files_make_dir(g->cut.dir);
     acked_restore(g->acked, g->cut.dir);
-    if (k->looks)
+    if (k->checks_files)
         k->result = kept_files_check(k->files, k->log);
 }
 
@@ -103,25 +103,25 @@ static void act_on_result(struct keeper *k)
         cut_go_on_checked(&g->cut, !r->failed);
 }
 
-static void checked(uv_work_t *work, int status)
+static void on_files_checked(uv_work_t *work, int status)
 {
     struct keeper *k = work->data;
 
     (void)status;
     k->working = false;
     k->next_ms = clock_boot_ms() + CHECK_MS;
-    if (k->looks)
+    if (k->checks_files)
         act_on_result(k);
     guard_go_on_closing(k->guard);
 }
 
 /* Return whether the last check found all in order, and neither log nor directory has changed. */
-static bool is_unchanged(const struct keeper *k)
+static bool can_skip_check(const struct keeper *k)
 {
     const struct guard *g = k->guard;
     const struct kept_result *r = &k->result;
 
-    return k->looks && !r->unreadable && !r->restored && !r->failed && !r->needs_idle &&
+    return k->checks_files && !r->unreadable && !r->restored && !r->failed && !r->needs_idle &&
            !r->needs_snapshot && r->metadata_files >= k->metadata_files &&
            k->log.last == g->stored_last && !cut_awaits_check(&g->cut, true) &&
            dir_watch_is_quiet(&k->watch);
@@ -132,7 +132,7 @@ static bool is_unchanged(const struct keeper *k)
  * (uv_truncate.c, uvTruncateWorkCb). Therefore the guard checks the directory four times a second,
  * before each snapshot and cut, and at the end, and writes again what has vanished: see
  * kept_files.h. */
-void guard_go_on_keeping(struct guard *g)
+void guard_check_files_if_due(struct guard *g)
 {
     struct keeper *k = g->keeper;
 
@@ -140,17 +140,17 @@ void guard_go_on_keeping(struct guard *g)
         return;
     bool is_idle = g->cut.paused && g->cut.flying == 0;
     /* Do not wait for the time if raft_uv has just written new files, or if writes are held. */
-    bool is_urgent =
-        !is_removing(g) && (!k->looks || is_idle || cut_awaits_check(&g->cut, !k->result.failed));
+    bool is_urgent = !is_removing_files(g) &&
+                     (!k->checks_files || is_idle || cut_awaits_check(&g->cut, !k->result.failed));
     if (!is_urgent && clock_boot_ms() < k->next_ms)
         return;
-    if (!is_urgent && is_unchanged(k)) {
+    if (!is_urgent && can_skip_check(k)) {
         k->next_ms = clock_boot_ms() + CHECK_MS;
         return;
     }
-    prepare(k, is_idle);
+    prepare_check(k, is_idle);
     k->working = true;
-    if (uv_queue_work(g->loop, &k->work, check, checked) != 0)
+    if (uv_queue_work(g->loop, &k->work, check_files, on_files_checked) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
@@ -170,7 +170,7 @@ void guard_release_files(struct guard *g, uint64_t before, uint64_t from)
         kept_files_release_before(k->files, before);
     if (from != 0)
         kept_files_release_from(k->files, from);
-    k->looks = false;
+    k->checks_files = false;
 }
 
 bool guard_has_lost_files(const struct guard *g)
@@ -184,16 +184,16 @@ bool guard_recreate_dir(const struct guard *g)
     return g->keeper != NULL && kept_files_make_dir(g->cut.dir);
 }
 
-void guard_end_keeping(struct guard *g)
+void guard_finish_file_checks(struct guard *g)
 {
     struct keeper *k = g->keeper;
 
     if (k == NULL)
         return;
     INVARIANT(!k->working);
-    prepare(k, true);
-    check(&k->work);
-    if (k->looks)
+    prepare_check(k, true);
+    check_files(&k->work);
+    if (k->checks_files)
         act_on_result(k);
     dir_watch_release(&k->watch);
     kept_files_free(k->files);

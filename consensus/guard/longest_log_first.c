@@ -27,22 +27,22 @@ static bool is_shorter(const struct log_end *a, const struct log_end *b)
     return a->term < b->term || (a->term == b->term && a->index < b->index);
 }
 
-bool precedence_waits(const struct log_end *longest, const struct raft *raft)
+bool longest_log_must_wait(const struct log_end *longest, const struct raft *raft)
 {
     struct log_end own = log_end_of(raft);
 
     return raft->state != RAFT_LEADER && is_shorter(&own, longest);
 }
 
-bool precedence_admits(const struct log_end *longest, const struct raft *raft,
-                       const struct raft_message *message)
+bool longest_log_allows_message(const struct log_end *longest, const struct raft *raft,
+                                const struct raft_message *message)
 {
     if (message->type == RAFT_REQUEST_VOTE) {
         struct log_end candidate = {message->request_vote.last_log_term,
                                     message->request_vote.last_log_index};
-        return !precedence_waits(longest, raft) || !is_shorter(&candidate, longest);
+        return !longest_log_must_wait(longest, raft) || !is_shorter(&candidate, longest);
     }
     /* Drop votes, too: this server may have stood for election before it heard of the longer
      * log. */
-    return message->type != RAFT_REQUEST_VOTE_RESULT || !precedence_waits(longest, raft);
+    return message->type != RAFT_REQUEST_VOTE_RESULT || !longest_log_must_wait(longest, raft);
 }

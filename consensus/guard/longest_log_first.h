@@ -30,9 +30,9 @@ raft_term log_term_at(const struct raft *raft, raft_index index);
 
 /* Return whether this server must not stand for election, because its log is shorter than
  * `longest`, the longest log of the others. */
-bool precedence_waits(const struct log_end *longest, const struct raft *raft);
+bool longest_log_must_wait(const struct log_end *longest, const struct raft *raft);
 /* Return whether raft may be given `message`. */
-bool precedence_admits(const struct log_end *longest, const struct raft *raft,
-                       const struct raft_message *message);
+bool longest_log_allows_message(const struct log_end *longest, const struct raft *raft,
+                                const struct raft_message *message);
 
 #endif

@@ -20,7 +20,7 @@ struct guarded_get {
 
 /* Answer raft's request with an empty snapshot, which guard_io_send() does not send: libraft must
  * not be notified of an error (hazard corrupt-snapshot). */
-static void answer_in_vain(const struct guarded_get *get)
+static void answer_with_empty_snapshot(const struct guarded_get *get)
 {
     struct raft_snapshot *empty = raft_calloc(1, sizeof *empty);
     struct raft_buffer *buffer = raft_calloc(1, sizeof *buffer);
@@ -36,7 +36,7 @@ static void answer_in_vain(const struct guarded_get *get)
 }
 
 /* Answer raft, and free `get`. `fault` is 0 if the snapshot may be sent. */
-static void get_end(struct guarded_get *get, int fault)
+static void finish_read(struct guarded_get *get, int fault)
 {
     enum { IDLE_SHARE = 10, PAUSE_MS_MAX = 5000 };
     struct guard *g = get->guard;
@@ -48,7 +48,7 @@ static void get_end(struct guarded_get *get, int fault)
         get->cb(get->user, get->read, 0);
     } else {
         g->snapshot_fault = fault;
-        answer_in_vain(get);
+        answer_with_empty_snapshot(get);
     }
     free(get);
 }
@@ -59,7 +59,8 @@ static void get_end(struct guarded_get *get, int fault)
  * checks what was read, and in both cases sends nothing. The leader takes a new snapshot:
  * guard_take_snapshot_fault(). If the directory has no snapshot, raft_uv reports success and leaves
  * its answer unset (uv_snapshot.c, uvSnapshotGetWorkCb). So the guard has that memory zeroed. */
-static void get_done(struct raft_io_snapshot_get *req, struct raft_snapshot *snapshot, int status)
+static void on_snapshot_read(struct raft_io_snapshot_get *req, struct raft_snapshot *snapshot,
+                             int status)
 {
     struct guarded_get *get = req->data;
     struct guard *g = get->guard;
@@ -68,35 +69,36 @@ static void get_done(struct raft_io_snapshot_get *req, struct raft_snapshot *sna
         status = RAFT_NOTFOUND;
     if (status != 0) {
         raft_free(snapshot); /* A failed read leaves the fields unset. */
-        get_end(get, status);
+        finish_read(get, status);
         return;
     }
     get->read = snapshot;
     if (g->closed != NULL) { /* A closing guard sends nothing: skip the check. */
-        get_end(get, 0);
+        finish_read(get, 0);
         return;
     }
     assert(g->checked == NULL);
     if (g->checking != NULL && g->checking(&snapshot->bufs[0], g->check_data))
         g->checked = get;
     else
-        get_end(get,
-                image_is_intact(snapshot->bufs[0].base, snapshot->bufs[0].len) ? 0 : RAFT_CORRUPT);
+        finish_read(
+            get, image_is_intact(snapshot->bufs[0].base, snapshot->bufs[0].len) ? 0 : RAFT_CORRUPT);
 }
 
-void guard_on_get(struct guard *g, bool (*checking)(const struct raft_buffer *image, void *data),
-                  void *data)
+void guard_set_snapshot_checker(struct guard *g,
+                                bool (*checking)(const struct raft_buffer *image, void *data),
+                                void *data)
 {
     g->checking = checking;
     g->check_data = data;
 }
 
-void guard_has_checked(struct guard *g, bool intact)
+void guard_on_snapshot_checked(struct guard *g, bool intact)
 {
     struct guarded_get *get = g->checked;
 
     g->checked = NULL;
-    get_end(get, intact ? 0 : RAFT_CORRUPT);
+    finish_read(get, intact ? 0 : RAFT_CORRUPT);
     guard_go_on_closing(g);
 }
 
@@ -111,7 +113,7 @@ int guard_take_snapshot_fault(struct guard *g)
 /* Keep one of the requests that wait, and answer the others with nothing: hazard
  * snapshot-read-flood. A request does not say which follower it is for. So `draw` chooses the
  * request, which gives each follower a chance. */
-static void keep_one_get(struct guard *g, uint64_t draw)
+static void drop_all_requests_but_one(struct guard *g, uint64_t draw)
 {
     struct guarded_get *get = g->gets, *next;
     unsigned count = 1;
@@ -125,7 +127,7 @@ static void keep_one_get(struct guard *g, uint64_t draw)
             g->gets = get;
             continue;
         }
-        answer_in_vain(get);
+        answer_with_empty_snapshot(get);
         free(get);
     }
 }
@@ -136,13 +138,13 @@ static void keep_one_get(struct guard *g, uint64_t draw)
  * Therefore the guard reads one snapshot at a time, and then pauses for ten times as long, 5 s at
  * most. raft asks again with each heartbeat that the follower rejects, so the guard serves only one
  * of the requests that have piled up meanwhile. */
-void guard_go_on_getting(struct guard *g, bool all)
+void guard_start_snapshot_reads(struct guard *g, bool all)
 {
     uint64_t now = clock_boot_ms();
 
     while (g->gets != NULL && (all || (!g->getting && now >= g->get_next_ms))) {
         if (!all)
-            keep_one_get(g, now);
+            drop_all_requests_but_one(g, now);
         struct guarded_get *get = g->gets;
         g->gets = get->next;
         if (g->gets == NULL)
@@ -150,7 +152,7 @@ void guard_go_on_getting(struct guard *g, bool all)
         g->getting = true;
         get->began_ms = now;
         heap_zero(true);
-        int rv = g->original.snapshot_get(g->io, &get->req, get_done);
+        int rv = g->original.snapshot_get(g->io, &get->req, on_snapshot_read);
         heap_zero(false);
         if (rv != 0)
             guard_die(g, "reading a snapshot for a follower", rv);
@@ -162,7 +164,7 @@ void guard_go_on_getting(struct guard *g, bool all)
  * progressMaybeDecrement), and waits for its timeout of 5 s. Nothing is committed for that long if
  * the follower's vote is needed. Therefore such a rejection shortens the timeout, until the next
  * snapshot is read. */
-void guard_hurry_snapshot(struct guard *g, const struct raft_append_entries_result *result)
+void guard_resend_snapshot_soon(struct guard *g, const struct raft_append_entries_result *result)
 {
     struct raft *r = g->io->data;
 
@@ -182,11 +184,11 @@ int guard_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *req,
     if (g->install_ms != 0)
         raft_set_install_snapshot_timeout(io->data, g->install_ms);
     g->install_ms = 0;
-    guard_note_get(g);
+    guard_note_snapshot_request(g);
     *get = (struct guarded_get){.user = req, .cb = cb, .guard = g};
     get->req.data = get;
     *g->gets_tail = get;
     g->gets_tail = &get->next;
-    guard_go_on_getting(g, false);
+    guard_start_snapshot_reads(g, false);
     return 0;
 }

@@ -12,12 +12,13 @@ struct part {
 struct parts {
     struct raft_io_send *user;
     raft_io_send_cb cb;
-    unsigned waiting; /* Callbacks that are still to come, plus 1 while parts_send() runs. */
+    unsigned
+        waiting; /* Callbacks that are still to come, plus 1 while split_entries_send() runs. */
     int status;       /* The first error; 0: none. */
 };
 
 /* Count the entries from `first` on that fit into one message. */
-static unsigned part_of(const struct raft_append_entries *a, unsigned first)
+static unsigned count_entries_that_fit(const struct raft_append_entries *a, unsigned first)
 {
     size_t bytes = a->entries[first].buf.len;
     unsigned end = first + 1;
@@ -27,7 +28,7 @@ static unsigned part_of(const struct raft_append_entries *a, unsigned first)
     return end - first;
 }
 
-static void one_less(struct parts *p, int status)
+static void finish_part(struct parts *p, int status)
 {
     if (p->status == 0)
         p->status = status;
@@ -37,16 +38,16 @@ static void one_less(struct parts *p, int status)
     free(p);
 }
 
-static void part_sent(struct raft_io_send *req, int status)
+static void on_part_sent(struct raft_io_send *req, int status)
 {
     struct part *part = req->data;
     struct parts *all = part->all;
 
     free(part);
-    one_less(all, status);
+    finish_part(all, status);
 }
 
-static int part_send(parts_method send, struct raft_io *io, struct parts *all,
+static int part_send(raft_send_function send, struct raft_io *io, struct parts *all,
                      const struct raft_message *m)
 {
     struct part *part = xcalloc(1, sizeof *part);
@@ -54,7 +55,7 @@ static int part_send(parts_method send, struct raft_io *io, struct parts *all,
     part->all = all;
     part->req.data = part;
     all->waiting++;
-    int rv = send(io, &part->req, m, part_sent);
+    int rv = send(io, &part->req, m, on_part_sent);
     if (rv != 0) {
         all->waiting--;
         free(part);
@@ -62,11 +63,11 @@ static int part_send(parts_method send, struct raft_io *io, struct parts *all,
     return rv;
 }
 
-int parts_send(parts_method send, struct raft_io *io, struct raft_io_send *req,
-               const struct raft_message *message, raft_io_send_cb cb)
+int split_entries_send(raft_send_function send, struct raft_io *io, struct raft_io_send *req,
+                       const struct raft_message *message, raft_io_send_cb cb)
 {
     const struct raft_append_entries *a = &message->append_entries;
-    unsigned sent = a->n_entries > 0 ? part_of(a, 0) : 0;
+    unsigned sent = a->n_entries > 0 ? count_entries_that_fit(a, 0) : 0;
     struct raft_message part = *message;
 
     if (sent == a->n_entries)
@@ -83,9 +84,9 @@ int parts_send(parts_method send, struct raft_io *io, struct raft_io_send *req,
         part.append_entries.prev_log_index = a->prev_log_index + sent;
         part.append_entries.prev_log_term = a->entries[sent - 1].term;
         part.append_entries.entries = &a->entries[sent];
-        part.append_entries.n_entries = part_of(a, sent);
+        part.append_entries.n_entries = count_entries_that_fit(a, sent);
         rv = part_send(send, io, all, &part);
     }
-    one_less(all, rv);
+    finish_part(all, rv);
     return 0;
 }

@@ -18,11 +18,11 @@
 #endif
 
 /* The type of raft_io's send(). */
-typedef int (*parts_method)(struct raft_io *io, struct raft_io_send *req,
-                            const struct raft_message *message, raft_io_send_cb cb);
+typedef int (*raft_send_function)(struct raft_io *io, struct raft_io_send *req,
+                                  const struct raft_message *message, raft_io_send_cb cb);
 
 /* Calls `send` for an AppendEntries, once or for each part; `cb` is called when all are sent. */
-int parts_send(parts_method send, struct raft_io *io, struct raft_io_send *req,
-               const struct raft_message *message, raft_io_send_cb cb);
+int split_entries_send(raft_send_function send, struct raft_io *io, struct raft_io_send *req,
+                       const struct raft_message *message, raft_io_send_cb cb);
 
 #endif

@@ -49,13 +49,13 @@ struct term_writer {
     struct held_send *held; /* Oldest first. */
 };
 
-static int write_now(const struct guard *g, struct term_write what)
+static int write_term_or_vote(const struct guard *g, struct term_write what)
 {
     return what.term != 0 ? g->original.set_term(g->io, what.term)
                           : g->original.set_vote(g->io, what.vote);
 }
 
-static void *serve(void *data)
+static void *writer_thread(void *data)
 {
     const struct guard *g = data;
     int fd = g->term_writer->thread_fd;
@@ -63,7 +63,7 @@ static void *serve(void *data)
 
     setpriority(PRIO_PROCESS, 0, g->term_writer->priority);
     while (TEMP_FAILURE_RETRY(recv(fd, &what, sizeof what, 0)) > 0) {
-        int rv = write_now(g, what);
+        int rv = write_term_or_vote(g, what);
 
         if (TEMP_FAILURE_RETRY(send(fd, &rv, sizeof rv, 0)) < 0)
             abort();
@@ -72,7 +72,7 @@ static void *serve(void *data)
 }
 
 /* Take the thread's results, and wait up to `wait_ms` for each. */
-static void collect(struct guard *g, int wait_ms)
+static void collect_results(struct guard *g, int wait_ms)
 {
     struct term_writer *w = g->term_writer;
     struct pollfd ready = {.fd = w->loop_fd, .events = POLLIN};
@@ -98,7 +98,7 @@ static void collect(struct guard *g, int wait_ms)
 }
 
 /* Have the thread write, unless that would change nothing. Returns how long to wait for it. */
-static int ask(struct guard *g, struct term_write what)
+static int request_write(struct guard *g, struct term_write what)
 {
     struct term_writer *w = g->term_writer;
 
@@ -111,38 +111,38 @@ static int ask(struct guard *g, struct term_write what)
     return w->outstanding++ == 0 ? WAIT_MS : 0;
 }
 
-static void store(struct guard *g, struct term_write what)
+static void store_term_or_vote(struct guard *g, struct term_write what)
 {
     struct term_writer *w = g->term_writer;
 
     if (w == NULL) {
-        int rv = write_now(g, what);
+        int rv = write_term_or_vote(g, what);
 
         if (rv != 0 && guard_recreate_dir(g))
-            rv = write_now(g, what);
+            rv = write_term_or_vote(g, what);
         if (rv != 0)
             guard_die(g, what.term != 0 ? "writing the Raft term" : "writing the Raft vote", rv);
         g->stored_vote = what.vote;
         g->metadata_writes++;
         return;
     }
-    int wait_ms = ask(g, what);
+    int wait_ms = request_write(g, what);
 
     w->raft_term = what.term != 0 ? what.term : w->raft_term;
     w->is_unsaved = true;
     /* Only a lone voter leads before it has saved its term, and it commits without a message. */
-    collect(g, raft_state(g->io->data) == RAFT_LEADER ? FOREVER : wait_ms);
+    collect_results(g, raft_state(g->io->data) == RAFT_LEADER ? FOREVER : wait_ms);
 }
 
 int guard_set_term(struct raft_io *io, raft_term term)
 {
-    store(guard_of(io), (struct term_write){.term = term});
+    store_term_or_vote(guard_of(io), (struct term_write){.term = term});
     return 0;
 }
 
 int guard_set_vote(struct raft_io *io, raft_id server_id)
 {
-    store(guard_of(io), (struct term_write){.vote = server_id});
+    store_term_or_vote(guard_of(io), (struct term_write){.vote = server_id});
     return 0;
 }
 
@@ -164,12 +164,12 @@ raft_term guard_saved_term(const struct guard *g)
 void guard_await_term(struct guard *g)
 {
     if (guard_term_is_unsaved(g))
-        collect(g, FOREVER);
+        collect_results(g, FOREVER);
 }
 
 /* A term on the disk that is ahead of raft's is safe: after a restart, this server would take no
  * part in the earlier terms, so their vote is not needed. */
-bool guard_term_admits(struct guard *g, const struct raft_message *m)
+bool guard_term_allows_message(struct guard *g, const struct raft_message *m)
 {
     raft_term term = m->type == RAFT_APPEND_ENTRIES     ? m->append_entries.term
                      : m->type == RAFT_INSTALL_SNAPSHOT ? m->install_snapshot.term
@@ -178,7 +178,7 @@ bool guard_term_admits(struct guard *g, const struct raft_message *m)
     if (g->term_writer == NULL || term <= raft_current_term(g->io->data))
         return !guard_term_is_unsaved(g);
     if (!guard_is_writing_term(g))
-        collect(g, ask(g, (struct term_write){.term = term}));
+        collect_results(g, request_write(g, (struct term_write){.term = term}));
     return !guard_is_writing_term(g);
 }
 
@@ -202,13 +202,13 @@ bool guard_hold_send(struct guard *g, struct raft_io_send *req, const struct raf
     return true;
 }
 
-void guard_go_on_saving(struct guard *g)
+void guard_poll_term_writer(struct guard *g)
 {
     struct term_writer *w = g->term_writer;
 
     if (w == NULL)
         return;
-    collect(g, g->closed != NULL ? FOREVER : 0);
+    collect_results(g, g->closed != NULL ? FOREVER : 0);
     while (!w->is_unsaved && w->held != NULL) {
         struct held_send *h = w->held;
 
@@ -231,7 +231,7 @@ void guard_start_term_writer(struct guard *g)
     w->thread_fd = fds[1];
     w->priority = getpriority(PRIO_PROCESS, 0);
     w->term = w->raft_term = w->saved_term = raft_current_term(g->io->data);
-    if (pthread_create(&w->thread, NULL, serve, g) != 0)
+    if (pthread_create(&w->thread, NULL, writer_thread, g) != 0)
         guard_die(g, "starting the Raft term's thread", RAFT_NOMEM);
 }
 

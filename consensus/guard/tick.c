@@ -22,13 +22,13 @@ void guard_note_heartbeat(struct guard *g, raft_id id)
         t->served[t->served_count++] = id;
 }
 
-void guard_note_get(struct guard *g)
+void guard_note_snapshot_request(struct guard *g)
 {
     if (g->ticking != NULL)
         g->ticking->wants_snapshot = true;
 }
 
-static bool was_served(const struct tick *t, raft_id id)
+static bool was_sent_heartbeat(const struct tick *t, raft_id id)
 {
     for (unsigned i = 0; i < t->served_count; i++)
         if (t->served[i] == id)
@@ -56,7 +56,7 @@ static void send_heartbeat(struct guard *g, const struct raft_server *to)
 }
 
 /* As leader with nothing to commit: note the time if a majority has answered lately. */
-static void note_idle(struct guard *g, struct raft *r)
+static void note_idle_time(struct guard *g, struct raft *r)
 {
     uint64_t now = clock_boot_ms();
     unsigned voters = 0, heard = 0;
@@ -100,19 +100,19 @@ void guard_tick(struct raft_io *io)
     unsigned heartbeat_ms = r->heartbeat_timeout;
     struct tick tick = {0};
 
-    if (g->held || guard_term_is_unsaved(g) || precedence_waits(&g->longest, r))
+    if (g->held || guard_term_is_unsaved(g) || longest_log_must_wait(&g->longest, r))
         return;
     g->ticking = &tick;
     raft_set_heartbeat_timeout(r, 0); /* Make all heartbeats due: hazard skipped-heartbeat. */
     g->tick(io);
     raft_set_heartbeat_timeout(r, heartbeat_ms);
     g->ticking = NULL;
-    note_idle(g, r);
+    note_idle_time(g, r);
     if (!tick.wants_snapshot || raft_state(r) != RAFT_LEADER)
         return;
     for (unsigned i = 0; i < r->configuration.n; i++) {
         const struct raft_server *s = &r->configuration.servers[i];
-        if (s->id != r->id && s->role != RAFT_SPARE && !was_served(&tick, s->id))
+        if (s->id != r->id && s->role != RAFT_SPARE && !was_sent_heartbeat(&tick, s->id))
             send_heartbeat(g, s);
     }
 }

@@ -50,25 +50,25 @@ static syscall_function real_syscall(void)
     return found;
 }
 
-static void *end_context(void *context)
+static void *destroy_context(void *context)
 {
     real_syscall()(SYS_io_destroy, (long)(intptr_t)context);
     return NULL;
 }
 
-static bool end_in_thread(long context)
+static bool destroy_context_in_thread(long context)
 {
     pthread_t thread;
 
-    if (pthread_create(&thread, NULL, end_context, (void *)(intptr_t)context) != 0)
+    if (pthread_create(&thread, NULL, destroy_context, (void *)(intptr_t)context) != 0)
         return false;
     pthread_detach(thread);
     return true;
 }
 
-/* Note the refusal for take_refused(), and wake the loop as the end of the write would have done.
- * There is space for each write that waits. */
-static void refuse(const struct waiting *w, int error)
+/* Note the refusal for pop_refused_write(), and wake the loop as the end of the write would have
+ * done. There is space for each write that waits. */
+static void record_refused_write(const struct waiting *w, int error)
 {
     pthread_mutex_lock(&submitter.lock);
     assert(submitter.refused_count < WAITING_MAX);
@@ -78,17 +78,17 @@ static void refuse(const struct waiting *w, int error)
     eventfd_write((int)w->write.aio_resfd, 1);
 }
 
-static void submit(struct waiting *w)
+static void submit_write(struct waiting *w)
 {
     struct iocb *write = &w->write;
 
     if (real_syscall()(SYS_io_submit, w->context, 1L, &write) != 1)
-        refuse(w, errno);
+        record_refused_write(w, errno);
 }
 
 /* Return whether a write of the context was refused. If so, report it in *ret as the kernel reports
  * the end of a write. */
-static bool take_refused(long context, struct io_event *ret)
+static bool pop_refused_write(long context, struct io_event *ret)
 {
     bool found = false;
 
@@ -105,7 +105,7 @@ static bool take_refused(long context, struct io_event *ret)
 }
 
 /* The thread takes the loop's nice value: else a write would wait until the loop has no work. */
-static void *submit_all(void *nice)
+static void *submit_thread(void *nice)
 {
     setpriority(PRIO_PROCESS, 0, (int)(intptr_t)nice);
     pthread_mutex_lock(&submitter.lock);
@@ -116,7 +116,7 @@ static void *submit_all(void *nice)
         submitter.first = (submitter.first + 1) % WAITING_MAX;
         submitter.count--;
         pthread_mutex_unlock(&submitter.lock);
-        submit(&next);
+        submit_write(&next);
         pthread_mutex_lock(&submitter.lock);
     }
     return NULL;
@@ -125,12 +125,12 @@ static void *submit_all(void *nice)
 /* Have the thread submit a write. Returns false if too many writes wait for it. */
 static bool submit_in_thread(long context, const struct iocb *write)
 {
-    bool room;
+    bool has_space;
 
     pthread_mutex_lock(&submitter.lock);
     /* Leave space for the write that the thread is submitting now. */
-    room = submitter.count + submitter.refused_count < WAITING_MAX - 1;
-    if (room) {
+    has_space = submitter.count + submitter.refused_count < WAITING_MAX - 1;
+    if (has_space) {
         struct waiting *w = &submitter.writes[(submitter.first + submitter.count++) % WAITING_MAX];
 
         *w = (struct waiting){.context = context, .write = *write};
@@ -138,7 +138,7 @@ static bool submit_in_thread(long context, const struct iocb *write)
     }
     pthread_mutex_unlock(&submitter.lock);
     pthread_cond_signal(&submitter.more);
-    return room;
+    return has_space;
 }
 
 /* Return whether libraft submits these writes on the loop. On the loop, libraft submits one write
@@ -172,20 +172,20 @@ long syscall(long number, ...)
         return -1;
     }
     if (number == SYS_io_getevents && submitter.runs && a[2] > 0 &&
-        take_refused(a[0], (struct io_event *)(intptr_t)a[3]))
+        pop_refused_write(a[0], (struct io_event *)(intptr_t)a[3]))
         return 1;
-    if (number == SYS_io_destroy && submitter.runs && end_in_thread(a[0]))
+    if (number == SYS_io_destroy && submitter.runs && destroy_context_in_thread(a[0]))
         return 0;
     return real_syscall()(number, a[0], a[1], a[2], a[3], a[4], a[5]);
 }
 
-void aio_leave_loop(void)
+void aio_start_submit_thread(void)
 {
     void *nice = (void *)(intptr_t)getpriority(PRIO_PROCESS, 0);
     pthread_t thread;
 
     real_syscall(); /* Look the function up now, so that threads find it. */
-    if (submitter.runs || pthread_create(&thread, NULL, submit_all, nice) != 0)
+    if (submitter.runs || pthread_create(&thread, NULL, submit_thread, nice) != 0)
         return;
     pthread_detach(thread);
     submitter.runs = true;

@@ -17,6 +17,6 @@
 #define HOLDFAST_CONSENSUS_STORAGE_AIO_H
 
 /* Install this for the whole process. Calling it twice is harmless. */
-void aio_leave_loop(void);
+void aio_start_submit_thread(void);
 
 #endif

@@ -52,7 +52,7 @@ static void *bounded_malloc(void *data, size_t size)
     (void)data;
     if (use_pool) {
         pthread_mutex_lock(&pool_lock);
-        p = small_pool_take(&pool, size);
+        p = small_pool_alloc(&pool, size);
         pthread_mutex_unlock(&pool_lock);
     }
     if (p == NULL)
@@ -67,7 +67,7 @@ static void release(void *p)
         return;
     }
     pthread_mutex_lock(&pool_lock);
-    small_pool_give(&pool, p);
+    small_pool_free(&pool, p);
     pthread_mutex_unlock(&pool_lock);
 }
 

@@ -29,7 +29,7 @@ struct kept {
     ino_t inode;
     bool seen;          /* The last listing has it. */
     int writer;         /* raft_uv's descriptor, as of the last find_writers(); -1: none. */
-    int heir;           /* Descriptor of the copy, which is to replace `writer`; -1: none. */
+    int replacement;    /* Descriptor of the copy, which is to replace `writer`; -1: none. */
     ino_t former_inode; /* Of `writer`, while there is an heir. */
 };
 
@@ -58,7 +58,7 @@ struct kept_files *kept_files_new(const char *dir, size_t segment_bytes)
 
 /* -------------------------------------------------------------------- releasing */
 
-static void release(struct kept *f)
+static void close_kept_file(struct kept *f)
 {
     close(f->fd);
     f->fd = -1;
@@ -83,7 +83,7 @@ void kept_files_release_before(struct kept_files *k, uint64_t keep)
 {
     for (struct kept *f = k->files; f < k->files + k->count; f++)
         if (is_snapshot(f) || (f->kind == RAFT_FILE_CLOSED && f->last < keep))
-            release(f);
+            close_kept_file(f);
     drop_released(k);
 }
 
@@ -91,7 +91,7 @@ void kept_files_release_from(struct kept_files *k, uint64_t index)
 {
     for (struct kept *f = k->files; f < k->files + k->count; f++)
         if (f->kind == RAFT_FILE_OPEN || (f->kind == RAFT_FILE_CLOSED && f->last >= index))
-            release(f);
+            close_kept_file(f);
     drop_released(k);
 }
 
@@ -100,7 +100,7 @@ void kept_files_free(struct kept_files *k)
     if (k == NULL)
         return;
     for (size_t i = 0; i < k->count; i++)
-        release(&k->files[i]);
+        close_kept_file(&k->files[i]);
     free(k->files);
     free(k);
 }
@@ -117,7 +117,7 @@ bool kept_files_any_deleted(const struct kept_files *k)
 
 /* ---------------------------------------------------------------------- holding */
 
-static struct kept *by_inode(const struct kept_files *k, ino_t inode)
+static struct kept *find_by_inode(const struct kept_files *k, ino_t inode)
 {
     for (size_t i = 0; i < k->count; i++)
         if (k->files[i].inode == inode)
@@ -151,10 +151,10 @@ static bool is_written(int fd)
 
 /* Hold the file at `path` as `name`. Returns NULL if the file is not the one with `inode` any more,
  * or is a segment that is still being prepared: raft_uv removes that itself if the disk is full. */
-static struct kept *hold(struct kept_files *k, const char *path, const char *name, ino_t inode)
+static struct kept *keep_open(struct kept_files *k, const char *path, const char *name, ino_t inode)
 {
     struct kept f = {
-        .fd = open(path, O_RDONLY | O_CLOEXEC), .inode = inode, .writer = -1, .heir = -1};
+        .fd = open(path, O_RDONLY | O_CLOEXEC), .inode = inode, .writer = -1, .replacement = -1};
     struct stat st;
 
     if (f.fd < 0) {
@@ -174,7 +174,7 @@ static struct kept *hold(struct kept_files *k, const char *path, const char *nam
 
 /* Return whether a segment that is not held repeats entries of the log. It was then put back from
  * an old copy. The next start would append the entries of an open segment once more. */
-static bool is_stale(const struct kept_files *k, const char *name)
+static bool is_stale_segment(const struct kept_files *k, const char *name)
 {
     uint64_t first = 0, last = 0;
     enum raft_file_kind kind = raft_file_kind(name, &first, &last);
@@ -187,7 +187,7 @@ static bool is_stale(const struct kept_files *k, const char *name)
     return kind == RAFT_FILE_OPEN && first < k->lowest;
 }
 
-static void set_aside(const struct kept_files *k, const char *path, const char *name)
+static void rename_stale_segment(const struct kept_files *k, const char *path, const char *name)
 {
     char *aside = xasprintf("%s/stale-%s", k->dir, name);
 
@@ -213,7 +213,7 @@ static bool has_metadata(struct kept_files *k, unsigned i)
     return k->metadata[i] != 0 && (former == 0 || former == k->metadata[i]);
 }
 
-static void see(struct kept_files *k, const char *name)
+static void note_listed_file(struct kept_files *k, const char *name)
 {
     uint64_t first, last;
     struct stat st;
@@ -224,12 +224,12 @@ static void see(struct kept_files *k, const char *name)
     if (stat(path, &st) != 0) {
         k->incomplete = true;
     } else if (S_ISREG(st.st_mode)) {
-        struct kept *f = by_inode(k, st.st_ino);
+        struct kept *f = find_by_inode(k, st.st_ino);
         bool is_new = f == NULL && !has_name(k, name);
-        if (is_new && is_stale(k, name))
-            set_aside(k, path, name);
+        if (is_new && is_stale_segment(k, name))
+            rename_stale_segment(k, path, name);
         else if (is_new)
-            f = hold(k, path, name, st.st_ino);
+            f = keep_open(k, path, name, st.st_ino);
         if (f != NULL && f->kind == RAFT_FILE_OPEN)
             set_name(f, name); /* raft_uv may have closed it. */
         if (f != NULL && strcmp(f->name, name) == 0)
@@ -239,13 +239,13 @@ static void see(struct kept_files *k, const char *name)
 }
 
 /* Mark the files that the directory has as seen. Returns false if it cannot be read. */
-static bool list(struct kept_files *k)
+static bool scan_directory(struct kept_files *k)
 {
     struct dirent **names;
     int count = scandir(k->dir, &names, NULL, NULL);
 
     for (int i = 0; i < count; i++) {
-        see(k, names[i]->d_name);
+        note_listed_file(k, names[i]->d_name);
         free(names[i]);
     }
     if (count >= 0)
@@ -254,7 +254,7 @@ static bool list(struct kept_files *k)
 }
 
 /* Hold the deleted file of descriptor `fd` if it is an open segment in `dir`; otherwise NULL. */
-static struct kept *hold_deleted(struct kept_files *k, const char *dir, int fd, ino_t inode)
+static struct kept *keep_deleted_open(struct kept_files *k, const char *dir, int fd, ino_t inode)
 {
     char link[32], target[PATH_MAX + NAME_BYTES];
 
@@ -266,7 +266,7 @@ static struct kept *hold_deleted(struct kept_files *k, const char *dir, int fd, 
         return NULL;
     *name++ = '\0';
     name[strcspn(name, " ")] = '\0'; /* The kernel appends " (deleted)". */
-    return strcmp(target, dir) == 0 && !has_name(k, name) ? hold(k, link, name, inode) : NULL;
+    return strcmp(target, dir) == 0 && !has_name(k, name) ? keep_open(k, link, name, inode) : NULL;
 }
 
 /* Note descriptor `fd` if raft_uv writes an open segment with it, whatever name that has now. `dir`
@@ -277,9 +277,9 @@ static void note_writer(struct kept_files *k, const char *dir, int fd)
 
     if ((fcntl(fd, F_GETFL) & O_ACCMODE) != O_WRONLY || fstat(fd, &st) != 0)
         return;
-    struct kept *f = by_inode(k, st.st_ino);
+    struct kept *f = find_by_inode(k, st.st_ino);
     if (f == NULL && st.st_nlink == 0)
-        f = hold_deleted(k, dir, fd, st.st_ino);
+        f = keep_deleted_open(k, dir, fd, st.st_ino);
     if (f != NULL && fstat(f->fd, &held) == 0 && held.st_dev == st.st_dev)
         f->writer = fd;
 }
@@ -305,7 +305,7 @@ static bool find_writers(struct kept_files *k)
     return count >= 0;
 }
 
-static void note_lowest(struct kept_files *k)
+static void note_lowest_open_segment(struct kept_files *k)
 {
     uint64_t lowest = UINT64_MAX;
 
@@ -317,7 +317,7 @@ static void note_lowest(struct kept_files *k)
 }
 
 /* raft_uv numbers its open segments without gaps. */
-static void note_numbers(struct kept_files *k)
+static void note_segment_number_gaps(struct kept_files *k)
 {
     uint64_t highest = k->highest;
 
@@ -395,7 +395,7 @@ static bool copy_bytes(int from, int to, off_t len)
     return good;
 }
 
-static void fail(struct kept_files *k, const char *name, uint32_t code)
+static void report_restore_failure(struct kept_files *k, const char *name, uint32_t code)
 {
     if (!k->failing && !k->result.failed)
         log_error("raft",
@@ -419,7 +419,7 @@ static void restore_as(struct kept_files *k, struct kept *f, const char *name, o
     if (fd < 0 || fstat(fd, &st) != 0 ||
         (size > 0 && (errno = posix_fallocate(to, 0, size)) != 0) || !copy_bytes(f->fd, to, used) ||
         fsync(to) != 0 || rename(tmp, path) != 0) {
-        fail(k, name, error_from_errno(errno));
+        report_restore_failure(k, name, error_from_errno(errno));
         unlink(tmp);
         goto close_files;
     }
@@ -427,7 +427,7 @@ static void restore_as(struct kept_files *k, struct kept *f, const char *name, o
     log_warn("raft", "%s has vanished: recreated it. Do not delete the files of a running node",
              path);
     k->result.restored = true;
-    release(f);
+    close_kept_file(f);
     if (name != f->name)
         set_name(f, name);
     f->former_inode = f->inode;
@@ -436,7 +436,7 @@ static void restore_as(struct kept_files *k, struct kept *f, const char *name, o
     f->fd = fd;
     fd = -1;
     if (f->kind == RAFT_FILE_OPEN) {
-        f->heir = to;
+        f->replacement = to;
         to = -1;
     }
 
@@ -449,12 +449,12 @@ close_files:
     free(tmp);
 }
 
-static void restore(struct kept_files *k, struct kept *f)
+static void restore_file(struct kept_files *k, struct kept *f)
 {
     struct stat st;
 
     if (fstat(f->fd, &st) != 0)
-        fail(k, f->name, error_from_errno(errno));
+        report_restore_failure(k, f->name, error_from_errno(errno));
     else
         restore_as(k, f, f->name, f->kind != RAFT_FILE_OPEN || is_written(f->fd) ? st.st_size : 0,
                    st.st_size);
@@ -465,22 +465,22 @@ void kept_files_redirect(struct kept_files *k)
     for (struct kept *f = k->files; f < k->files + k->count; f++) {
         struct stat st;
 
-        if (f->heir < 0)
+        if (f->replacement < 0)
             continue;
         /* raft_uv may have closed its descriptor meanwhile, if the log is being closed. */
         if (fstat(f->writer, &st) == 0 && st.st_ino == f->former_inode) {
-            (void)fcntl(f->heir, F_SETFL, fcntl(f->writer, F_GETFL)); /* For O_DIRECT. */
-            if (dup3(f->heir, f->writer, O_CLOEXEC) < 0)
+            (void)fcntl(f->replacement, F_SETFL, fcntl(f->writer, F_GETFL)); /* For O_DIRECT. */
+            if (dup3(f->replacement, f->writer, O_CLOEXEC) < 0)
                 abort(); /* Both descriptors are open. */
         }
-        close(f->heir);
-        f->heir = -1;
+        close(f->replacement);
+        f->replacement = -1;
     }
 }
 
 /* ---------------------------------------------------------------- open segments */
 
-static const struct kept *closed_ending_at(const struct kept_files *k, uint64_t index)
+static const struct kept *closed_segment_ending_at(const struct kept_files *k, uint64_t index)
 {
     for (size_t i = 0; i < k->count; i++)
         if (k->files[i].kind == RAFT_FILE_CLOSED && k->files[i].last == index)
@@ -489,7 +489,7 @@ static const struct kept *closed_ending_at(const struct kept_files *k, uint64_t 
 }
 
 /* Get the newest open segment with entries whose number is below `number`; NULL: none. */
-static struct kept *written_before(const struct kept_files *k, uint64_t number)
+static struct kept *newest_written_segment_before(const struct kept_files *k, uint64_t number)
 {
     struct kept *found = NULL;
 
@@ -502,7 +502,8 @@ static struct kept *written_before(const struct kept_files *k, uint64_t number)
 
 /* Restore open segment `f`, which ends with entry `last`, if it has vanished. `is_newest`: the log
  * ends there. Returns the number of its entries; 0 if they are not known. */
-static uint64_t restore_written(struct kept_files *k, struct kept *f, uint64_t last, bool is_newest)
+static uint64_t restore_written_segment(struct kept_files *k, struct kept *f, uint64_t last,
+                                        bool is_newest)
 {
     char link[32], name[NAME_BYTES];
     uint64_t entries;
@@ -513,7 +514,7 @@ static uint64_t restore_written(struct kept_files *k, struct kept *f, uint64_t l
         return 0;
     snprintf(name, sizeof name, "%016" PRIu64 "-%016" PRIu64, last - entries + 1, last);
     if (!f->seen && is_newest && f->writer >= 0)
-        restore(k, f);
+        restore_file(k, f);
     else if (!f->seen)
         restore_as(k, f, name, (off_t)len, (off_t)len);
     return entries;
@@ -522,18 +523,18 @@ static uint64_t restore_written(struct kept_files *k, struct kept *f, uint64_t l
 /* Restore the open segments. Their names do not show their entries, so count back from the end of
  * the log. Stop before the snapshot, where raft_uv may have removed segments, and before a segment
  * that was never held: the count could be wrong there. */
-static void restore_open(struct kept_files *k, struct kept_log log)
+static void restore_open_segments(struct kept_files *k, struct kept_log log)
 {
     uint64_t last = log.last, number = UINT64_MAX;
 
     while (last != 0 && last >= log.snapshot) {
-        const struct kept *closed = closed_ending_at(k, last);
-        struct kept *f = closed == NULL ? written_before(k, number) : NULL;
+        const struct kept *closed = closed_segment_ending_at(k, last);
+        struct kept *f = closed == NULL ? newest_written_segment_before(k, number) : NULL;
         uint64_t entries = closed != NULL ? last - closed->first + 1 : 0;
 
         if (f != NULL && f->number >= k->whole_from) {
             number = f->number;
-            entries = restore_written(k, f, last, last == log.last);
+            entries = restore_written_segment(k, f, last, last == log.last);
         }
         if (entries == 0 || entries > last)
             break;
@@ -545,9 +546,9 @@ static void restore_open(struct kept_files *k, struct kept_log log)
         if (f->kind != RAFT_FILE_OPEN || f->seen)
             continue;
         if (f->writer >= 0)
-            restore(k, f);
+            restore_file(k, f);
         else if (!k->result.failed)
-            release(f);
+            close_kept_file(f);
     }
 }
 
@@ -564,13 +565,13 @@ static bool has_snapshot(const struct kept_files *k, uint64_t index)
 }
 
 /* Get the last entry after the snapshot that is missing before a closed segment; 0: none. */
-static uint64_t last_missing(const struct kept_files *k, uint64_t snapshot)
+static uint64_t last_missing_entry(const struct kept_files *k, uint64_t snapshot)
 {
     uint64_t missing = 0;
 
     for (const struct kept *f = k->files; f < k->files + k->count; f++)
         if (f->kind == RAFT_FILE_CLOSED && f->first > snapshot + 1 && f->first - 1 > missing &&
-            closed_ending_at(k, f->first - 1) == NULL)
+            closed_segment_ending_at(k, f->first - 1) == NULL)
             missing = f->first - 1;
     return missing;
 }
@@ -586,7 +587,7 @@ static bool lacks_open_segments(const struct kept_files *k)
     return count < 3;
 }
 
-static bool all_are_seen(const struct kept_files *k)
+static bool all_files_are_listed(const struct kept_files *k)
 {
     for (size_t i = 0; i < k->count; i++)
         if (!k->files[i].seen)
@@ -595,21 +596,21 @@ static bool all_are_seen(const struct kept_files *k)
 }
 
 /* Find out which files have vanished. Returns false if the directory cannot be read. */
-static bool look(struct kept_files *k, uint64_t snapshot)
+static bool find_vanished_files(struct kept_files *k, uint64_t snapshot)
 {
     k->incomplete = false;
     for (size_t i = 0; i < k->count; i++)
         k->files[i].seen = false;
-    if (!list(k))
+    if (!scan_directory(k))
         return false;
     /* A listing may miss a segment that raft_uv closes at that moment. It is renamed only once. */
-    if ((!all_are_seen(k) || last_missing(k, snapshot) != 0) && !list(k))
+    if ((!all_files_are_listed(k) || last_missing_entry(k, snapshot) != 0) && !scan_directory(k))
         return false;
     /* Without its writer, an open segment would be taken for a closed one. */
-    if ((lacks_open_segments(k) || !all_are_seen(k)) && !find_writers(k))
+    if ((lacks_open_segments(k) || !all_files_are_listed(k)) && !find_writers(k))
         return false;
-    note_lowest(k);
-    note_numbers(k);
+    note_lowest_open_segment(k);
+    note_segment_number_gaps(k);
     k->result.metadata_files = (unsigned)has_metadata(k, 0) + has_metadata(k, 1);
     return true;
 }
@@ -619,7 +620,7 @@ struct kept_result kept_files_check(struct kept_files *k, struct kept_log log)
     bool opens_vanished = false;
 
     k->result = (struct kept_result){0};
-    if (!look(k, log.snapshot)) {
+    if (!find_vanished_files(k, log.snapshot)) {
         if (!k->failing)
             log_error("raft", "the files in %s cannot be checked (%s): trying again", k->dir,
                       error_text(error_from_errno(errno)));
@@ -630,21 +631,22 @@ struct kept_result kept_files_check(struct kept_files *k, struct kept_log log)
         if (f->seen)
             continue;
         if (f->kind != RAFT_FILE_OPEN)
-            restore(k, f);
+            restore_file(k, f);
         else if (f->writer < 0 && !is_written(f->fd))
-            release(f); /* raft_uv removes a segment that it has not used. */
+            close_kept_file(f); /* raft_uv removes a segment that it has not used. */
         else
             opens_vanished = true;
     }
     drop_released(k);
     if (opens_vanished && log.is_idle)
-        restore_open(k, log);
+        restore_open_segments(k, log);
     drop_released(k);
     k->result.needs_idle = opens_vanished && !log.is_idle;
     /* One of several open segments may fill the gap: hazard unreported-truncate-error. */
-    k->result.needs_snapshot =
-        !has_snapshot(k, log.snapshot) || (k->lost != 0 && k->lost >= log.snapshot) ||
-        (!opens_vanished && last_missing(k, log.snapshot) != 0 && segments_are_closed(k->dir));
+    k->result.needs_snapshot = !has_snapshot(k, log.snapshot) ||
+                               (k->lost != 0 && k->lost >= log.snapshot) ||
+                               (!opens_vanished && last_missing_entry(k, log.snapshot) != 0 &&
+                                segments_are_closed(k->dir));
     if (!k->result.needs_idle || k->result.failed)
         k->failing = k->result.failed;
     return k->result;

@@ -13,10 +13,10 @@ static void add_page(struct small_pool *p, size_t steps)
 
     p->steps[page] = (uint8_t)steps;
     for (size_t at = 0; at + bytes <= SMALL_POOL_PAGE_BYTES; at += bytes)
-        small_pool_give(p, &p->pages[page][at]);
+        small_pool_free(p, &p->pages[page][at]);
 }
 
-void *small_pool_take(struct small_pool *p, size_t bytes)
+void *small_pool_alloc(struct small_pool *p, size_t bytes)
 {
     size_t steps = (bytes + SMALL_POOL_STEP_BYTES - 1) / SMALL_POOL_STEP_BYTES;
     struct small_block *block;
@@ -38,7 +38,7 @@ size_t small_pool_size(const struct small_pool *p, const void *block)
     return page < SMALL_POOL_PAGES ? (size_t)p->steps[page] * SMALL_POOL_STEP_BYTES : 0;
 }
 
-void small_pool_give(struct small_pool *p, void *block)
+void small_pool_free(struct small_pool *p, void *block)
 {
     size_t steps = small_pool_size(p, block) / SMALL_POOL_STEP_BYTES;
     struct small_block *b = block;

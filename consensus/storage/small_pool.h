@@ -28,9 +28,9 @@ struct small_pool {
 };
 
 /* Get a block. NULL: `bytes` is 0 or too much, or the pool is full. */
-void *small_pool_take(struct small_pool *p, size_t bytes);
+void *small_pool_alloc(struct small_pool *p, size_t bytes);
 /* Get the size of `block`; 0: it is not from this pool. Any thread, at any time. */
 size_t small_pool_size(const struct small_pool *p, const void *block);
-void small_pool_give(struct small_pool *p, void *block);
+void small_pool_free(struct small_pool *p, void *block);
 
 #endif

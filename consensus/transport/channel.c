@@ -36,7 +36,7 @@ static void on_closed(struct rpc_conn *conn, uint32_t code, void *data)
     on_detached(NULL, data);
 }
 
-static void refused(const struct channel *c, uint32_t code, const char *message)
+static void on_refused(const struct channel *c, uint32_t code, const char *message)
 {
     const struct transport_config *config = &c->transport->config;
 
@@ -48,14 +48,15 @@ static void refused(const struct channel *c, uint32_t code, const char *message)
         config->outlived(message, config->data);
 }
 
-static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_handshake_answer(uint32_t code, const char *message, const struct value *result,
+                                void *data)
 {
     struct channel *c = data;
 
     if (c->transport == NULL)
         return;
     if (code != 0) {
-        refused(c, code, message);
+        on_refused(c, code, message);
         rpc_close(c->conn); /* No effect if the connection has closed. */
         return;
     }
@@ -86,7 +87,7 @@ static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
     c->conn = conn;
     handshake_write_call(config, c->id, message_begin_map(&m));
     message_call(conn, "raft.connect", &m, RPC_HANDSHAKE_PATIENCE * config->connect_timeout_ms,
-                 on_answer, c);
+                 on_handshake_answer, c);
 }
 
 struct channel *channel_open(struct transport *t, uint32_t id, const char *known_address,

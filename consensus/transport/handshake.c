@@ -15,7 +15,7 @@ static uint64_t own_origin(const struct transport_config *c)
 }
 
 /* Write the pairs with which caller and callee identify themselves. */
-static void write_self(const struct transport_config *c, struct sink *s)
+static void write_identity(const struct transport_config *c, struct sink *s)
 {
     const char *mark = c->mark != NULL ? c->mark(c->data) : NULL;
     const struct bytes *vouchers = c->vouchers != NULL ? c->vouchers(c->data) : NULL;
@@ -33,7 +33,7 @@ void handshake_write_call(const struct transport_config *c, uint32_t to, struct 
 {
     const char *to_disk = c->disk_of != NULL ? c->disk_of(to, c->data) : NULL;
 
-    write_self(c, s);
+    write_identity(c, s);
     if (to_disk != NULL)
         sink_kv_str(s, "to_disk", to_disk);
     sink_kv_uint(s, "wire", WIRE_RPC);
@@ -47,38 +47,38 @@ void handshake_write_call(const struct transport_config *c, uint32_t to, struct 
 void handshake_write_answer(const struct transport_config *c, const struct value *call,
                             struct sink *s)
 {
-    write_self(c, s);
+    write_identity(c, s);
     sink_kv_uint(s, "wire", handshake_keeps_rpc(call) ? WIRE_RPC : 1);
 }
 
-bool handshake_keeps_rpc(const struct value *said)
+bool handshake_keeps_rpc(const struct value *handshake)
 {
-    return value_number(said, "wire") >= WIRE_RPC;
+    return value_number(handshake, "wire") >= WIRE_RPC;
 }
 
-static const char *mark_fault(const struct transport_config *c, uint32_t id,
-                              const struct value *said)
+static const char *generation_fault(const struct transport_config *c, uint32_t id,
+                                    const struct value *handshake)
 {
     const char *mark;
 
-    if (c->refuse_mark == NULL || !value_get_str(said, "mark", TEXT_BYTES_MAX, &mark))
+    if (c->refuse_mark == NULL || !value_get_str(handshake, "mark", TEXT_BYTES_MAX, &mark))
         return NULL;
     return c->refuse_mark(id, mark, c->data);
 }
 
-static const char *origin_fault(const struct transport_config *c, const struct value *said)
+static const char *origin_fault(const struct transport_config *c, const struct value *handshake)
 {
-    return origin_refusal(value_number(said, "origin"), own_origin(c));
+    return origin_refusal(value_number(handshake, "origin"), own_origin(c));
 }
 
 const char *handshake_key_fault(const struct transport_config *c, uint32_t id,
-                                const struct tls_peer *peer, const struct value *said)
+                                const struct tls_peer *peer, const struct value *handshake)
 {
-    if (peer != NULL && said != NULL && !handshake_keeps_rpc(said))
+    if (peer != NULL && handshake != NULL && !handshake_keeps_rpc(handshake))
         return "over TLS, raft.connect needs `wire: 2` (the protocol version)";
     if (c->refuse_key == NULL)
         return NULL;
-    return c->refuse_key(id, peer, value_get(said, "vouchers"), c->data);
+    return c->refuse_key(id, peer, value_get(handshake, "vouchers"), c->data);
 }
 
 const char *handshake_answer_fault(const struct transport_config *c, uint32_t to,
@@ -95,7 +95,7 @@ const char *handshake_answer_fault(const struct transport_config *c, uint32_t to
     if (fault == NULL)
         fault = c->refuse_peer(id, disk, c->data);
     if (fault == NULL)
-        fault = mark_fault(c, id, result);
+        fault = generation_fault(c, id, result);
     return fault != NULL ? fault : origin_fault(c, result);
 }
 
@@ -116,7 +116,7 @@ static uint32_t check_member(const struct transport_config *c, uint32_t id, cons
     *ret_fault = handshake_key_fault(c, id, peer, params);
     if (*ret_fault != NULL)
         return ERROR_ACCESS_DENIED;
-    *ret_fault = mark_fault(c, id, params);
+    *ret_fault = generation_fault(c, id, params);
     if (*ret_fault != NULL)
         return ERROR_CLUSTER_NODE_NOT_MEMBER; /* With this code, the other node exits. */
     if (c->known_by != NULL && knows_own_disk(c, params))
@@ -127,7 +127,7 @@ static uint32_t check_member(const struct transport_config *c, uint32_t id, cons
     return *ret_fault != NULL ? ERROR_ACCESS_DENIED : 0;
 }
 
-uint32_t handshake_judge_call(const struct transport_config *c, const struct tls_peer *peer,
+uint32_t handshake_check_call(const struct transport_config *c, const struct tls_peer *peer,
                               const struct value *params, struct handshake_caller *caller,
                               const char **ret_fault)
 {

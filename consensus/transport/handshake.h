@@ -20,11 +20,11 @@ void handshake_write_call(const struct transport_config *c, uint32_t to, struct 
 void handshake_write_answer(const struct transport_config *c, const struct value *call,
                             struct sink *s);
 /* Return whether the node that has `said` this call or answer knows wire 2. */
-bool handshake_keeps_rpc(const struct value *said);
+bool handshake_keeps_rpc(const struct value *handshake);
 
 /* Check a call; `peer` is NULL for a plain connection. Returns 0, or an error code with
  * *ret_fault. `caller` is filled as far as the call could be read. */
-uint32_t handshake_judge_call(const struct transport_config *c, const struct tls_peer *peer,
+uint32_t handshake_check_call(const struct transport_config *c, const struct tls_peer *peer,
                               const struct value *params, struct handshake_caller *caller,
                               const char **ret_fault);
 /* Get what is wrong with the answer of node `to`, or NULL: another node may have answered. */
@@ -32,6 +32,6 @@ const char *handshake_answer_fault(const struct transport_config *c, uint32_t to
                                    const struct tls_peer *peer, const struct value *result);
 /* Get why `peer` is not taken as node `id`, or NULL. `said` is its call or answer; NULL: none. */
 const char *handshake_key_fault(const struct transport_config *c, uint32_t id,
-                                const struct tls_peer *peer, const struct value *said);
+                                const struct tls_peer *peer, const struct value *handshake);
 
 #endif

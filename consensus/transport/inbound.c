@@ -11,59 +11,59 @@
 
 /* A peer's connection, and the one that it replaces. Older ones are left from breaks that this node
  * has not noticed. */
-enum { INLETS_A_PEER_MAX = 2 };
+enum { INBOUND_PER_PEER_MAX = 2 };
 
-struct inlet {
+struct inbound {
     struct transport *transport; /* NULL: given up. */
     struct wire_sender sender;
     struct rpc_conn *conn;   /* Wire 2. */
-    struct wire1_socket lent; /* Wire 1, */
-    bool is_lent;            /* once it is detached. */
-    struct inlet *next;
+    struct wire1_socket wire1; /* Wire 1, */
+    bool is_wire1;             /* once it is detached. */
+    struct inbound *next;
     char address[];
 };
 
-static void unlist(struct inlet *in)
+static void inbound_unlink(struct inbound *in)
 {
-    struct inlet **at = &in->transport->inlets;
+    struct inbound **at = &in->transport->inbound;
 
     while (*at != in)
         at = &(*at)->next;
     *at = in->next;
-    snapshot_receive_forget(&in->transport->assembly, &in->sender);
+    snapshot_receive_discard(&in->transport->assembly, &in->sender);
     in->transport = NULL;
 }
 
-static void inlet_close(struct inlet *in)
+static void inbound_close(struct inbound *in)
 {
-    unlist(in);
+    inbound_unlink(in);
     if (in->conn != NULL) {
         rpc_close(in->conn);
-    } else if (in->is_lent) {
-        wire1_socket_end(&in->lent);
+    } else if (in->is_wire1) {
+        wire1_socket_shutdown(&in->wire1);
         free(in);
     }
 }
 
-static void inlet_free(struct inlet *in)
+static void inbound_free(struct inbound *in)
 {
     if (in->transport != NULL)
-        unlist(in);
+        inbound_unlink(in);
     free(in);
 }
 
 /* --------------------------------------------------------------------- wire 2 */
 
-static void hang_up(struct inlet *in, const char *why)
+static void refuse_and_close(struct inbound *in, const char *why)
 {
     transport_log_refusal(in->transport, (uint32_t)in->sender.id, "from", "by this node", why);
-    inlet_close(in);
+    inbound_close(in);
 }
 
 static void on_notification(struct rpc_conn *conn, const char *method, const struct value *params,
                             void *data)
 {
-    struct inlet *in = data;
+    struct inbound *in = data;
     const struct transport_config *c = &in->transport->config;
     struct raft_message m;
 
@@ -73,13 +73,13 @@ static void on_notification(struct rpc_conn *conn, const char *method, const str
     if (wire_read(params, &in->sender, &m))
         c->receive(&m, c->data);
     else
-        hang_up(in, "the peer sent a malformed message");
+        refuse_and_close(in, "the peer sent a malformed message");
 }
 
 static void on_request(struct rpc_conn *conn, struct rpc_request *r, const char *method,
                        const struct value *params, void *data)
 {
-    struct inlet *in = data;
+    struct inbound *in = data;
     struct transport *t = in->transport;
     struct raft_message m;
 
@@ -101,7 +101,7 @@ static void on_request(struct rpc_conn *conn, struct rpc_request *r, const char 
         break;
     case SNAPSHOT_RECEIVE_MALFORMED:
         rpc_reply_error(r, ERROR_INVALID_DATA, NULL);
-        hang_up(in, "the peer sent a malformed snapshot chunk");
+        refuse_and_close(in, "the peer sent a malformed snapshot chunk");
         break;
     }
 }
@@ -110,78 +110,78 @@ static void on_closed(struct rpc_conn *conn, uint32_t code, void *data)
 {
     (void)conn;
     (void)code;
-    inlet_free(data);
+    inbound_free(data);
 }
 
 /* ---------------------------------------------------- COMPAT(level 2): wire 1 */
 
 static void on_detached(uv_stream_t *stream, void *data)
 {
-    struct inlet *in = data;
+    struct inbound *in = data;
     struct transport *t = in->transport;
 
     if (stream == NULL || t == NULL) {
         if (stream != NULL)
             wire1_socket_discard(stream);
-        inlet_free(in);
+        inbound_free(in);
         return;
     }
-    in->lent = wire1_socket_of(stream);
-    in->is_lent = true;
+    in->wire1 = wire1_socket_of(stream);
+    in->is_wire1 = true;
     t->accept(&t->raft, in->sender.id, in->address, (struct uv_stream_s *)stream);
 }
 
 /* ------------------------------------------------------------------ the calls */
 
-static void close_oldest(struct transport *t, uint32_t id)
+static void close_surplus_connections(struct transport *t, uint32_t id)
 {
     unsigned count = 0;
 
-    for (struct inlet *in = t->inlets, *next; in != NULL; in = next) {
+    for (struct inbound *in = t->inbound, *next; in != NULL; in = next) {
         next = in->next;
-        if ((in->sender.id == id && ++count > INLETS_A_PEER_MAX) ||
-            (in->is_lent && !wire1_socket_is_open(&in->lent)))
-            inlet_close(in);
+        if ((in->sender.id == id && ++count > INBOUND_PER_PEER_MAX) ||
+            (in->is_wire1 && !wire1_socket_is_open(&in->wire1)))
+            inbound_close(in);
     }
 }
 
-void inlet_open(struct transport *t, struct rpc_conn *conn, uint32_t id, const char *address,
-                bool is_detached)
+void inbound_open(struct transport *t, struct rpc_conn *conn, uint32_t id, const char *address,
+                  bool is_detached)
 {
     static const struct rpc_handlers handlers = {
         .request = on_request, .notification = on_notification, .closed = on_closed};
     size_t size = strlen(address) + 1;
-    struct inlet *in = xcalloc(1, sizeof *in + size);
+    struct inbound *in = xcalloc(1, sizeof *in + size);
 
     memcpy(in->address, address, size);
     in->transport = t;
     in->sender = (struct wire_sender){.id = id, .address = in->address};
-    in->next = t->inlets;
-    t->inlets = in;
+    in->next = t->inbound;
+    t->inbound = in;
     if (is_detached) {
         rpc_detach(conn, on_detached, in);
     } else {
         in->conn = conn;
         rpc_conn_hand_over(conn, &handlers, in);
     }
-    close_oldest(t, id);
+    close_surplus_connections(t, id);
 }
 
-void inlets_judge(struct transport *t)
+void inbound_recheck_keys(struct transport *t)
 {
-    for (struct inlet *in = t->inlets, *next; in != NULL; in = next) {
+    for (struct inbound *in = t->inbound, *next; in != NULL; in = next) {
         const struct tls_peer *peer = in->conn != NULL ? rpc_conn_tls(in->conn) : NULL;
 
         next = in->next;
         if (handshake_key_fault(&t->config, (uint32_t)in->sender.id, peer, NULL) != NULL)
-            inlet_close(in);
+            inbound_close(in);
     }
 }
 
-void inlets_close(struct transport *t)
+void inbound_close_all(struct transport *t)
 {
-    for (struct inlet *in = t->inlets, *next; in != NULL; in = next) {
+    for (struct inbound *in = t->inbound, *next; in != NULL; in = next) {
         next = in->next;
-        inlet_close(in);
+        inbound_close(in);
     }
 }

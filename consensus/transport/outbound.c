@@ -2,7 +2,7 @@
  * on its way.
  *
  * Invariant: messages leave in the order in which raft sent them, since a heartbeat that overtakes
- * entries is rejected. Only a snapshot is overtaken: see unanchor(). */
+ * entries is rejected. Only a snapshot is overtaken: see reset_heartbeat_index(). */
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,82 +21,83 @@
  * copied. That also bounds what one loop iteration encodes and encrypts. */
 #define UNWRITTEN_BYTES_MAX ((size_t)512 << 10)
 
-enum { LOOK_AGAIN_MS = 1 };
+enum { RETRY_FLUSH_MS = 1 };
 
-struct outlet {
+struct outbound {
     struct transport *transport;
     uint32_t id;
     char *address; /* Owned. The newest that raft has named; NULL: none. */
-    struct send_queue outbox;
-    struct channel *coming;  /* Being made. */
+    struct send_queue queue;
+    struct channel *connecting; /* Being made. */
     struct channel *serving; /* Wire 2, */
     struct rpc_conn *conn;   /* and its connection. */
-    struct wire1_outbound loan;     /* COMPAT(level 2): wire 1. */
-    struct snapshot_chunks *pieces; /* The snapshot on its way, */
-    struct letter snapshot;  /* and its message. */
-    struct inflight underway;
+    struct wire1_outbound wire1;    /* COMPAT(level 2): wire 1. */
+    struct snapshot_chunks *chunks; /* The snapshot on its way, */
+    struct queued_message snapshot; /* and its message. */
+    struct inflight inflight;
     uint64_t dial_due_ms;
     uv_timer_t timer;
-    struct outlet *next;
+    struct outbound *next;
 };
 
-static void go_on(struct outlet *o);
+static void flush_and_dial(struct outbound *o);
 
-static uint64_t now_of(const struct outlet *o)
+static uint64_t loop_now_ms(const struct outbound *o)
 {
     return uv_now(o->transport->config.loop);
 }
 
 static void on_timer(uv_timer_t *timer)
 {
-    go_on(timer->data);
+    flush_and_dial(timer->data);
 }
 
-/* Have go_on() called from the loop. It sets the timer again for whatever is left to do. */
-static void go_on_in(struct outlet *o, uint64_t ms)
+/* Have flush_and_dial() called from the loop. It sets the timer again for whatever is left to do.
+ */
+static void schedule_flush(struct outbound *o, uint64_t ms)
 {
     uv_timer_start(&o->timer, on_timer, ms, 0);
 }
 
 /* ------------------------------------------------------------------ snapshots */
 
-static void snapshot_end(struct outlet *o)
+static void finish_snapshot(struct outbound *o)
 {
-    if (o->pieces == NULL)
+    if (o->chunks == NULL)
         return;
-    snapshot_chunks_cancel(o->pieces);
-    o->pieces = NULL;
-    receipts_add(&o->transport->receipts, o->snapshot.req);
+    snapshot_chunks_cancel(o->chunks);
+    o->chunks = NULL;
+    completions_add(&o->transport->completions, o->snapshot.req);
 }
 
 static void on_snapshot_done(uint32_t code, void *data)
 {
-    struct outlet *o = data;
+    struct outbound *o = data;
 
-    snapshot_end(o);
+    finish_snapshot(o);
     if (code == ERROR_TIMEOUT)
         rpc_close(o->conn); /* Then the follower frees its part, too. */
 }
 
 /* libraft sends a snapshot again after 5 s, or a newer one. Beginning again each time, a slow link
  * would never carry a whole one. Only a snapshot of a former term is of no use. */
-static void snapshot_begin(struct outlet *o, const struct letter *l)
+static void start_snapshot(struct outbound *o, const struct queued_message *l)
 {
-    if (o->pieces != NULL &&
+    if (o->chunks != NULL &&
         o->snapshot.message.install_snapshot.term >= l->message.install_snapshot.term) {
-        receipts_add(&o->transport->receipts, l->req);
+        completions_add(&o->transport->completions, l->req);
         return;
     }
-    snapshot_end(o);
+    finish_snapshot(o);
     o->snapshot = *l;
-    o->pieces = snapshot_chunks_send(o->conn, &l->message, on_snapshot_done, o);
+    o->chunks = snapshot_chunks_send(o->conn, &l->message, on_snapshot_done, o);
 }
 
 /* A leader anchors its heartbeats at the snapshot that it sends. The follower would reject one that
  * overtakes the snapshot; libraft takes that for the end of the transfer, and reads the snapshot
  * again (progress.c, progressMaybeDecrement). A heartbeat at index 0 is always accepted, and proves
  * nothing but that both nodes live. */
-static void unanchor(struct raft_append_entries *heartbeat)
+static void reset_heartbeat_index(struct raft_append_entries *heartbeat)
 {
     heartbeat->prev_log_index = 0;
     heartbeat->prev_log_term = 0;
@@ -105,158 +106,159 @@ static void unanchor(struct raft_append_entries *heartbeat)
 
 /* -------------------------------------------------------------------- sending */
 
-static bool has_room(const struct outlet *o)
+static bool can_send_now(const struct outbound *o)
 {
-    return o->loan.is_open || (o->conn != NULL && rpc_conn_waiting(o->conn) < UNWRITTEN_BYTES_MAX);
+    return o->wire1.is_open || (o->conn != NULL && rpc_conn_waiting(o->conn) < UNWRITTEN_BYTES_MAX);
 }
 
-static void post(struct outlet *o, struct letter *l)
+static void send_message(struct outbound *o, struct queued_message *l)
 {
     struct transport *t = o->transport;
     struct raft_message *m = &l->message;
 
-    INVARIANT(has_room(o));
-    if (o->loan.is_open) {
-        if (!wire1_outbound_send(&o->loan, m, l->req))
-            receipts_add(&t->receipts, l->req);
+    INVARIANT(can_send_now(o));
+    if (o->wire1.is_open) {
+        if (!wire1_outbound_send(&o->wire1, m, l->req))
+            completions_add(&t->completions, l->req);
         return;
     }
     if (m->type == RAFT_INSTALL_SNAPSHOT) {
-        snapshot_begin(o, l);
+        start_snapshot(o, l);
         return;
     }
-    if (o->pieces != NULL && m->type == RAFT_APPEND_ENTRIES && m->append_entries.n_entries == 0 &&
+    if (o->chunks != NULL && m->type == RAFT_APPEND_ENTRIES && m->append_entries.n_entries == 0 &&
         m->append_entries.term == o->snapshot.message.install_snapshot.term)
-        unanchor(&m->append_entries);
+        reset_heartbeat_index(&m->append_entries);
     bytes_clear(&t->encoded);
     wire_write(m, &t->encoded);
     rpc_notify(o->conn, "raft.message", &t->encoded);
-    receipts_add(&t->receipts, l->req);
+    completions_add(&t->completions, l->req);
 }
 
 /* ---------------------------------------------------------------- connections */
 
-static bool is_connected(const struct outlet *o)
+static bool is_connected(const struct outbound *o)
 {
-    return o->conn != NULL || o->loan.is_open;
+    return o->conn != NULL || o->wire1.is_open;
 }
 
-static const struct tls_peer *peer_of(const struct outlet *o)
+static const struct tls_peer *tls_peer_of(const struct outbound *o)
 {
     return o->conn != NULL ? rpc_conn_tls(o->conn) : NULL;
 }
 
 /* Return whether the connection shows another key than the node would dial with now. */
-static bool is_outdated(const struct outlet *o)
+static bool has_outdated_key(const struct outbound *o)
 {
     const struct transport_config *c = &o->transport->config;
     const struct tls_key *key = c->key_for != NULL ? c->key_for(o->id, c->data) : NULL;
-    const struct tls_peer *peer = peer_of(o);
+    const struct tls_peer *peer = tls_peer_of(o);
 
     return key != NULL && (peer == NULL || !key_id_equal(&peer->own, tls_key_id(key)));
 }
 
-static void disconnect(struct outlet *o, bool gently)
+static void disconnect(struct outbound *o, bool gently)
 {
-    snapshot_end(o);
+    finish_snapshot(o);
     if (o->serving != NULL)
         channel_close(o->serving, gently);
     o->serving = NULL;
     o->conn = NULL;
-    o->underway = (struct inflight){0};
-    wire1_outbound_end(&o->loan);
+    o->inflight = (struct inflight){0};
+    wire1_outbound_disconnect(&o->wire1);
 }
 
-static void dial_failed(struct outlet *o)
+static void dial_failed(struct outbound *o)
 {
     const struct transport_config *c = &o->transport->config;
-    uint64_t now = now_of(o);
+    uint64_t now = loop_now_ms(o);
 
     o->dial_due_ms = now + c->retry_ms;
     if (!is_connected(o))
-        send_queue_thin(&o->outbox, now > c->user_timeout_ms ? now - c->user_timeout_ms : 0);
+        send_queue_drop_stale(&o->queue, now > c->user_timeout_ms ? now - c->user_timeout_ms : 0);
 }
 
-static void on_ready(struct rpc_conn *conn, void *data)
+static void on_channel_ready(struct rpc_conn *conn, void *data)
 {
-    struct outlet *o = data;
+    struct outbound *o = data;
 
-    INVARIANT(o->coming != NULL);
+    INVARIANT(o->connecting != NULL);
     disconnect(o, true);
-    o->serving = o->coming;
-    o->coming = NULL;
+    o->serving = o->connecting;
+    o->connecting = NULL;
     o->conn = conn;
-    go_on(o);
+    flush_and_dial(o);
 }
 
-static void judge(struct outlet *o)
+static void disconnect_if_key_refused(struct outbound *o)
 {
     if (is_connected(o) &&
-        handshake_key_fault(&o->transport->config, o->id, peer_of(o), NULL) != NULL)
+        handshake_key_fault(&o->transport->config, o->id, tls_peer_of(o), NULL) != NULL)
         disconnect(o, false);
 }
 
-static void on_gone(struct channel *c, uv_stream_t *stream, void *data)
+static void on_channel_gone(struct channel *c, uv_stream_t *stream, void *data)
 {
-    struct outlet *o = data;
+    struct outbound *o = data;
 
-    INVARIANT(c == o->serving || c == o->coming);
+    INVARIANT(c == o->serving || c == o->connecting);
     if (c == o->serving) {
         o->serving = NULL;
         disconnect(o, false);
         /* The entries that wait follow a gap now. The peer would reject them all before it gets
          * the missing ones, so on a slow link that breaks again and again it would get none. */
-        send_queue_thin(&o->outbox, 0);
+        send_queue_drop_stale(&o->queue, 0);
     } else if (stream == NULL) {
-        o->coming = NULL;
+        o->connecting = NULL;
         dial_failed(o);
     } else {
-        o->coming = NULL;
+        o->connecting = NULL;
         disconnect(o, true);
-        wire1_outbound_open(&o->loan, stream);
-        judge(o); /* Detaching takes a loop iteration. */
+        wire1_outbound_open(&o->wire1, stream);
+        disconnect_if_key_refused(o); /* Detaching takes a loop iteration. */
     }
-    go_on(o);
+    flush_and_dial(o);
 }
 
-static void dial_if_due(struct outlet *o)
+static void dial_if_due(struct outbound *o)
 {
-    static const struct channel_events events = {.ready = on_ready, .gone = on_gone};
-    uint64_t now = now_of(o);
+    static const struct channel_events events = {.ready = on_channel_ready,
+                                                 .gone = on_channel_gone};
+    uint64_t now = loop_now_ms(o);
 
     if (now >= o->dial_due_ms) {
         o->dial_due_ms = now + o->transport->config.retry_ms; /* Also if it breaks at once. */
-        o->coming = channel_open(o->transport, o->id, o->address, &events, o);
-        if (o->coming != NULL)
+        o->connecting = channel_open(o->transport, o->id, o->address, &events, o);
+        if (o->connecting != NULL)
             return;
         dial_failed(o);
     }
-    go_on_in(o, o->dial_due_ms - now);
+    schedule_flush(o, o->dial_due_ms - now);
 }
 
 /* Do all that can be done now. Never called from inside raft_uv. */
-static void go_on(struct outlet *o)
+static void flush_and_dial(struct outbound *o)
 {
-    struct letter l;
+    struct queued_message l;
 
-    while (has_room(o) && send_queue_take(&o->outbox, &l))
-        post(o, &l);
-    wire1_outbound_answer(&o->loan);
-    if (o->coming == NULL &&
-        (is_connected(o) ? is_outdated(o)
-                         : o->outbox.count > 0 || wire1_outbound_is_awaited(&o->loan)))
+    while (can_send_now(o) && send_queue_take(&o->queue, &l))
+        send_message(o, &l);
+    wire1_outbound_deliver_stream(&o->wire1);
+    if (o->connecting == NULL &&
+        (is_connected(o) ? has_outdated_key(o)
+                         : o->queue.count > 0 || wire1_outbound_is_awaited(&o->wire1)))
         dial_if_due(o);
-    if (o->coming == NULL && wire1_outbound_is_awaited(&o->loan))
-        wire1_outbound_disappoint(&o->loan);
-    if (o->conn != NULL && o->outbox.count > 0)
-        go_on_in(o, LOOK_AGAIN_MS);
+    if (o->connecting == NULL && wire1_outbound_is_awaited(&o->wire1))
+        wire1_outbound_fail_request(&o->wire1);
+    if (o->conn != NULL && o->queue.count > 0)
+        schedule_flush(o, RETRY_FLUSH_MS);
 }
 
 /* ------------------------------------------------------------------ the calls */
 
-struct outlet *outlet_of(struct transport *t, uint32_t id)
+struct outbound *outbound_find_or_add(struct transport *t, uint32_t id)
 {
-    struct outlet *o = t->outlets;
+    struct outbound *o = t->outbound;
 
     while (o != NULL && o->id != id)
         o = o->next;
@@ -265,96 +267,96 @@ struct outlet *outlet_of(struct transport *t, uint32_t id)
     o = xcalloc(1, sizeof *o);
     o->transport = t;
     o->id = id;
-    o->outbox.receipts = &t->receipts;
-    o->loan = (struct wire1_outbound){.config = &t->config, .id = id};
+    o->queue.completions = &t->completions;
+    o->wire1 = (struct wire1_outbound){.config = &t->config, .id = id};
     uv_timer_init(t->config.loop, &o->timer);
     o->timer.data = o;
-    o->next = t->outlets;
-    t->outlets = o;
+    o->next = t->outbound;
+    t->outbound = o;
     return o;
 }
 
-void outlet_send(struct outlet *o, const struct raft_message *m, struct raft_io_send *req)
+void outbound_send(struct outbound *o, const struct raft_message *m, struct raft_io_send *req)
 {
-    struct letter l = {.message = *m, .req = req};
-    bool must_wait = o->outbox.count > 0 || !has_room(o);
+    struct queued_message l = {.message = *m, .req = req};
+    bool must_wait = o->queue.count > 0 || !can_send_now(o);
 
     if (o->address == NULL || strcmp(o->address, m->server_address) != 0) {
         free(o->address);
         o->address = xstrdup(m->server_address);
     }
     if (m->type == RAFT_APPEND_ENTRIES && o->conn != NULL &&
-        !inflight_trim(&o->underway, &l.message.append_entries, must_wait)) {
-        receipts_add(&o->transport->receipts, req);
+        !inflight_trim(&o->inflight, &l.message.append_entries, must_wait)) {
+        completions_add(&o->transport->completions, req);
         return;
     }
     if (!must_wait) {
-        post(o, &l);
+        send_message(o, &l);
         return;
     }
-    send_queue_put(&o->outbox, &l.message, req, now_of(o));
-    if (o->outbox.count == 1)
-        go_on_in(o, 0);
+    send_queue_put(&o->queue, &l.message, req, loop_now_ms(o));
+    if (o->queue.count == 1)
+        schedule_flush(o, 0);
 }
 
-void outlet_ask(struct outlet *o, struct raft_uv_connect *req)
+void outbound_request_stream(struct outbound *o, struct raft_uv_connect *req)
 {
-    wire1_outbound_ask(&o->loan, req);
-    go_on_in(o, 0);
+    wire1_outbound_request_stream(&o->wire1, req);
+    schedule_flush(o, 0);
 }
 
-void outlets_hurry(struct transport *t, uint32_t id)
+void outbound_dial_now(struct transport *t, uint32_t id)
 {
-    struct outlet *o = outlet_of(t, id);
+    struct outbound *o = outbound_find_or_add(t, id);
 
     if (is_connected(o))
         return;
     o->dial_due_ms = 0;
-    go_on_in(o, 0);
+    schedule_flush(o, 0);
 }
 
 void transport_redial(struct transport *t, uint32_t id)
 {
     if (t->closing)
         return;
-    struct outlet *o = outlet_of(t, id);
+    struct outbound *o = outbound_find_or_add(t, id);
 
     disconnect(o, false);
-    if (o->coming != NULL)
-        channel_close(o->coming, false);
-    o->coming = NULL;
-    outlets_hurry(t, id);
+    if (o->connecting != NULL)
+        channel_close(o->connecting, false);
+    o->connecting = NULL;
+    outbound_dial_now(t, id);
 }
 
-void outlets_judge(struct transport *t)
+void outbound_recheck_keys(struct transport *t)
 {
-    for (struct outlet *o = t->outlets; o != NULL; o = o->next) {
-        judge(o);
+    for (struct outbound *o = t->outbound; o != NULL; o = o->next) {
+        disconnect_if_key_refused(o);
         o->dial_due_ms = 0; /* The cause of the last failed dial may be gone. */
-        go_on_in(o, 0);
+        schedule_flush(o, 0);
     }
 }
 
-void outlets_close(struct transport *t)
+void outbound_close_all(struct transport *t)
 {
-    for (struct outlet *o = t->outlets; o != NULL; o = o->next) {
+    for (struct outbound *o = t->outbound; o != NULL; o = o->next) {
         if (o->conn != NULL)
             rpc_flush(o->conn); /* A leader's last word may be that another is to take over. */
         disconnect(o, false);
-        if (o->coming != NULL)
-            channel_close(o->coming, false);
-        o->coming = NULL;
-        wire1_outbound_close(&o->loan);
-        send_queue_thin(&o->outbox, UINT64_MAX);
+        if (o->connecting != NULL)
+            channel_close(o->connecting, false);
+        o->connecting = NULL;
+        wire1_outbound_close(&o->wire1);
+        send_queue_drop_stale(&o->queue, UINT64_MAX);
         transport_close_timer(t, &o->timer);
     }
 }
 
-void outlets_free(struct transport *t)
+void outbound_free_all(struct transport *t)
 {
-    while (t->outlets != NULL) {
-        struct outlet *o = t->outlets;
-        t->outlets = o->next;
+    while (t->outbound != NULL) {
+        struct outbound *o = t->outbound;
+        t->outbound = o->next;
         free(o->address);
         free(o);
     }

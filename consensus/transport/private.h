@@ -18,10 +18,10 @@ struct transport {
     struct raft_uv_transport raft; /* `data` belongs to raft_uv. */
     struct transport_config config;
     raft_uv_accept_cb accept; /* NULL until raft listens. */
-    struct outlet *outlets;
-    struct inlet *inlets; /* Newest first. */
+    struct outbound *outbound;
+    struct inbound *inbound; /* Newest first. */
     struct snapshot_receive assembly;
-    struct receipts receipts;
+    struct completions completions;
     struct bytes encoded; /* Buffer for the message that is being sent. */
     raft_uv_transport_close_cb close_cb;
     bool closing;
@@ -56,22 +56,22 @@ void channel_close(struct channel *c, bool gently);
 /* ------------------------------------------------------------------- outbound.c */
 
 /* Get the outlet to node `id`; make it if there is none. It lives as long as the transport. */
-struct outlet *outlet_of(struct transport *t, uint32_t id);
-void outlet_send(struct outlet *o, const struct raft_message *m, struct raft_io_send *req);
+struct outbound *outbound_find_or_add(struct transport *t, uint32_t id);
+void outbound_send(struct outbound *o, const struct raft_message *m, struct raft_io_send *req);
 /* Note that raft_uv asks for a stream. */
-void outlet_ask(struct outlet *o, struct raft_uv_connect *req);
+void outbound_request_stream(struct outbound *o, struct raft_uv_connect *req);
 /* Note that node `id` has connected: it is worth dialling at once. */
-void outlets_hurry(struct transport *t, uint32_t id);
-void outlets_judge(struct transport *t);
-void outlets_close(struct transport *t);
-void outlets_free(struct transport *t);
+void outbound_dial_now(struct transport *t, uint32_t id);
+void outbound_recheck_keys(struct transport *t);
+void outbound_close_all(struct transport *t);
+void outbound_free_all(struct transport *t);
 
 /* -------------------------------------------------------------------- inbound.c */
 
 /* Take `conn` over, whose raft.connect has been answered. */
-void inlet_open(struct transport *t, struct rpc_conn *conn, uint32_t id, const char *address,
-                bool is_detached);
-void inlets_judge(struct transport *t);
-void inlets_close(struct transport *t);
+void inbound_open(struct transport *t, struct rpc_conn *conn, uint32_t id, const char *address,
+                  bool is_detached);
+void inbound_recheck_keys(struct transport *t);
+void inbound_close_all(struct transport *t);
 
 #endif

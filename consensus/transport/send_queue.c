@@ -6,30 +6,30 @@
 #include "base/invariant.h"
 #include "base/memory.h"
 
-struct receipt {
+struct completion {
     struct raft_io_send *req;
 };
 
-void receipts_add(struct receipts *r, struct raft_io_send *req)
+void completions_add(struct completions *r, struct raft_io_send *req)
 {
-    struct receipt receipt = {req};
+    struct completion completion = {req};
 
     if (req != NULL)
-        bytes_append(&r->due, &receipt, sizeof receipt);
+        bytes_append(&r->due, &completion, sizeof completion);
 }
 
-void receipts_give(struct receipts *r)
+void completions_run(struct completions *r)
 {
-    struct receipt receipt;
+    struct completion completion;
 
-    for (size_t at = 0; at < r->due.len; at += sizeof receipt) {
-        memcpy(&receipt, r->due.data + at, sizeof receipt);
-        receipt.req->cb(receipt.req, 0);
+    for (size_t at = 0; at < r->due.len; at += sizeof completion) {
+        memcpy(&completion, r->due.data + at, sizeof completion);
+        completion.req->cb(completion.req, 0);
     }
     bytes_clear(&r->due);
 }
 
-void receipts_release(struct receipts *r)
+void completions_release(struct completions *r)
 {
     assert(r->due.len == 0);
     bytes_release(&r->due);
@@ -39,17 +39,17 @@ void send_queue_put(struct send_queue *o, const struct raft_message *m, struct r
                     uint64_t now_ms)
 {
     bool is_snapshot = m->type == RAFT_INSTALL_SNAPSHOT;
-    bool is_lost = o->count == SEND_QUEUE_LETTERS_MAX || (is_snapshot && o->has_snapshot);
+    bool is_lost = o->count == SEND_QUEUE_MESSAGES_MAX || (is_snapshot && o->has_snapshot);
     bool has_entries = m->type == RAFT_APPEND_ENTRIES && m->append_entries.n_entries > 0;
 
     if (is_lost || (!is_snapshot && !has_entries)) {
-        receipts_add(o->receipts, req);
+        completions_add(o->completions, req);
         req = NULL;
     }
     if (is_lost)
         return;
-    struct letter *l = xmalloc(sizeof *l);
-    *l = (struct letter){.message = *m, .req = req, .put_ms = now_ms};
+    struct queued_message *l = xmalloc(sizeof *l);
+    *l = (struct queued_message){.message = *m, .req = req, .put_ms = now_ms};
     l->message.server_address = NULL;
     *(o->first == NULL ? &o->first : &o->last->next) = l;
     o->last = l;
@@ -57,9 +57,9 @@ void send_queue_put(struct send_queue *o, const struct raft_message *m, struct r
     o->has_snapshot |= is_snapshot;
 }
 
-bool send_queue_take(struct send_queue *o, struct letter *ret)
+bool send_queue_take(struct send_queue *o, struct queued_message *ret)
 {
-    struct letter *l = o->first;
+    struct queued_message *l = o->first;
 
     INVARIANT((l == NULL) == (o->count == 0));
     if (l == NULL)
@@ -76,15 +76,15 @@ bool send_queue_take(struct send_queue *o, struct letter *ret)
 /* Hazard pinned-entries: raft_uv keeps the last three messages for a server that it cannot reach,
  * and their entries stay in use. libraft's table of entries in use then grows with each later entry
  * (log.c, refsInit), to the limit of heap.h. Therefore no message with entries waits for a server
- * that cannot be reached: see also wire1_outbound_disappoint(). */
-void send_queue_thin(struct send_queue *o, uint64_t since_ms)
+ * that cannot be reached: see also wire1_outbound_fail_request(). */
+void send_queue_drop_stale(struct send_queue *o, uint64_t since_ms)
 {
-    struct letter l;
+    struct queued_message l;
 
     for (unsigned left = o->count; left > 0 && send_queue_take(o, &l); left--) {
         if (l.req == NULL && left <= SEND_QUEUE_KEPT_MAX && l.put_ms > since_ms)
             send_queue_put(o, &l.message, NULL, l.put_ms);
         else
-            receipts_add(o->receipts, l.req);
+            completions_add(o->completions, l.req);
     }
 }

@@ -15,31 +15,31 @@
 #include "base/bytes.h"
 
 /* Requests whose callbacks are due. A zeroed struct is ready. */
-struct receipts {
+struct completions {
     struct bytes due;
 };
 
-void receipts_add(struct receipts *r, struct raft_io_send *req); /* NULL is fine. */
+void completions_add(struct completions *r, struct raft_io_send *req); /* NULL is fine. */
 /* Call the callbacks. libraft ignores their status. */
-void receipts_give(struct receipts *r);
-void receipts_release(struct receipts *r);
+void completions_run(struct completions *r);
+void completions_release(struct completions *r);
 
 enum {
-    SEND_QUEUE_LETTERS_MAX = 4096, /* Four times the entries that may be in flight. */
-    SEND_QUEUE_KEPT_MAX = 3,       /* See send_queue_thin(). */
+    SEND_QUEUE_MESSAGES_MAX = 4096, /* Four times the entries that may be in flight. */
+    SEND_QUEUE_KEPT_MAX = 3,        /* See send_queue_drop_stale(). */
 };
 
-struct letter {
+struct queued_message {
     struct raft_message message; /* The message's address is not valid. */
     struct raft_io_send *req;    /* NULL: answered already. */
     uint64_t put_ms;
-    struct letter *next;
+    struct queued_message *next;
 };
 
 /* A zeroed struct with `receipts` is ready. */
 struct send_queue {
-    struct receipts *receipts;
-    struct letter *first, *last;
+    struct completions *completions;
+    struct queued_message *first, *last;
     unsigned count;
     bool has_snapshot; /* An outbox keeps at most one snapshot. */
 };
@@ -47,10 +47,10 @@ struct send_queue {
 void send_queue_put(struct send_queue *o, const struct raft_message *m, struct raft_io_send *req,
                     uint64_t now_ms);
 /* Take out the oldest message; false if there is none. The caller answers for `ret->req`. */
-bool send_queue_take(struct send_queue *o, struct letter *ret);
+bool send_queue_take(struct send_queue *o, struct queued_message *ret);
 /* Drop what should not wait for a peer that cannot be reached. Entries would stay in use forever
  * (hazard pinned-entries). The newest SEND_QUEUE_KEPT_MAX other messages are kept, if they were put
  * after `since_ms`: so a node that starts is asked for its vote at once. */
-void send_queue_thin(struct send_queue *o, uint64_t since_ms);
+void send_queue_drop_stale(struct send_queue *o, uint64_t since_ms);
 
 #endif

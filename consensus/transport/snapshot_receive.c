@@ -4,7 +4,7 @@
 
 #include "base/invariant.h"
 
-void snapshot_receive_forget(struct snapshot_receive *a, const struct wire_sender *from)
+void snapshot_receive_discard(struct snapshot_receive *a, const struct wire_sender *from)
 {
     if (a->from == NULL || a->from != from)
         return;
@@ -12,17 +12,18 @@ void snapshot_receive_forget(struct snapshot_receive *a, const struct wire_sende
     a->from = NULL;
 }
 
-static enum snapshot_receive_result
-begin(struct snapshot_receive *a, const struct wire_sender *from, const struct value *params)
+static enum snapshot_receive_result start_receiving(struct snapshot_receive *a,
+                                                    const struct wire_sender *from,
+                                                    const struct value *params)
 {
     struct raft_message m;
     struct raft_buffer *data = &m.install_snapshot.data;
 
-    snapshot_receive_forget(a, from); /* The sender has given up its earlier snapshot. */
-    if (!wire_read_head(params, from, &m))
+    snapshot_receive_discard(a, from); /* The sender has given up its earlier snapshot. */
+    if (!wire_read_snapshot_header(params, from, &m))
         return SNAPSHOT_RECEIVE_MALFORMED;
     if (a->wants(&m.install_snapshot, a->data)) {
-        snapshot_receive_forget(a, a->from);
+        snapshot_receive_discard(a, a->from);
         data->base = raft_malloc(data->len); /* Each piece touches only its own pages. */
     }
     if (data->base == NULL) {
@@ -41,25 +42,25 @@ enum snapshot_receive_result snapshot_receive_add(struct snapshot_receive *a,
                                                   struct raft_message *ret)
 {
     const struct raft_buffer *whole = &a->message.install_snapshot.data;
-    const uint8_t *piece;
+    const uint8_t *chunk;
     uint64_t offset;
     size_t len;
 
     if (!value_get_uint(params, "offset", &offset) ||
-        !value_get_bin(params, "data", &piece, &len) || len == 0)
+        !value_get_bin(params, "data", &chunk, &len) || len == 0)
         return SNAPSHOT_RECEIVE_MALFORMED;
     enum snapshot_receive_result begun =
-        offset == 0 ? begin(a, from, params) : SNAPSHOT_RECEIVE_MORE;
+        offset == 0 ? start_receiving(a, from, params) : SNAPSHOT_RECEIVE_MORE;
     if (begun != SNAPSHOT_RECEIVE_MORE)
         return begun;
     if (a->from != from)
         return SNAPSHOT_RECEIVE_UNWANTED;
     INVARIANT(a->filled < whole->len);
     if (offset != a->filled || len > whole->len - a->filled) {
-        snapshot_receive_forget(a, from);
+        snapshot_receive_discard(a, from);
         return SNAPSHOT_RECEIVE_MALFORMED;
     }
-    memcpy((uint8_t *)whole->base + a->filled, piece, len);
+    memcpy((uint8_t *)whole->base + a->filled, chunk, len);
     a->filled += len;
     if (a->filled < whole->len)
         return SNAPSHOT_RECEIVE_MORE;

@@ -28,12 +28,12 @@ enum snapshot_receive_result {
 };
 
 /* Take the parameters of a raft.snapshot, which may be anything. With SNAPSHOT_RECEIVE_WHOLE, *ret
- * is the caller's. `from` is borrowed until then, or until snapshot_receive_forget(). */
+ * is the caller's. `from` is borrowed until then, or until snapshot_receive_discard(). */
 enum snapshot_receive_result snapshot_receive_add(struct snapshot_receive *a,
                                                   const struct wire_sender *from,
                                                   const struct value *params,
                                                   struct raft_message *ret);
 /* Free what `from` has begun, if anything. */
-void snapshot_receive_forget(struct snapshot_receive *a, const struct wire_sender *from);
+void snapshot_receive_discard(struct snapshot_receive *a, const struct wire_sender *from);
 
 #endif

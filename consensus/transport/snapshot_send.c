@@ -17,27 +17,29 @@ struct snapshot_chunks {
     void *data;
 };
 
-static void on_answer(uint32_t code, const char *message, const struct value *result, void *data);
+static void on_chunk_answer(uint32_t code, const char *message, const struct value *result,
+                            void *data);
 
-static size_t left_of(const struct snapshot_chunks *p)
+static size_t unsent_bytes(const struct snapshot_chunks *p)
 {
     return p->snapshot.install_snapshot.data.len - p->sent;
 }
 
-static void send_next(struct snapshot_chunks *p)
+static void send_next_chunk(struct snapshot_chunks *p)
 {
-    size_t len = left_of(p) < PIECE_BYTES ? left_of(p) : PIECE_BYTES;
+    size_t len = unsent_bytes(p) < SNAPSHOT_CHUNK_BYTES ? unsent_bytes(p) : SNAPSHOT_CHUNK_BYTES;
     struct bytes params = BYTES_INIT;
 
     INVARIANT(p->unanswered < (p->sent == 0 ? 1 : SNAPSHOT_CHUNKS_UNANSWERED_MAX));
-    wire_write_piece(&p->snapshot, p->sent, len, &params);
-    rpc_call(p->conn, "raft.snapshot", &params, PIECE_TIMEOUT_MS, on_answer, p);
+    wire_write_chunk(&p->snapshot, p->sent, len, &params);
+    rpc_call(p->conn, "raft.snapshot", &params, SNAPSHOT_CHUNK_TIMEOUT_MS, on_chunk_answer, p);
     bytes_release(&params);
     p->sent += len;
     p->unanswered++;
 }
 
-static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_chunk_answer(uint32_t code, const char *message, const struct value *result,
+                            void *data)
 {
     struct snapshot_chunks *p = data;
     void (*done)(uint32_t, void *) = p->done;
@@ -45,9 +47,9 @@ static void on_answer(uint32_t code, const char *message, const struct value *re
     (void)message;
     (void)result;
     p->unanswered--;
-    while (done != NULL && code == 0 && left_of(p) > 0 &&
+    while (done != NULL && code == 0 && unsent_bytes(p) > 0 &&
            p->unanswered < SNAPSHOT_CHUNKS_UNANSWERED_MAX)
-        send_next(p);
+        send_next_chunk(p);
     if (done != NULL && (code != 0 || p->unanswered == 0)) {
         p->done = NULL;
         done(code, p->data);
@@ -63,7 +65,7 @@ struct snapshot_chunks *snapshot_chunks_send(struct rpc_conn *conn,
     struct snapshot_chunks *p = xcalloc(1, sizeof *p);
 
     *p = (struct snapshot_chunks){.conn = conn, .snapshot = *snapshot, .done = done, .data = data};
-    send_next(p);
+    send_next_chunk(p);
     return p;
 }
 

@@ -11,13 +11,13 @@
 #include <raft.h>
 #include <stdint.h>
 
-#ifndef PIECE_BYTES /* The simulation defines less: its snapshots are small. */
-#define PIECE_BYTES ((size_t)64 << 10)
+#ifndef SNAPSHOT_CHUNK_BYTES /* The simulation defines less: its snapshots are small. */
+#define SNAPSHOT_CHUNK_BYTES ((size_t)64 << 10)
 #endif
 
 enum {
     SNAPSHOT_CHUNKS_UNANSWERED_MAX = 4, /* 21 ms of a link with 100 Mbit/s. */
-    PIECE_TIMEOUT_MS = 10000,
+    SNAPSHOT_CHUNK_TIMEOUT_MS = 10000,
 };
 
 struct snapshot_chunks;

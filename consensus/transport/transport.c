@@ -50,7 +50,7 @@ static int transport_connect(struct raft_uv_transport *t, struct raft_uv_connect
 {
     (void)address;
     req->cb = cb;
-    outlet_ask(outlet_of(transport_of(t), (uint32_t)id), req);
+    outbound_request_stream(outbound_find_or_add(transport_of(t), (uint32_t)id), req);
     return 0;
 }
 
@@ -60,7 +60,7 @@ static void on_timer_closed(uv_handle_t *handle)
 
     if (--t->handles_open > 0)
         return;
-    receipts_give(&t->receipts); /* The callbacks use the log, which is freed after the end. */
+    completions_run(&t->completions); /* The callbacks use the log, which is freed after the end. */
     t->close_cb(&t->raft);
 }
 
@@ -78,8 +78,8 @@ static void transport_close(struct raft_uv_transport *raft, raft_uv_transport_cl
     assert(!t->closing);
     t->closing = true;
     t->close_cb = cb;
-    inlets_close(t);
-    outlets_close(t);
+    inbound_close_all(t);
+    outbound_close_all(t);
     uv_timer_init(t->config.loop, &t->closer);
     transport_close_timer(t, &t->closer);
 }
@@ -110,8 +110,8 @@ void transport_free(struct transport *t)
 {
     if (t == NULL)
         return;
-    outlets_free(t);
-    receipts_release(&t->receipts);
+    outbound_free_all(t);
+    completions_release(&t->completions);
     bytes_release(&t->encoded);
     free(t);
 }
@@ -121,12 +121,12 @@ void transport_send(struct transport *t, struct raft_io_send *req,
 {
     assert(!t->closing);
     req->cb = cb;
-    outlet_send(outlet_of(t, (uint32_t)message->server_id), message, req);
+    outbound_send(outbound_find_or_add(t, (uint32_t)message->server_id), message, req);
 }
 
 void transport_on_turn(struct transport *t)
 {
-    receipts_give(&t->receipts);
+    completions_run(&t->completions);
 }
 
 const char *transport_accept(struct transport *t, struct rpc_conn *conn,
@@ -138,7 +138,7 @@ const char *transport_accept(struct transport *t, struct rpc_conn *conn,
     uint32_t code = ERROR_NOT_READY;
 
     if (!t->closing && t->accept != NULL)
-        code = handshake_judge_call(&t->config, rpc_conn_tls(conn), params, &caller, &fault);
+        code = handshake_check_call(&t->config, rpc_conn_tls(conn), params, &caller, &fault);
     if (code != 0) {
         if (fault != NULL)
             transport_log_refusal(t, caller.id, "from", "by this node", fault);
@@ -148,15 +148,15 @@ const char *transport_accept(struct transport *t, struct rpc_conn *conn,
     }
     handshake_write_answer(&t->config, params, message_begin_map(&m));
     message_reply(request, &m);
-    inlet_open(t, conn, caller.id, caller.address, !handshake_keeps_rpc(params));
-    outlets_hurry(t, caller.id);
+    inbound_open(t, conn, caller.id, caller.address, !handshake_keeps_rpc(params));
+    outbound_dial_now(t, caller.id);
     return NULL;
 }
 
-void transport_judge(struct transport *t)
+void transport_recheck_keys(struct transport *t)
 {
     if (t->closing)
         return;
-    inlets_judge(t);
-    outlets_judge(t);
+    inbound_recheck_keys(t);
+    outbound_recheck_keys(t);
 }

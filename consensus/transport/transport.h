@@ -85,8 +85,8 @@ void transport_on_turn(struct transport *t);
 /* See consensus_accept(). */
 const char *transport_accept(struct transport *t, struct rpc_conn *conn,
                              struct rpc_request *request, const struct value *params);
-/* See consensus_judge_connections(). */
-void transport_judge(struct transport *t);
+/* See consensus_recheck_connections(). */
+void transport_recheck_keys(struct transport *t);
 /* See consensus_redial(). */
 void transport_redial(struct transport *t, uint32_t id);
 

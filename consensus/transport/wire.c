@@ -10,7 +10,7 @@
 /* ------------------------------------------------------------------- fields */
 
 enum field_kind { FIELD_END, FIELD_BOOL, FIELD_U8, FIELD_U16, FIELD_U64 };
-enum { FIELDS_MAX = 6, ITEMS_AN_ENTRY = 3 };
+enum { FIELDS_MAX = 6, ITEMS_PER_ENTRY = 3 };
 
 struct field {
     enum field_kind kind;
@@ -180,7 +180,7 @@ static bool conf_read(const uint8_t *data, size_t len, struct raft_configuration
 
 /* Check the term, type and data at `items`. An entry whose length is no multiple of 8 would make
  * its segment unreadable. */
-static bool entry_is_sound(const struct value *items)
+static bool entry_is_valid(const struct value *items)
 {
     const struct value *data = &items[2];
     struct raft_configuration conf;
@@ -199,15 +199,15 @@ static bool entry_is_sound(const struct value *items)
 
 static bool entries_read(const struct value *list, struct raft_append_entries *a)
 {
-    size_t count = list->len / ITEMS_AN_ENTRY, bytes = 0;
+    size_t count = list->len / ITEMS_PER_ENTRY, bytes = 0;
 
-    if (list->type != VALUE_ARRAY || list->len % ITEMS_AN_ENTRY != 0 || count == 0 ||
+    if (list->type != VALUE_ARRAY || list->len % ITEMS_PER_ENTRY != 0 || count == 0 ||
         count > WIRE_ENTRIES_MAX || a->prev_log_index > UINT64_MAX - count)
         return false;
     for (size_t i = 0; i < count; i++) {
-        if (!entry_is_sound(&list->items[i * ITEMS_AN_ENTRY]))
+        if (!entry_is_valid(&list->items[i * ITEMS_PER_ENTRY]))
             return false;
-        bytes += list->items[i * ITEMS_AN_ENTRY + 2].len;
+        bytes += list->items[i * ITEMS_PER_ENTRY + 2].len;
     }
     struct raft_entry *entries = raft_malloc(count * sizeof *entries);
     uint8_t *batch = raft_malloc(bytes), *at = batch;
@@ -217,7 +217,7 @@ static bool entries_read(const struct value *list, struct raft_append_entries *a
         return false;
     }
     for (size_t i = 0; i < count; i++) {
-        const struct value *items = &list->items[i * ITEMS_AN_ENTRY];
+        const struct value *items = &list->items[i * ITEMS_PER_ENTRY];
         entries[i] = (struct raft_entry){.term = items[0].uint,
                                          .type = (enum raft_entry_type)items[1].uint,
                                          .buf = {.base = at, .len = items[2].len},
@@ -242,7 +242,7 @@ void wire_write(const struct raft_message *m, struct bytes *out)
     sink_map_begin(&s.sink);
     fields_write(m, &s.sink);
     if (count > 0)
-        sink_kv_array(&s.sink, "entries", count * ITEMS_AN_ENTRY);
+        sink_kv_array(&s.sink, "entries", count * ITEMS_PER_ENTRY);
     for (unsigned i = 0; i < count; i++) {
         const struct raft_entry *e = &m->append_entries.entries[i];
         sink_uint(&s.sink, e->term);
@@ -266,7 +266,7 @@ bool wire_read(const struct value *params, const struct wire_sender *from, struc
     return true;
 }
 
-static void head_write(const struct raft_message *m, struct sink *s)
+static void snapshot_header_write(const struct raft_message *m, struct sink *s)
 {
     struct raft_buffer conf;
     int rv = raft_configuration_encode(&m->install_snapshot.conf, &conf);
@@ -278,7 +278,7 @@ static void head_write(const struct raft_message *m, struct sink *s)
     raft_free(conf.base);
 }
 
-void wire_write_piece(const struct raft_message *m, size_t offset, size_t len, struct bytes *out)
+void wire_write_chunk(const struct raft_message *m, size_t offset, size_t len, struct bytes *out)
 {
     const struct raft_buffer *data = &m->install_snapshot.data;
     struct msgpack_sink s;
@@ -287,14 +287,14 @@ void wire_write_piece(const struct raft_message *m, size_t offset, size_t len, s
     msgpack_sink_init(&s, out);
     sink_map_begin(&s.sink);
     if (offset == 0)
-        head_write(m, &s.sink);
+        snapshot_header_write(m, &s.sink);
     sink_kv_uint(&s.sink, "offset", offset);
     sink_kv_bin(&s.sink, "data", (const uint8_t *)data->base + offset, len);
     sink_end(&s.sink);
 }
 
-bool wire_read_head(const struct value *params, const struct wire_sender *from,
-                    struct raft_message *ret)
+bool wire_read_snapshot_header(const struct value *params, const struct wire_sender *from,
+                               struct raft_message *ret)
 {
     uint64_t total = value_number(params, "total");
     struct raft_message m;

@@ -36,12 +36,12 @@ bool wire_read(const struct value *params, const struct wire_sender *from,
                struct raft_message *ret);
 
 /* Append the parameters of raft.snapshot, with `len` bytes of the snapshot `m` from `offset` on. */
-void wire_write_piece(const struct raft_message *m, size_t offset, size_t len, struct bytes *out);
+void wire_write_chunk(const struct raft_message *m, size_t offset, size_t len, struct bytes *out);
 /* Read what the first piece says of the whole. Returns false if it is malformed, or if the
  * snapshot is empty or larger than CONSENSUS_STATE_BYTES_MAX. *ret has its configuration and the
  * length of its data, but no memory for the data yet. */
-bool wire_read_head(const struct value *params, const struct wire_sender *from,
-                    struct raft_message *ret);
+bool wire_read_snapshot_header(const struct value *params, const struct wire_sender *from,
+                               struct raft_message *ret);
 
 /* Free what a received message owns, if libraft does not get it. */
 void wire_release(struct raft_message *m);

@@ -13,7 +13,7 @@ static void free_request(struct raft_io_send *req, int status)
     free(req);
 }
 
-static void answer(struct wire1_outbound *l, uv_stream_t *stream, int status)
+static void complete_stream_request(struct wire1_outbound *l, uv_stream_t *stream, int status)
 {
     struct raft_uv_connect *req = l->asked;
 
@@ -23,7 +23,7 @@ static void answer(struct wire1_outbound *l, uv_stream_t *stream, int status)
 
 void wire1_outbound_open(struct wire1_outbound *l, uv_stream_t *stream)
 {
-    wire1_outbound_end(l);
+    wire1_outbound_disconnect(l);
     l->is_open = true;
     l->socket = wire1_socket_of(stream);
     l->spare = stream;
@@ -44,22 +44,22 @@ bool wire1_outbound_send(struct wire1_outbound *l, const struct raft_message *m,
     return false;
 }
 
-void wire1_outbound_ask(struct wire1_outbound *l, struct raft_uv_connect *req)
+void wire1_outbound_request_stream(struct wire1_outbound *l, struct raft_uv_connect *req)
 {
     assert(l->asked == NULL);
     l->asked = req;
     if (l->spare == NULL)
-        wire1_outbound_end(l);
+        wire1_outbound_disconnect(l);
 }
 
-void wire1_outbound_answer(struct wire1_outbound *l)
+void wire1_outbound_deliver_stream(struct wire1_outbound *l)
 {
     uv_stream_t *stream = l->spare;
 
     if (l->asked == NULL || stream == NULL)
         return;
     l->spare = NULL;
-    answer(l, stream, 0);
+    complete_stream_request(l, stream, 0);
 }
 
 bool wire1_outbound_is_awaited(const struct wire1_outbound *l)
@@ -69,19 +69,19 @@ bool wire1_outbound_is_awaited(const struct wire1_outbound *l)
 
 /* When its question fails, raft_uv keeps only its newest messages. So it is given as many answers
  * of term 0, which each server ignores. */
-void wire1_outbound_disappoint(struct wire1_outbound *l)
+void wire1_outbound_fail_request(struct wire1_outbound *l)
 {
     struct raft_message nothing = {.type = RAFT_APPEND_ENTRIES_RESULT, .server_id = l->id};
 
     for (unsigned i = 0; i < PENDING_MAX; i++)
         wire1_outbound_send(l, &nothing, NULL);
     l->may_hold = false;
-    answer(l, NULL, RAFT_NOCONNECTION);
+    complete_stream_request(l, NULL, RAFT_NOCONNECTION);
 }
 
-void wire1_outbound_end(struct wire1_outbound *l)
+void wire1_outbound_disconnect(struct wire1_outbound *l)
 {
-    wire1_socket_end(&l->socket);
+    wire1_socket_shutdown(&l->socket);
     if (l->spare != NULL)
         wire1_socket_discard(l->spare);
     l->spare = NULL;
@@ -90,7 +90,7 @@ void wire1_outbound_end(struct wire1_outbound *l)
 
 void wire1_outbound_close(struct wire1_outbound *l)
 {
-    wire1_outbound_end(l);
+    wire1_outbound_disconnect(l);
     if (l->asked != NULL)
-        answer(l, NULL, RAFT_CANCELED);
+        complete_stream_request(l, NULL, RAFT_CANCELED);
 }

@@ -26,14 +26,14 @@ void wire1_outbound_open(struct wire1_outbound *l, uv_stream_t *stream); /* Take
 bool wire1_outbound_send(struct wire1_outbound *l, const struct raft_message *m,
                          struct raft_io_send *req);
 /* Note raft_uv's question. If it had the stream, the stream has broken, and the loan is over. */
-void wire1_outbound_ask(struct wire1_outbound *l, struct raft_uv_connect *req);
+void wire1_outbound_request_stream(struct wire1_outbound *l, struct raft_uv_connect *req);
 /* Answer the question, if a stream is there. Do not call it from inside raft_uv. */
-void wire1_outbound_answer(struct wire1_outbound *l);
+void wire1_outbound_deliver_stream(struct wire1_outbound *l);
 /* Return whether raft_uv waits for a stream with messages of libraft. */
 bool wire1_outbound_is_awaited(const struct wire1_outbound *l);
 /* Make raft_uv drop those messages: hazard pinned-entries. Do not call it from inside raft_uv. */
-void wire1_outbound_disappoint(struct wire1_outbound *l);
-void wire1_outbound_end(struct wire1_outbound *l);
+void wire1_outbound_fail_request(struct wire1_outbound *l);
+void wire1_outbound_disconnect(struct wire1_outbound *l);
 /* Take the stream back, and cancel the question: raft_uv is closing. */
 void wire1_outbound_close(struct wire1_outbound *l);
 

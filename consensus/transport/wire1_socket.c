@@ -22,7 +22,7 @@ bool wire1_socket_is_open(const struct wire1_socket *s)
            st.st_ino == s->inode;
 }
 
-void wire1_socket_end(struct wire1_socket *s)
+void wire1_socket_shutdown(struct wire1_socket *s)
 {
     if (wire1_socket_is_open(s))
         shutdown(s->fd, SHUT_RDWR);

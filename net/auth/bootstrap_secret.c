@@ -16,19 +16,19 @@ enum { FILE_BYTES_MAX = 4096 };
  * operator often cannot change that, so a warning would not help. */
 static const char CONTAINER_SECRETS[] = "/run/secrets/";
 
-static bool is_blank(char c)
+static bool is_whitespace(char c)
 {
     return c == ' ' || c == '\t' || c == '\r' || c == '\n';
 }
 
-static uint32_t derive(const char *path, const char *text, size_t len, struct proof_keys *ret,
-                       char **ret_why)
+static uint32_t derive_from_file_text(const char *path, const char *text, size_t len,
+                                      struct proof_keys *ret, char **ret_why)
 {
     size_t file_len = len;
 
-    while (len > 0 && is_blank(text[len - 1]))
+    while (len > 0 && is_whitespace(text[len - 1]))
         len--;
-    for (; len > 0 && is_blank(text[0]); len--)
+    for (; len > 0 && is_whitespace(text[0]); len--)
         text++;
     if (len < PROOF_SECRET_CHARS_MIN || file_len > FILE_BYTES_MAX) {
         *ret_why =
@@ -60,7 +60,7 @@ uint32_t proof_read_secret(const char *path, struct proof_keys *ret, char **ret_
         *ret_why = xasprintf("cannot read the secret in %s: %s", path, strerror(error));
         return error_from_errno(error);
     }
-    uint32_t code = derive(path, text, (size_t)len, ret, ret_why);
+    uint32_t code = derive_from_file_text(path, text, (size_t)len, ret, ret_why);
     explicit_bzero(text, sizeof text);
     if (code != 0 || of_container)
         return code;

@@ -23,7 +23,7 @@ enum {
     DIGIT_COUNT = CODED_BYTES * 8 / DIGIT_BITS,
 };
 
-static void append_check(const uint8_t secret[TOKEN_SECRET_BYTES], uint8_t ret[CODED_BYTES])
+static void append_checksum(const uint8_t secret[TOKEN_SECRET_BYTES], uint8_t ret[CODED_BYTES])
 {
     uint8_t digest[32] = {0};
 
@@ -47,7 +47,7 @@ char *token_format(const struct token *t)
     char address[300];
     size_t len;
 
-    append_check(t->secret, coded);
+    append_checksum(t->secret, coded);
     bytes_append(&text, PREFIX, PREFIX_LEN);
     for (unsigned digit = 0; digit < DIGIT_COUNT; digit++) {
         unsigned value = 0;
@@ -96,12 +96,12 @@ static bool read_secret(const char *digits, uint8_t ret[TOKEN_SECRET_BYTES])
         coded[bit / 8] |=
             (uint8_t)((value >> (DIGIT_BITS - 1 - bit % DIGIT_BITS) & 1) << (7 - bit % 8));
     }
-    append_check(coded, expected);
+    append_checksum(coded, expected);
     memcpy(ret, coded, TOKEN_SECRET_BYTES);
     return memcmp(coded, expected, CODED_BYTES) == 0;
 }
 
-static const char *read_bare(const char *text, struct token *ret)
+static const char *parse_cleaned_token(const char *text, struct token *ret)
 {
     const char *at = strchr(text, '@');
 
@@ -128,7 +128,7 @@ const char *token_parse(const char *text, struct token *ret)
         if (strchr(IGNORED, *text) == NULL)
             bare[len++] = *text;
     bare[len] = '\0';
-    const char *fault = read_bare(bare, &t);
+    const char *fault = parse_cleaned_token(bare, &t);
     if (fault == NULL)
         *ret = t;
     return fault;

@@ -9,15 +9,16 @@
 
 enum { PUBLIC_BYTES = 32, SIGNATURE_BYTES = PROOF_CLIENT_BYTES - PUBLIC_BYTES };
 
-struct link {
+struct proof_context {
     uint8_t binding[TLS_BINDING_BYTES];
     struct key_id client, member;
 };
 
-static struct link link_of(const struct tls_peer *peer, const struct key_id *client,
-                           const struct key_id *member)
+static struct proof_context proof_context_of(const struct tls_peer *peer,
+                                             const struct key_id *client,
+                                             const struct key_id *member)
 {
-    struct link l = {.client = *client, .member = *member};
+    struct proof_context l = {.client = *client, .member = *member};
 
     memcpy(l.binding, peer->binding, sizeof l.binding);
     return l;
@@ -86,16 +87,16 @@ uint32_t proof_derive(const void *secret, size_t len, struct proof_keys *ret)
 void proof_of_member(const uint8_t member_key[PROOF_KEY_BYTES], const struct tls_peer *client,
                      uint8_t ret[PROOF_MEMBER_BYTES])
 {
-    struct link l = link_of(client, &client->key, &client->own);
+    struct proof_context l = proof_context_of(client, &client->key, &client->own);
 
     if (!hmac(member_key, PROOF_KEY_BYTES, &l, sizeof l, ret))
         memset(ret, 0, PROOF_MEMBER_BYTES); /* The guest refuses this. */
 }
 
-bool proof_is_of_member(const struct proof_keys *keys, const struct tls_peer *member,
-                        const void *proof, size_t len)
+bool proof_verify_member(const struct proof_keys *keys, const struct tls_peer *member,
+                         const void *proof, size_t len)
 {
-    struct link l = link_of(member, &member->own, &member->key);
+    struct proof_context l = proof_context_of(member, &member->own, &member->key);
     uint8_t expected[PROOF_MEMBER_BYTES];
 
     return len == sizeof expected &&
@@ -103,10 +104,10 @@ bool proof_is_of_member(const struct proof_keys *keys, const struct tls_peer *me
            proof_equal(proof, expected, sizeof expected);
 }
 
-void proof_of_client(const struct proof_keys *keys, const struct tls_peer *member,
-                     uint8_t ret[PROOF_CLIENT_BYTES])
+void proof_make_for_client(const struct proof_keys *keys, const struct tls_peer *member,
+                           uint8_t ret[PROOF_CLIENT_BYTES])
 {
-    struct link l = link_of(member, &member->own, &member->key);
+    struct proof_context l = proof_context_of(member, &member->own, &member->key);
     gnutls_datum_t signature = {0};
 
     memset(ret, 0, PROOF_CLIENT_BYTES); /* The member refuses this. */
@@ -124,7 +125,7 @@ void proof_of_client(const struct proof_keys *keys, const struct tls_peer *membe
 bool proof_is_of_client(const uint8_t guest_digest[PROOF_KEY_BYTES], const struct tls_peer *client,
                         const void *proof, size_t len)
 {
-    struct link l = link_of(client, &client->key, &client->own);
+    struct proof_context l = proof_context_of(client, &client->key, &client->own);
     uint8_t digest[PROOF_KEY_BYTES], copy[PROOF_CLIENT_BYTES];
     gnutls_pubkey_t key;
 

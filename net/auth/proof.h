@@ -56,10 +56,10 @@ bool proof_is_of_client(const uint8_t guest_digest[PROOF_KEY_BYTES], const struc
                         const void *proof, size_t len);
 
 /* The client's side; `member` is the other end of its connection. `proof` may be anything. */
-bool proof_is_of_member(const struct proof_keys *keys, const struct tls_peer *member,
-                        const void *proof, size_t len);
-void proof_of_client(const struct proof_keys *keys, const struct tls_peer *member,
-                     uint8_t ret[PROOF_CLIENT_BYTES]);
+bool proof_verify_member(const struct proof_keys *keys, const struct tls_peer *member,
+                         const void *proof, size_t len);
+void proof_make_for_client(const struct proof_keys *keys, const struct tls_peer *member,
+                           uint8_t ret[PROOF_CLIENT_BYTES]);
 
 /* ------------------------------------------------------- as parameters of calls */
 
@@ -79,7 +79,7 @@ struct credential {
 enum { PROOF_PAIRS = 2 };
 
 /* Write the parameters of the guest's first call, identity.prove. */
-void proof_sink_question(const struct credential *c, struct sink *s);
+void proof_write_challenge(const struct credential *c, struct sink *s);
 /* Get why `answer` to that call does not prove that `member` is one; NULL: it does. */
 const char *proof_refuse_member(const struct credential *c, const struct tls_peer *member,
                                 const struct value *answer);

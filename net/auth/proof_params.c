@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "net/auth/proof.h"
 
-static void sink_kind(const struct credential *c, struct sink *s)
+static void write_credential_kind(const struct credential *c, struct sink *s)
 {
     if (c->kind == PROOF_AUTHORITY)
         sink_kv_bool(s, "authority", true);
@@ -13,10 +13,10 @@ static void sink_kind(const struct credential *c, struct sink *s)
                     sizeof c->keys.id);
 }
 
-void proof_sink_question(const struct credential *c, struct sink *s)
+void proof_write_challenge(const struct credential *c, struct sink *s)
 {
     sink_map(s, 1);
-    sink_kind(c, s);
+    write_credential_kind(c, s);
 }
 
 const char *proof_refuse_member(const struct credential *c, const struct tls_peer *member,
@@ -32,7 +32,7 @@ const char *proof_refuse_member(const struct credential *c, const struct tls_pee
                                         : "the peer's certificate is not from a trusted CA";
     }
     if (value_get_bin(answer, "proof", &proof, &len) &&
-        proof_is_of_member(&c->keys, member, proof, len))
+        proof_verify_member(&c->keys, member, proof, len))
         return NULL;
     return "the peer cannot prove that it is a member, so no secret was sent: it is an impostor, "
            "or a proxy intercepts TLS connections";
@@ -42,15 +42,15 @@ void proof_sink_pairs(const struct credential *c, const struct tls_peer *member,
 {
     uint8_t proof[PROOF_CLIENT_BYTES] = {0};
 
-    sink_kind(c, s);
+    write_credential_kind(c, s);
     if (c->kind != PROOF_AUTHORITY)
-        proof_of_client(&c->keys, member, proof);
+        proof_make_for_client(&c->keys, member, proof);
     sink_kv_bin(s, "proof", proof, sizeof proof);
 }
 
 /* Copy the bytes under `key` to `ret`. Returns 1; 0 if there is no such key; -1 if it holds
  * anything but `size` bytes. */
-static int read_exactly(const struct value *params, const char *key, uint8_t *ret, size_t size)
+static int read_fixed_size(const struct value *params, const char *key, uint8_t *ret, size_t size)
 {
     const struct value *v = value_get(params, key);
 
@@ -65,9 +65,9 @@ static int read_exactly(const struct value *params, const char *key, uint8_t *re
 bool proof_read_claim(const struct value *params, struct proof_claim *ret)
 {
     struct proof_claim c = {0};
-    int token = read_exactly(params, "invitation", c.id, sizeof c.id);
-    int secret = read_exactly(params, "secret", c.id, sizeof c.id);
-    int proof = read_exactly(params, "proof", c.proof, sizeof c.proof);
+    int token = read_fixed_size(params, "invitation", c.id, sizeof c.id);
+    int secret = read_fixed_size(params, "secret", c.id, sizeof c.id);
+    int proof = read_fixed_size(params, "proof", c.proof, sizeof c.proof);
     int authority = value_is_true(params, "authority");
 
     if (token < 0 || secret < 0 || proof < 0 || token + secret + authority > 1)

@@ -20,7 +20,7 @@ struct link {
     size_t len;
 };
 
-static void number_put(uint8_t *at, size_t len, uint64_t number)
+static void put_big_endian(uint8_t *at, size_t len, uint64_t number)
 {
     for (size_t i = len; i-- > 0; number >>= 8)
         at[i] = (uint8_t)number;
@@ -55,14 +55,14 @@ uint32_t voucher_append(struct bytes *chain, const struct voucher *v, const stru
     if (count < 0)
         return ERROR_INVALID_DATA;
     memcpy(statement + AT_KEY, v->key.bytes, KEY_ID_BYTES);
-    number_put(statement + AT_NODE, AT_INDEX - AT_NODE, v->node);
-    number_put(statement + AT_INDEX, STATEMENT_BYTES - AT_INDEX, v->index);
+    put_big_endian(statement + AT_NODE, AT_INDEX - AT_NODE, v->node);
+    put_big_endian(statement + AT_INDEX, STATEMENT_BYTES - AT_INDEX, v->index);
     code = tls_sign(signer, statement, sizeof statement, &signature);
     if (code != ERROR_SUCCESS)
         return code;
     if (count == VOUCHERS_MAX)
         bytes_consume(chain, LENGTH_BYTES + links[0].len);
-    number_put(length, sizeof length, sizeof statement + signature.len);
+    put_big_endian(length, sizeof length, sizeof statement + signature.len);
     bytes_append(chain, length, sizeof length);
     bytes_append(chain, statement, sizeof statement);
     bytes_append(chain, signature.data, signature.len);
@@ -70,7 +70,7 @@ uint32_t voucher_append(struct bytes *chain, const struct voucher *v, const stru
     return ERROR_SUCCESS;
 }
 
-static struct voucher link_voucher(const struct link *link)
+static struct voucher link_decode(const struct link *link)
 {
     struct voucher v = {
         .node = (uint32_t)big_endian(link->data + AT_NODE, AT_INDEX - AT_NODE),
@@ -81,7 +81,7 @@ static struct voucher link_voucher(const struct link *link)
     return v;
 }
 
-static bool link_signer(const struct link *link, struct key_id *ret)
+static bool link_verify_signature(const struct link *link, struct key_id *ret)
 {
     return tls_verify(link->data, STATEMENT_BYTES, link->data + STATEMENT_BYTES,
                       link->len - STATEMENT_BYTES, ret);
@@ -93,7 +93,7 @@ bool voucher_has_signer(const struct bytes *chain, const struct key_id *key)
     struct key_id signer;
 
     for (int i = chain_split(chain->data, chain->len, links) - 1; i >= 0; i--)
-        if (link_signer(&links[i], &signer) && key_id_equal(&signer, key))
+        if (link_verify_signature(&links[i], &signer) && key_id_equal(&signer, key))
             return true;
     return false;
 }
@@ -104,22 +104,22 @@ bool voucher_leads_to(const void *chain, size_t len, const struct voucher_reader
                       const struct key_id *key, struct voucher *ret)
 {
     struct link links[VOUCHERS_MAX];
-    struct key_id wanted = *key;
+    struct key_id sought = *key;
     const struct link *last = NULL;
 
     if (key_id_is_none(key))
         return false;
     for (int i = chain_split(chain, len, links) - 1; i >= 0; i--) {
-        struct voucher v = link_voucher(&links[i]);
+        struct voucher v = link_decode(&links[i]);
 
-        if (!key_id_equal(&v.key, &wanted) || v.index <= reader->index)
+        if (!key_id_equal(&v.key, &sought) || v.index <= reader->index)
             continue;
-        if (!link_signer(&links[i], &wanted))
+        if (!link_verify_signature(&links[i], &sought))
             return false;
         if (last == NULL)
             last = &links[i];
-        if (reader->knows(&wanted, reader->data)) {
-            *ret = link_voucher(last);
+        if (reader->knows(&sought, reader->data)) {
+            *ret = link_decode(last);
             return true;
         }
     }

@@ -31,8 +31,8 @@ struct client_stream {
 };
 
 /* Shake hands with `peer`. Returns 0, or an error code with *ret_why (to free). */
-uint32_t client_stream_shake(struct client_stream *s, struct tls_key *key, const char *peer,
-                             uint64_t deadline_ms, char **ret_why);
+uint32_t client_stream_handshake(struct client_stream *s, struct tls_key *key, const char *peer,
+                                 uint64_t deadline_ms, char **ret_why);
 /* Release what `s` has, but not `s` itself. */
 void client_stream_close(struct client_stream *s);
 

@@ -19,7 +19,7 @@ uint32_t enroll_connect(const struct address *address, struct tls_key *key,
 
     if (code != 0)
         return code;
-    proof_sink_question(credential, message_begin(&m));
+    proof_write_challenge(credential, message_begin(&m));
     code = client_call(client, "identity.prove", message_bytes(&m), PROVE_MS, &a, &answer, &fault);
     if (code == 0) {
         fault = proof_refuse_member(credential, client_tls(client), answer);

@@ -36,7 +36,7 @@ void once_skip_asking(struct once *o)
 }
 
 /* True if `code` does not show whether the call was applied. */
-static bool is_open(const struct once *o, uint32_t code)
+static bool is_outcome_unknown(const struct once *o, uint32_t code)
 {
     switch (code) {
     case ERROR_TIMEOUT:
@@ -54,7 +54,7 @@ static bool is_open(const struct once *o, uint32_t code)
 
 void once_note(struct once *o, uint32_t code)
 {
-    o->uncertain |= is_open(o, code);
+    o->uncertain |= is_outcome_unknown(o, code);
 }
 
 bool once_is_over(const struct once *o, uint32_t code)

@@ -21,16 +21,16 @@ enum {
     LIST_FRESH_S = 60,  /* A login asks for the list of nodes at most this often. */
     ASK_OTHER_MS = 500, /* For each other node that is asked about an unknown key. */
     /* Result of a step: no error, but the node is not known to be of a login's cluster. */
-    STRANGER = ERROR_NOT_FOUND,
+    UNKNOWN_NODE = ERROR_NOT_FOUND,
 };
 
-struct visit {
+struct attempt {
     struct arena arena;
     const struct address *address;
     char where[300]; /* `address` as text. */
     uint64_t deadline_ms;
     struct login *logins;
-    struct login *claimant; /* The first login that knows the address; NULL: none does. */
+    struct login *expected; /* The first login that knows the address; NULL: none does. */
 
     struct client *client;
     struct login *shown;        /* The login whose key `client` has shown. */
@@ -41,13 +41,13 @@ struct visit {
     char *why;            /* Owned. */
 };
 
-static unsigned left_ms(const struct visit *v)
+static unsigned left_ms(const struct attempt *v)
 {
     return (unsigned)client_time_left(v->deadline_ms);
 }
 
-static uint32_t open_as(const struct login *l, const struct address *address, unsigned timeout_ms,
-                        struct client **ret, char **ret_why)
+static uint32_t connect_with_key(const struct login *l, const struct address *address,
+                                 unsigned timeout_ms, struct client **ret, char **ret_why)
 {
     struct tls_files files = login_key_files(l);
     struct tls_key *key = NULL;
@@ -64,7 +64,7 @@ static uint32_t open_as(const struct login *l, const struct address *address, un
     return code;
 }
 
-static void hang_up(struct visit *v)
+static void disconnect(struct attempt *v)
 {
     client_close(v->client);
     free(v->why);
@@ -75,26 +75,26 @@ static void hang_up(struct visit *v)
 }
 
 /* Be connected with the key of `l`. */
-static uint32_t show(struct visit *v, struct login *l)
+static uint32_t reconnect_with_login(struct attempt *v, struct login *l)
 {
     uint32_t code;
 
     if (v->shown == l)
         return 0;
-    hang_up(v);
-    code = open_as(l, v->address, left_ms(v), &v->client, &v->why);
+    disconnect(v);
+    code = connect_with_key(l, v->address, left_ms(v), &v->client, &v->why);
     if (code != 0)
         return code;
     v->shown = l;
     v->seen = client_tls(v->client)->key;
-    if (l == v->claimant && client_tls(v->client)->distrust != NULL)
+    if (l == v->expected && client_tls(v->client)->distrust != NULL)
         v->distrust = arena_printf(&v->arena, "%s", client_tls(v->client)->distrust);
     return 0;
 }
 
 /* Call identity.get, once for each connection. The call reveals nothing of the user. A refusal
  * counts as an empty answer. */
-static uint32_t ask(struct visit *v)
+static uint32_t request_identity(struct attempt *v)
 {
     static const struct value nothing = {.type = VALUE_NIL};
     const char *message = "";
@@ -113,14 +113,14 @@ static uint32_t ask(struct visit *v)
 
 /* ----------------------------------------------------------------- checking */
 
-static bool knows(const struct key_id *key, void *data)
+static bool is_known_key(const struct key_id *key, void *data)
 {
     return login_has_key(data, key);
 }
 
-static bool has_voucher(const struct visit *v, struct login *l)
+static bool has_endorsement(const struct attempt *v, struct login *l)
 {
-    struct voucher_reader reader = {.index = l->index, .knows = knows, .data = l};
+    struct voucher_reader reader = {.index = l->index, .knows = is_known_key, .data = l};
     struct voucher voucher;
     const uint8_t *chain;
     size_t len;
@@ -130,7 +130,7 @@ static bool has_voucher(const struct visit *v, struct login *l)
 }
 
 /* Returns whether `subject` (RFC 4514) has the name of one of the login's nodes as its CN. */
-static bool names_node(const struct login *l, const char *subject)
+static bool subject_names_node(const struct login *l, const char *subject)
 {
     for (const char *part = subject; *part != '\0';) {
         size_t len = 0;
@@ -147,33 +147,33 @@ static bool names_node(const struct login *l, const char *subject)
 /* Returns whether the login's authority alone makes the peer a node. An authority also vouches for
  * users and other clusters. So it suffices only while the login knows no node, and for a known node
  * with a new certificate. */
-static bool authority_suffices(const struct visit *v, const struct login *l, const char *subject)
+static bool ca_alone_suffices(const struct attempt *v, const struct login *l, const char *subject)
 {
     if (l->facts[LOGIN_KEY].count == 0 && l->facts[LOGIN_NODE].count == 0)
         return true;
-    return (l == v->claimant || l->facts[LOGIN_KEY].count == 0) && names_node(l, subject);
+    return (l == v->expected || l->facts[LOGIN_KEY].count == 0) && subject_names_node(l, subject);
 }
 
 /* Connect with `l`, and check the peer of that very connection. Returns 0, STRANGER or an error. */
-static uint32_t try_login(struct visit *v, struct login *l)
+static uint32_t try_login(struct attempt *v, struct login *l)
 {
-    uint32_t code = show(v, l);
+    uint32_t code = reconnect_with_login(v, l);
     const char *subject = code == 0 ? client_tls(v->client)->subject : NULL;
 
     if (code != 0)
         return code;
     if (l->has_authority && subject == NULL)
-        return STRANGER;
-    if (login_has_key(l, &v->seen) || (subject != NULL && authority_suffices(v, l, subject)))
+        return UNKNOWN_NODE;
+    if (login_has_key(l, &v->seen) || (subject != NULL && ca_alone_suffices(v, l, subject)))
         return 0;
-    code = ask(v);
-    return code != 0 ? code : has_voucher(v, l) ? 0 : STRANGER;
+    code = request_identity(v);
+    return code != 0 ? code : has_endorsement(v, l) ? 0 : UNKNOWN_NODE;
 }
 
 /* Bring the list of `l` up to date at another of its nodes. Returns whether the list then has the
  * key that was seen. This finds nodes without a voucher that the login can follow: an initial
  * member that came late, or one admitted by a node that joined and left since. */
-static bool others_list_seen(struct visit *v, struct login *l)
+static bool other_nodes_list_key(struct attempt *v, struct login *l)
 {
     struct address_list others;
     char text[300];
@@ -186,11 +186,11 @@ static bool others_list_seen(struct visit *v, struct login *l)
         char *why = NULL;
 
         if (strcmp(address_format(&others.items[i], text, sizeof text), v->where) != 0 &&
-            open_as(l, &others.items[i], each_ms, &c, &why) == 0 &&
+            connect_with_key(l, &others.items[i], each_ms, &c, &why) == 0 &&
             login_has_key(l, &client_tls(c)->key) &&
             client_call(c, "identity.get", NULL, each_ms, &v->arena, &answer, NULL) == 0) {
             login_update(l, text, answer);
-            login_take_list(l, answer);
+            login_set_nodes(l, answer);
         }
         client_close(c);
         free(why);
@@ -202,48 +202,48 @@ static bool others_list_seen(struct visit *v, struct login *l)
 
 /* Make the first handshake. If no login knows the address, one whose key cannot be read is no
  * reason to give up. */
-static uint32_t greet(struct visit *v)
+static uint32_t first_handshake(struct attempt *v)
 {
     uint32_t code = ERROR_ACCESS_DENIED;
 
-    if (v->claimant != NULL)
-        return show(v, v->claimant);
+    if (v->expected != NULL)
+        return reconnect_with_login(v, v->expected);
     for (struct login *l = v->logins; l != NULL && code == ERROR_ACCESS_DENIED; l = l->next)
-        code = show(v, l);
-    return code == ERROR_ACCESS_DENIED ? STRANGER : code;
+        code = reconnect_with_login(v, l);
+    return code == ERROR_ACCESS_DENIED ? UNKNOWN_NODE : code;
 }
 
 /* Connect with the login whose cluster answers, trying the cheap ways first. Returns 0, STRANGER,
  * ERROR_NOT_SUPPORTED or another error. */
-static uint32_t find_login(struct visit *v)
+static uint32_t find_login(struct attempt *v)
 {
-    uint32_t code = greet(v);
+    uint32_t code = first_handshake(v);
     struct login *l;
 
     if (code != 0)
         return code;
-    code = STRANGER;
-    for (l = v->logins; l != NULL && code == STRANGER; l = l->next) {
+    code = UNKNOWN_NODE;
+    for (l = v->logins; l != NULL && code == UNKNOWN_NODE; l = l->next) {
         if (login_has_key(l, &v->seen))
             code = try_login(v, l);
     }
-    for (l = v->logins; l != NULL && code == STRANGER; l = l->next) {
-        bool may_vouch = l->has_authority && access(login_key_files(l).key, R_OK) == 0;
+    for (l = v->logins; l != NULL && code == UNKNOWN_NODE; l = l->next) {
+        bool has_ca = l->has_authority && access(login_key_files(l).key, R_OK) == 0;
 
-        code = ask(v);
+        code = request_identity(v);
         if (code == 0)
-            code = may_vouch || has_voucher(v, l) ? try_login(v, l) : STRANGER;
+            code = has_ca || has_endorsement(v, l) ? try_login(v, l) : UNKNOWN_NODE;
     }
-    for (l = v->logins; l != NULL && code == STRANGER; l = l->next) {
-        if ((l == v->claimant || login_has_address(l, v->where)) && !login_has_key(l, &v->seen) &&
-            others_list_seen(v, l))
+    for (l = v->logins; l != NULL && code == UNKNOWN_NODE; l = l->next) {
+        if ((l == v->expected || login_has_address(l, v->where)) && !login_has_key(l, &v->seen) &&
+            other_nodes_list_key(v, l))
             code = try_login(v, l);
     }
     return code;
 }
 
 /* Note what the connection has taught, if the login is old or the node or its address are new. */
-static uint32_t keep_up(struct visit *v)
+static uint32_t refresh_login(struct attempt *v)
 {
     const struct login *l = v->shown;
     uint32_t code;
@@ -252,62 +252,62 @@ static uint32_t keep_up(struct visit *v)
          login_has(l, LOGIN_REACHED, v->where)) ||
         access(l->folder, W_OK) != 0)
         return 0;
-    code = ask(v);
+    code = request_identity(v);
     if (code == 0)
         login_update(l, v->where, v->answer);
     return code;
 }
 
-static char *refusal(const struct visit *v, uint32_t code)
+static char *describe_refusal(const struct attempt *v, uint32_t code)
 {
-    const char *folder = v->claimant->folder;
+    const char *dir_path = v->expected->folder;
 
     if (code == ERROR_NOT_SUPPORTED)
         return xasprintf("%s does not speak TLS, but the login in %s lists it as a node; if that "
                          "cluster is gone, remove the directory",
-                         v->where, folder);
+                         v->where, dir_path);
     if (v->distrust != NULL)
         return xasprintf(
-            "the CA certificate saved with the login in %s does not validate node %s: %s", folder,
+            "the CA certificate saved with the login in %s does not validate node %s: %s", dir_path,
             v->where, v->distrust);
     return xasprintf("%s presents the key %s, which the login in %s does not trust; if the cluster "
                      "was recreated, remove that directory and log in again",
-                     v->where, key_id_brief(&v->seen).text, folder);
+                     v->where, key_id_brief(&v->seen).text, dir_path);
 }
 
-static uint32_t visit(struct visit *v)
+static uint32_t connect_with_any_login(struct attempt *v)
 {
-    uint32_t code = v->logins != NULL ? find_login(v) : STRANGER;
+    uint32_t code = v->logins != NULL ? find_login(v) : UNKNOWN_NODE;
 
     if (code == 0)
-        return keep_up(v);
-    if (code != STRANGER && code != ERROR_NOT_SUPPORTED)
+        return refresh_login(v);
+    if (code != UNKNOWN_NODE && code != ERROR_NOT_SUPPORTED)
         return code;
-    hang_up(v);
-    if (v->claimant == NULL)
+    disconnect(v);
+    if (v->expected == NULL)
         return client_open(v->address, left_ms(v), &v->client, &v->why);
-    v->why = refusal(v, code);
+    v->why = describe_refusal(v, code);
     return ERROR_ACCESS_DENIED;
 }
 
 uint32_t login_connect_with(struct login_choice *choice, const struct address *address,
                             unsigned timeout_ms, struct client **ret, char **ret_why)
 {
-    struct visit v = {.address = address, .deadline_ms = clock_boot_ms() + timeout_ms};
+    struct attempt v = {.address = address, .deadline_ms = clock_boot_ms() + timeout_ms};
     bool is_chosen = choice->folder[0] != '\0';
     uint32_t code = ERROR_ACCESS_DENIED;
 
     if (address->is_unix)
         return client_open(address, timeout_ms, ret, ret_why);
     address_format(address, v.where, sizeof v.where);
-    v.claimant = v.logins =
+    v.expected = v.logins =
         is_chosen ? login_read(&v.arena, choice->folder) : logins_find(&v.arena);
-    while (!is_chosen && v.claimant != NULL && !login_has_address(v.claimant, v.where))
-        v.claimant = v.claimant->next;
+    while (!is_chosen && v.expected != NULL && !login_has_address(v.expected, v.where))
+        v.expected = v.expected->next;
     if (is_chosen && v.logins == NULL)
         v.why = xasprintf("the login in %s is gone", choice->folder);
     else
-        code = visit(&v);
+        code = connect_with_any_login(&v);
     if (code == 0) {
         if (v.shown != NULL)
             snprintf(choice->folder, sizeof choice->folder, "%s", v.shown->folder);
@@ -317,7 +317,7 @@ uint32_t login_connect_with(struct login_choice *choice, const struct address *a
         *ret_why = v.why;
         v.why = NULL;
     }
-    hang_up(&v);
+    disconnect(&v);
     arena_release(&v.arena);
     return code;
 }

@@ -49,11 +49,11 @@ uint32_t login_choose(const char *name, struct login_choice *ret_choice,
  * a node's default `socket` nor its configuration. A node whose daemon is down is still a node. */
 bool login_is_default(const char *socket);
 
-/* Keep `key` as a login, in `folder` or (NULL) in the user's usual place. There it replaces a login
- * of the same user to the same cluster, and no other. `answer` is that of identity.get, from a node
- * that has proved itself, has shown the key `shown`, and was reached at `address`. Returns 0, or a
- * code. *ret_text (to free) is the login's directory, or else why it cannot be written. */
-uint32_t login_save(const char *folder, const struct tls_key *key, const struct address *address,
+/* Keep `key` as a login, in `dir_path` or (NULL) in the user's usual place. There it replaces a
+ * login of the same user to the same cluster, and no other. `answer` is that of identity.get, from
+ * a node that has proved itself, has shown the key `shown`, and was reached at `address`. Returns
+ * 0, or a code. *ret_text (to free) is the login's directory, or else why it cannot be written. */
+uint32_t login_save(const char *dir_path, const struct tls_key *key, const struct address *address,
                     const struct key_id *shown, const struct value *answer, char **ret_text);
 
 #endif

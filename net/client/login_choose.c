@@ -42,7 +42,7 @@ static const char *names_of(struct arena *a, const struct login *first)
 }
 
 /* Returns whether all logins are one cluster's under one name: the user's own and the machine's. */
-static bool first_stands_for_all(const struct login *first)
+static bool are_all_one_login(const struct login *first)
 {
     for (const struct login *l = first->next; l != NULL; l = l->next) {
         if (strcmp(name_of(l), name_of(first)) != 0 || !login_shares_key(l, first))
@@ -51,7 +51,8 @@ static bool first_stands_for_all(const struct login *first)
     return true;
 }
 
-static uint32_t find(struct arena *a, const char *name, const struct login **ret, char **ret_why)
+static uint32_t find_login(struct arena *a, const char *name, const struct login **ret,
+                           char **ret_why)
 {
     const struct login *first, *l;
 
@@ -63,7 +64,7 @@ static uint32_t find(struct arena *a, const char *name, const struct login **ret
         return ERROR_FILE_NOT_FOUND;
     }
     l = first = logins_find(a);
-    const char *closed = first == NULL ? logins_find_closed(a) : NULL;
+    const char *closed = first == NULL ? logins_find_unreadable(a) : NULL;
     if (closed != NULL) {
         *ret_why =
             xasprintf("a login in %s cannot be used: this user may not read the directory", closed);
@@ -73,7 +74,7 @@ static uint32_t find(struct arena *a, const char *name, const struct login **ret
         *ret_why = xstrdup("this user has no login: `holdfast login TOKEN` creates one");
         return ERROR_FILE_NOT_FOUND;
     }
-    if (name == NULL && !first_stands_for_all(first)) {
+    if (name == NULL && !are_all_one_login(first)) {
         *ret_why = xasprintf("this user has several logins (%s): name one with --connect "
                              "login:NAME, or in HOLDFAST_SOCKET",
                              names_of(a, first));
@@ -109,9 +110,9 @@ static void list_append(struct address_list *list, const char *text)
 
 void login_addresses(const struct login *l, struct address_list *ret)
 {
-    const struct login_words *reached = &l->facts[LOGIN_REACHED];
-    const struct login_words *clients = &l->facts[LOGIN_CLIENT_ADDRESS];
-    const struct login_words *nodes = &l->facts[LOGIN_ADDRESS];
+    const struct login_values *reached = &l->facts[LOGIN_REACHED];
+    const struct login_values *clients = &l->facts[LOGIN_CLIENT_ADDRESS];
+    const struct login_values *nodes = &l->facts[LOGIN_ADDRESS];
 
     ret->count = 0;
     for (unsigned i = 0; i < reached->count; i++) {
@@ -136,7 +137,7 @@ uint32_t login_choose(const char *name, struct login_choice *ret_choice,
     struct address_list addresses;
     const struct login *l = NULL;
     struct arena a = {0};
-    uint32_t code = find(&a, name, &l, ret_why);
+    uint32_t code = find_login(&a, name, &l, ret_why);
 
     if (code == 0) {
         login_addresses(l, &addresses);
@@ -155,11 +156,11 @@ uint32_t login_choose(const char *name, struct login_choice *ret_choice,
 
 /* ------------------------------------------------------------------- saving */
 
-/* Make `folder` for this user alone, and the missing directories above it with the mode `above`,
+/* Make `dir_path` for this user alone, and the missing directories above it with the mode `above`,
  * whatever the umask. Returns 0 or an errno. */
-static int make_dirs(struct arena *a, const char *folder, mode_t above)
+static int make_dirs(struct arena *a, const char *dir_path, mode_t above)
 {
-    char *path = arena_printf(a, "%s/", folder);
+    char *path = arena_printf(a, "%s/", dir_path);
 
     for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
         *slash = '\0';
@@ -187,26 +188,26 @@ static const char *dir_name(struct arena *a, const char *cluster)
 }
 
 /* The node that has given a new login. */
-struct giver {
+struct issuer {
     const struct key_id *key; /* Proved by the handshake. */
     const struct value *answer;
 };
 
-static bool knows(const struct key_id *key, void *data)
+static bool is_known_key(const struct key_id *key, void *data)
 {
     return login_has_key(data, key);
 }
 
-static bool trusts(struct login *l, const struct giver *giver)
+static bool trusts_issuer(struct login *l, const struct issuer *issuer)
 {
-    struct voucher_reader reader = {.index = l->index, .knows = knows, .data = l};
+    struct voucher_reader reader = {.index = l->index, .knows = is_known_key, .data = l};
     struct voucher voucher;
     const uint8_t *chain;
     size_t len;
 
-    return login_has_key(l, giver->key) ||
-           (value_get_bin(giver->answer, "vouchers", &chain, &len) &&
-            voucher_leads_to(chain, len, &reader, giver->key, &voucher));
+    return login_has_key(l, issuer->key) ||
+           (value_get_bin(issuer->answer, "vouchers", &chain, &len) &&
+            voucher_leads_to(chain, len, &reader, issuer->key, &voucher));
 }
 
 static bool shares_address(const struct login *a, const struct login *b)
@@ -221,15 +222,15 @@ static bool shares_address(const struct login *a, const struct login *b)
 /* Returns whether the new login `l` has made the key of `old` void: a cluster lists one key for a
  * user. Any cluster can list the keys of another's nodes, so only the giver's own key counts. Two
  * clusters on the same machines may even share that key of [tls], but not their addresses. */
-static bool supersedes(const struct login *l, struct login *old, const struct giver *giver)
+static bool supersedes(const struct login *l, struct login *old, const struct issuer *issuer)
 {
     return !old->has_authority && l->user[0] != '\0' && name_equal(l->user, old->user) &&
-           shares_address(l, old) && trusts(old, giver);
+           shares_address(l, old) && trusts_issuer(old, issuer);
 }
 
 /* Set l->folder to that of a login that `l` supersedes, or else to a new directory below `home`.
  * Returns 0 or an errno. */
-static int take_dir(struct login *l, const char *home, const struct giver *giver)
+static int choose_login_dir(struct login *l, const char *home, const struct issuer *issuer)
 {
     const char *name = dir_name(l->arena, l->cluster);
     int rc = make_dirs(l->arena, home, 0700);
@@ -244,14 +245,14 @@ static int take_dir(struct login *l, const char *home, const struct giver *giver
         if (errno != EEXIST)
             return errno;
         there = login_read(l->arena, l->folder);
-        if (there != NULL && supersedes(l, there, giver))
+        if (there != NULL && supersedes(l, there, issuer))
             return 0;
     }
     return rc != 0 ? rc : EEXIST;
 }
 
-static uint32_t save(struct login *l, const struct tls_key *key, const struct giver *giver,
-                     char **ret_text)
+static uint32_t save_login(struct login *l, const struct tls_key *key, const struct issuer *issuer,
+                           char **ret_text)
 {
     const char *home = logins_home(l->arena);
     struct tls_files files;
@@ -264,7 +265,8 @@ static uint32_t save(struct login *l, const struct tls_key *key, const struct gi
     }
     /* A directory that the user names may be meant for a service, which must be able to reach
      * it. */
-    rc = l->folder[0] != '\0' ? make_dirs(l->arena, l->folder, 0755) : take_dir(l, home, giver);
+    rc = l->folder[0] != '\0' ? make_dirs(l->arena, l->folder, 0755)
+                              : choose_login_dir(l, home, issuer);
     if (rc == 0) {
         files = login_key_files(l);
         code = tls_key_save(key, &files, ret_text);
@@ -281,11 +283,11 @@ static uint32_t save(struct login *l, const struct tls_key *key, const struct gi
     return 0;
 }
 
-uint32_t login_save(const char *folder, const struct tls_key *key, const struct address *address,
+uint32_t login_save(const char *dir_path, const struct tls_key *key, const struct address *address,
                     const struct key_id *shown, const struct value *answer, char **ret_text)
 {
     struct arena a = {0};
-    struct login *l = login_new(&a, folder != NULL ? folder : "");
+    struct login *l = login_new(&a, dir_path != NULL ? dir_path : "");
     uint32_t code = ERROR_INVALID_DATA;
     const char *user;
     char text[300];
@@ -293,9 +295,9 @@ uint32_t login_save(const char *folder, const struct tls_key *key, const struct 
     if (value_get_str(value_get_map(answer, "you"), "name", NAME_BYTES_MAX, &user) &&
         name_is_valid(user))
         l->user = user;
-    if (login_take_list(l, answer)) {
+    if (login_set_nodes(l, answer)) {
         login_add(l, LOGIN_REACHED, address_format(address, text, sizeof text));
-        code = save(l, key, &(struct giver){shown, answer}, ret_text);
+        code = save_login(l, key, &(struct issuer){shown, answer}, ret_text);
     } else {
         *ret_text = xstrdup("the node did not send the keys of the cluster's nodes");
     }

@@ -25,7 +25,7 @@ enum {
     LOCK_WAIT_MS = 1000, /* A stopped process may hold the lock forever. */
 };
 
-static const char *const FACT_WORDS[LOGIN_FACTS] = {
+static const char *const FACT_NAMES[LOGIN_FACTS] = {
     [LOGIN_NODE] = "node",
     [LOGIN_KEY] = "key",
     [LOGIN_CLIENT_ADDRESS] = "client_address",
@@ -38,12 +38,12 @@ static const char *path_of(const struct login *l, const char *name)
     return arena_printf(l->arena, "%s/%s", l->folder, name);
 }
 
-struct login *login_new(struct arena *a, const char *folder)
+struct login *login_new(struct arena *a, const char *dir_path)
 {
     struct login *l = arena_alloc(a, sizeof *l);
 
     *l = (struct login){
-        .arena = a, .folder = arena_printf(a, "%s", folder), .cluster = "", .user = ""};
+        .arena = a, .folder = arena_printf(a, "%s", dir_path), .cluster = "", .user = ""};
     return l;
 }
 
@@ -86,7 +86,7 @@ bool login_shares_key(const struct login *a, const struct login *b)
 }
 
 /* Get `word` as the file has it; NULL if it is no such fact. */
-static const char *canonical(struct arena *a, enum login_fact fact, const char *word)
+static const char *canonical_value(struct arena *a, enum login_fact fact, const char *word)
 {
     struct address address;
     struct key_id key;
@@ -104,14 +104,14 @@ static const char *canonical(struct arena *a, enum login_fact fact, const char *
 
 void login_add(struct login *l, enum login_fact fact, const char *word)
 {
-    struct login_words *w = &l->facts[fact];
+    struct login_values *w = &l->facts[fact];
 
-    word = canonical(l->arena, fact, word);
+    word = canonical_value(l->arena, fact, word);
     if (word == NULL || login_has(l, fact, word))
         return;
     if (w->items == NULL)
-        w->items = arena_alloc(l->arena, LOGIN_WORDS_MAX * sizeof *w->items);
-    if (w->count == LOGIN_WORDS_MAX)
+        w->items = arena_alloc(l->arena, LOGIN_VALUES_MAX * sizeof *w->items);
+    if (w->count == LOGIN_VALUES_MAX)
         memmove(w->items, w->items + 1, --w->count * sizeof *w->items);
     w->items[w->count++] = word;
 }
@@ -125,7 +125,7 @@ static void add_field(struct login *l, enum login_fact fact, const struct value 
         login_add(l, fact, word);
 }
 
-bool login_take_list(struct login *l, const struct value *answer)
+bool login_set_nodes(struct login *l, const struct value *answer)
 {
     const struct value *nodes = value_get_array(answer, "nodes");
     struct login taken = *l;
@@ -155,7 +155,7 @@ bool login_take_list(struct login *l, const struct value *answer)
 /* ------------------------------------------------------------------ reading */
 
 /* Lines of other kinds are skipped: a later version may write more. */
-static void take_line(struct login *l, char *line)
+static void parse_line(struct login *l, char *line)
 {
     char *value = line + strcspn(line, " \r\n");
 
@@ -170,14 +170,14 @@ static void take_line(struct login *l, char *line)
     if (strcmp(line, "index") == 0)
         l->index = strtoull(value, NULL, 10);
     for (enum login_fact fact = 0; fact < LOGIN_FACTS; fact++) {
-        if (strcmp(line, FACT_WORDS[fact]) == 0)
+        if (strcmp(line, FACT_NAMES[fact]) == 0)
             login_add(l, fact, value);
     }
 }
 
-struct login *login_read(struct arena *a, const char *folder)
+struct login *login_read(struct arena *a, const char *dir_path)
 {
-    struct login *l = login_new(a, folder);
+    struct login *l = login_new(a, dir_path);
     FILE *file = fopen(path_of(l, "nodes"), "re");
     char line[LINE_BYTES_MAX];
     time_t now = time(NULL);
@@ -190,12 +190,12 @@ struct login *login_read(struct arena *a, const char *folder)
     if (fstat(fileno(file), &status) == 0)
         l->age_s = (uint64_t)llabs((long long)(now - status.st_mtime));
     while (fgets(line, sizeof line, file) != NULL)
-        take_line(l, line);
+        parse_line(l, line);
     fclose(file);
     return l;
 }
 
-static const char *variable(const char *name)
+static const char *getenv_nonempty(const char *name)
 {
     const char *value = secure_getenv(name);
 
@@ -204,17 +204,17 @@ static const char *variable(const char *name)
 
 const char *logins_home(struct arena *a)
 {
-    const char *config = variable("XDG_CONFIG_HOME"), *home = variable("HOME");
+    const char *config = getenv_nonempty("XDG_CONFIG_HOME"), *home = getenv_nonempty("HOME");
 
-    if (variable("HOLDFAST_LOGINS") != NULL)
-        return variable("HOLDFAST_LOGINS");
+    if (getenv_nonempty("HOLDFAST_LOGINS") != NULL)
+        return getenv_nonempty("HOLDFAST_LOGINS");
     if (config != NULL)
         return arena_printf(a, "%s/holdfast", config);
     return home != NULL ? arena_printf(a, "%s/.config/holdfast", home) : NULL;
 }
 
 /* Append the logins below `place` at *end. Returns the new end of the list. */
-static struct login **find_below(struct arena *a, const char *place, struct login **end)
+static struct login **append_logins_in(struct arena *a, const char *place, struct login **end)
 {
     struct dirent **names = NULL;
     int count = place != NULL ? scandir(place, &names, NULL, alphasort) : 0;
@@ -232,26 +232,26 @@ static struct login **find_below(struct arena *a, const char *place, struct logi
 
 struct login *logins_find(struct arena *a)
 {
-    struct login *first = NULL, **end = find_below(a, logins_home(a), &first);
+    struct login *first = NULL, **end = append_logins_in(a, logins_home(a), &first);
 
-    if (variable("HOLDFAST_LOGINS") == NULL)
-        find_below(a, LOGINS_OF_MACHINE, end);
+    if (getenv_nonempty("HOLDFAST_LOGINS") == NULL)
+        append_logins_in(a, LOGINS_OF_MACHINE, end);
     return first;
 }
 
-const char *logins_find_closed(struct arena *a)
+const char *logins_find_unreadable(struct arena *a)
 {
-    const char *place = variable("HOLDFAST_LOGINS"), *closed = NULL;
+    const char *place = getenv_nonempty("HOLDFAST_LOGINS"), *closed = NULL;
     DIR *dir = opendir(place != NULL ? place : (place = LOGINS_OF_MACHINE));
 
     if (dir == NULL)
         return errno == EACCES ? place : NULL;
     for (const struct dirent *e; closed == NULL && (e = readdir(dir)) != NULL;) {
-        const char *folder = arena_printf(a, "%s/%s", place, e->d_name);
+        const char *dir_path = arena_printf(a, "%s/%s", place, e->d_name);
 
-        if (e->d_name[0] != '.' && access(arena_printf(a, "%s/nodes", folder), R_OK) != 0 &&
+        if (e->d_name[0] != '.' && access(arena_printf(a, "%s/nodes", dir_path), R_OK) != 0 &&
             errno == EACCES)
-            closed = folder;
+            closed = dir_path;
     }
     closedir(dir);
     return closed;
@@ -259,7 +259,7 @@ const char *logins_find_closed(struct arena *a)
 
 /* ------------------------------------------------------------------ writing */
 
-static void encode(const struct login *l, struct bytes *text)
+static void format_nodes_file(const struct login *l, struct bytes *text)
 {
     bytes_printf(text, "# The nodes that this login trusts. Holdfast keeps the file up to date.\n");
     bytes_printf(text, "cluster %s\nindex %" PRIu64 "\n", l->cluster, l->index);
@@ -267,7 +267,7 @@ static void encode(const struct login *l, struct bytes *text)
         bytes_printf(text, "user %s\n", l->user);
     for (enum login_fact fact = 0; fact < LOGIN_FACTS; fact++) {
         for (unsigned i = 0; i < l->facts[fact].count; i++)
-            bytes_printf(text, "%s %s\n", FACT_WORDS[fact], l->facts[fact].items[i]);
+            bytes_printf(text, "%s %s\n", FACT_NAMES[fact], l->facts[fact].items[i]);
     }
 }
 
@@ -280,11 +280,11 @@ static int replace_file(const struct login *l, const struct bytes *text)
     return file_replace(path_of(l, "nodes"), text->data, text->len, options) ? 0 : errno;
 }
 
-/* Returns a descriptor for unlock(), or -1 with errno. */
-static int lock(const char *folder)
+/* Returns a descriptor for unlock_directory(), or -1 with errno. */
+static int lock_directory(const char *dir_path)
 {
     uint64_t deadline_ms = clock_boot_ms() + LOCK_WAIT_MS;
-    int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int fd = open(dir_path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     /* Some network file systems cannot lock a directory. There the last writer wins. */
     while (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
@@ -298,7 +298,7 @@ static int lock(const char *folder)
     return fd;
 }
 
-static void unlock(int fd)
+static void unlock_directory(int fd)
 {
     flock(fd, LOCK_UN); /* A child that another thread has forked may share the descriptor. */
     close(fd);
@@ -307,29 +307,29 @@ static void unlock(int fd)
 int login_write(const struct login *l)
 {
     struct bytes text = BYTES_INIT;
-    int fd = lock(l->folder), rc;
+    int fd = lock_directory(l->folder), rc;
 
     if (fd < 0)
         return errno;
-    encode(l, &text);
+    format_nodes_file(l, &text);
     rc = replace_file(l, &text);
     bytes_release(&text);
-    unlock(fd);
+    unlock_directory(fd);
     return rc;
 }
 
 void login_update(const struct login *l, const char *address, const struct value *answer)
 {
     struct bytes before = BYTES_INIT, after = BYTES_INIT;
-    int fd = access(l->folder, W_OK) == 0 ? lock(l->folder) : -1;
+    int fd = access(l->folder, W_OK) == 0 ? lock_directory(l->folder) : -1;
     struct login *now = fd >= 0 ? login_read(l->arena, l->folder) : NULL;
 
     /* The directory may hold a login to another cluster by now. */
     if (now != NULL && (now->facts[LOGIN_KEY].count == 0 || login_shares_key(l, now))) {
-        encode(now, &before);
-        login_take_list(now, answer);
+        format_nodes_file(now, &before);
+        login_set_nodes(now, answer);
         login_add(now, LOGIN_REACHED, address);
-        encode(now, &after);
+        format_nodes_file(now, &after);
         /* The file's time shows when the list was last compared. Only its owner may set that. */
         if (before.len != after.len || memcmp(before.data, after.data, after.len) != 0 ||
             utimensat(AT_FDCWD, path_of(l, "nodes"), NULL, 0) != 0)
@@ -338,5 +338,5 @@ void login_update(const struct login *l, const char *address, const struct value
     bytes_release(&before);
     bytes_release(&after);
     if (fd >= 0)
-        unlock(fd);
+        unlock_directory(fd);
 }

@@ -5,7 +5,7 @@
  * again.
  *
  * Invariant: whatever processes write at once, the file's index never goes back, and no address
- * that one of them has noted as reached is lost, up to LOGIN_WORDS_MAX.
+ * that one of them has noted as reached is lost, up to LOGIN_VALUES_MAX.
  *
  * All functions block. Any thread. */
 #ifndef HOLDFAST_NET_CLIENT_LOGIN_FILE_H
@@ -19,7 +19,7 @@
 #include "net/address.h"
 #include "net/tls/tls.h"
 
-enum { LOGIN_WORDS_MAX = 256 }; /* Of one kind; a longer list loses its first. */
+enum { LOGIN_VALUES_MAX = 256 }; /* Of one kind; a longer list loses its first. */
 
 enum login_fact {
     LOGIN_NODE,           /* The name of a node. */
@@ -30,7 +30,7 @@ enum login_fact {
     LOGIN_FACTS
 };
 
-struct login_words {
+struct login_values {
     const char **items;
     unsigned count;
 };
@@ -43,18 +43,18 @@ struct login {
     const char *cluster; /* "": not known. */
     const char *user;    /* Under which the cluster lists the key; "": not known. */
     uint64_t index;      /* Of the command as of which the nodes are listed. */
-    struct login_words facts[LOGIN_FACTS];
+    struct login_values facts[LOGIN_FACTS];
     bool has_authority;
     uint64_t age_s; /* Since the list was last compared with a node's. */
 };
 
-struct login *login_new(struct arena *a, const char *folder);
-/* Read the login in `folder`; NULL: the directory has none that this user may read. */
-struct login *login_read(struct arena *a, const char *folder);
+struct login *login_new(struct arena *a, const char *dir_path);
+/* Read the login in `dir_path`; NULL: the directory has none that this user may read. */
+struct login *login_read(struct arena *a, const char *dir_path);
 /* Read the user's logins: the user's own by name, then the machine's by name. NULL: none. */
 struct login *logins_find(struct arena *a);
 /* Find a directory of the machine's logins that this user may not read; NULL: there is none. */
-const char *logins_find_closed(struct arena *a);
+const char *logins_find_unreadable(struct arena *a);
 /* Get the directory in which the user's new logins are made; NULL: the user has no home. */
 const char *logins_home(struct arena *a);
 /* Get the paths of the login's key. */
@@ -70,7 +70,7 @@ void login_addresses(const struct login *l, struct address_list *ret);
 void login_add(struct login *l, enum login_fact fact, const char *word);
 /* Take the nodes that `answer` of identity.get lists, which may be anything. Returns false, and
  * changes nothing, if it lists no key or is older than the login's list. */
-bool login_take_list(struct login *l, const struct value *answer);
+bool login_set_nodes(struct login *l, const struct value *answer);
 
 /* Write the file again, with nothing of what it held. Returns 0 or an errno. */
 int login_write(const struct login *l);

@@ -37,10 +37,10 @@ static int socket_send(int fd, const struct bytes *data, uint64_t deadline_ms)
 }
 
 /* Returns 0 with at least one byte, or an errno; ECONNRESET at the end of the stream. */
-static int socket_receive(int fd, void *room, size_t size, uint64_t deadline_ms, size_t *ret_len)
+static int socket_receive(int fd, void *space, size_t size, uint64_t deadline_ms, size_t *ret_len)
 {
     for (;;) {
-        ssize_t n = recv(fd, room, size, 0);
+        ssize_t n = recv(fd, space, size, 0);
         int rc = 0;
 
         if (n > 0) {
@@ -58,7 +58,7 @@ static int socket_receive(int fd, void *room, size_t size, uint64_t deadline_ms,
     }
 }
 
-static int wire_send(struct client_stream *s, uint64_t deadline_ms)
+static int send_ciphertext(struct client_stream *s, uint64_t deadline_ms)
 {
     int rc = socket_send(s->fd, &s->wire, deadline_ms);
 
@@ -66,7 +66,7 @@ static int wire_send(struct client_stream *s, uint64_t deadline_ms)
     return rc;
 }
 
-static int wire_receive(struct client_stream *s, uint64_t deadline_ms)
+static int receive_ciphertext(struct client_stream *s, uint64_t deadline_ms)
 {
     uint8_t buffer[READ_SIZE];
     size_t len = 0;
@@ -77,8 +77,8 @@ static int wire_receive(struct client_stream *s, uint64_t deadline_ms)
     return rc;
 }
 
-uint32_t client_stream_shake(struct client_stream *s, struct tls_key *key, const char *peer,
-                             uint64_t deadline_ms, char **ret_why)
+uint32_t client_stream_handshake(struct client_stream *s, struct tls_key *key, const char *peer,
+                                 uint64_t deadline_ms, char **ret_why)
 {
     enum tls_result result;
     const char *why;
@@ -88,9 +88,9 @@ uint32_t client_stream_shake(struct client_stream *s, struct tls_key *key, const
     s->session = s->engine->open(key, TLS_CLIENT);
     do {
         result = s->engine->shake(s->session, &s->wire);
-        rc = wire_send(s, deadline_ms);
+        rc = send_ciphertext(s, deadline_ms);
         if (rc == 0 && result == TLS_MORE)
-            rc = wire_receive(s, deadline_ms);
+            rc = receive_ciphertext(s, deadline_ms);
     } while (rc == 0 && result == TLS_MORE);
     if (rc == 0 && result == TLS_OK)
         return ERROR_SUCCESS;
@@ -110,10 +110,10 @@ int client_stream_send(struct client_stream *s, const struct bytes *data, uint64
         return socket_send(s->fd, data, deadline_ms);
     if (s->engine->write(s->session, data->data, data->len, &s->wire) != TLS_OK)
         return EPROTO;
-    return wire_send(s, deadline_ms);
+    return send_ciphertext(s, deadline_ms);
 }
 
-static int secure_receive(struct client_stream *s, struct bytes *in, uint64_t deadline_ms)
+static int receive_decrypted(struct client_stream *s, struct bytes *in, uint64_t deadline_ms)
 {
     size_t before = in->len;
     int rc = 0;
@@ -127,21 +127,21 @@ static int secure_receive(struct client_stream *s, struct bytes *in, uint64_t de
         if (in->len > before)
             return 0;
         if (!s->peer_finished)
-            rc = wire_receive(s, deadline_ms);
+            rc = receive_ciphertext(s, deadline_ms);
     }
     return rc != 0 ? rc : ECONNRESET;
 }
 
 int client_stream_receive(struct client_stream *s, struct bytes *in, uint64_t deadline_ms)
 {
-    uint8_t *room;
+    uint8_t *space;
     size_t len = 0;
     int rc;
 
     if (s->session != NULL)
-        return secure_receive(s, in, deadline_ms);
-    room = bytes_reserve(in, READ_SIZE);
-    rc = socket_receive(s->fd, room, in->size - in->len, deadline_ms, &len);
+        return receive_decrypted(s, in, deadline_ms);
+    space = bytes_reserve(in, READ_SIZE);
+    rc = socket_receive(s->fd, space, in->size - in->len, deadline_ms, &len);
     in->len += len;
     return rc;
 }
@@ -183,7 +183,7 @@ uint32_t client_open_tls(const struct address *address, struct tls_key *key, uns
     address_format(address, peer, sizeof peer);
     code = client_connect(address, deadline_ms, &s->fd, &why);
     if (code == ERROR_SUCCESS && key != NULL)
-        code = client_stream_shake(s, key, peer, deadline_ms, &why);
+        code = client_stream_handshake(s, key, peer, deadline_ms, &why);
     if (code == ERROR_SUCCESS) {
         *ret = client_new(s, address);
         return ERROR_SUCCESS;

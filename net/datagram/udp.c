@@ -90,7 +90,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
     (void)events;
     if (status != 0) /* libuv stops polling at an ICMP error. The next read clears the error. */
         uv_poll_start(poll, UV_READABLE, on_readable);
-    for (unsigned i = 0; i < UDP_READS_PER_TURN / BATCH; i++)
+    for (unsigned i = 0; i < UDP_READS_PER_ITERATION / BATCH; i++)
         if (!read_batch(u))
             break;
     if (u->fd >= 0 && u->useless >= USELESS_MAX) {

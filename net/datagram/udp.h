@@ -18,7 +18,7 @@
 
 struct udp;
 
-enum { UDP_BYTES_MAX = 512, UDP_READS_PER_TURN = 128 };
+enum { UDP_BYTES_MAX = 512, UDP_READS_PER_ITERATION = 128 };
 
 /* A packet that has arrived. Borrowed until the receiver returns. */
 struct udp_arrival {

@@ -27,7 +27,7 @@ static struct rpc_share *share_find(struct lane *lane, const char *name)
     return s;
 }
 
-void share_tidy(struct rpc_share *s)
+void share_free_if_unused(struct rpc_share *s)
 {
     if (s->conns != NULL || s->orphans != NULL || s == s->gate->serving)
         return;
@@ -39,48 +39,48 @@ void share_tidy(struct rpc_share *s)
 
 static void share_leave(struct rpc_conn *c)
 {
-    struct rpc_seat *seat = &c->seat;
-    struct rpc_share *s = seat->share;
+    struct rpc_slot *slot = &c->slot;
+    struct rpc_share *s = slot->share;
 
     if (s == NULL)
         return;
     gate_unqueue(c);
-    DL_DELETE2(s->conns, c, seat.prev, seat.next);
+    DL_DELETE2(s->conns, c, slot.prev, slot.next);
     s->conn_count--;
-    s->kept_count -= seat->kept;
-    s->requests -= seat->requests;
-    s->request_bytes -= seat->request_bytes;
-    s->held_bytes -= seat->held_bytes;
+    s->kept_count -= slot->kept;
+    s->requests -= slot->requests;
+    s->request_bytes -= slot->request_bytes;
+    s->held_bytes -= slot->held_bytes;
     s->lane->conn_count--;
-    s->lane->held_bytes -= seat->held_bytes;
-    seat->requests = 0;
-    seat->request_bytes = seat->held_bytes = 0;
-    seat->share = NULL;
-    share_unpark(s);
-    share_tidy(s);
+    s->lane->held_bytes -= slot->held_bytes;
+    slot->requests = 0;
+    slot->request_bytes = slot->held_bytes = 0;
+    slot->share = NULL;
+    share_resume_reading(s);
+    share_free_if_unused(s);
 }
 
 /* Move `c` to a share. Its requests and buffers count there from its next rpc_gate_account(). */
 static void share_enter(struct rpc_conn *c, enum lane_kind kind, const char *name)
 {
-    struct lane *lane = &c->seat.gate->lanes[kind];
+    struct lane *lane = &c->slot.gate->lanes[kind];
     struct rpc_share *s = share_find(lane, name);
 
-    if (s != NULL && s == c->seat.share)
+    if (s != NULL && s == c->slot.share)
         return;
     share_leave(c);
     if (s == NULL) {
         s = xcalloc(1, sizeof *s);
         s->name = xstrdup(name);
-        s->gate = c->seat.gate;
+        s->gate = c->slot.gate;
         s->lane = lane;
         HASH_ADD_KEYPTR(hh, lane->shares, s->name, strlen(s->name), s);
     }
-    DL_APPEND2(s->conns, c, seat.prev, seat.next);
+    DL_APPEND2(s->conns, c, slot.prev, slot.next);
     s->conn_count++;
-    s->kept_count += c->seat.kept;
+    s->kept_count += c->slot.kept;
     lane->conn_count++;
-    c->seat.share = s;
+    c->slot.share = s;
 }
 
 /* --------------------------------------------------------------- strangers */
@@ -102,14 +102,14 @@ static bool is_from_peer_host(const struct rpc_conn *c)
 
     host_of(c, host);
     for (unsigned i = 0; i < PEER_HOSTS_MAX && host[0] != '\0'; i++)
-        if (strcmp(c->seat.gate->peer_hosts[i], host) == 0)
+        if (strcmp(c->slot.gate->peer_hosts[i], host) == 0)
             return true;
     return false;
 }
 
 /* A host has up to three shares of strangers. So a flood of one kind neither delays nor displaces
  * the connections of another kind. */
-static void stranger_enter(struct rpc_conn *c, enum lane_kind lane, const char *kind)
+static void enter_unauthorized_share(struct rpc_conn *c, enum lane_kind lane, const char *kind)
 {
     char host[HOST_BYTES_MAX], name[2 * HOST_BYTES_MAX];
 
@@ -120,7 +120,7 @@ static void stranger_enter(struct rpc_conn *c, enum lane_kind lane, const char *
 
 static bool claims_to_be_peer(const struct rpc_conn *c)
 {
-    const char *const *method = c->seat.gate->config.peer_methods;
+    const char *const *method = c->slot.gate->config.peer_methods;
     char first[GREETING_BYTES];
     uv_os_fd_t fd = -1;
     ssize_t len;
@@ -137,15 +137,16 @@ static bool claims_to_be_peer(const struct rpc_conn *c)
     return false;
 }
 
-void gate_greet(struct rpc_conn *c)
+void gate_classify_first_bytes(struct rpc_conn *c)
 {
-    if (c->seat.greeted || c->seat.rank != RPC_RANK_STRANGER)
+    if (c->slot.greeted || c->slot.rank != RPC_RANK_STRANGER)
         return;
-    c->seat.greeted = true;
+    c->slot.greeted = true;
     if (claims_to_be_peer(c))
-        stranger_enter(c, is_from_peer_host(c) ? LANE_EXPECTED : LANE_STRANGERS, "peer");
+        enter_unauthorized_share(c, is_from_peer_host(c) ? LANE_EXPECTED : LANE_UNAUTHORIZED,
+                                 "peer");
     else
-        stranger_enter(c, LANE_STRANGERS, "caller");
+        enter_unauthorized_share(c, LANE_UNAUTHORIZED, "caller");
 }
 
 /* ---------------------------------------------------------------- capacity */
@@ -160,9 +161,9 @@ unsigned gate_conn_count(const struct rpc_gate *g)
 }
 
 /* Close the oldest connection of the strangers' share that has most. */
-static void room_make(struct rpc_gate *g)
+static void drop_oldest_unauthorized(struct rpc_gate *g)
 {
-    struct rpc_share *most = g->lanes[LANE_STRANGERS].shares;
+    struct rpc_share *most = g->lanes[LANE_UNAUTHORIZED].shares;
 
     assert(most != NULL); /* The newcomer is in this lane. */
     for (struct rpc_share *s = most; s != NULL; s = s->hh.next)
@@ -175,7 +176,7 @@ static void room_make(struct rpc_gate *g)
              g->config.limits.connections_max);
 }
 
-static bool room_for_client(struct rpc_gate *g, enum rpc_rank rank, const char *name)
+static bool has_slot_for_client(struct rpc_gate *g, enum rpc_rank rank, const char *name)
 {
     unsigned max = g->config.limits.connections_max;
     struct lane *lane = &g->lanes[LANE_CLIENTS];
@@ -190,45 +191,45 @@ void rpc_gate_enter(struct rpc_conn *c, struct rpc_gate *g)
 {
     uv_os_fd_t fd = -1;
 
-    c->seat.gate = g;
-    stranger_enter(c, LANE_STRANGERS, "silent");
+    c->slot.gate = g;
+    enter_unauthorized_share(c, LANE_UNAUTHORIZED, "silent");
     if (!c->local && uv_fileno((uv_handle_t *)c->stream, &fd) == 0)
         socket_limit_unsent(fd, UNSENT_BYTES_MAX, UNACKNOWLEDGED_MS_MAX);
     gate_sweep_start(g);
 }
 
-void rpc_gate_entered(struct rpc_conn *c)
+void rpc_gate_enforce_capacity(struct rpc_conn *c)
 {
-    struct rpc_gate *g = c->seat.gate;
+    struct rpc_gate *g = c->slot.gate;
 
-    if (c->seat.share == NULL)
+    if (c->slot.share == NULL)
         return;
     if (gate_conn_count(g) > g->config.limits.connections_max)
-        room_make(g);
+        drop_oldest_unauthorized(g);
     if (c->local)
-        rpc_gate_judge(c);
+        rpc_gate_update_rank(c);
 }
 
 void rpc_gate_leave(struct rpc_conn *c)
 {
-    if (c->seat.gate != NULL)
-        c->seat.gate->ended_lately++;
+    if (c->slot.gate != NULL)
+        c->slot.gate->ended_lately++;
     share_leave(c);
-    c->seat.gate = NULL;
+    c->slot.gate = NULL;
 }
 
 /* ------------------------------------------------------------------- ranks */
 
-void rpc_gate_judge(struct rpc_conn *c)
+void rpc_gate_update_rank(struct rpc_conn *c)
 {
-    if (c->seat.share != NULL && c->state == RPC_OPEN &&
+    if (c->slot.share != NULL && c->state == RPC_OPEN &&
         (c->tls.phase == RPC_PLAIN || c->tls.phase == RPC_SECURE))
-        c->seat.gate->config.judge(c, c->seat.gate->config.data);
+        c->slot.gate->config.judge(c, c->slot.gate->config.data);
 }
 
-static void peer_pass(struct rpc_conn *c)
+static void exempt_peer(struct rpc_conn *c)
 {
-    struct rpc_gate *g = c->seat.gate;
+    struct rpc_gate *g = c->slot.gate;
     uv_os_fd_t fd = -1;
 
     if (!is_from_peer_host(c))
@@ -242,43 +243,44 @@ static void peer_pass(struct rpc_conn *c)
 
 bool rpc_gate_rank(struct rpc_conn *c, enum rpc_rank rank, const char *share)
 {
-    struct rpc_seat *seat = &c->seat;
+    struct rpc_slot *slot = &c->slot;
     bool is_client = rank == RPC_RANK_CLIENT || rank == RPC_RANK_LOCAL;
 
-    if (seat->share == NULL ||
-        (rank == seat->rank && (!is_client || strcmp(share, seat->share->name) == 0)))
+    if (slot->share == NULL ||
+        (rank == slot->rank && (!is_client || strcmp(share, slot->share->name) == 0)))
         return true;
-    if (is_client && seat->rank == RPC_RANK_STRANGER && !room_for_client(seat->gate, rank, share))
+    if (is_client && slot->rank == RPC_RANK_STRANGER &&
+        !has_slot_for_client(slot->gate, rank, share))
         return false;
-    seat->rank = rank;
-    seat->greeted = true;
-    seat->stranger_ms = 0;
+    slot->rank = rank;
+    slot->greeted = true;
+    slot->stranger_ms = 0;
     if (is_client)
         share_enter(c, LANE_CLIENTS, share);
     else if (rank == RPC_RANK_STRANGER)
-        stranger_enter(c, LANE_STRANGERS, "caller");
+        enter_unauthorized_share(c, LANE_UNAUTHORIZED, "caller");
     else
-        peer_pass(c);
+        exempt_peer(c);
     rpc_turn_schedule(c); /* `c` may have been in the queue of its former share. */
     return true;
 }
 
 bool rpc_gate_keep(struct rpc_conn *c, unsigned share_max)
 {
-    struct rpc_share *s = c->seat.share;
+    struct rpc_share *s = c->slot.share;
 
-    if (s == NULL || c->seat.kept)
+    if (s == NULL || c->slot.kept)
         return true;
     if (s->kept_count >= share_max)
         return false;
     s->kept_count++;
-    c->seat.kept = true;
+    c->slot.kept = true;
     return true;
 }
 
 void rpc_gate_log_dropped(struct rpc_conn *c, const char *topic, const char *reason)
 {
-    c->seat.gate->config.dropped(c, topic, reason, c->seat.gate->config.data);
+    c->slot.gate->config.dropped(c, topic, reason, c->slot.gate->config.data);
 }
 
 /* --------------------------------------------------------------- lifecycle */
@@ -288,7 +290,7 @@ struct rpc_gate *rpc_gate_open(const struct rpc_gate_config *config)
     struct rpc_gate *g = xcalloc(1, sizeof *g);
 
     g->config = *config;
-    gate_turn_init(g);
+    gate_schedule_init(g);
     loop_timer_init(&g->sweep, config->loop, g);
     uv_unref((uv_handle_t *)&g->sweep.handle);
     g->handles_open = 4;
@@ -312,7 +314,7 @@ void rpc_gate_close(struct rpc_gate *g)
 
         next = s->hh.next;
         DL_FOREACH_SAFE(s->orphans, r, after)
-        rpc_gate_release(r); /* The last one frees `s`. */
+        rpc_gate_release_request(r); /* The last one frees `s`. */
     }
     uv_close((uv_handle_t *)&g->idle, on_handle_closed);
     uv_close((uv_handle_t *)&g->check, on_handle_closed);

@@ -5,7 +5,7 @@
 
 enum {
     SMALL_REQUEST_BYTES = 4 << 10,
-    STRANGER_REQUESTS_MAX = 4,
+    UNAUTHORIZED_REQUESTS_MAX = 4,
     /* The memory of a connection and of a TLS session, beside their buffers. */
     CONNECTION_BYTES = 1500,
     SESSION_BYTES = 32 << 10,
@@ -21,24 +21,24 @@ enum {
 
 bool gate_is_backed_up(const struct rpc_conn *c)
 {
-    const struct rpc_share *s = c->seat.share;
+    const struct rpc_share *s = c->slot.share;
 
     return s != NULL && c->writing.len > 0 &&
-           (c->seat.rank == RPC_RANK_STRANGER ||
-            s->held_bytes >= c->seat.gate->config.limits.share_unread_bytes_max);
+           (c->slot.rank == RPC_RANK_STRANGER ||
+            s->held_bytes >= c->slot.gate->config.limits.share_unread_bytes_max);
 }
 
 /* Each reason to stall has an event that queues `c` again: the end of its write, its own next
- * reply, or share_unpark(). */
-bool rpc_gate_stalls(const struct rpc_conn *c)
+ * reply, or share_resume_reading(). */
+bool rpc_gate_is_stalled(const struct rpc_conn *c)
 {
-    const struct rpc_gate_limits *limits = &c->seat.gate->config.limits;
-    struct rpc_share *s = c->seat.share;
+    const struct rpc_gate_limits *limits = &c->slot.gate->config.limits;
+    struct rpc_share *s = c->slot.share;
 
     if (gate_is_backed_up(c))
         return true;
-    if (c->seat.rank == RPC_RANK_STRANGER)
-        return c->in_flight >= STRANGER_REQUESTS_MAX;
+    if (c->slot.rank == RPC_RANK_STRANGER)
+        return c->in_flight >= UNAUTHORIZED_REQUESTS_MAX;
     if (c->in_flight > 0 && s->requests >= limits->share_requests_max)
         return true;
     if (s->request_bytes < limits->share_request_bytes_max ||
@@ -48,19 +48,19 @@ bool rpc_gate_stalls(const struct rpc_conn *c)
     return true;
 }
 
-void share_unpark(struct rpc_share *s)
+void share_resume_reading(struct rpc_share *s)
 {
     if (!s->has_parked || s->request_bytes >= s->gate->config.limits.share_request_bytes_max)
         return;
     s->has_parked = false;
-    for (struct rpc_conn *c = s->conns; c != NULL; c = c->seat.next)
+    for (struct rpc_conn *c = s->conns; c != NULL; c = c->slot.next)
         if (c->in.len > 0 || c->in_flight > 0)
             rpc_gate_queue(c);
 }
 
-void rpc_gate_adopt(struct rpc_conn *c, struct rpc_request *r)
+void rpc_gate_adopt_request(struct rpc_conn *c, struct rpc_request *r)
 {
-    struct rpc_share *s = c->seat.share;
+    struct rpc_share *s = c->slot.share;
 
     if (s == NULL || !share_is_of_clients(s))
         return;
@@ -70,7 +70,7 @@ void rpc_gate_adopt(struct rpc_conn *c, struct rpc_request *r)
     s->request_bytes += r->frame_len;
 }
 
-void rpc_gate_release(struct rpc_request *r)
+void rpc_gate_release_request(struct rpc_request *r)
 {
     struct rpc_share *s = r->share;
 
@@ -80,14 +80,14 @@ void rpc_gate_release(struct rpc_request *r)
     DL_DELETE(s->orphans, r);
     s->requests--;
     s->request_bytes -= r->frame_len;
-    share_unpark(s);
-    share_tidy(s);
+    share_resume_reading(s);
+    share_free_if_unused(s);
 }
 
 size_t rpc_frame_bytes_max(const struct rpc_conn *c)
 {
-    if (c->seat.share != NULL && c->seat.rank == RPC_RANK_STRANGER)
-        return c->seat.gate->config.limits.stranger_frame_bytes_max;
+    if (c->slot.share != NULL && c->slot.rank == RPC_RANK_STRANGER)
+        return c->slot.gate->config.limits.stranger_frame_bytes_max;
     return c->limits.frame_bytes_max;
 }
 
@@ -95,7 +95,7 @@ size_t rpc_frame_bytes_max(const struct rpc_conn *c)
 
 static size_t conn_held_bytes(const struct rpc_conn *c)
 {
-    bool has_session = c->seat.rank == RPC_RANK_STRANGER && c->tls.session != NULL;
+    bool has_session = c->slot.rank == RPC_RANK_STRANGER && c->tls.session != NULL;
 
     return c->in.size + rpc_conn_waiting(c) + (has_session ? SESSION_BYTES : 0);
 }
@@ -105,13 +105,13 @@ static void share_drop_largest(struct rpc_share *s, size_t limit_bytes)
     struct rpc_conn *largest = s->conns;
 
     assert(largest != NULL); /* Only connections hold bytes. */
-    for (struct rpc_conn *c = s->conns; c != NULL; c = c->seat.next)
-        if (c->seat.held_bytes > largest->seat.held_bytes)
+    for (struct rpc_conn *c = s->conns; c != NULL; c = c->slot.next)
+        if (c->slot.held_bytes > largest->slot.held_bytes)
             largest = c;
     rpc_drop(largest, "memory",
              "uses %zu bytes of buffers (%zu unread), and clients of its class exceed their total "
              "limit of %zu",
-             largest->seat.held_bytes, rpc_conn_waiting(largest), limit_bytes);
+             largest->slot.held_bytes, rpc_conn_waiting(largest), limit_bytes);
 }
 
 static struct rpc_share *lane_largest(const struct lane *lane)
@@ -127,9 +127,9 @@ static struct rpc_share *lane_largest(const struct lane *lane)
 
 void rpc_gate_account(struct rpc_conn *c)
 {
-    struct rpc_seat *seat = &c->seat;
-    struct rpc_gate *g = seat->gate;
-    struct rpc_share *s = seat->share;
+    struct rpc_slot *slot = &c->slot;
+    struct rpc_gate *g = slot->gate;
+    struct rpc_share *s = slot->share;
     size_t held_bytes = conn_held_bytes(c), lane_max;
     struct lane *lane;
 
@@ -137,20 +137,20 @@ void rpc_gate_account(struct rpc_conn *c)
         return;
     lane = s->lane;
     /* The differences may be negative: unsigned sums wrap around to the right value. */
-    s->requests += c->in_flight - seat->requests;
-    s->request_bytes += c->request_bytes - seat->request_bytes;
-    s->held_bytes += held_bytes - seat->held_bytes;
-    lane->held_bytes += held_bytes - seat->held_bytes;
-    seat->requests = c->in_flight;
-    seat->request_bytes = c->request_bytes;
-    seat->held_bytes = held_bytes;
+    s->requests += c->in_flight - slot->requests;
+    s->request_bytes += c->request_bytes - slot->request_bytes;
+    s->held_bytes += held_bytes - slot->held_bytes;
+    lane->held_bytes += held_bytes - slot->held_bytes;
+    slot->requests = c->in_flight;
+    slot->request_bytes = c->request_bytes;
+    slot->held_bytes = held_bytes;
     if (lane->held_bytes > g->peak_bytes) /* A peak may fall between two sweeps. */
         g->peak_bytes = lane->held_bytes;
-    share_unpark(s);
+    share_resume_reading(s);
 
     lane_max = share_is_of_clients(s) ? g->config.limits.clients_bytes_max
                                       : g->config.limits.strangers_bytes_max;
-    while (seat->share != NULL && s->held_bytes > g->config.limits.share_bytes_max)
+    while (slot->share != NULL && s->held_bytes > g->config.limits.share_bytes_max)
         share_drop_largest(s, g->config.limits.share_bytes_max);
     while (lane->held_bytes > lane_max)
         share_drop_largest(lane_largest(lane), lane_max);
@@ -158,32 +158,32 @@ void rpc_gate_account(struct rpc_conn *c)
 
 /* ------------------------------------------------------------------- times */
 
-enum overdue { IN_TIME, NO_MESSAGE, NO_RIGHTS, NOT_READING, IDLE };
+enum overdue { IN_TIME, NO_MESSAGE, NOT_AUTHORIZED, NOT_READING, IDLE };
 
 static enum overdue conn_overdue(const struct rpc_conn *c)
 {
-    const struct rpc_seat *seat = &c->seat;
-    const struct rpc_gate_limits *limits = &seat->gate->config.limits;
+    const struct rpc_slot *slot = &c->slot;
+    const struct rpc_gate_limits *limits = &slot->gate->config.limits;
 
     if (c->state != RPC_OPEN)
         return IN_TIME; /* Draining has a deadline of its own. */
-    if (seat->unread_ms > limits->unread_ms)
+    if (slot->unread_ms > limits->unread_ms)
         return NOT_READING;
-    if (seat->message_ms > limits->message_ms)
+    if (slot->message_ms > limits->message_ms)
         return NO_MESSAGE;
     /* A stranger's call that is under way may be the one that gives it permissions. */
-    if (seat->stranger_ms > limits->stranger_ms + (c->in_flight > 0 ? limits->message_ms : 0))
-        return NO_RIGHTS;
-    return seat->idle_ms > limits->idle_ms ? IDLE : IN_TIME;
+    if (slot->stranger_ms > limits->stranger_ms + (c->in_flight > 0 ? limits->message_ms : 0))
+        return NOT_AUTHORIZED;
+    return slot->idle_ms > limits->idle_ms ? IDLE : IN_TIME;
 }
 
-void gate_check_times(struct rpc_conn *c)
+void gate_check_timeouts(struct rpc_conn *c)
 {
-    const struct rpc_gate_limits *limits = &c->seat.gate->config.limits;
+    const struct rpc_gate_limits *limits = &c->slot.gate->config.limits;
 
-    if (conn_overdue(c) == NO_RIGHTS)
-        rpc_gate_judge(c); /* The caller may have got permissions since its last message. */
-    if (c->seat.share == NULL)
+    if (conn_overdue(c) == NOT_AUTHORIZED)
+        rpc_gate_update_rank(c); /* The caller may have got permissions since its last message. */
+    if (c->slot.share == NULL)
         return;
     switch (conn_overdue(c)) {
     case IN_TIME:
@@ -191,7 +191,7 @@ void gate_check_times(struct rpc_conn *c)
     case NO_MESSAGE:
         rpc_drop(c, "silence", "sent no complete message in %u ms", limits->message_ms);
         break;
-    case NO_RIGHTS:
+    case NOT_AUTHORIZED:
         rpc_drop(c, "no rights", "was not authorized within %u ms", limits->stranger_ms);
         break;
     case NOT_READING:
@@ -204,29 +204,31 @@ void gate_check_times(struct rpc_conn *c)
     }
 }
 
-static unsigned aged(unsigned age_ms, bool goes_on, unsigned passed_ms)
+static unsigned next_age_ms(unsigned age_ms, bool goes_on, unsigned passed_ms)
 {
     return goes_on ? age_ms + passed_ms : 0;
 }
 
 /* Ages count sweeps, not the clock: time in which this process stood still is nobody's fault. */
-static void conn_age(struct rpc_conn *c, unsigned ms)
+static void conn_advance_ages(struct rpc_conn *c, unsigned ms)
 {
-    struct rpc_seat *seat = &c->seat;
+    struct rpc_slot *slot = &c->slot;
     size_t unwritten = uv_stream_get_write_queue_size(c->stream);
     bool owes_rest = c->in.len > 0 && !c->has_backlog && !rpc_is_stalled(c);
 
-    seat->unread_ms = aged(seat->unread_ms, unwritten > 0 && unwritten == seat->unwritten, ms);
-    seat->unwritten = unwritten;
-    seat->message_ms = aged(seat->message_ms, !seat->spoke || owes_rest, ms);
-    seat->stranger_ms = aged(seat->stranger_ms, seat->spoke && seat->rank == RPC_RANK_STRANGER, ms);
-    seat->idle_ms = aged(seat->idle_ms, c->in_flight == 0 && !seat->kept, ms);
+    slot->unread_ms =
+        next_age_ms(slot->unread_ms, unwritten > 0 && unwritten == slot->unwritten, ms);
+    slot->unwritten = unwritten;
+    slot->message_ms = next_age_ms(slot->message_ms, !slot->spoke || owes_rest, ms);
+    slot->stranger_ms =
+        next_age_ms(slot->stranger_ms, slot->spoke && slot->rank == RPC_RANK_STRANGER, ms);
+    slot->idle_ms = next_age_ms(slot->idle_ms, c->in_flight == 0 && !slot->kept, ms);
     /* Closing takes time, too, and thousands may be due at once. */
     if (conn_overdue(c) != IN_TIME)
         rpc_gate_queue(c);
 }
 
-static void gate_note_relief(struct rpc_gate *g)
+static void report_freed_memory(struct rpc_gate *g)
 {
     size_t bytes = (size_t)gate_conn_count(g) * CONNECTION_BYTES;
     bool has_shrunk, has_calmed;
@@ -255,11 +257,11 @@ static void on_sweep(void *data)
 
     for (unsigned i = 0; i < LANE_COUNT; i++)
         for (struct rpc_share *s = g->lanes[i].shares; s != NULL; s = s->hh.next)
-            for (struct rpc_conn *c = s->conns; c != NULL; c = c->seat.next)
-                conn_age(c, ms);
+            for (struct rpc_conn *c = s->conns; c != NULL; c = c->slot.next)
+                conn_advance_ages(c, ms);
     if (gate_conn_count(g) == 0 && g->ended_lately == 0)
         loop_timer_stop(&g->sweep);
-    gate_note_relief(g);
+    report_freed_memory(g);
 }
 
 void gate_sweep_start(struct rpc_gate *g)

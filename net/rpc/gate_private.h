@@ -21,7 +21,7 @@ enum { PEER_HOSTS_MAX = 128, HOST_BYTES_MAX = 64 };
 enum lane_kind {
     LANE_EXPECTED, /* Strangers that claim to be peers, from the hosts of peers. */
     LANE_CLIENTS,
-    LANE_STRANGERS,
+    LANE_UNAUTHORIZED,
     LANE_COUNT,
 };
 
@@ -83,13 +83,13 @@ static inline bool share_is_of_clients(const struct rpc_share *s)
 
 unsigned gate_conn_count(const struct rpc_gate *g);
 /* Free `s` if nothing keeps it alive. */
-void share_tidy(struct rpc_share *s);
+void share_free_if_unused(struct rpc_share *s);
 /* Move a stranger that has sent its first bytes to the share that they ask for. */
-void gate_greet(struct rpc_conn *c);
+void gate_classify_first_bytes(struct rpc_conn *c);
 
 /* -------------------------------------------------------- gate_schedule.c */
 
-void gate_turn_init(struct rpc_gate *g);
+void gate_schedule_init(struct rpc_gate *g);
 /* Take `c` out of its share's queue. */
 void gate_unqueue(struct rpc_conn *c);
 
@@ -97,10 +97,10 @@ void gate_unqueue(struct rpc_conn *c);
 
 void gate_sweep_start(struct rpc_gate *g);
 /* Close `c` if it has passed a limit of time. */
-void gate_check_times(struct rpc_conn *c);
+void gate_check_timeouts(struct rpc_conn *c);
 /* Return whether more output must wait until the peer has read. */
 bool gate_is_backed_up(const struct rpc_conn *c);
 /* Let the connections of `s` go on that wait to send a large request, if there is space now. */
-void share_unpark(struct rpc_share *s);
+void share_resume_reading(struct rpc_share *s);
 
 #endif

@@ -21,7 +21,7 @@ enum {
     TURN_NS = RPC_GATE_TURN_US * 1000,
     SHORT_TURN_NS = 200000,
     CONTENDED_NS = 100000000,
-    STRANGERS_PART = 4, /* Of the loop's time: a quarter. */
+    UNAUTHORIZED_PART = 4, /* Of the loop's time: a quarter. */
     /* Credit has an upper limit so that it serves a few handshakes at once and no more. The lower
      * limits forgive time in which this thread did not run. */
     CREDIT_NS_MAX = 10000000,
@@ -45,7 +45,7 @@ static void on_check(uv_check_t *check);
 
 /* ------------------------------------------------------------------ queues */
 
-static void turns_start(struct rpc_gate *g)
+static void start_serving(struct rpc_gate *g)
 {
     uv_idle_start(&g->idle, on_idle);
     uv_check_start(&g->check, on_check);
@@ -53,32 +53,32 @@ static void turns_start(struct rpc_gate *g)
 
 void rpc_gate_queue(struct rpc_conn *c)
 {
-    struct rpc_seat *seat = &c->seat;
-    struct rpc_share *s = seat->share;
+    struct rpc_slot *slot = &c->slot;
+    struct rpc_share *s = slot->share;
 
-    if (seat->queued)
+    if (slot->queued)
         return;
-    seat->queued = true;
+    slot->queued = true;
     s->ready_count++;
     if (s->ready == NULL)
         DL_APPEND(s->lane->ready, s);
     /* Finish the handshakes that were begun. Otherwise all of a crowd would finish last. */
-    if (seat->rank == RPC_RANK_STRANGER && seat->services > 0 && seat->services < FIRST_SERVICES)
-        DL_PREPEND2(s->ready, c, seat.ready_prev, seat.ready_next);
+    if (slot->rank == RPC_RANK_STRANGER && slot->services > 0 && slot->services < FIRST_SERVICES)
+        DL_PREPEND2(s->ready, c, slot.ready_prev, slot.ready_next);
     else
-        DL_APPEND2(s->ready, c, seat.ready_prev, seat.ready_next);
-    turns_start(seat->gate);
+        DL_APPEND2(s->ready, c, slot.ready_prev, slot.ready_next);
+    start_serving(slot->gate);
 }
 
 void gate_unqueue(struct rpc_conn *c)
 {
-    struct rpc_share *s = c->seat.share;
+    struct rpc_share *s = c->slot.share;
 
-    if (!c->seat.queued)
+    if (!c->slot.queued)
         return;
-    c->seat.queued = false;
+    c->slot.queued = false;
     s->ready_count--;
-    DL_DELETE2(s->ready, c, seat.ready_prev, seat.ready_next);
+    DL_DELETE2(s->ready, c, slot.ready_prev, slot.ready_next);
     if (s->ready == NULL)
         DL_DELETE(s->lane->ready, s);
 }
@@ -87,10 +87,10 @@ void rpc_gate_readable(struct rpc_conn *c)
 {
     /* A connection that still waits would end each poll at once. Stop polling it only now: most
      * connections are served before the next poll, and need no system call for that. */
-    if (c->seat.readable)
+    if (c->slot.readable)
         uv_read_stop(c->stream);
-    c->seat.readable = true;
-    gate_greet(c);
+    c->slot.readable = true;
+    gate_classify_first_bytes(c);
     rpc_gate_queue(c);
 }
 
@@ -101,29 +101,29 @@ void rpc_gate_defer(struct rpc_request *r, void (*work)(void *data), void *data)
     struct rpc_conn *c = r->conn;
     struct rpc_work *w;
 
-    if (c == NULL || c->seat.share == NULL) {
+    if (c == NULL || c->slot.share == NULL) {
         work(data);
         return;
     }
     w = xmalloc(sizeof *w);
     *w = (struct rpc_work){.run = work, .data = data};
-    DL_APPEND(c->seat.works, w);
+    DL_APPEND(c->slot.works, w);
     rpc_gate_queue(c);
 }
 
 static void work_run_first(struct rpc_conn *c)
 {
-    struct rpc_work *first = c->seat.works;
+    struct rpc_work *first = c->slot.works;
     struct rpc_work w = *first;
 
-    DL_DELETE(c->seat.works, first);
+    DL_DELETE(c->slot.works, first);
     free(first);
     w.run(w.data);
 }
 
-void rpc_gate_finish_works(struct rpc_conn *c)
+void rpc_gate_finish_deferred_work(struct rpc_conn *c)
 {
-    while (c->seat.works != NULL)
+    while (c->slot.works != NULL)
         work_run_first(c);
 }
 
@@ -131,14 +131,14 @@ void rpc_gate_finish_works(struct rpc_conn *c)
 
 bool rpc_gate_has_time(const struct rpc_conn *c)
 {
-    const struct rpc_gate *g = c->seat.gate;
+    const struct rpc_gate *g = c->slot.gate;
 
-    return c->seat.share == NULL || (c->seat.share == g->serving && uv_hrtime() < g->slice_end_ns);
+    return c->slot.share == NULL || (c->slot.share == g->serving && uv_hrtime() < g->slice_end_ns);
 }
 
 /* Return whether a client has given up while it waited for its handshake. Shaking hands with such
  * clients would let all later ones wait too long, too. */
-static bool has_given_up(const struct rpc_conn *c)
+static bool has_left_before_handshake(const struct rpc_conn *c)
 {
     struct pollfd p = {.fd = -1, .events = POLLRDHUP};
     uint8_t first = 0;
@@ -151,8 +151,8 @@ static bool has_given_up(const struct rpc_conn *c)
 
 static void conn_read(struct rpc_conn *c)
 {
-    c->seat.readable = false;
-    if (has_given_up(c))
+    c->slot.readable = false;
+    if (has_left_before_handshake(c))
         rpc_end(c, ERROR_CONNECTION_ABORTED);
     else
         rpc_read_now(c);
@@ -161,30 +161,30 @@ static void conn_read(struct rpc_conn *c)
 /* Do some work for `c`. Each step does something even if the time is over, so `c` never starves. */
 static void conn_serve(struct rpc_conn *c)
 {
-    struct rpc_seat *seat = &c->seat;
+    struct rpc_slot *slot = &c->slot;
 
-    seat->services += seat->readable && seat->services < FIRST_SERVICES;
-    gate_check_times(c);
-    for (bool go = true; go && seat->works != NULL && !gate_is_backed_up(c);
+    slot->services += slot->readable && slot->services < FIRST_SERVICES;
+    gate_check_timeouts(c);
+    for (bool go = true; go && slot->works != NULL && !gate_is_backed_up(c);
          go = rpc_gate_has_time(c))
         work_run_first(c);
-    if (seat->readable && (c->state == RPC_DRAINING ||
+    if (slot->readable && (c->state == RPC_DRAINING ||
                            (c->state == RPC_OPEN && !c->has_backlog && !rpc_is_stalled(c))))
         conn_read(c);
     else if (c->state == RPC_OPEN)
         rpc_dispatch(c);
-    if (seat->share == NULL)
+    if (slot->share == NULL)
         return; /* `c` has closed, or is a peer's and has turns of its own. */
     gate_unqueue(c);
     rpc_write_out(c);
     rpc_gate_account(c);
-    if (seat->share == NULL)
+    if (slot->share == NULL)
         return;
     if (c->state == RPC_DRAINING)
         rpc_read_start(c);
-    if (seat->share != NULL &&
-        ((seat->works != NULL && !gate_is_backed_up(c)) ||
-         (c->state == RPC_OPEN && (c->has_backlog || seat->readable) && !rpc_is_stalled(c))))
+    if (slot->share != NULL &&
+        ((slot->works != NULL && !gate_is_backed_up(c)) ||
+         (c->state == RPC_OPEN && (c->has_backlog || slot->readable) && !rpc_is_stalled(c))))
         rpc_gate_queue(c);
     else if (c->state == RPC_OPEN && !rpc_is_stalled(c))
         rpc_read_start(c); /* The write may have ended a stall. */
@@ -192,7 +192,7 @@ static void conn_serve(struct rpc_conn *c)
 
 /* ------------------------------------------------------------------- lanes */
 
-static bool share_rests(const struct rpc_share *s, uint64_t now_ns)
+static bool share_is_throttled(const struct rpc_share *s, uint64_t now_ns)
 {
     const struct rpc_gate *g = s->gate;
 
@@ -203,7 +203,7 @@ static bool share_rests(const struct rpc_share *s, uint64_t now_ns)
 static bool lane_is_ready(const struct lane *lane, uint64_t now_ns)
 {
     for (const struct rpc_share *s = lane->ready; s != NULL; s = s->next)
-        if (!share_rests(s, now_ns))
+        if (!share_is_throttled(s, now_ns))
             return true;
     return false;
 }
@@ -213,7 +213,7 @@ static struct rpc_share *lane_next(struct lane *lane, uint64_t now_ns)
 {
     struct rpc_share *s;
 
-    while ((s = lane->ready)->debt_ns > 0 || share_rests(s, now_ns)) {
+    while ((s = lane->ready)->debt_ns > 0 || share_is_throttled(s, now_ns)) {
         if (s->debt_ns > 0)
             s->debt_ns -= SLICE_NS;
         DL_DELETE(lane->ready, s);
@@ -222,7 +222,7 @@ static struct rpc_share *lane_next(struct lane *lane, uint64_t now_ns)
     return s;
 }
 
-static void client_note(struct rpc_gate *g, const struct rpc_share *s, uint64_t now_ns)
+static void note_client_served(struct rpc_gate *g, const struct rpc_share *s, uint64_t now_ns)
 {
     if (s != g->last_client) {
         g->last_client = s;
@@ -242,7 +242,7 @@ static uint64_t lane_serve_one(struct rpc_gate *g, struct lane *lane, uint64_t n
     uint64_t end_ns;
 
     if (share_is_of_clients(s))
-        client_note(g, s, now_ns);
+        note_client_served(g, s, now_ns);
     gate_unqueue(c);
     g->serving = s;
     g->slice_end_ns = now_ns + SLICE_NS;
@@ -252,7 +252,7 @@ static uint64_t lane_serve_one(struct rpc_gate *g, struct lane *lane, uint64_t n
     s->debt_ns += (int64_t)(end_ns - now_ns);
     if (s->debt_ns > DEBT_NS_MAX)
         s->debt_ns = DEBT_NS_MAX;
-    share_tidy(s);
+    share_free_if_unused(s);
     return end_ns;
 }
 
@@ -267,7 +267,7 @@ static uint64_t clients_serve(struct rpc_gate *g, uint64_t begin_ns)
     return now_ns;
 }
 
-static uint64_t strangers_serve(struct rpc_gate *g, struct lane *lane, uint64_t begin_ns)
+static uint64_t unauthorized_serve(struct rpc_gate *g, struct lane *lane, uint64_t begin_ns)
 {
     uint64_t now_ns = begin_ns;
 
@@ -279,51 +279,51 @@ static uint64_t strangers_serve(struct rpc_gate *g, struct lane *lane, uint64_t 
     return now_ns;
 }
 
-static void lane_credit(struct lane *lane, uint64_t passed_ns)
+static void lane_add_credit(struct lane *lane, uint64_t passed_ns)
 {
-    lane->credit_ns += (int64_t)(passed_ns / STRANGERS_PART);
+    lane->credit_ns += (int64_t)(passed_ns / UNAUTHORIZED_PART);
     if (lane->credit_ns > CREDIT_NS_MAX)
         lane->credit_ns = CREDIT_NS_MAX;
 }
 
 static void on_pause_over(uv_timer_t *timer)
 {
-    turns_start(timer->data);
+    start_serving(timer->data);
 }
 
-static void gate_turn(struct rpc_gate *g)
+static void gate_serve(struct rpc_gate *g)
 {
-    struct lane *expected = &g->lanes[LANE_EXPECTED], *strangers = &g->lanes[LANE_STRANGERS];
+    struct lane *expected = &g->lanes[LANE_EXPECTED], *unauthorized = &g->lanes[LANE_UNAUTHORIZED];
     const struct lane *clients = &g->lanes[LANE_CLIENTS];
     uint64_t now_ns = uv_hrtime();
 
-    lane_credit(expected, now_ns - g->credited_ns);
-    lane_credit(strangers, now_ns - g->credited_ns);
+    lane_add_credit(expected, now_ns - g->credited_ns);
+    lane_add_credit(unauthorized, now_ns - g->credited_ns);
     g->credited_ns = now_ns;
-    now_ns = strangers_serve(g, expected, now_ns);
+    now_ns = unauthorized_serve(g, expected, now_ns);
     now_ns = clients_serve(g, now_ns);
-    now_ns = strangers_serve(g, strangers, now_ns);
+    now_ns = unauthorized_serve(g, unauthorized, now_ns);
     if (g->closing || lane_is_ready(clients, now_ns) ||
         (lane_is_ready(expected, now_ns) && expected->credit_ns > 0) ||
-        (lane_is_ready(strangers, now_ns) && strangers->credit_ns > 0))
+        (lane_is_ready(unauthorized, now_ns) && unauthorized->credit_ns > 0))
         return;
     uv_idle_stop(&g->idle);
     uv_check_stop(&g->check);
-    if (expected->ready != NULL || clients->ready != NULL || strangers->ready != NULL)
+    if (expected->ready != NULL || clients->ready != NULL || unauthorized->ready != NULL)
         uv_timer_start(&g->pause, on_pause_over, 1, 0);
 }
 
 static void on_idle(uv_idle_t *idle)
 {
-    gate_turn(idle->data);
+    gate_serve(idle->data);
 }
 
 static void on_check(uv_check_t *check)
 {
-    gate_turn(check->data);
+    gate_serve(check->data);
 }
 
-void gate_turn_init(struct rpc_gate *g)
+void gate_schedule_init(struct rpc_gate *g)
 {
     uv_idle_init(g->config.loop, &g->idle);
     uv_check_init(g->config.loop, &g->check);

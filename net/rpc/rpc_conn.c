@@ -56,7 +56,7 @@ static void conn_finish(struct rpc_conn *c)
 {
     uv_stream_t *stream = c->stream;
 
-    rpc_gate_finish_works(c);
+    rpc_gate_finish_deferred_work(c);
     rpc_calls_abort(c);
     if (c->state == RPC_ENDED) {
         free(stream);
@@ -109,7 +109,7 @@ __attribute__((format(printf, 3, 0))) static void conn_drop(struct rpc_conn *c, 
     if (c->state == RPC_ENDED || c->state == RPC_DETACHED)
         return;
     vsnprintf(reason, sizeof reason, format, args);
-    if (c->seat.gate != NULL)
+    if (c->slot.gate != NULL)
         rpc_gate_log_dropped(c, topic, reason);
     else
         log_warn("net", "%s: %s; connection closed", c->peer, reason);

@@ -69,7 +69,7 @@ struct rpc_tls {
 };
 
 /* A connection's place in a gate. */
-struct rpc_seat {
+struct rpc_slot {
     struct rpc_gate *gate;   /* NULL: none, or the connection has ended. */
     struct rpc_share *share; /* NULL if `gate` is, and for a peer. */
     enum rpc_rank rank;
@@ -109,7 +109,7 @@ struct rpc_conn {
     unsigned gid_count;
     bool local;
     struct rpc_tls tls;
-    struct rpc_seat seat;
+    struct rpc_slot slot;
 
     struct rpc_server *server; /* NULL if dialled, ended or detached. */
     struct rpc_conn *prev, *next;
@@ -178,7 +178,7 @@ bool rpc_is_stalled(const struct rpc_conn *c);
  * no more output. */
 struct bytes *rpc_out(struct rpc_conn *c);
 void rpc_out_queued(struct rpc_conn *c);
-/* Have memory_slot_end() of rpc_write.c run in this turn of the loop, before the loop blocks. */
+/* Have on_iteration_end() of rpc_write.c run in this turn of the loop, before the loop blocks. */
 void rpc_turn_schedule(struct rpc_conn *c);
 void rpc_turn_init(struct rpc_conn *c);
 /* Give the queued output to the kernel, or its next piece. */
@@ -188,15 +188,15 @@ void rpc_write_out(struct rpc_conn *c);
 
 /* A server calls the first before its `accepted` callback, and the second after it. */
 void rpc_gate_enter(struct rpc_conn *c, struct rpc_gate *g);
-void rpc_gate_entered(struct rpc_conn *c);
+void rpc_gate_enforce_capacity(struct rpc_conn *c);
 void rpc_gate_leave(struct rpc_conn *c);
 /* Let a request count in its share until it is answered, although its connection ends. Otherwise a
  * caller could leave any number of requests behind. */
-void rpc_gate_adopt(struct rpc_conn *c, struct rpc_request *r);
-void rpc_gate_release(struct rpc_request *r);
-void rpc_gate_finish_works(struct rpc_conn *c);
+void rpc_gate_adopt_request(struct rpc_conn *c, struct rpc_request *r);
+void rpc_gate_release_request(struct rpc_request *r);
+void rpc_gate_finish_deferred_work(struct rpc_conn *c);
 /* Calls that also take a connection without a share. */
-void rpc_gate_judge(struct rpc_conn *c);
+void rpc_gate_update_rank(struct rpc_conn *c);
 bool rpc_gate_has_time(const struct rpc_conn *c);
 size_t rpc_frame_bytes_max(const struct rpc_conn *c);
 /* Bring the share's sums up to date. May end any connection of the gate. */
@@ -204,7 +204,7 @@ void rpc_gate_account(struct rpc_conn *c);
 /* Calls that need a share. */
 void rpc_gate_readable(struct rpc_conn *c);
 void rpc_gate_queue(struct rpc_conn *c);
-bool rpc_gate_stalls(const struct rpc_conn *c);
+bool rpc_gate_is_stalled(const struct rpc_conn *c);
 void rpc_gate_log_dropped(struct rpc_conn *c, const char *topic, const char *reason);
 
 /* -------------------------------------------------------------- tls.c */
@@ -217,9 +217,9 @@ void rpc_tls_begin(struct rpc_conn *c, struct tls_key *key,
 /* Take `len` bytes that were read to the end of `c->in`, and leave there what they mean. */
 void rpc_tls_received(struct rpc_conn *c, size_t len);
 /* Encrypt a piece of `c->out` into `c->tls.wire`. */
-void rpc_tls_seal(struct rpc_conn *c);
+void rpc_tls_encrypt(struct rpc_conn *c);
 /* Return whether this side has begun a handshake, and the peer has not sent a byte. */
-bool rpc_tls_is_unheard(const struct rpc_conn *c);
+bool rpc_tls_has_no_reply(const struct rpc_conn *c);
 void rpc_tls_release(struct rpc_conn *c);
 
 /* ------------------------------------------------------------- rpc_call.c */

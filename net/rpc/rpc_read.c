@@ -19,7 +19,8 @@ static void read_ended(struct rpc_conn *c, int rc);
 
 bool rpc_is_stalled(const struct rpc_conn *c)
 {
-    return c->in_flight >= c->limits.in_flight_max || (c->seat.share != NULL && rpc_gate_stalls(c));
+    return c->in_flight >= c->limits.in_flight_max ||
+           (c->slot.share != NULL && rpc_gate_is_stalled(c));
 }
 
 /* --------------------------------------------------------------- messages */
@@ -91,9 +92,9 @@ static void frame_dispatch(struct rpc_conn *c, const uint8_t *frame, size_t len)
         rpc_fault(c, "sent an invalid message: %s", wrong);
     else if (c->state == RPC_OPEN)
         c->deadline_ms = 0; /* The peer has sent a valid message in time. */
-    c->seat.spoke = true;
-    c->seat.message_ms = c->seat.idle_ms = 0;
-    rpc_gate_judge(c);
+    c->slot.spoke = true;
+    c->slot.message_ms = c->slot.idle_ms = 0;
+    rpc_gate_update_rank(c);
     rpc_gate_account(c);
 }
 
@@ -104,7 +105,7 @@ static size_t frame_take(struct rpc_conn *c, const uint8_t *data, size_t len)
     enum msgpack_scan_result result = msgpack_scan(&c->scan, data, len, rpc_frame_bytes_max(c));
     size_t frame_len;
 
-    if (c->seat.share != NULL && c->scan.values > CALLER_VALUES_MAX) {
+    if (c->slot.share != NULL && c->scan.values > CALLER_VALUES_MAX) {
         rpc_fault(c, "sent a message of more than %d values", CALLER_VALUES_MAX);
         return 0;
     }
@@ -131,7 +132,7 @@ void rpc_dispatch(struct rpc_conn *c)
 
     assert(!c->dispatching);
     c->dispatching = true;
-    rpc_gate_judge(c);
+    rpc_gate_update_rank(c);
     while (c->state == RPC_OPEN && start < c->in.len && taken > 0 && !rpc_is_stalled(c) &&
            (start == 0 || rpc_gate_has_time(c))) {
         taken = frame_take(c, c->in.data + start, c->in.len - start);
@@ -175,14 +176,14 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
     struct rpc_conn *c = handle->data;
 
     (void)suggested;
-    *buf = c->seat.share != NULL ? uv_buf_init(NULL, 0) : read_room(c);
+    *buf = c->slot.share != NULL ? uv_buf_init(NULL, 0) : read_room(c);
 }
 
 static void read_ended(struct rpc_conn *c, int rc)
 {
     if (c->state == RPC_DRAINING)
         rpc_end(c, ERROR_OPERATION_ABORTED);
-    else if (rpc_tls_is_unheard(c))
+    else if (rpc_tls_has_no_reply(c))
         rpc_end(c, ERROR_NOT_SUPPORTED); /* A server without TLS takes a handshake for garbage. */
     else if (c->in.len > 0)
         rpc_fault(c, "disconnected in the middle of a message (%s)", uv_err_name(rc));
@@ -209,7 +210,7 @@ static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf)
     struct rpc_conn *c = stream->data;
 
     (void)buf;
-    if (nread == UV_ENOBUFS && c->seat.share != NULL)
+    if (nread == UV_ENOBUFS && c->slot.share != NULL)
         rpc_gate_readable(c);
     else
         read_done(c, nread);

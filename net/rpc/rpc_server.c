@@ -92,7 +92,7 @@ static void conn_accepted(struct rpc_server *s, int fd)
     }
     if (s->accepted != NULL)
         s->accepted(c, s->data);
-    rpc_gate_entered(c);
+    rpc_gate_enforce_capacity(c);
 }
 
 /* True if an error of accept() concerns only the connection that it was about to return (accept(2)

@@ -18,12 +18,12 @@ static void on_written(uv_write_t *write, int status)
     struct rpc_conn *c = write->data;
 
     bytes_release(&c->writing);
-    c->seat.unread_ms = 0;
+    c->slot.unread_ms = 0;
     if (c->state == RPC_ENDED)
         return;
     if (status != 0)
         rpc_end(c, rpc_error_from_uv(status));
-    else if (c->seat.share != NULL)
+    else if (c->slot.share != NULL)
         rpc_gate_queue(c);
     else
         rpc_write_out(c);
@@ -73,7 +73,7 @@ void rpc_write_out(struct rpc_conn *c)
 {
     if (c->writing.len > 0)
         return;
-    rpc_tls_seal(c);
+    rpc_tls_encrypt(c);
     if (c->state == RPC_ENDED || !out_write(c, c->tls.phase == RPC_PLAIN ? &c->out : &c->tls.wire))
         return;
     if (c->out.len > 0) {
@@ -92,9 +92,9 @@ void rpc_flush(struct rpc_conn *c)
         rpc_write_out(c);
 }
 
-static void memory_slot_end(struct rpc_conn *c)
+static void on_iteration_end(struct rpc_conn *c)
 {
-    rpc_gate_finish_works(c); /* Left from the time before `c` was a peer's. */
+    rpc_gate_finish_deferred_work(c); /* Left from the time before `c` was a peer's. */
     /* A reply may have made room for requests that wait in the buffer. */
     if (c->state == RPC_OPEN && !rpc_is_stalled(c))
         rpc_dispatch(c);
@@ -108,12 +108,12 @@ static void memory_slot_end(struct rpc_conn *c)
 
 static void on_idle(uv_idle_t *idle)
 {
-    memory_slot_end(idle->data);
+    on_iteration_end(idle->data);
 }
 
 static void on_check(uv_check_t *check)
 {
-    memory_slot_end(check->data);
+    on_iteration_end(check->data);
 }
 
 void rpc_turn_init(struct rpc_conn *c)
@@ -126,7 +126,7 @@ void rpc_turn_init(struct rpc_conn *c)
 
 void rpc_turn_schedule(struct rpc_conn *c)
 {
-    if (c->seat.share != NULL) {
+    if (c->slot.share != NULL) {
         rpc_gate_queue(c);
         return;
     }

@@ -19,7 +19,7 @@ static void tls_open(struct rpc_conn *c, struct tls_key *key, enum tls_side side
     c->tls.phase = RPC_SHAKING;
 }
 
-static void offer_drop(struct rpc_conn *c)
+static void drop_offered_key(struct rpc_conn *c)
 {
     if (c->tls.offer != NULL)
         c->tls.engine->key_drop(c->tls.offer);
@@ -28,13 +28,13 @@ static void offer_drop(struct rpc_conn *c)
 
 void rpc_tls_release(struct rpc_conn *c)
 {
-    offer_drop(c);
+    drop_offered_key(c);
     if (c->tls.session != NULL)
         c->tls.engine->close(c->tls.session);
     bytes_release(&c->tls.wire);
 }
 
-static void shake_failed(struct rpc_conn *c, enum tls_result result)
+static void on_handshake_failed(struct rpc_conn *c, enum tls_result result)
 {
     uv_buf_t alert = {.base = (char *)c->tls.wire.data, .len = c->tls.wire.len};
 
@@ -57,12 +57,12 @@ static void tls_decrypt(struct rpc_conn *c)
         rpc_out_queued(c);
 }
 
-static void tls_shake(struct rpc_conn *c)
+static void continue_handshake(struct rpc_conn *c)
 {
     enum tls_result result = c->tls.engine->shake(c->tls.session, &c->tls.wire);
 
     if (result != TLS_OK && result != TLS_MORE) {
-        shake_failed(c, result);
+        on_handshake_failed(c, result);
         return;
     }
     rpc_turn_schedule(c);
@@ -82,7 +82,7 @@ void rpc_tls_begin(struct rpc_conn *c, struct tls_key *key,
         return;
     c->tls.shaken = shaken;
     tls_open(c, key, TLS_PEER);
-    tls_shake(c);
+    continue_handshake(c);
 }
 
 void rpc_tls_received(struct rpc_conn *c, size_t len)
@@ -93,7 +93,7 @@ void rpc_tls_received(struct rpc_conn *c, size_t len)
         c->tls.phase = RPC_PLAIN;
         if (data[0] == TLS_FIRST_BYTE)
             tls_open(c, c->tls.offer, TLS_SERVER);
-        offer_drop(c);
+        drop_offered_key(c);
         rpc_turn_schedule(c); /* Output may have waited for this. */
     }
     if (c->tls.phase == RPC_PLAIN) {
@@ -102,12 +102,12 @@ void rpc_tls_received(struct rpc_conn *c, size_t len)
     }
     c->tls.engine->feed(c->tls.session, data, len);
     if (c->tls.phase == RPC_SHAKING)
-        tls_shake(c);
+        continue_handshake(c);
     else
         tls_decrypt(c);
 }
 
-void rpc_tls_seal(struct rpc_conn *c)
+void rpc_tls_encrypt(struct rpc_conn *c)
 {
     struct rpc_tls *t = &c->tls;
     size_t len = c->out.len - t->sealed;
@@ -132,7 +132,7 @@ void rpc_tls_seal(struct rpc_conn *c)
     }
 }
 
-bool rpc_tls_is_unheard(const struct rpc_conn *c)
+bool rpc_tls_has_no_reply(const struct rpc_conn *c)
 {
     return c->tls.session != NULL && !c->tls.engine->has_heard(c->tls.session);
 }

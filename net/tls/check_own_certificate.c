@@ -31,14 +31,14 @@ char *tls_own_subject(const struct tls_key *k)
 
 char *tls_own_fault(const struct tls_key *k)
 {
-    static const enum tls_side judges[] = {TLS_SERVER, TLS_CLIENT};
+    static const enum tls_side sides[] = {TLS_SERVER, TLS_CLIENT};
     struct tls_chain chain = chain_of(k);
     char *distrust = NULL;
 
     for (unsigned i = 0; i < 2 && k->authority != NULL && distrust == NULL; i++) {
         char *subject = NULL;
 
-        tls_chain_check(&chain, k->authority, judges[i], &subject, &distrust);
+        tls_chain_check(&chain, k->authority, sides[i], &subject, &distrust);
         free(subject);
     }
     return distrust;

@@ -10,7 +10,7 @@
 enum {
     FIRST_BYTE_OF_ALERT = 0x15,
     HANDSHAKE_BYTES_MAX = 32 << 10,
-    PLAIN_ROOM_MIN = 256,
+    PLAIN_SPACE_MIN = 256,
 };
 
 static const char binding_label[] = "EXPORTER-Channel-Binding"; /* RFC 9266. */
@@ -154,7 +154,7 @@ static enum tls_result session_fail(struct tls_session *s, int rc)
 }
 
 /* Fill `s->peer` at the end of the handshake. */
-static enum tls_result session_prove(struct tls_session *s)
+static enum tls_result session_record_peer(struct tls_session *s)
 {
     int rc = gnutls_prf_rfc5705(s->gnutls, sizeof binding_label - 1, binding_label, 0, "",
                                 sizeof s->peer.binding, (char *)s->peer.binding);
@@ -173,7 +173,7 @@ static enum tls_result session_prove(struct tls_session *s)
     return TLS_OK;
 }
 
-static enum tls_result session_shake(struct tls_session *s, struct bytes *wire)
+static enum tls_result session_handshake(struct tls_session *s, struct bytes *wire)
 {
     int rc;
 
@@ -190,7 +190,7 @@ static enum tls_result session_shake(struct tls_session *s, struct bytes *wire)
     if (rc == GNUTLS_E_AGAIN)
         return TLS_MORE;
     if (rc == 0)
-        return session_prove(s);
+        return session_record_peer(s);
     session_fail(s, rc);
     gnutls_alert_send_appropriate(s->gnutls, rc);
     return TLS_FAILED;
@@ -201,8 +201,8 @@ static enum tls_result session_read(struct tls_session *s, struct bytes *plain, 
     assert(s->shaken);
     s->wire = wire;
     while (s->fed.len > 0 || gnutls_record_check_pending(s->gnutls) > 0) {
-        uint8_t *room = bytes_reserve(plain, PLAIN_ROOM_MIN);
-        ssize_t n = gnutls_record_recv(s->gnutls, room, plain->size - plain->len);
+        uint8_t *space = bytes_reserve(plain, PLAIN_SPACE_MIN);
+        ssize_t n = gnutls_record_recv(s->gnutls, space, plain->size - plain->len);
 
         if (n > 0) {
             plain->len += (size_t)n;
@@ -235,7 +235,7 @@ static void session_finish(struct tls_session *s, struct bytes *wire)
     gnutls_bye(s->gnutls, GNUTLS_SHUT_WR);
 }
 
-static bool session_has_heard(const struct tls_session *s)
+static bool session_has_received(const struct tls_session *s)
 {
     return s->heard;
 }
@@ -245,7 +245,7 @@ static const struct tls_peer *session_peer(const struct tls_session *s)
     return s->shaken ? &s->peer : NULL;
 }
 
-static const char *session_why(const struct tls_session *s)
+static const char *session_error(const struct tls_session *s)
 {
     return s->why;
 }
@@ -256,11 +256,11 @@ const struct tls_engine tls_gnutls_engine = {
     .open = session_open,
     .close = session_close,
     .feed = session_feed,
-    .shake = session_shake,
+    .shake = session_handshake,
     .read = session_read,
     .write = session_write,
     .finish = session_finish,
-    .has_heard = session_has_heard,
+    .has_heard = session_has_received,
     .peer = session_peer,
-    .why = session_why,
+    .why = session_error,
 };

@@ -62,7 +62,7 @@ struct direct {
 
 void direct_start(struct pulse *p);
 /* Ask the voters to renew the lease of `incarnation`, which may be 0. */
-void direct_ask(struct pulse *p, uint64_t incarnation, uint64_t now);
+void direct_request_renewal(struct pulse *p, uint64_t incarnation, uint64_t now);
 /* Return whether this node must renew its lease through the log. */
 bool direct_needs_log(const struct pulse *p, uint64_t now);
 /* Return whether a majority of the voters has lately replied to this node. */
@@ -73,7 +73,7 @@ bool direct_has_contact(const struct pulse *p, uint64_t now);
 bool direct_is_voter(const struct pulse *p, uint32_t id);
 struct voter_set direct_newest_voters(const struct pulse *p);
 /* Update `voters`, and return whether it has the newest configuration of this node's log. */
-bool direct_follow_voters(struct pulse *p);
+bool direct_update_voters(struct pulse *p);
 struct direct_answer direct_grant(struct pulse *p, uint32_t from, const struct direct_request *r);
 void direct_on_request(const struct datagram *message, void *data);
 /* Fill in `r->silent_ms`. Returns false unless that suspicion is in force in this replica. */
@@ -84,7 +84,8 @@ void direct_on_inquiry(const struct datagram *message, void *data);
 
 /* Get a time after which the suspected node `n` has sent no request that a majority grants. Returns
  * false if too few voters have reported, and asks them. */
-bool direct_last_grant(struct pulse *p, const struct node *n, struct member *m, uint64_t *ret_ms);
+bool direct_last_grant_time(struct pulse *p, const struct node *n, struct member *m,
+                            uint64_t *ret_ms);
 void direct_on_report(const struct datagram *message, void *data);
 
 #endif

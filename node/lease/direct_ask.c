@@ -17,13 +17,13 @@ enum {
 
 static unsigned retry_ms(const struct pulse *p)
 {
-    unsigned ms = lease_length_pulse_ms(p) / RETRIES_A_PULSE;
+    unsigned ms = lease_length_pulse_ms(p) / RETRIES_PER_PULSE;
 
     return ms < RETRY_MS_MIN ? RETRY_MS_MIN : ms;
 }
 
 /* A gap is longer than any round trip with which Raft works, unless leases would expire in it. */
-static uint64_t gap_ms(const struct pulse *p)
+static uint64_t contact_timeout_ms(const struct pulse *p)
 {
     uint64_t period_ms = lease_length_pulse_ms(p), half_ms = pulse_lease_ms(p) / 2;
     uint64_t election_ms = p->config.config->timing.election_ms;
@@ -33,10 +33,11 @@ static uint64_t gap_ms(const struct pulse *p)
 
 bool direct_has_contact(const struct pulse *p, uint64_t now)
 {
-    return p->direct.contact.last_ms != 0 && now - p->direct.contact.last_ms <= gap_ms(p);
+    return p->direct.contact.last_ms != 0 &&
+           now - p->direct.contact.last_ms <= contact_timeout_ms(p);
 }
 
-static uint64_t passed_ms(uint64_t since_ms, uint64_t now)
+static uint64_t elapsed_ms(uint64_t since_ms, uint64_t now)
 {
     return since_ms != 0 && since_ms < now ? now - since_ms : 0;
 }
@@ -45,12 +46,12 @@ static uint64_t passed_ms(uint64_t since_ms, uint64_t now)
  * overdue, unless they reach it through the log. */
 static uint64_t overdue_ms(const struct pulse *p, uint64_t now)
 {
-    uint64_t lease_ms = passed_ms(p->direct.unleased_ms, now);
+    uint64_t lease_ms = elapsed_ms(p->direct.unleased_ms, now);
 
     if (p->owing_ms == 0 || p->phase != PULSE_MEMBER ||
         cluster_level(pulse_state(p)) > DIRECT_LEASE_LEVEL)
         return lease_ms;
-    uint64_t report_ms = passed_ms(p->owing_ms + hearing_patience_ms(pulse_lease_ms(p)), now);
+    uint64_t report_ms = elapsed_ms(p->owing_ms + lag_limit_ms(pulse_lease_ms(p)), now);
 
     return lease_ms > report_ms ? lease_ms : report_ms;
 }
@@ -59,7 +60,7 @@ bool direct_needs_log(const struct pulse *p, uint64_t now)
 {
     uint64_t late_ms = lease_length_pulse_ms(p) * 3 / 4;
 
-    return p->phase != PULSE_MEMBER || passed_ms(p->owing_ms, now) > late_ms ||
+    return p->phase != PULSE_MEMBER || elapsed_ms(p->owing_ms, now) > late_ms ||
            !node_may_renew_directly(pulse_state(p), p->self, p->incarnation) ||
            (p->direct.ungranted_ms != 0 && now - p->direct.ungranted_ms >= late_ms);
 }
@@ -81,12 +82,12 @@ static void count_grant(struct pulse *p, uint32_t voter, const struct direct_ans
     struct direct *d = &p->direct;
 
     if (lease_ms == 0 || lease_ms > TIMING_MS_MAX || a->incarnation == 0 ||
-        a->incarnation != d->incarnation || a->incarnation != pulse_life(p))
+        a->incarnation != d->incarnation || a->incarnation != pulse_own_incarnation(p))
         return;
     if (a->change.from != 0)
         d->change_ms = clock_boot_ms();
     d->saw_other |= a->configuration != direct_newest_voters(p).id;
-    uint64_t sent_ms = grants_note(&d->grants, voter, a);
+    uint64_t sent_ms = grants_add(&d->grants, voter, a);
     if (sent_ms == 0)
         return;
     INVARIANT(sent_ms >= p->started_ms); /* Only requests of this process count. */
@@ -95,7 +96,7 @@ static void count_grant(struct pulse *p, uint32_t voter, const struct direct_ans
     pulse_extend_lease(p, sent_ms, (uint32_t)lease_ms);
 }
 
-static void take_answer(struct pulse *p, uint32_t voter, const struct direct_answer *a)
+static void handle_answer(struct pulse *p, uint32_t voter, const struct direct_answer *a)
 {
     struct direct *d = &p->direct;
     uint64_t now = clock_boot_ms();
@@ -105,10 +106,11 @@ static void take_answer(struct pulse *p, uint32_t voter, const struct direct_ans
     if (a->generation >= pulse_generation(p, voter))
         count_grant(p, voter, a);
     if (direct_is_voter(p, voter))
-        tally_note(&d->replies, voter, 0, a->sent_ms);
-    pacing_note(&d->pacing, voter, a->sent_ms, (now - a->sent_ms) / retry_ms(p));
-    contact_note(&d->contact, tally_majority(&d->replies, 0, direct_newest_voters(p).count), now,
-                 gap_ms(p));
+        tally_add(&d->replies, voter, 0, a->sent_ms);
+    pacing_on_answer(&d->pacing, voter, a->sent_ms, (now - a->sent_ms) / retry_ms(p));
+    contact_on_majority_reply(&d->contact,
+                              tally_majority(&d->replies, 0, direct_newest_voters(p).count), now,
+                              contact_timeout_ms(p));
     if (round_is_done(p))
         uv_timer_stop(&d->retry);
 }
@@ -120,10 +122,10 @@ static void on_answer(const struct datagram *message, void *data)
     size_t size = message->len < sizeof a ? offsetof(struct direct_answer, joint_ms) : sizeof a;
 
     if (!p->closing && direct_decode(message->payload, message->len, &a, size))
-        take_answer(p, message->from, &a);
+        handle_answer(p, message->from, &a);
 }
 
-static void ask_node(struct pulse *p, uint32_t id, const struct direct_request *r)
+static void send_request_to(struct pulse *p, uint32_t id, const struct direct_request *r)
 {
     const struct direct *d = &p->direct;
     uint8_t payload[sizeof *r];
@@ -156,13 +158,13 @@ static void send_requests(struct pulse *p, uint64_t now)
         r.flags |= RENEWAL_LOW;
     for (unsigned i = 0; consensus_server_at(p->consensus, i, &s); i++)
         if (s.id != changing && (s.role == CONSENSUS_VOTER || (d->asks_all && d->retries == 0)))
-            ask_node(p, s.id, &r);
+            send_request_to(p, s.id, &r);
     if (changing != 0)
-        ask_node(p, changing, &r);
+        send_request_to(p, changing, &r);
     if (!direct_is_voter(p, p->self) && changing != p->self)
         return;
     struct direct_answer own = direct_grant(p, p->self, &r);
-    take_answer(p, p->self, &own);
+    handle_answer(p, p->self, &own);
 }
 
 static void on_retry(uv_timer_t *timer)
@@ -170,7 +172,7 @@ static void on_retry(uv_timer_t *timer)
     struct pulse *p = timer->data;
 
     p->direct.retries++;
-    if (round_is_done(p) || p->direct.incarnation != pulse_life_to_renew(p))
+    if (round_is_done(p) || p->direct.incarnation != pulse_incarnation_to_renew(p))
         uv_timer_stop(timer);
     else
         send_requests(p, clock_boot_ms());
@@ -178,20 +180,20 @@ static void on_retry(uv_timer_t *timer)
 
 /* Return whether the voters may know direct renewals. A restarted daemon does not know the level
  * yet, and cannot wait for it: its lease is running out. */
-static bool may_ask(const struct pulse *p)
+static bool may_request_directly(const struct pulse *p)
 {
     return cluster_level(pulse_state(p)) >= DIRECT_LEASE_LEVEL ||
            (p->phase == PULSE_RESUMING && p->config.config->functional_level >= DIRECT_LEASE_LEVEL);
 }
 
-void direct_ask(struct pulse *p, uint64_t incarnation, uint64_t now)
+void direct_request_renewal(struct pulse *p, uint64_t incarnation, uint64_t now)
 {
     struct direct *d = &p->direct;
 
     if (p->closing)
         return;
     uv_timer_stop(&d->retry);
-    direct_follow_voters(p);
+    direct_update_voters(p);
     if (incarnation != d->incarnation) {
         d->incarnation = incarnation;
         d->ungranted_ms = d->unleased_ms = 0;
@@ -199,7 +201,7 @@ void direct_ask(struct pulse *p, uint64_t incarnation, uint64_t now)
     }
     if (!direct_is_voter(p, p->self))
         d->contact.since_ms = now; /* No node sends its requests here. */
-    if (!may_ask(p) || (incarnation == 0 && !direct_is_voter(p, p->self)))
+    if (!may_request_directly(p) || (incarnation == 0 && !direct_is_voter(p, p->self)))
         return;
     d->round_ms = now;
     d->retries = 0;

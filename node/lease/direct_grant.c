@@ -15,7 +15,7 @@ bool direct_is_voter(const struct pulse *p, uint32_t id)
     return consensus_role_of(p->consensus, id, &role) && role == CONSENSUS_VOTER;
 }
 
-static uint64_t digest_of(uint64_t id)
+static uint64_t digest_of_id(uint64_t id)
 {
     uint8_t bytes[sizeof id];
 
@@ -31,7 +31,7 @@ struct voter_set direct_newest_voters(const struct pulse *p)
     for (unsigned i = 0; consensus_server_at(p->consensus, i, &s); i++) {
         if (s.role != CONSENSUS_VOTER)
             continue;
-        set.digest += digest_of(s.id);
+        set.digest += digest_of_id(s.id);
         set.count++;
     }
     set.id = set.digest + consensus_configuration(p->consensus);
@@ -39,19 +39,19 @@ struct voter_set direct_newest_voters(const struct pulse *p)
     return set;
 }
 
-static bool has_applied(const struct pulse *p, uint64_t id, uint64_t index)
+static bool has_applied_configuration(const struct pulse *p, uint64_t id, uint64_t index)
 {
     return id == p->direct.voters.applied.id || (consensus_applied_index(p->consensus) >= index &&
                                                  !consensus_is_catching_up(p->consensus));
 }
 
-bool direct_follow_voters(struct pulse *p)
+bool direct_update_voters(struct pulse *p)
 {
     struct voter_set set = direct_newest_voters(p);
 
-    if (!has_applied(p, set.id, consensus_configuration(p->consensus)))
+    if (!has_applied_configuration(p, set.id, consensus_configuration(p->consensus)))
         return false;
-    voter_history_note(&p->direct.voters, &set, clock_boot_ms());
+    voter_history_update(&p->direct.voters, &set, clock_boot_ms());
     return true;
 }
 
@@ -63,8 +63,8 @@ static bool is_disk_witness(const struct pulse *p)
 }
 
 /* Get the change that has brought the configuration `to`, if all before it is applied here. */
-static bool find_change(const struct pulse *p, const struct voter_set *to,
-                        struct direct_change *ret)
+static bool find_pending_change(const struct pulse *p, const struct voter_set *to,
+                                struct direct_change *ret)
 {
     struct consensus_change pending;
 
@@ -74,13 +74,13 @@ static bool find_change(const struct pulse *p, const struct voter_set *to,
                               pending.voter};
 
     if (direct_is_voter(p, pending.voter)) {
-        c.from -= digest_of(pending.voter);
+        c.from -= digest_of_id(pending.voter);
         c.from_voters--;
     } else if (pending.voter != 0) {
-        c.from += digest_of(pending.voter);
+        c.from += digest_of_id(pending.voter);
         c.from_voters++;
     }
-    if (!has_applied(p, c.from, pending.former))
+    if (!has_applied_configuration(p, c.from, pending.former))
         return false;
     *ret = c;
     return true;
@@ -90,10 +90,10 @@ static bool find_change(const struct pulse *p, const struct voter_set *to,
 static bool may_grant(struct pulse *p, const struct voter_set *newest,
                       struct direct_change *ret_change)
 {
-    bool is_applied = direct_follow_voters(p);
+    bool is_applied = direct_update_voters(p);
 
     return !is_disk_witness(p) && relay_has_caught_up(p->config.relay) &&
-           (is_applied || find_change(p, newest, ret_change));
+           (is_applied || find_pending_change(p, newest, ret_change));
 }
 
 struct direct_answer direct_grant(struct pulse *p, uint32_t from, const struct direct_request *r)
@@ -103,14 +103,15 @@ struct direct_answer direct_grant(struct pulse *p, uint32_t from, const struct d
                               .generation = pulse_generation(p, p->self)};
     const struct node *n = cluster_node(pulse_state(p), from);
     struct member *m = n != NULL && n->incarnation == r->incarnation ? pulse_member(p, from) : NULL;
-    const struct evidence e = {r->position, r->owes != 0};
+    const struct node_progress e = {r->position, r->owes != 0};
     uint64_t now = clock_boot_ms();
 
     if (m == NULL || r->generation < pulse_generation(p, from))
         return a;
     m->asked_ms = now;
-    lead_hear(p, &(struct renewal){from, r->incarnation, r->seq, (uint32_t)r->flags}, e);
-    if (!node_may_renew_directly(pulse_state(p), from, r->incarnation) || !hearing_can_act(n, e))
+    lead_on_direct_renewal(p, &(struct renewal){from, r->incarnation, r->seq, (uint32_t)r->flags},
+                           e);
+    if (!node_may_renew_directly(pulse_state(p), from, r->incarnation) || !lag_allows_renewal(n, e))
         return a;
     if (r->overdue_ms < now - m->leased_ms)
         m->leased_ms = now - r->overdue_ms;

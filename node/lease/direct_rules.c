@@ -34,7 +34,7 @@ bool direct_decode(const uint8_t *payload, size_t len, void *ret, size_t size)
     return true;
 }
 
-void tally_note(struct tally *t, uint32_t voter, uint64_t key, uint64_t value)
+void tally_add(struct tally *t, uint32_t voter, uint64_t key, uint64_t value)
 {
     unsigned at = 0, lowest = 0;
 
@@ -88,7 +88,7 @@ static uint64_t joint_majority(const struct grants *g)
         const struct tally_entry *e = &g->voters.entries[i];
 
         if (e->voter != c->node && (e->key == c->from || e->key == c->to))
-            tally_note(&smaller, e->voter, 0, e->value);
+            tally_add(&smaller, e->voter, 0, e->value);
     }
     struct tally larger = smaller;
     const struct tally_entry of_node[] = {entry_of(&g->voters, (uint32_t)c->node),
@@ -96,19 +96,19 @@ static uint64_t joint_majority(const struct grants *g)
 
     for (unsigned i = 0; i < 2; i++)
         if (of_node[i].key == c->from || of_node[i].key == c->to)
-            tally_note(&larger, of_node[i].voter, 0, of_node[i].value);
+            tally_add(&larger, of_node[i].voter, 0, of_node[i].value);
     uint64_t smaller_ms = tally_majority(&smaller, 0, MIN(c->from_voters, c->to_voters));
     uint64_t larger_ms = tally_majority(&larger, 0, MAX(c->from_voters, c->to_voters));
 
     return MIN(smaller_ms, larger_ms);
 }
 
-uint64_t grants_note(struct grants *g, uint32_t from, const struct direct_answer *a)
+uint64_t grants_add(struct grants *g, uint32_t from, const struct direct_answer *a)
 {
     INVARIANT(a->lease_ms != 0 || a->joint_ms != 0);
     if (a->lease_ms != 0)
-        tally_note(&g->plain, from, a->configuration, a->sent_ms);
-    tally_note(a->is_non_voter ? &g->non_voters : &g->voters, from, a->configuration, a->sent_ms);
+        tally_add(&g->plain, from, a->configuration, a->sent_ms);
+    tally_add(a->is_non_voter ? &g->non_voters : &g->voters, from, a->configuration, a->sent_ms);
     if (a->change.from != 0)
         g->change = a->change;
     uint64_t plain_ms = tally_majority(&g->plain, a->configuration, a->voters);
@@ -117,13 +117,13 @@ uint64_t grants_note(struct grants *g, uint32_t from, const struct direct_answer
     return MAX(plain_ms, joint_ms);
 }
 
-void pacing_note(struct pacing *p, uint32_t voter, uint64_t sent_ms, uint64_t retries)
+void pacing_on_answer(struct pacing *p, uint32_t voter, uint64_t sent_ms, uint64_t retries)
 {
     struct tally_entry last = entry_of(&p->answers, voter);
-    uint64_t most = MIN(last.key + 1, RETRIES_A_PULSE / 2);
+    uint64_t most = MIN(last.key + 1, RETRIES_PER_PULSE / 2);
 
     if (sent_ms > last.value) /* A copy that took a slower path says nothing about the voter. */
-        tally_note(&p->answers, voter, MIN(retries, most), sent_ms);
+        tally_add(&p->answers, voter, MIN(retries, most), sent_ms);
 }
 
 bool pacing_allows(const struct pacing *p, uint32_t voter, unsigned number)
@@ -131,7 +131,7 @@ bool pacing_allows(const struct pacing *p, uint32_t voter, unsigned number)
     return number % (entry_of(&p->answers, voter).key + 1) == 0;
 }
 
-void voter_history_note(struct voter_history *h, const struct voter_set *set, uint64_t now_ms)
+void voter_history_update(struct voter_history *h, const struct voter_set *set, uint64_t now_ms)
 {
     const struct voter_set *was = &h->applied;
     /* Only the leader knows that it has missed no configuration in between. */
@@ -148,7 +148,8 @@ void voter_history_note(struct voter_history *h, const struct voter_set *set, ui
     h->applied.own_changes = own_changes; /* A promotion begins before its entry is appended. */
 }
 
-void contact_note(struct contact *c, uint64_t sent_ms, uint64_t now_ms, uint64_t gap_ms)
+void contact_on_majority_reply(struct contact *c, uint64_t sent_ms, uint64_t now_ms,
+                               uint64_t gap_ms)
 {
     INVARIANT(sent_ms <= now_ms);
     if (sent_ms <= c->last_ms)

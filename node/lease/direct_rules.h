@@ -21,7 +21,7 @@ struct direct_request {
     uint64_t seq, flags; /* As in struct renewal. */
     uint64_t position;   /* Entries that the node has applied. */
     uint64_t generation; /* Of the sender's data directory. */
-    uint64_t owes;       /* As in struct evidence. */
+    uint64_t owes;       /* As in struct node_progress. */
 };
 
 /* A configuration and its direct successor, each as `id` and `count` of struct voter_set. */
@@ -63,7 +63,7 @@ struct tally {
 };
 
 /* Note a value, unless the voter has given a higher one. A full tally forgets its lowest. */
-void tally_note(struct tally *t, uint32_t voter, uint64_t key, uint64_t value);
+void tally_add(struct tally *t, uint32_t voter, uint64_t key, uint64_t value);
 uint64_t tally_of(const struct tally *t, uint32_t voter); /* 0: none. */
 /* Get the highest value that more than half of `voters` have reached with `key`; 0: none. */
 uint64_t tally_majority(const struct tally *t, uint64_t key, uint64_t voters);
@@ -79,7 +79,7 @@ struct grants {
 
 /* Note the grant `a` of node `from`. Returns the time from which a plain or a joint lease counts;
  * 0: the grants make no lease. */
-uint64_t grants_note(struct grants *g, uint32_t from, const struct direct_answer *a);
+uint64_t grants_add(struct grants *g, uint32_t from, const struct direct_answer *a);
 
 /* --------------------------------------------------------------------- pacing */
 
@@ -90,10 +90,10 @@ struct pacing {
     struct tally answers; /* Value: the sending time. Key: retries skipped before each one sent. */
 };
 
-enum { RETRIES_A_PULSE = 8 };
+enum { RETRIES_PER_PULSE = 8 };
 
 /* Note that a request of `sent_ms` was answered after the time of so many `retries`. */
-void pacing_note(struct pacing *p, uint32_t voter, uint64_t sent_ms, uint64_t retries);
+void pacing_on_answer(struct pacing *p, uint32_t voter, uint64_t sent_ms, uint64_t retries);
 /* Return whether `voter` gets retry `number` of a round. All get the first request, number 0. */
 bool pacing_allows(const struct pacing *p, uint32_t voter, unsigned number);
 
@@ -117,7 +117,7 @@ struct voter_history {
 };
 
 /* Note the newest configuration, which is committed and applied. */
-void voter_history_note(struct voter_history *h, const struct voter_set *set, uint64_t now_ms);
+void voter_history_update(struct voter_history *h, const struct voter_set *set, uint64_t now_ms);
 
 /* -------------------------------------------------------------------- contact */
 
@@ -129,6 +129,7 @@ struct contact {
     uint64_t healed_ms; /* Until then, paths to other nodes may still be coming back. */
 };
 
-void contact_note(struct contact *c, uint64_t sent_ms, uint64_t now_ms, uint64_t gap_ms);
+void contact_on_majority_reply(struct contact *c, uint64_t sent_ms, uint64_t now_ms,
+                               uint64_t gap_ms);
 
 #endif

@@ -10,21 +10,21 @@
 #include "node/peers/datagrams.h"
 
 /* The reports of the voters of one configuration on one suspicion. */
-struct inquiry {
+struct grant_reports {
     uint64_t suspicion, configuration;
     uint64_t began_ms, next_ms; /* When the voters were first asked, and when to ask again. */
     struct tally reports; /* UINT64_MAX minus the time of the last grant: the earliest count. */
 };
 
-struct suspecting {
+struct suspicion_proposal {
     struct proposal proposal; /* Must be first: it is cast to this struct. */
     struct member *member;
 };
 
-static void suspect_done(struct proposal *proposal, uint32_t code)
+static void on_suspicion_proposed(struct proposal *proposal, uint32_t code)
 {
     (void)code;
-    ((struct suspecting *)proposal)->member->suspect_proposed = false;
+    ((struct suspicion_proposal *)proposal)->member->suspect_proposed = false;
     free(proposal);
 }
 
@@ -39,9 +39,9 @@ void pulse_suspect(struct pulse *p, const struct node *n)
 
     if (m == NULL || m->suspect_proposed || !direct_has_contact(p, clock_boot_ms()))
         return;
-    struct suspecting *s = xmalloc(sizeof *s);
+    struct suspicion_proposal *s = xmalloc(sizeof *s);
 
-    *s = (struct suspecting){.proposal.done = suspect_done, .member = m};
+    *s = (struct suspicion_proposal){.proposal.done = on_suspicion_proposed, .member = m};
     m->suspect_proposed = true;
     log_info("pulse", "node %s is not renewing its lease: asking the voters to stop granting it",
              n->name);
@@ -52,28 +52,29 @@ void pulse_suspect(struct pulse *p, const struct node *n)
 }
 
 /* Get the inquiry about `n`; NULL while the configuration changes. */
-static struct inquiry *inquiry_of(struct pulse *p, const struct node *n, const struct member *m)
+static struct grant_reports *grant_reports_of(struct pulse *p, const struct node *n,
+                                              const struct member *m)
 {
-    struct inquiry **place = &p->inquiries[m - p->members];
+    struct grant_reports **place = &p->grant_reports[m - p->members];
 
-    if (!direct_follow_voters(p))
+    if (!direct_update_voters(p))
         return NULL;
     if (*place == NULL)
         *place = xcalloc(1, sizeof **place);
-    struct inquiry *q = *place;
+    struct grant_reports *q = *place;
     uint64_t configuration = p->direct.voters.applied.id;
 
     if (q->suspicion != n->suspicion || q->configuration != configuration)
-        *q = (struct inquiry){n->suspicion, configuration, .began_ms = clock_boot_ms()};
+        *q = (struct grant_reports){n->suspicion, configuration, .began_ms = clock_boot_ms()};
     return q;
 }
 
 /* A report's delay only makes the grant seem later. So does the millisecond for rounding. */
-static void note_report(struct inquiry *q, uint32_t voter, uint64_t silent_ms)
+static void note_report(struct grant_reports *q, uint32_t voter, uint64_t silent_ms)
 {
     uint64_t now = clock_boot_ms();
 
-    tally_note(&q->reports, voter, 0, UINT64_MAX - (silent_ms < now ? now - silent_ms + 1 : 1));
+    tally_add(&q->reports, voter, 0, UINT64_MAX - (silent_ms < now ? now - silent_ms + 1 : 1));
 }
 
 void direct_on_report(const struct datagram *message, void *data)
@@ -85,17 +86,19 @@ void direct_on_report(const struct datagram *message, void *data)
         return;
     const struct node *n = cluster_node(pulse_state(p), (uint32_t)r.node);
     const struct member *m = n != NULL ? pulse_member(p, n->id) : NULL;
-    struct inquiry *q = m != NULL && n->suspicion == r.suspicion ? inquiry_of(p, n, m) : NULL;
+    struct grant_reports *q =
+        m != NULL && n->suspicion == r.suspicion ? grant_reports_of(p, n, m) : NULL;
 
     if (q == NULL || !direct_is_voter(p, message->from))
         return;
     note_report(q, message->from, r.silent_ms);
-    lead_look_soon(p);
+    lead_check_leases_soon(p);
 }
 
 /* Ask the voters that have not reported. They usually apply the suspicion within milliseconds, so
  * the pauses begin short. */
-static void inquire(struct pulse *p, const struct node *n, struct inquiry *q, uint64_t now)
+static void request_reports(struct pulse *p, const struct node *n, struct grant_reports *q,
+                            uint64_t now)
 {
     struct direct_report r = {.node = n->id, .suspicion = n->suspicion};
     uint64_t pause_ms = 1 + (now - q->began_ms) / 4;
@@ -115,9 +118,10 @@ static void inquire(struct pulse *p, const struct node *n, struct inquiry *q, ui
     }
 }
 
-bool direct_last_grant(struct pulse *p, const struct node *n, struct member *m, uint64_t *ret_ms)
+bool direct_last_grant_time(struct pulse *p, const struct node *n, struct member *m,
+                            uint64_t *ret_ms)
 {
-    struct inquiry *q = inquiry_of(p, n, m);
+    struct grant_reports *q = grant_reports_of(p, n, m);
     const struct voter_history *voters = &p->direct.voters;
     uint64_t now = clock_boot_ms();
 
@@ -125,7 +129,7 @@ bool direct_last_grant(struct pulse *p, const struct node *n, struct member *m, 
     if (q == NULL)
         return false;
     if (now >= q->next_ms)
-        inquire(p, n, q, now);
+        request_reports(p, n, q, now);
     uint64_t last_ms = UINT64_MAX - tally_majority(&q->reports, 0, voters->applied.count);
     if (last_ms == UINT64_MAX)
         return false;

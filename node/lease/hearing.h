@@ -21,7 +21,7 @@
 #include "groupmgr/groupmgr.h"
 
 /* Get for how long a log may lag: a lease, unless that is shorter than a disk's usual hiccups. */
-static inline uint32_t hearing_patience_ms(uint32_t lease_ms)
+static inline uint32_t lag_limit_ms(uint32_t lease_ms)
 {
     enum { PATIENCE_MS_MIN = 800 };
 
@@ -29,37 +29,37 @@ static inline uint32_t hearing_patience_ms(uint32_t lease_ms)
 }
 
 /* What a node says of itself with a renewal. */
-struct evidence {
+struct node_progress {
     uint64_t position; /* Entries that it has applied. */
     bool owes;
 };
 
 /* Return whether a renewal of `n` may be granted, directly or through the log. */
-static inline bool hearing_can_act(const struct node *n, struct evidence e)
+static inline bool lag_allows_renewal(const struct node *n, struct node_progress e)
 {
     return n->log == LOG_CURRENT || !e.owes;
 }
 
-struct hearing {
+struct lag_tracker {
     struct renewal last; /* The newest one. */
     uint64_t at_ms;      /* When it came. */
     uint64_t awaited;    /* A position that is applied here, and awaited of the node; 0: none. */
     uint64_t lag_ms;     /* For how long the node has been heard without it. */
-    bool has_followed;   /* It has reached such a position since hearing_restart(). */
+    bool has_followed;   /* It has reached such a position since lag_reset(). */
 };
 
 /* A direct renewal `r` of `n` has come. This node has applied `own`. */
-void hearing_note(struct hearing *h, const struct node *n, const struct renewal *r,
-                  struct evidence e, uint64_t own, uint64_t now_ms);
+void lag_on_renewal(struct lag_tracker *h, const struct node *n, const struct renewal *r,
+                    struct node_progress e, uint64_t own, uint64_t now_ms);
 /* The node has shown `position` to this leader over its connection. */
-void hearing_note_position(struct hearing *h, uint64_t position, uint64_t own);
+void lag_on_position(struct lag_tracker *h, uint64_t position, uint64_t own);
 /* Forget the lag, since this node has begun to lead. */
-void hearing_restart(struct hearing *h);
+void lag_reset(struct lag_tracker *h);
 /* Return whether the present incarnation of `n` was heard within half of its lease. */
-bool hearing_is_fresh(const struct hearing *h, const struct node *n, uint64_t now_ms);
+bool lag_has_recent_renewal(const struct lag_tracker *h, const struct node *n, uint64_t now_ms);
 /* Get RENEWAL_BEHIND and RENEWAL_LOW for `n`. A majority takes `commit_ms` to store an entry. */
-uint32_t hearing_flags(const struct hearing *h, const struct node *n, uint64_t commit_ms);
+uint32_t lag_renewal_flags(const struct lag_tracker *h, const struct node *n, uint64_t commit_ms);
 /* Return whether `n` is heard, follows the log, and has nothing to tell the state. */
-bool hearing_is_calm(const struct hearing *h, const struct node *n, uint64_t now_ms);
+bool lag_is_healthy(const struct lag_tracker *h, const struct node *n, uint64_t now_ms);
 
 #endif

@@ -31,7 +31,7 @@ static void propose_death(struct pulse *p, const struct node *n, uint64_t silent
                                         .cause = CAUSE_NODE_LEASE_EXPIRED,
                                         .silent_ms = (uint32_t)silent_ms}};
 
-    INVARIANT(silent_ms > pulse_patience_ms(p, n));
+    INVARIANT(silent_ms > pulse_down_after_ms(p, n));
     INVARIANT(!n->life.direct || n->suspicion != 0);
     log_warn("pulse", "no lease renewal from node %s for %" PRIu64 " ms: proposing that it is down",
              n->name, silent_ms);
@@ -77,7 +77,7 @@ static uint64_t fair_ms(const struct pulse *p, const struct node *n, const struc
 {
     const struct contact *c = &p->direct.contact;
     uint64_t short_ms = 2 * (uint64_t)p->config.config->timing.election_ms;
-    uint64_t patience_ms = pulse_patience_ms(p, n);
+    uint64_t patience_ms = pulse_down_after_ms(p, n);
 
     if (!n->life.direct)
         return p->listening_ms + (m->answered_ms >= p->listening_ms ? patience_ms : short_ms);
@@ -114,10 +114,10 @@ static uint64_t check_node(struct pulse *p, const struct node *n, struct member 
     bool must_suspect = n->life.direct && n->suspicion == 0;
     uint64_t early_ms = must_suspect ? lease_length_guard_ms(p, n->life.lease_ms) : 0;
 
-    if (n->suspicion != 0 && !direct_last_grant(p, n, m, &granted_ms))
+    if (n->suspicion != 0 && !direct_last_grant_time(p, n, m, &granted_ms))
         return RECHECK_MS;
     uint64_t due_ms =
-        later(later(last_ms, granted_ms) + pulse_patience_ms(p, n) - early_ms, fair_ms(p, n, m));
+        later(later(last_ms, granted_ms) + pulse_down_after_ms(p, n) - early_ms, fair_ms(p, n, m));
 
     due_ms = later(due_ms, m->awaited_ms);
     if (now <= due_ms)
@@ -146,7 +146,7 @@ static void propose_deaths(struct pulse *p, uint64_t now)
          n = cluster_next_node(pulse_state(p), n)) {
         struct member *m = pulse_member(p, n->id);
         if (m == NULL || n->state == NODE_DOWN || m->incarnation != n->incarnation ||
-            m->down_proposed || lead_is_gathered(p, n))
+            m->down_proposed || lead_has_queued_renewal(p, n))
             continue;
         uint64_t left_ms = check_node(p, n, m, now);
         if (left_ms < wait_ms)
@@ -164,7 +164,7 @@ static void on_death(uv_timer_t *timer)
         propose_deaths(p, clock_boot_ms());
 }
 
-void lead_look_soon(struct pulse *p)
+void lead_check_leases_soon(struct pulse *p)
 {
     if (consensus_is_leader(p->consensus))
         uv_timer_start(&p->death, on_death, 0, 0);
@@ -246,7 +246,7 @@ void lead_begin(struct pulse *p)
 void lead_tick(struct pulse *p, uint64_t now)
 {
     lead_begin(p); /* Again, in case the first command was lost. */
-    lead_pulse(p); /* Before any death, so that gathered renewals count. */
+    lead_propose_regular_pulse(p); /* Before any death, so that gathered renewals count. */
     propose_deaths(p, now);
     propose_endings(p, now);
 }

@@ -19,7 +19,7 @@ static void propose_pulse(struct pulse *p, bool rests);
  * node's own clock decides: a renewal's number is the boot time at which it was sent, and the state
  * has the number of the last one accepted. Do not use the time at which this leader applied that
  * renewal: a leader that has just started has applied every node's last renewal a moment ago. */
-static bool is_late(const struct pulse *p, const struct renewal *r)
+static bool is_late_renewal(const struct pulse *p, const struct renewal *r)
 {
     const struct node *n = cluster_node(pulse_state(p), r->node);
     unsigned late_ms = p->config.config->timing.pulse_ms * 3 / 2;
@@ -36,7 +36,7 @@ static bool is_late(const struct pulse *p, const struct renewal *r)
            r->seq - n->renewed_seq > late_ms;
 }
 
-static void gather(struct pulse *p, const struct renewal *r)
+static void add_to_next_pulse(struct pulse *p, const struct renewal *r)
 {
     for (unsigned i = 0; i < p->gathered_count; i++) {
         if (p->gathered[i].node != r->node)
@@ -49,7 +49,7 @@ static void gather(struct pulse *p, const struct renewal *r)
         p->gathered[p->gathered_count++] = *r;
 }
 
-void lead_gather(struct pulse *p, const struct renewal *r, struct evidence e)
+void lead_queue_renewal(struct pulse *p, const struct renewal *r, struct node_progress e)
 {
     const struct node *n = cluster_node(pulse_state(p), r->node);
     struct member *m = n != NULL ? pulse_member(p, r->node) : NULL;
@@ -57,18 +57,18 @@ void lead_gather(struct pulse *p, const struct renewal *r, struct evidence e)
     if (m != NULL && m->incarnation == r->incarnation) {
         m->asked_ms = clock_boot_ms();
         if (e.owes)
-            hearing_note_position(&m->hearing, e.position, consensus_position(p->consensus));
-        if (!hearing_can_act(n, e))
+            lag_on_position(&m->lag_tracker, e.position, consensus_position(p->consensus));
+        if (!lag_allows_renewal(n, e))
             return;
     }
-    gather(p, r);
-    if (!is_late(p, r))
+    add_to_next_pulse(p, r);
+    if (!is_late_renewal(p, r))
         return;
     propose_pulse(p, false);
     INVARIANT(p->tick_under_way || consensus_is_handing_over(p->consensus));
 }
 
-bool lead_is_gathered(const struct pulse *p, const struct node *n)
+bool lead_has_queued_renewal(const struct pulse *p, const struct node *n)
 {
     for (unsigned i = 0; i < p->gathered_count; i++)
         if (p->gathered[i].node == n->id && p->gathered[i].incarnation == n->incarnation)
@@ -87,22 +87,23 @@ void pulse_on_renewal(struct pulse *p, const struct value *params)
         return;
     if (!value_get_u32(params, "flags", &r.flags) || r.flags > RENEWAL_FLAGS_ALL)
         r.flags = 0;
-    lead_gather(p, &r,
-                (struct evidence){value_number(params, "position"), value_is_true(params, "owes")});
+    lead_queue_renewal(
+        p, &r,
+        (struct node_progress){value_number(params, "position"), value_is_true(params, "owes")});
 }
 
-void lead_hear(struct pulse *p, const struct renewal *r, struct evidence e)
+void lead_on_direct_renewal(struct pulse *p, const struct renewal *r, struct node_progress e)
 {
     const struct node *n = cluster_node(pulse_state(p), r->node);
     struct member *m = n != NULL ? pulse_member(p, r->node) : NULL;
 
     if (m != NULL)
-        hearing_note(&m->hearing, n, r, e, consensus_position(p->consensus), clock_boot_ms());
+        lag_on_renewal(&m->lag_tracker, n, r, e, consensus_position(p->consensus), clock_boot_ms());
 }
 
 /* Notify a node that its renewal was accepted, since it may not see that in its own log. The pulse
  * is committed and applied, so this is true even if this node does not lead any more. */
-void lead_tell(const struct pulse *p, const struct renewal *r)
+void lead_confirm_renewal(const struct pulse *p, const struct renewal *r)
 {
     struct rpc_conn *conn = peers_get(p->peers, r->node);
     const struct node *n = cluster_node(pulse_state(p), r->node);
@@ -126,7 +127,7 @@ struct tick {
     uint64_t proposed_ms;
 };
 
-static void tick_done(struct proposal *proposal, uint32_t code)
+static void on_pulse_done(struct proposal *proposal, uint32_t code)
 {
     struct tick *t = (struct tick *)proposal;
     struct pulse *p = t->pulse;
@@ -138,7 +139,7 @@ static void tick_done(struct proposal *proposal, uint32_t code)
     if (code != 0 || p->closing)
         return; /* This node does not lead any more: all nodes ask the next leader. */
     for (unsigned i = 0; i < p->gathered_count; i++) {
-        if (!is_late(p, &p->gathered[i]))
+        if (!is_late_renewal(p, &p->gathered[i]))
             continue;
         propose_pulse(p, false);
         return;
@@ -147,7 +148,7 @@ static void tick_done(struct proposal *proposal, uint32_t code)
 
 /* List the direct renewals that the state has not seen, and return their number. This leader's
  * verdict on a node's lag also replaces the node's own in a gathered renewal. */
-static unsigned list_heard(struct pulse *p, struct renewal ret[NODES_MAX])
+static unsigned list_direct_renewals(struct pulse *p, struct renewal ret[NODES_MAX])
 {
     uint64_t now = clock_boot_ms();
     unsigned count = 0;
@@ -155,12 +156,12 @@ static unsigned list_heard(struct pulse *p, struct renewal ret[NODES_MAX])
     for (const struct node *n = NULL; (n = cluster_next_node(pulse_state(p), n)) != NULL;) {
         const struct member *m = pulse_member(p, n->id);
 
-        if (m == NULL || n->state == NODE_DOWN || m->hearing.last.incarnation != n->incarnation)
+        if (m == NULL || n->state == NODE_DOWN || m->lag_tracker.last.incarnation != n->incarnation)
             continue;
-        struct renewal r = m->hearing.last;
-        bool is_fresh = hearing_is_fresh(&m->hearing, n, now);
+        struct renewal r = m->lag_tracker.last;
+        bool is_fresh = lag_has_recent_renewal(&m->lag_tracker, n, now);
 
-        r.flags = is_fresh ? hearing_flags(&m->hearing, n, p->rest.commit_ms) : RENEWAL_OLD;
+        r.flags = is_fresh ? lag_renewal_flags(&m->lag_tracker, n, p->rest.commit_ms) : RENEWAL_OLD;
         INVARIANT(count < NODES_MAX);
         if (r.seq > n->heard_seq)
             ret[count++] = r;
@@ -186,11 +187,11 @@ static void append_pulse(struct pulse *p, bool rests)
         if (cluster_level(pulse_state(p)) < RENEWAL_FLAGS_LEVEL)
             p->gathered[i].flags = 0;
     if (cluster_level(pulse_state(p)) >= REST_LEVEL) {
-        rest_on_pulse(p, &cmd);
-        cmd.pulse.heard = (struct renewal_list){heard, list_heard(p, heard)};
+        idle_log_on_pulse(p, &cmd);
+        cmd.pulse.heard = (struct renewal_list){heard, list_direct_renewals(p, heard)};
     }
     struct tick *t = xmalloc(sizeof *t);
-    *t = (struct tick){.proposal.done = tick_done, .pulse = p, .proposed_ms = clock_boot_ms()};
+    *t = (struct tick){.proposal.done = on_pulse_done, .pulse = p, .proposed_ms = clock_boot_ms()};
     p->tick_under_way = p->is_pulsing = true;
     if (replica_write_check(p->config.replica, &encoded))
         consensus_propose(p->consensus, encoded.data, encoded.len, encoded.len, NULL);
@@ -204,7 +205,7 @@ static void append_pulse(struct pulse *p, bool rests)
 }
 
 /* Propose one pulse at a time, so that pulses do not queue up on a slow disk. Renewals that are
- * gathered meanwhile go with the next pulse, at once if one of them is late: see tick_done(). A
+ * gathered meanwhile go with the next pulse, at once if one of them is late: see on_pulse_done(). A
  * leader that is catching up does not wait for its last pulse: the other nodes apply a pulse, and
  * have their leases, long before this leader applies it. */
 static void propose_pulse(struct pulse *p, bool rests)
@@ -213,14 +214,14 @@ static void propose_pulse(struct pulse *p, bool rests)
         append_pulse(p, rests);
 }
 
-void lead_pulse_now(struct pulse *p)
+void lead_propose_pulse_now(struct pulse *p)
 {
     append_pulse(p, false);
 }
 
-void lead_pulse(struct pulse *p)
+void lead_propose_regular_pulse(struct pulse *p)
 {
-    enum rest_step step = rest_next(p);
+    enum rest_step step = idle_log_next_step(p);
 
     if (step != REST_GOES_ON)
         propose_pulse(p, step == REST_BEGINS);
@@ -230,7 +231,7 @@ void lead_pulse(struct pulse *p)
 
 /* A deadline of the state machine has passed between two pulses: propose a command that carries
  * nothing but its time. */
-static void on_due(uv_timer_t *timer)
+static void on_deadline(uv_timer_t *timer)
 {
     struct pulse *p = timer->data;
     struct command cmd = {.kind = COMMAND_TICK};
@@ -256,5 +257,5 @@ void pulse_on_applied(struct pulse *p)
         return;
     uint64_t wait = deadline > now ? deadline - now : 1;
     if (wait < p->config.config->timing.pulse_ms)
-        uv_timer_start(&p->due, on_due, wait, 0);
+        uv_timer_start(&p->due, on_deadline, wait, 0);
 }

@@ -28,7 +28,7 @@ static uint32_t told_by_others(struct pulse *p, uint64_t now)
 uint32_t renewal_flags_now(struct pulse *p, uint64_t now)
 {
     uint32_t patience_ms = cluster_level(pulse_state(p)) >= REST_LEVEL
-                               ? hearing_patience_ms(pulse_lease_ms(p))
+                               ? lag_limit_ms(pulse_lease_ms(p))
                                : pulse_lease_ms(p);
     uint32_t waits = consensus_writing_ms(p->consensus) >= patience_ms ? RENEWAL_BEHIND : 0;
 
@@ -44,7 +44,8 @@ void pulse_on_renewed(struct pulse *p, const struct value *params)
         !value_get_uint(params, "incarnation", &incarnation) ||
         !value_get_uint(params, "seq", &seq) || !value_get_uint(params, "position", &position))
         return;
-    if (incarnation == 0 || incarnation != pulse_life(p) || !pulse_sent_time(p, seq, &sent_ms))
+    if (incarnation == 0 || incarnation != pulse_own_incarnation(p) ||
+        !pulse_sent_time(p, seq, &sent_ms))
         return;
     if (position > consensus_position(p->consensus) && p->told_since_ms == 0) {
         p->told_position = position;

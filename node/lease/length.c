@@ -25,7 +25,7 @@
 #include "node/peers/peers.h"
 
 /* Get the place of `node` among those that have reported their length; NODES_MAX: it has none. */
-static unsigned place_of(const struct pulse *p, uint32_t node)
+static unsigned find_peer_lease(const struct pulse *p, uint32_t node)
 {
     unsigned i = 0;
 
@@ -38,9 +38,9 @@ static unsigned place_of(const struct pulse *p, uint32_t node)
  * place of the former member that was heard least recently. Former members pile up here because
  * every node that joins has a new id. Returns NODES_MAX if members have all places and `node` is
  * not a member. */
-static unsigned place_for(const struct pulse *p, uint32_t node)
+static unsigned find_or_reuse_peer_lease(const struct pulse *p, uint32_t node)
 {
-    unsigned place = place_of(p, node);
+    unsigned place = find_peer_lease(p, node);
 
     if (place < NODES_MAX)
         return place;
@@ -56,7 +56,7 @@ static unsigned place_for(const struct pulse *p, uint32_t node)
 
 void pulse_on_hello(struct pulse *p, uint32_t node, uint32_t lease_ms)
 {
-    unsigned place = place_for(p, node);
+    unsigned place = find_or_reuse_peer_lease(p, node);
 
     if (node == 0 || node == p->self || lease_ms == 0 || place == NODES_MAX)
         return;
@@ -79,7 +79,7 @@ void pulse_on_hello(struct pulse *p, uint32_t node, uint32_t lease_ms)
 
 void pulse_on_election_ms(struct pulse *p, uint32_t node, uint32_t election_ms)
 {
-    unsigned place = place_of(p, node), lease_ms = p->config.config->timing.lease_ms;
+    unsigned place = find_peer_lease(p, node), lease_ms = p->config.config->timing.lease_ms;
 
     if (node == 0 || place == NODES_MAX || p->told_leases[place].election_ms == election_ms)
         return;
@@ -95,7 +95,7 @@ void pulse_on_election_ms(struct pulse *p, uint32_t node, uint32_t election_ms)
 
 /* Get the lease length for an incarnation for which the state has none: the shortest of this node's
  * file, the length that this node has reported, and the lengths of the other members. */
-static uint32_t careful_lease_ms(const struct pulse *p)
+static uint32_t shortest_known_lease_ms(const struct pulse *p)
 {
     uint32_t least_ms = p->config.config->timing.lease_ms;
 
@@ -113,17 +113,17 @@ static uint32_t careful_lease_ms(const struct pulse *p)
 uint32_t pulse_lease_ms(const struct pulse *p)
 {
     const struct node *self = cluster_node(pulse_state(p), p->self);
-    uint64_t life = pulse_life(p);
+    uint64_t life = pulse_own_incarnation(p);
 
     if (self != NULL && life != 0 && self->incarnation == life && self->life.lease_ms != 0)
         return self->life.lease_ms;
-    return careful_lease_ms(p);
+    return shortest_known_lease_ms(p);
 }
 
 /* Get how long the leases of `n` last at most. */
 static uint32_t lease_ms_of(const struct pulse *p, const struct node *n)
 {
-    unsigned place = place_of(p, n->id);
+    unsigned place = find_peer_lease(p, n->id);
     uint32_t file_ms = p->config.config->timing.lease_ms;
 
     if (n->life.lease_ms != 0)
@@ -133,7 +133,7 @@ static uint32_t lease_ms_of(const struct pulse *p, const struct node *n)
                : file_ms;
 }
 
-uint64_t pulse_patience_ms(const struct pulse *p, const struct node *n)
+uint64_t pulse_down_after_ms(const struct pulse *p, const struct node *n)
 {
     return lease_patience_ms(lease_ms_of(p, n));
 }
@@ -171,7 +171,7 @@ uint32_t pulse_next_lease_ms(const struct pulse *p)
                                 pulse_has_disk_witness(p));
 }
 
-struct life_facts pulse_life_facts(const struct pulse *p, uint32_t lease_ms)
+struct life_facts pulse_incarnation_facts(const struct pulse *p, uint32_t lease_ms)
 {
     struct life_facts life = p->config.place;
 
@@ -187,7 +187,7 @@ const char *pulse_client_address(const struct pulse *p)
                                                              : NULL;
 }
 
-static void life_said(uint32_t code, const struct reply *reply, void *data)
+static void on_length_reported(uint32_t code, const struct reply *reply, void *data)
 {
     struct pulse *p = data;
 
@@ -200,7 +200,7 @@ static void life_said(uint32_t code, const struct reply *reply, void *data)
 /* Log which nodes have another lease length in their file. At LIFE_FACTS_LEVEL or above each node
  * may have its own length. So log nothing until this node has the state, which shows the functional
  * level. */
-static void warn_of_lengths(struct pulse *p)
+static void warn_of_different_lengths(struct pulse *p)
 {
     uint32_t file_ms = p->config.config->timing.lease_ms;
 
@@ -224,7 +224,7 @@ static void warn_of_lengths(struct pulse *p)
 
 /* Return whether this node has an incarnation that began below LIFE_FACTS_LEVEL and has not
  * reported its length yet. */
-static bool owes_length(const struct pulse *p)
+static bool must_report_length(const struct pulse *p)
 {
     const struct node *self = cluster_node(pulse_state(p), p->self);
 
@@ -234,22 +234,22 @@ static bool owes_length(const struct pulse *p)
            self->state != NODE_DOWN && self->life.lease_ms == 0;
 }
 
-static void say_life(struct pulse *p, uint32_t lease_ms)
+static void report_length(struct pulse *p, uint32_t lease_ms)
 {
     struct command cmd = {.kind = COMMAND_NODE_LIFE,
                           .node_life = {.node = p->self,
                                         .incarnation = p->incarnation,
-                                        .life = pulse_life_facts(p, lease_ms),
+                                        .life = pulse_incarnation_facts(p, lease_ms),
                                         .client_address = pulse_client_address(p)}};
 
     INVARIANT(lease_ms != 0 && !p->life_under_way);
     p->life_under_way = true;
-    pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, life_said);
+    pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, on_length_reported);
 }
 
 /* Let an incarnation from below DIRECT_LEASE_LEVEL renew directly, and give up the shorter lease
  * once the cluster has a disk witness. */
-static void update_life(struct pulse *p)
+static void update_lease_kind(struct pulse *p)
 {
     const struct node *self = cluster_node(pulse_state(p), p->self);
     const struct config_timing *t = &p->config.config->timing;
@@ -258,25 +258,25 @@ static void update_life(struct pulse *p)
         self->incarnation != p->incarnation || self->life.lease_ms == 0 || p->life_under_way)
         return;
     if (self->life.lease_ms < t->lease_ms && pulse_has_disk_witness(p))
-        say_life(p, t->lease_ms);
+        report_length(p, t->lease_ms);
     else if (!self->life.direct)
-        say_life(p, self->life.lease_ms);
+        report_length(p, self->life.lease_ms);
 }
 
-void lease_length_step(struct pulse *p)
+void lease_length_report_if_due(struct pulse *p)
 {
-    warn_of_lengths(p);
-    update_life(p);
-    if (!owes_length(p) || p->stopped || p->life_under_way)
+    warn_of_different_lengths(p);
+    update_lease_kind(p);
+    if (!must_report_length(p) || p->stopped || p->life_under_way)
         return;
     if (clock_boot_ms() < p->unknown_ms) /* A former daemon's lease, of unknown length, may run. */
         return;
     if (p->said_ms == 0)
         p->said_ms = pulse_lease_ms(p) > p->most_ms ? pulse_lease_ms(p) : p->most_ms;
-    say_life(p, p->said_ms);
+    report_length(p, p->said_ms);
 }
 
-void lease_length_log(const struct pulse *p)
+void lease_length_warn_if_changed(const struct pulse *p)
 {
     uint32_t lease_ms = pulse_lease_ms(p), file_ms = pulse_next_lease_ms(p);
 

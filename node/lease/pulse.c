@@ -20,7 +20,7 @@
 
 /* ------------------------------------------------------------------- renewing */
 
-static void send_renewal(struct pulse *p, const struct renewal *r, struct evidence e,
+static void send_renewal(struct pulse *p, const struct renewal *r, struct node_progress e,
                          uint32_t leader)
 {
     struct rpc_conn *conn = peers_get(p->peers, leader);
@@ -46,29 +46,31 @@ static void renew_through_log(struct pulse *p, uint64_t now)
 {
     uint32_t leader = consensus_leader(p->consensus);
     bool leading = consensus_is_leader(p->consensus);
-    uint64_t life = pulse_life_to_renew(p);
+    uint64_t incarnation = pulse_incarnation_to_renew(p);
 
-    if (life == 0 || (!leading && (leader == 0 || leader == p->self)))
+    if (incarnation == 0 || (!leading && (leader == 0 || leader == p->self)))
         return;
     uint64_t number = clock_slewed_ms();
     p->seq = number > p->seq ? number : p->seq + 1;
     p->sent[p->sent_count % SENT_MAX].seq = p->seq;
     p->sent[p->sent_count++ % SENT_MAX].sent_ms = now;
     p->renewed_ms = now;
-    struct renewal r = {
-        .node = p->self, .incarnation = life, .seq = p->seq, .flags = renewal_flags_now(p, now)};
+    struct renewal r = {.node = p->self,
+                        .incarnation = incarnation,
+                        .seq = p->seq,
+                        .flags = renewal_flags_now(p, now)};
     if (consensus_is_low(p->consensus))
         r.flags |= RENEWAL_LOW;
-    const struct evidence e = {consensus_position(p->consensus), p->owing_ms != 0};
+    const struct node_progress e = {consensus_position(p->consensus), p->owing_ms != 0};
     if (leading)
-        lead_gather(p, &r, e);
+        lead_queue_renewal(p, &r, e);
     else
         send_renewal(p, &r, e, leader);
 }
 
 /* Return whether this node owes: see hearing.h. A restarted daemon does until it has joined, but
  * not while it works through a long log: that ends by itself. */
-static bool owes(const struct pulse *p)
+static bool has_unreported_outcome(const struct pulse *p)
 {
     if (p->phase == PULSE_MEMBER)
         return p->config.owes_outcome != NULL && p->config.owes_outcome(p->config.data);
@@ -76,15 +78,15 @@ static bool owes(const struct pulse *p)
                                            consensus_position(p->consensus) != p->position);
 }
 
-static void note_owing(struct pulse *p, uint64_t now)
+static void note_unreported_outcome(struct pulse *p, uint64_t now)
 {
-    if (!owes(p))
+    if (!has_unreported_outcome(p))
         p->owing_ms = 0;
     else if (p->owing_ms == 0 || !direct_has_contact(p, now))
         p->owing_ms = now; /* Time in which this node is cut off does not count. */
     p->position = consensus_position(p->consensus);
     if (p->owing_ms != 0 && p->phase != PULSE_MEMBER && !p->has_warned &&
-        now - p->owing_ms > hearing_patience_ms(pulse_lease_ms(p))) {
+        now - p->owing_ms > lag_limit_ms(pulse_lease_ms(p))) {
         p->has_warned = true;
         log_warn("pulse",
                  "the restarted daemon has not joined the cluster yet, which can cost this "
@@ -94,9 +96,9 @@ static void note_owing(struct pulse *p, uint64_t now)
 
 void pulse_renew(struct pulse *p, uint64_t now)
 {
-    note_owing(p, now);
+    note_unreported_outcome(p, now);
     INVARIANT(p->phase != PULSE_MEMBER || !p->crashed); /* See pulse_on_crash(). */
-    direct_ask(p, pulse_life_to_renew(p), now);
+    direct_request_renewal(p, pulse_incarnation_to_renew(p), now);
     if (direct_needs_log(p, now))
         renew_through_log(p, now);
 }
@@ -104,7 +106,7 @@ void pulse_renew(struct pulse *p, uint64_t now)
 /* Set the timer to the pace that this node's leases need. A daemon may resume an incarnation whose
  * whole lease is shorter than pulse_ms in its file, and the timer must fire before that lease
  * ends. */
-void pulse_keep_pace(struct pulse *p)
+void pulse_adjust_timer(struct pulse *p)
 {
     unsigned ms = lease_length_pulse_ms(p);
 
@@ -116,7 +118,7 @@ void pulse_keep_pace(struct pulse *p)
 
 /* Count the margin of a renewal that lasts until `end_ms`. A lease may also lapse without this node
  * being declared down, as while there is no majority: no event tells of that, so count it here. */
-static void count_renewal(struct pulse *p, uint64_t now, uint64_t end_ms, uint32_t lease_ms)
+static void count_renewal_metrics(struct pulse *p, uint64_t now, uint64_t end_ms, uint32_t lease_ms)
 {
     uint64_t ms;
 
@@ -129,7 +131,7 @@ static void count_renewal(struct pulse *p, uint64_t now, uint64_t end_ms, uint32
     pulse_measure_obstacles(p);
     enum cause cause = lapse_verdict(&p->lapse, &ms);
     if (cause != CAUSE_NONE)
-        metrics_on_lapse(p->config.metrics, cause);
+        metrics_on_lease_expiry(p->config.metrics, cause);
 }
 
 void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms)
@@ -137,12 +139,12 @@ void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms)
     uint64_t end_ms = sent_ms + lease_ms - lease_length_guard_ms(p, lease_ms);
     uint64_t now = clock_boot_ms();
 
-    INVARIANT(pulse_life(p) != 0 && sent_ms <= now);
+    INVARIANT(pulse_own_incarnation(p) != 0 && sent_ms <= now);
     if (sent_ms >= p->direct.unleased_ms)
         p->direct.unleased_ms = 0;
     if (lease_ms > p->most_ms)
         p->most_ms = lease_ms;
-    pulse_keep_pace(p);
+    pulse_adjust_timer(p);
     if (end_ms <= p->lease_end_ms) /* Known before, from the log or the leader. */
         return;
     /* With regular pulses far more of the lease is left. So something delayed this renewal, usually
@@ -150,14 +152,14 @@ void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms)
     if (p->lease_end_ms != 0 && p->lease_end_ms < now + lease_ms / 2)
         log_info("pulse", "lease renewed with %" PRIu64 " ms left",
                  p->lease_end_ms > now ? p->lease_end_ms - now : 0);
-    count_renewal(p, now, end_ms, lease_ms);
+    count_renewal_metrics(p, now, end_ms, lease_ms);
     p->lease_end_ms = end_ms;
     pulse_note_vm_pause(p);
     if (sent_ms > p->noticed_ms)
         p->allowed_ms = p->missed_ms;
     if (end_ms > now) /* Skip the reset if the answer came after the end of that lease. */
         lapse_reset(&p->lapse);
-    p->config.lease(pulse_life(p), sent_ms, end_ms, p->config.data);
+    p->config.lease(pulse_own_incarnation(p), sent_ms, end_ms, p->config.data);
 }
 
 /* Get when renewal `seq` was sent. Returns false if this process did not send it, or sent it too
@@ -179,8 +181,8 @@ void pulse_on_leadership(struct pulse *p)
         return;
     if (consensus_is_leader(p->consensus))
         lead_begin(p);
-    rest_before_proposal(p); /* A new leader needs an entry of its own term. */
-    lead_look_soon(p);
+    idle_log_wake_for_proposal(p); /* A new leader needs an entry of its own term. */
+    lead_check_leases_soon(p);
     /* Renewals sent to the old leader may be lost: repeat at once. */
     pulse_renew(p, clock_boot_ms());
 }
@@ -194,7 +196,7 @@ void pulse_on_timer(uv_timer_t *timer)
 
     pulse_check_monitor(p);
     pulse_measure_obstacles(p);
-    pulse_keep_pace(p);
+    pulse_adjust_timer(p);
     pulse_renew(p, now);
     if (consensus_is_leader(p->consensus)) {
         lead_tick(p, now);
@@ -203,8 +205,8 @@ void pulse_on_timer(uv_timer_t *timer)
         p->listening_ms = 0;
     }
     pulse_join_step(p);
-    lease_length_step(p);
-    rest_tick(p);
+    lease_length_report_if_due(p);
+    idle_log_tick(p);
 }
 
 const struct config_timing *pulse_timing(const struct pulse *p)
@@ -238,7 +240,7 @@ void pulse_start(struct pulse *p, struct consensus *consensus, struct peers *pee
 {
     unsigned ms = p->config.config->timing.pulse_ms;
 
-    consensus_before_proposals(consensus, rest_before_proposal, p);
+    consensus_before_proposals(consensus, idle_log_wake_for_proposal, p);
     p->consensus = consensus;
     p->peers = peers;
     p->started_ms = clock_boot_ms();
@@ -259,6 +261,6 @@ void pulse_close(struct pulse *p)
 void pulse_free(struct pulse *p)
 {
     for (unsigned i = 0; p != NULL && i <= NODES_MAX; i++)
-        free(p->inquiries[i]);
+        free(p->grant_reports[i]);
     free(p);
 }

@@ -12,10 +12,10 @@
  * sent renewal `seq` at its own time s may run resources until s + L, once it has seen the renewal
  * accepted. Every node notes the time a at which the pulse came to its log; a >= s. The leader
  * proposes NODE_DOWN no earlier than a + L (1 + drift). L is the length of that node's leases,
- * which the state has (groupmgr/commands/nodes/former_life.c). The log orders NODE_DOWN against later
- * renewals, and the state machine refuses NODE_DOWN if a renewal came first. So when NODE_DOWN is
- * applied, s + L has passed on the node's own clock. s is the time of the request, never of the
- * reply: a reply may be late by any amount.
+ * which the state has (groupmgr/commands/nodes/former_life.c). The log orders NODE_DOWN against
+ * later renewals, and the state machine refuses NODE_DOWN if a renewal came first. So when
+ * NODE_DOWN is applied, s + L has passed on the node's own clock. s is the time of the request,
+ * never of the reply: a reply may be late by any amount.
  *
  * A node whose log waits for a full or slow disk applies nothing. It would lose its lease although
  * the leader renews the lease. So a node that has not seen its renewals for two and a half pulses
@@ -24,7 +24,7 @@
  * itself, from the time of that very request. Acceptance is a fact about the log, whichever node
  * tells it. But the node cannot act on commands that it does not see: node/lease/hearing.h.
  *
- * Elections may follow one another quickly and cost no lease: see lead_gather().
+ * Elections may follow one another quickly and cost no lease: see lead_queue_renewal().
  *
  * The monitor enforces the deadline (resources/monitor/lease.h), not this code. Time is
  * clock_boot_ms(). Loop thread. */

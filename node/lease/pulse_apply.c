@@ -47,7 +47,7 @@ static uint64_t arrived_ms(const struct pulse *p)
     return p->consensus != NULL ? consensus_arrived_ms(p->consensus) : clock_boot_ms();
 }
 
-static void heard(struct pulse *p, uint32_t node, uint64_t incarnation, uint64_t at_ms)
+static void note_renewal_time(struct pulse *p, uint32_t node, uint64_t incarnation, uint64_t at_ms)
 {
     struct member *m = pulse_member(p, node);
 
@@ -64,7 +64,7 @@ static void heard(struct pulse *p, uint32_t node, uint64_t incarnation, uint64_t
  * pulse came to the log, since the disk delays only its commit. If the new schedule delays the
  * renewal by much, also send one now. Otherwise many extra pulses would delay the renewal for
  * ever. */
-static void follow_step(struct pulse *p)
+static void align_with_leader(struct pulse *p)
 {
     unsigned ms = lease_length_pulse_ms(p);
     uint64_t due_ms = arrived_ms(p) + ms - ms / 8, now = clock_boot_ms();
@@ -81,7 +81,7 @@ static void on_pulse(struct pulse *p, const struct command *cmd)
     uint64_t sent_ms;
 
     if (p->consensus != NULL && p->phase == PULSE_MEMBER && direct_needs_log(p, clock_boot_ms()))
-        follow_step(p);
+        align_with_leader(p);
     for (unsigned i = 0; i < cmd->pulse.renewals.count; i++) {
         const struct renewal *r = &cmd->pulse.renewals.items[i];
         const struct node *n = cluster_node(pulse_state(p), r->node);
@@ -90,15 +90,15 @@ static void on_pulse(struct pulse *p, const struct command *cmd)
         if (n == NULL || n->state == NODE_DOWN || n->incarnation != r->incarnation ||
             n->renewed_seq != r->seq)
             continue;
-        heard(p, r->node, r->incarnation, arrived_ms(p));
-        if (r->node == p->self && r->incarnation == pulse_life(p) &&
+        note_renewal_time(p, r->node, r->incarnation, arrived_ms(p));
+        if (r->node == p->self && r->incarnation == pulse_own_incarnation(p) &&
             pulse_sent_time(p, r->seq, &sent_ms)) {
             INVARIANT(sent_ms <= arrived_ms(p)); /* s <= a, in the terms of pulse.h. */
             p->seen_ms = sent_ms;
             pulse_extend_lease(p, sent_ms, pulse_lease_ms(p));
         } else if (r->node != p->self && (r->flags & RENEWAL_TELL) != 0 && p->peers != NULL &&
                    consensus_is_leader(p->consensus)) {
-            lead_tell(p, r);
+            lead_confirm_renewal(p, r);
         }
     }
 }
@@ -111,7 +111,7 @@ static void on_node_up(struct pulse *p, const struct command *cmd, const struct 
      * may be over by now. */
     if (reply->code != 0 || n == NULL || n->state == NODE_DOWN || n->incarnation != reply->index)
         return;
-    heard(p, cmd->node_up.node, n->incarnation, arrived_ms(p));
+    note_renewal_time(p, cmd->node_up.node, n->incarnation, arrived_ms(p));
     if (cmd->node_up.node != p->self || n->incarnation == p->incarnation || p->stopped)
         return;
     if (pulse_is_joining(p) && cmd->client == p->join_client && cmd->seq == p->join_seq) {
@@ -132,7 +132,7 @@ static void on_node_up(struct pulse *p, const struct command *cmd, const struct 
 
 /* Note when a node was declared down: from then on the budgets of what it ran are counted
  * (groupmgr/rules/recovery/terminate_budget.c). */
-static void died(struct pulse *p, uint32_t node)
+static void note_down_time(struct pulse *p, uint32_t node)
 {
     const struct node *n = cluster_node(pulse_state(p), node);
     struct member *m = n != NULL && n->state == NODE_DOWN ? pulse_member(p, node) : NULL;
@@ -165,12 +165,12 @@ static void on_node_suspect(struct pulse *p, uint32_t node)
 {
     if (p->consensus == NULL || p->closing)
         return;
-    lead_look_soon(p);
+    lead_check_leases_soon(p);
     if (node == p->self && p->phase == PULSE_MEMBER)
         uv_timer_start(&p->timer, pulse_on_timer, 0, p->period_ms);
 }
 
-/* A restarted daemon is back: see say_resumed(). */
+/* A restarted daemon is back: see report_resumption(). */
 static void on_node_life(struct pulse *p, uint32_t node)
 {
     struct member *m = known_member(p, node);
@@ -181,7 +181,7 @@ static void on_node_life(struct pulse *p, uint32_t node)
 
 void pulse_on_command(struct pulse *p, const struct command *cmd, const struct reply *reply)
 {
-    rest_on_command(p, cmd);
+    idle_log_on_command(p, cmd);
     switch (cmd->kind) {
     case COMMAND_PULSE:
         on_pulse(p, cmd);
@@ -196,15 +196,15 @@ void pulse_on_command(struct pulse *p, const struct command *cmd, const struct r
         on_node_suspect(p, cmd->node_suspect.node);
         break;
     case COMMAND_NODE_DOWN:
-        died(p, cmd->node_down.node);
+        note_down_time(p, cmd->node_down.node);
         on_node_down(p);
         break;
     case COMMAND_CLUSTER_RECOVER:
-        died(p, cmd->recover.node);
+        note_down_time(p, cmd->recover.node);
         on_node_down(p);
         break;
     case COMMAND_FENCE_RESULT:
-        died(p, cmd->fence_result.node);
+        note_down_time(p, cmd->fence_result.node);
         on_node_down(p);
         break;
     case COMMAND_FENCE_CONFIRM:
@@ -224,8 +224,8 @@ void pulse_on_restored(struct pulse *p)
 
     for (const struct node *n = cluster_next_node(pulse_state(p), NULL); n != NULL;
          n = cluster_next_node(pulse_state(p), n)) {
-        heard(p, n->id, n->incarnation, clock_boot_ms());
-        died(p, n->id);
+        note_renewal_time(p, n->id, n->incarnation, clock_boot_ms());
+        note_down_time(p, n->id);
         if (n->id == p->self)
             self = n;
     }

@@ -33,14 +33,14 @@ void pulse_enter(struct pulse *p, enum pulse_phase next, uint64_t incarnation)
 /* Get the incarnation whose lease this node asks to renew; 0: none. A restarted daemon asks for a
  * renewal before it knows whether its former incarnation is still up; the state machine decides
  * that. If the daemon waited until it has joined, the leader might be gone by then. */
-uint64_t pulse_life(const struct pulse *p)
+uint64_t pulse_own_incarnation(const struct pulse *p)
 {
     return p->phase == PULSE_RESUMING ? p->former_incarnation : p->incarnation;
 }
 
-uint64_t pulse_life_to_renew(const struct pulse *p)
+uint64_t pulse_incarnation_to_renew(const struct pulse *p)
 {
-    return p->stopped || p->monitor_hangs ? 0 : pulse_life(p);
+    return p->stopped || p->monitor_hangs ? 0 : pulse_own_incarnation(p);
 }
 
 uint64_t pulse_incarnation(const struct pulse *p)
@@ -50,7 +50,7 @@ uint64_t pulse_incarnation(const struct pulse *p)
 
 /* Return whether `refusal` differs from the last reason. Attempts to join follow one another, and
  * each reason is logged once. */
-static bool is_news(struct pulse *p, const char *refusal)
+static bool is_new_refusal(struct pulse *p, const char *refusal)
 {
     uint64_t digest = digest_bytes(refusal, strlen(refusal)) | 1;
     bool news = digest != p->refusal;
@@ -59,7 +59,7 @@ static bool is_news(struct pulse *p, const char *refusal)
     return news;
 }
 
-static void join_done(uint32_t code, const struct reply *reply, void *data)
+static void on_join_answer(uint32_t code, const struct reply *reply, void *data)
 {
     struct pulse *p = data;
     char why[384], trouble[400];
@@ -72,11 +72,11 @@ static void join_done(uint32_t code, const struct reply *reply, void *data)
              error_name(reply->code));
     snprintf(trouble, sizeof trouble, "it cannot join: %s", why);
     pulse_report_trouble(p, trouble);
-    if (is_news(p, reply->detail))
+    if (is_new_refusal(p, reply->detail))
         log_error("pulse", "this node cannot join: %s", why);
 }
 
-static void resumption_said(uint32_t code, const struct reply *reply, void *data)
+static void on_resumption_reported(uint32_t code, const struct reply *reply, void *data)
 {
     (void)code;
     (void)reply; /* The report is only for people. */
@@ -85,9 +85,9 @@ static void resumption_said(uint32_t code, const struct reply *reply, void *data
 
 /* Report that this daemon goes on with the incarnation of a former one, which died without a
  * report. Otherwise no other node would know of it. */
-static void say_resumed(struct pulse *p)
+static void report_resumption(struct pulse *p)
 {
-    enum { SAY_MS = 10000 };
+    enum { REPORT_MS = 10000 };
     const struct node *n = cluster_node(pulse_state(p), p->self);
     uint64_t now_ms = clock_slewed_ms(); /* The clock that numbers renewals. */
     struct command cmd = {.kind = COMMAND_NODE_LIFE,
@@ -97,7 +97,7 @@ static void say_resumed(struct pulse *p)
         return;
     if (node_last_renewal(n) < now_ms && now_ms - node_last_renewal(n) < UINT32_MAX)
         cmd.node_life.silent_ms = (uint32_t)(now_ms - node_last_renewal(n));
-    pulse_propose(p, &cmd, SAY_MS, resumption_said);
+    pulse_propose(p, &cmd, REPORT_MS, on_resumption_reported);
 }
 
 void pulse_on_joined(struct pulse *p, bool resumed)
@@ -112,17 +112,17 @@ void pulse_on_joined(struct pulse *p, bool resumed)
     replica_set_live(p->config.replica);
     log_info("pulse", "this node is a member, incarnation %" PRIu64 "%s", p->incarnation,
              resumed ? ", resumed: its resources never stopped" : "");
-    lease_length_log(p);
+    lease_length_warn_if_changed(p);
     p->config.joined(p->incarnation, resumed, p->config.data);
     if (!resumed)
         return;
     pulse_renew(p, clock_boot_ms()); /* The rest of the old lease is running out. */
-    pulse_keep_pace(p);
-    say_resumed(p);
+    pulse_adjust_timer(p);
+    report_resumption(p);
 }
 
 /* The former incarnation cannot be taken over: join anew when nothing runs. */
-static void life_is_over(struct pulse *p)
+static void give_up_former_incarnation(struct pulse *p)
 {
     const struct node *n = cluster_node(pulse_state(p), p->self);
     uint64_t now = clock_boot_ms(), number = clock_slewed_ms();
@@ -146,7 +146,7 @@ static void life_is_over(struct pulse *p)
 
 /* Return whether services with a TerminateBudget ran here since this machine was booted, as far as
  * this copy of the state knows. */
-static bool has_budgets(const struct pulse *p)
+static bool ran_with_terminate_budget(const struct pulse *p)
 {
     const struct node *n = cluster_node(pulse_state(p), p->self);
 
@@ -156,12 +156,12 @@ static bool has_budgets(const struct pulse *p)
 
 void pulse_on_crash(struct pulse *p)
 {
-    if (p->phase == PULSE_MEMBER && !has_budgets(p))
+    if (p->phase == PULSE_MEMBER && !ran_with_terminate_budget(p))
         return;
     p->crashed = true;
     if (p->phase == PULSE_MEMBER)
         p->crashed_ms = clock_boot_ms();
-    if (pulse_life(p) == 0)
+    if (pulse_own_incarnation(p) == 0)
         return;
     /* A daemon that is still resuming gives up in any case: its copy may lack the budgets. */
     pulse_enter(p, PULSE_DOWN, 0);
@@ -176,7 +176,7 @@ static bool must_wait_to_join(struct pulse *p, const struct node *n, const struc
         pulse_report_trouble(
             p, "the node was last up on another machine, or with another copy of its data "
                "directory: it rejoins once no service can still be running there");
-        if (is_news(p, "elsewhere"))
+        if (is_new_refusal(p, "elsewhere"))
             log_warn("pulse",
                      "this node was last up on another machine, or with another copy of %s, and "
                      "may still run there: it joins once its former lease, the TerminateBudget and "
@@ -184,19 +184,19 @@ static bool must_wait_to_join(struct pulse *p, const struct node *n, const struc
                      p->config.config->data_dir);
         return true;
     }
-    if (!p->crashed || !has_budgets(p))
+    if (!p->crashed || !ran_with_terminate_budget(p))
         return false;
     pulse_report_trouble(
         p, "the node's monitor was killed, so no StopCommand has run: it rejoins when the "
            "TerminateBudget of its services expires");
-    if (is_news(p, "crashed"))
+    if (is_new_refusal(p, "crashed"))
         log_warn("pulse", "services were killed with their monitor, and no StopCommand has run: "
                           "this node joins once its lease and their TerminateBudget have expired");
     return true;
 }
 
 /* This copy of the state is up to date: take over the former incarnation, or begin a new one. */
-static void join_read(uint32_t code, void *data)
+static void join_when_caught_up(uint32_t code, void *data)
 {
     struct pulse *p = data;
     const struct node *n = cluster_node(pulse_state(p), p->self);
@@ -212,11 +212,11 @@ static void join_read(uint32_t code, void *data)
             pulse_enter(p, PULSE_MEMBER, p->former_incarnation);
             pulse_on_joined(p, true);
         } else {
-            life_is_over(p);
+            give_up_former_incarnation(p);
         }
         return;
     }
-    struct life_facts life = pulse_life_facts(p, pulse_next_lease_ms(p));
+    struct life_facts life = pulse_incarnation_facts(p, pulse_next_lease_ms(p));
     if (n != NULL && must_wait_to_join(p, n, &life))
         return;
     p->join_sent_ms = clock_boot_ms();
@@ -241,7 +241,7 @@ static void join_read(uint32_t code, void *data)
                                       .lapse = p->lapse_cause,
                                       .lapse_ms = p->lapse_ms}};
     p->join_under_way = true;
-    pulse_propose(p, &cmd, JOIN_TIMEOUT_MS, join_done);
+    pulse_propose(p, &cmd, JOIN_TIMEOUT_MS, on_join_answer);
 }
 
 void pulse_join_step(struct pulse *p)
@@ -252,7 +252,7 @@ void pulse_join_step(struct pulse *p)
     if (cluster_name(pulse_state(p))[0] == '\0' && consensus_is_leader(p->consensus))
         return;
     p->join_under_way = true;
-    relay_read(p->config.relay, JOIN_TIMEOUT_MS, join_read, p);
+    relay_read(p->config.relay, JOIN_TIMEOUT_MS, join_when_caught_up, p);
 }
 
 void pulse_join(struct pulse *p, uint64_t incarnation)

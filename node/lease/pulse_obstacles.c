@@ -7,7 +7,7 @@
 #include "node/lease/pulse_private.h"
 #include "node/peers/peers.h"
 
-static bool reaches_somebody(const struct pulse *p)
+static bool has_any_connection(const struct pulse *p)
 {
     for (const struct node *n = cluster_next_node(pulse_state(p), NULL); n != NULL;
          n = cluster_next_node(pulse_state(p), n))
@@ -17,7 +17,7 @@ static bool reaches_somebody(const struct pulse *p)
 }
 
 /* Return whether another voter has replied since a majority last did. */
-static bool hears_a_voter(const struct pulse *p)
+static bool has_reply_from_any_voter(const struct pulse *p)
 {
     const struct tally *t = &p->direct.replies;
 
@@ -54,21 +54,21 @@ void pulse_check_monitor(struct pulse *p)
     p->monitor_hangs = hangs;
 }
 
-static enum cause situation(const struct pulse *p)
+static enum cause current_obstacle(const struct pulse *p)
 {
     uint32_t leader = consensus_leader(p->consensus);
 
     if (p->monitor_hangs)
         return CAUSE_LAPSE_FROZEN;
     /* Neither the disk nor the leader is to blame while no majority of the voters replies. */
-    if (node_may_renew_directly(pulse_state(p), p->self, pulse_life(p)) &&
+    if (node_may_renew_directly(pulse_state(p), p->self, pulse_own_incarnation(p)) &&
         !direct_has_contact(p, clock_boot_ms()))
-        return hears_a_voter(p) ? CAUSE_LAPSE_NO_LEADER : CAUSE_LAPSE_NO_CONNECTION;
+        return has_reply_from_any_voter(p) ? CAUSE_LAPSE_NO_LEADER : CAUSE_LAPSE_NO_CONNECTION;
     /* A node applies only entries that it has written itself. */
     if (consensus_writing_ms(p->consensus) >= p->config.config->timing.pulse_ms)
         return CAUSE_LAPSE_DISK;
     if (leader == 0)
-        return reaches_somebody(p) ? CAUSE_LAPSE_NO_LEADER : CAUSE_LAPSE_NO_CONNECTION;
+        return has_any_connection(p) ? CAUSE_LAPSE_NO_LEADER : CAUSE_LAPSE_NO_CONNECTION;
     if (leader != p->self && peers_get(p->peers, leader) == NULL)
         return CAUSE_LAPSE_NO_CONNECTION;
     return CAUSE_LAPSE_NO_ANSWER;
@@ -96,7 +96,7 @@ void pulse_measure_obstacles(struct pulse *p)
     pulse_note_vm_pause(p);
     if (p->consensus != NULL && p->peers != NULL)
         lapse_tick(&p->lapse, clock_boot_ms() + p->missed_ms, clock_cpu_ms(),
-                   p->config.config->timing.pulse_ms, situation(p));
+                   p->config.config->timing.pulse_ms, current_obstacle(p));
 }
 
 /* Find out why the lease was lost. Call this as soon as this node learns of the loss. */

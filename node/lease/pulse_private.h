@@ -22,7 +22,7 @@ enum {
 /* A member's life, as this node knows it. */
 struct member {
     uint32_t id; /* 0: this entry is free. */
-    struct hearing hearing;
+    struct lag_tracker lag_tracker;
     uint64_t incarnation;
     uint64_t heard_ms;    /* Boot time at which its last renewal came to the log here, */
     uint64_t asked_ms;    /* at which it last asked this node to renew its lease, */
@@ -115,7 +115,7 @@ struct pulse {
     uint64_t listening_ms; /* and since when without a gap; 0: it does not lead. */
 
     struct member members[NODES_MAX + 1]; /* In no order. */
-    struct inquiry *inquiries[NODES_MAX + 1]; /* For each of `members`; owned, or NULL. */
+    struct grant_reports *grant_reports[NODES_MAX + 1]; /* For each of `members`; owned, or NULL. */
     struct told_lease told_leases[NODES_MAX];
     uint64_t hellos;
 };
@@ -192,7 +192,7 @@ static inline uint32_t clamp_ms(uint64_t ms)
 void pulse_on_timer(uv_timer_t *timer);
 /* Ask for a renewal: directly, through the log, or both. */
 void pulse_renew(struct pulse *p, uint64_t now);
-void pulse_keep_pace(struct pulse *p);
+void pulse_adjust_timer(struct pulse *p);
 /* Get when renewal `seq` was sent. Returns false if this process did not send it, or sent it too
  * long ago. */
 bool pulse_sent_time(const struct pulse *p, uint64_t seq, uint64_t *ret_ms);
@@ -205,9 +205,9 @@ void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms);
  * or to be a member with; 0 for the other phases. */
 void pulse_enter(struct pulse *p, enum pulse_phase next, uint64_t incarnation);
 /* Get the life whose lease this node asks to renew; 0: none. */
-uint64_t pulse_life(const struct pulse *p);
+uint64_t pulse_own_incarnation(const struct pulse *p);
 /* The same, but 0 while this node lets its lease expire. */
-uint64_t pulse_life_to_renew(const struct pulse *p);
+uint64_t pulse_incarnation_to_renew(const struct pulse *p);
 /* Begin the next attempt to join, if one is due. */
 void pulse_join_step(struct pulse *p);
 /* Report that this node has entered PULSE_MEMBER. */
@@ -226,15 +226,15 @@ void pulse_record_expiry_cause(struct pulse *p);
 uint32_t pulse_lease_ms(const struct pulse *p);
 uint32_t pulse_next_lease_ms(const struct pulse *p); /* See lease_length_next_ms(). */
 /* Get for how long this node, as leader, must hear nothing of `n` before it declares `n` down. */
-uint64_t pulse_patience_ms(const struct pulse *p, const struct node *n);
+uint64_t pulse_down_after_ms(const struct pulse *p, const struct node *n);
 /* Get the facts with which this node begins a life; all 0 below LIFE_FACTS_LEVEL. */
-struct life_facts pulse_life_facts(const struct pulse *p, uint32_t lease_ms);
+struct life_facts pulse_incarnation_facts(const struct pulse *p, uint32_t lease_ms);
 /* Get the address of this node for clients; NULL: none, or the level is below LIFE_FACTS_LEVEL. */
 const char *pulse_client_address(const struct pulse *p);
 /* Tell the state how long this life's leases last, if it does not know. */
-void lease_length_step(struct pulse *p);
+void lease_length_report_if_due(struct pulse *p);
 /* Log if the file gives another length than the one in force. */
-void lease_length_log(const struct pulse *p);
+void lease_length_warn_if_changed(const struct pulse *p);
 /* lease_length_pulse_ms() gets how often the lease of the present life is renewed.
  * lease_length_guard_ms() gets how long before the end of the lease the monitor ends everything.
  * Each returns the value in the file, or less if the lease is too short for that value. */
@@ -256,26 +256,26 @@ uint32_t renewal_flags_now(struct pulse *p, uint64_t now);
  * the present pulse is applied. If the leader must first apply a long log, it proposes the pulse at
  * once. So each leader that commits anything after it has heard of a node has renewed that node's
  * lease, no matter how quickly elections follow one another. */
-void lead_gather(struct pulse *p, const struct renewal *r, struct evidence e);
+void lead_queue_renewal(struct pulse *p, const struct renewal *r, struct node_progress e);
 /* Tell a node that its renewal `r` was accepted: `r` is applied here, and the node has asked to be
  * told. */
-void lead_tell(const struct pulse *p, const struct renewal *r);
+void lead_confirm_renewal(const struct pulse *p, const struct renewal *r);
 /* Return whether a renewal of `n` waits for the next pulse. If so, `n` is not dead: `n` or this
  * node is slow. */
-bool lead_is_gathered(const struct pulse *p, const struct node *n);
+bool lead_has_queued_renewal(const struct pulse *p, const struct node *n);
 /* Propose the regular pulse, with the gathered renewals, unless the log may rest. */
-void lead_pulse(struct pulse *p);
+void lead_propose_regular_pulse(struct pulse *p);
 /* Propose a pulse, even if one is under way. */
-void lead_pulse_now(struct pulse *p);
+void lead_propose_pulse_now(struct pulse *p);
 /* As voter: note a direct renewal, answered or not. */
-void lead_hear(struct pulse *p, const struct renewal *r, struct evidence e);
+void lead_on_direct_renewal(struct pulse *p, const struct renewal *r, struct node_progress e);
 
 /* -------------------------------------------------------------------- lead_leases.c */
 
 /* This node leads from now on. */
 void lead_begin(struct pulse *p);
 /* Check for silent nodes in the next loop iteration, if this node leads. */
-void lead_look_soon(struct pulse *p);
+void lead_check_leases_soon(struct pulse *p);
 /* Commit the gathered renewals, and declare silent nodes down. */
 void lead_tick(struct pulse *p, uint64_t now);
 

@@ -24,7 +24,7 @@ enum {
 /* ------------------------------------------------------------------- as leader */
 
 /* Get the time until which a majority has followed and all nodes were well; 0: one is not. */
-static uint64_t well_until_ms(struct pulse *p, uint64_t now)
+static uint64_t healthy_until_ms(struct pulse *p, uint64_t now)
 {
     uint64_t until_ms = consensus_progress_ms(p->consensus);
 
@@ -32,12 +32,12 @@ static uint64_t well_until_ms(struct pulse *p, uint64_t now)
         if (n->state == NODE_DOWN)
             continue;
         const struct member *m = pulse_member(p, n->id);
-        if (m == NULL || !hearing_is_calm(&m->hearing, n, now))
+        if (m == NULL || !lag_is_healthy(&m->lag_tracker, n, now))
             return 0;
         if (n->id != p->self && m->answered_ms + p->config.config->timing.lease_ms / 2 < now)
             return 0; /* Only its datagrams arrive. */
-        if (m->hearing.at_ms < until_ms)
-            until_ms = m->hearing.at_ms;
+        if (m->lag_tracker.at_ms < until_ms)
+            until_ms = m->lag_tracker.at_ms;
     }
     return until_ms;
 }
@@ -53,40 +53,40 @@ static bool has_work(const struct pulse *p)
 }
 
 /* Return whether the present rest must end although all nodes are well. */
-static bool is_over(const struct pulse *p, uint64_t now)
+static bool must_wake_log(const struct pulse *p, uint64_t now)
 {
     const struct rest *r = &p->rest;
     uint64_t wall_ms = clock_wall_ms(), expected_ms = now + r->wall_offset_ms;
 
     return wall_ms > expected_ms + JUMP_MS || wall_ms + JUMP_MS < expected_ms ||
-           now - r->calm_ms > pulse_lease_ms(p) / 2 || /* This process has stood still. */
-           now - r->stirred_ms > REST_MS_MAX ||
+           now - r->idle_ms > pulse_lease_ms(p) / 2 || /* This process has stood still. */
+           now - r->active_ms > REST_MS_MAX ||
            r->configuration != consensus_configuration(p->consensus) ||
            !(p->tick_under_way || replica_rests(p->config.replica));
 }
 
-enum rest_step rest_next(struct pulse *p)
+enum rest_step idle_log_next_step(struct pulse *p)
 {
     struct rest *r = &p->rest;
 
     if (cluster_level(pulse_state(p)) < REST_LEVEL)
         return REST_AWAKE;
-    uint64_t now = clock_boot_ms(), well_ms = well_until_ms(p, now);
+    uint64_t now = clock_boot_ms(), well_ms = healthy_until_ms(p, now);
     uint64_t lease_ms = pulse_longest_lease_ms(p);
     if (well_ms == 0 || well_ms + lease_ms / 2 < now || has_work(p) ||
         consensus_writing_ms(p->consensus) > lease_ms / 2 ||
-        (r->awake_term == 0 && is_over(p, now))) {
-        r->stirred_ms = now;
+        (r->awake_term == 0 && must_wake_log(p, now))) {
+        r->active_ms = now;
         return REST_AWAKE;
     }
-    r->calm_ms = now;
+    r->idle_ms = now;
     if (r->awake_term != 0)
-        return now - r->stirred_ms >= QUIET_MS + lease_ms ? REST_BEGINS : REST_AWAKE;
+        return now - r->active_ms >= QUIET_MS + lease_ms ? REST_BEGINS : REST_AWAKE;
     replica_confirm_rest(p->config.replica, well_ms);
     return REST_GOES_ON;
 }
 
-void rest_on_pulse(struct pulse *p, struct command *cmd)
+void idle_log_on_pulse(struct pulse *p, struct command *cmd)
 {
     uint64_t now = clock_boot_ms(), term = consensus_term(p->consensus);
     struct rest *r = &p->rest;
@@ -95,13 +95,13 @@ void rest_on_pulse(struct pulse *p, struct command *cmd)
         r->led_term = term;
         r->commit_ms = pulse_lease_ms(p) / 2; /* Until it is known, disks may be slow. */
         for (unsigned i = 0; i <= NODES_MAX; i++)
-            hearing_restart(&p->members[i].hearing);
+            lag_reset(&p->members[i].lag_tracker);
     }
     /* A pulse that is still under way shows that most disks wait, so no single node is behind. */
     if (p->tick_under_way && now - r->pulsed_ms > r->commit_ms)
         r->commit_ms = now - r->pulsed_ms;
     if (r->awake_term != term || p->gathered_count > 0)
-        r->stirred_ms = now;
+        r->active_ms = now;
     r->awake_term = cmd->pulse.rests ? 0 : term;
     r->pulsed_ms = now;
     r->wall_offset_ms = clock_wall_ms() - now;
@@ -110,7 +110,7 @@ void rest_on_pulse(struct pulse *p, struct command *cmd)
     cmd->pulse.rest_ms = replica_rest(p->config.replica).ms;
 }
 
-void rest_before_proposal(void *data)
+void idle_log_wake_for_proposal(void *data)
 {
     struct pulse *p = data;
 
@@ -120,29 +120,29 @@ void rest_before_proposal(void *data)
     /* Slow disks make pulses rare, too. A NODE_UP would take that for a cold start. */
     if (p->rest.awake_term != consensus_term(p->consensus) ||
         (p->tick_under_way && clock_boot_ms() - p->rest.pulsed_ms > pulse_lease_ms(p) / 2))
-        lead_pulse_now(p);
+        lead_propose_pulse_now(p);
     INVARIANT(p->rest.awake_term == consensus_term(p->consensus) ||
               consensus_is_handing_over(p->consensus));
 }
 
 /* --------------------------------------------------------------- on every node */
 
-void rest_on_command(struct pulse *p, const struct command *cmd)
+void idle_log_on_command(struct pulse *p, const struct command *cmd)
 {
     struct rest *r = &p->rest;
 
     if (r->seen.from_ms != 0)
-        r->untold = r->seen;
+        r->unreported = r->seen;
     if (cmd->kind != COMMAND_PULSE)
-        r->stirred_ms = clock_boot_ms();
-    else if (cmd->pulse.rest_from_ms == r->untold.from_ms)
-        r->untold.ms = 0;
+        r->active_ms = clock_boot_ms();
+    else if (cmd->pulse.rest_from_ms == r->unreported.from_ms)
+        r->unreported.ms = 0;
     r->seen = replica_rest(p->config.replica);
     if (r->seen.from_ms != 0)
         r->seen_term = consensus_term(p->consensus);
 }
 
-static void on_told(uint32_t code, const struct reply *reply, void *data)
+static void on_idle_time_reported(uint32_t code, const struct reply *reply, void *data)
 {
     (void)code;
     (void)reply; /* The report is only for people. */
@@ -150,24 +150,25 @@ static void on_told(uint32_t code, const struct reply *reply, void *data)
 }
 
 /* A leader that has just started does not know how long the log had rested before the outage. */
-static void tell_length(struct pulse *p)
+static void report_idle_time(struct pulse *p)
 {
-    struct replica_rest *untold = &p->rest.untold;
-    struct command cmd = {.kind = COMMAND_PULSE,
-                          .pulse = {.rest_from_ms = untold->from_ms, .rest_ms = untold->ms}};
+    struct replica_rest *unreported = &p->rest.unreported;
+    struct command cmd = {
+        .kind = COMMAND_PULSE,
+        .pulse = {.rest_from_ms = unreported->from_ms, .rest_ms = unreported->ms}};
 
-    untold->ms = 0;
-    pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, on_told);
+    unreported->ms = 0;
+    pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, on_idle_time_reported);
 }
 
-void rest_tick(struct pulse *p)
+void idle_log_tick(struct pulse *p)
 {
     struct replica *replica = p->config.replica;
     uint64_t now = clock_boot_ms();
     struct rest *r = &p->rest;
 
-    if (r->untold.ms != 0)
-        tell_length(p);
+    if (r->unreported.ms != 0)
+        report_idle_time(p);
     if (!replica_rests(replica))
         return;
     /* The leader that began the rest would end it if anything were wrong. */

@@ -62,7 +62,7 @@ struct address_book *address_book_open(const struct config *config)
     return b;
 }
 
-static void save(const struct address_book *b)
+static void save_address_book(const struct address_book *b)
 {
     struct bytes text = BYTES_INIT;
     const struct entry *e;
@@ -84,8 +84,8 @@ void address_book_close(struct address_book *b)
     free(b);
 }
 
-bool address_book_recall_facing(const struct address_book *b, struct config *config,
-                                bool has_failed)
+bool address_book_restore_own_address(const struct address_book *b, struct config *config,
+                                      bool has_failed)
 {
     const struct entry *e;
 
@@ -101,7 +101,7 @@ bool address_book_recall_facing(const struct address_book *b, struct config *con
 /* -------------------------------------------------------------- the state */
 
 /* The disk witness reports no interfaces: it has those of the node that runs it. */
-static const struct node *machine_of(const struct cluster *c, const struct node *n)
+static const struct node *host_node_of(const struct cluster *c, const struct node *n)
 {
     const char *port = strrchr(n->address, ':');
 
@@ -120,14 +120,14 @@ static bool same_port(const struct node *a, const struct node *b)
     return first != NULL && second != NULL && strcmp(first, second) == 0;
 }
 
-static void add_node(const struct cluster *c, const struct node *self, const struct node *n,
-                     struct bytes *entries)
+static void add_node_addresses(const struct cluster *c, const struct node *self,
+                               const struct node *n, struct bytes *entries)
 {
-    const struct node *machine = machine_of(c, n);
+    const struct node *machine = host_node_of(c, n);
 
     for (unsigned k = 0; k < machine->interface_count; k++) {
         const struct net_interface *i = machine->interfaces[k];
-        const struct net_interface *own = node_interface_in(machine_of(c, self), i->network);
+        const struct net_interface *own = node_interface_in(host_node_of(c, self), i->network);
 
         if (own == NULL || i->facts.carries_cluster || !interface_carries_cluster(c, i))
             continue;
@@ -152,8 +152,8 @@ static bool entry_find(const struct bytes *entries, uint32_t id, const struct ip
 
 /* Keep an address that has gone without a successor. The report of a short absence may arrive after
  * the address is back, and the node may have no other way to correct that report. */
-static void keep_vanished(const struct address_book *b, const struct strings *chosen, uint32_t id,
-                          struct bytes *entries)
+static void keep_vanished_addresses(const struct address_book *b, const struct strings *chosen,
+                                    uint32_t id, struct bytes *entries)
 {
     struct ip_address subnet, address;
 
@@ -164,7 +164,7 @@ static void keep_vanished(const struct address_book *b, const struct strings *ch
             entry_add(entries, id, &address);
 }
 
-bool address_book_follow(struct address_book *b, const struct cluster *c, uint32_t self)
+bool address_book_update(struct address_book *b, const struct cluster *c, uint32_t self)
 {
     const struct node *own = cluster_node(c, self);
     struct bytes entries = BYTES_INIT;
@@ -176,8 +176,8 @@ bool address_book_follow(struct address_book *b, const struct cluster *c, uint32
     b->epoch = cluster_epoch(c);
     b->index = cluster_index(c);
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
-        add_node(c, own, n, &entries);
-        keep_vanished(b, &cluster_settings(c)->networks, n->id, &entries);
+        add_node_addresses(c, own, n, &entries);
+        keep_vanished_addresses(b, &cluster_settings(c)->networks, n->id, &entries);
     }
     if (entries.len > 0 && b->config->witness_host == 0)
         snprintf(facing, sizeof facing, "%.45s", b->config->reached.host);
@@ -187,7 +187,7 @@ bool address_book_follow(struct address_book *b, const struct cluster *c, uint32
     b->entries = entries;
     memcpy(b->facing, facing, sizeof facing);
     if (changed)
-        save(b);
+        save_address_book(b);
     return changed;
 }
 

@@ -24,7 +24,7 @@ void address_book_close(struct address_book *b);
 
 /* Take the addresses from `c`: those in networks that node `self` has, too. Returns whether they
  * have changed. */
-bool address_book_follow(struct address_book *b, const struct cluster *c, uint32_t self);
+bool address_book_update(struct address_book *b, const struct cluster *c, uint32_t self);
 /* Get the lowest id above `after` that has an address here; 0: none. */
 uint32_t address_book_next(const struct address_book *b, uint32_t after);
 /* Get all addresses of node `id`, whose configured HOST:PORT is `configured`; that may be NULL. */
@@ -34,7 +34,7 @@ void address_book_get(const struct address_book *b, uint32_t id, const char *con
 /* Correct the result of advertise_address_look(), which `has_failed` or not. While the first
  * network is dead, that finds no route or one over another network. Returns whether the address of
  * the last run was put into config->reached. */
-bool address_book_recall_facing(const struct address_book *b, struct config *config,
-                                bool has_failed);
+bool address_book_restore_own_address(const struct address_book *b, struct config *config,
+                                      bool has_failed);
 
 #endif

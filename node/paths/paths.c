@@ -8,7 +8,7 @@
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
 
-enum { LOOK_MS = 1000, AFTER_COMMAND_MS = 100 };
+enum { UPDATE_MS = 1000, AFTER_COMMAND_MS = 100 };
 
 struct destination {
     uint32_t id;
@@ -23,7 +23,7 @@ struct paths {
     struct consensus *consensus; /* NULL: not started, or closed. */
     struct destination *destinations;
     struct loop_timer timer;
-    bool looks_soon;
+    bool updates_soon;
 };
 
 static struct destination *destination_of(const struct paths *p, uint32_t id)
@@ -44,7 +44,7 @@ static void destination_remove(struct destination **at)
     free(d);
 }
 
-static void on_moved(uint32_t id, const char *from, const char *to, void *data)
+static void on_route_moved(uint32_t id, const char *from, const char *to, void *data)
 {
     const struct paths *p = data;
 
@@ -58,7 +58,7 @@ static void on_moved(uint32_t id, const char *from, const char *to, void *data)
         route_check(d->route);
 }
 
-static bool is_watched(const struct paths *p, uint32_t id)
+static bool is_route_watched(const struct paths *p, uint32_t id)
 {
     enum consensus_role role;
 
@@ -77,7 +77,7 @@ static bool destination_update(const struct paths *p, struct destination *d)
     address_book_get(p->config.book, d->id, configured, &all);
     if (all.count == 0)
         return false;
-    route_update(d->route, configured, &all, is_watched(p, d->id));
+    route_update(d->route, configured, &all, is_route_watched(p, d->id));
     for (unsigned k = 0; n != NULL && k < n->interface_count; k++)
         up |= (uint32_t)(n->interfaces[k]->state == INTERFACE_UP) << k;
     if ((d->interfaces_up & ~up) != 0)
@@ -86,19 +86,19 @@ static bool destination_update(const struct paths *p, struct destination *d)
     return all.count > 1;
 }
 
-static bool has_work(const struct paths *p)
+static bool has_extra_networks(const struct paths *p)
 {
     return cluster_settings(replica_cluster(p->config.replica))->networks.len > 0 ||
            address_book_next(p->config.book, 0) != 0;
 }
 
-static void look(void *data)
+static void update_routes(void *data)
 {
     struct paths *p = data;
     const struct paths_config *c = &p->config;
 
-    p->looks_soon = false;
-    if (address_book_follow(c->book, replica_cluster(c->replica), c->self))
+    p->updates_soon = false;
+    if (address_book_update(c->book, replica_cluster(c->replica), c->self))
         c->addresses_changed(c->data);
     for (uint32_t id = 0; (id = address_book_next(c->book, id)) != 0;) {
         if (id == c->self || destination_of(p, id) != NULL)
@@ -115,16 +115,16 @@ static void look(void *data)
             destination_remove(at);
     }
     c->looked(c->data);
-    if (has_work(p))
-        loop_timer_start(&p->timer, look, LOOK_MS, 0);
+    if (has_extra_networks(p))
+        loop_timer_start(&p->timer, update_routes, UPDATE_MS, 0);
 }
 
-void paths_on_state(struct paths *p)
+void paths_on_state_changed(struct paths *p)
 {
-    if (p->consensus == NULL || p->looks_soon || !has_work(p))
+    if (p->consensus == NULL || p->updates_soon || !has_extra_networks(p))
         return;
-    p->looks_soon = true;
-    loop_timer_start(&p->timer, look, AFTER_COMMAND_MS, 0);
+    p->updates_soon = true;
+    loop_timer_start(&p->timer, update_routes, AFTER_COMMAND_MS, 0);
 }
 
 const char *paths_dial_address(struct paths *p, uint32_t id)
@@ -150,7 +150,7 @@ struct paths *paths_open(const struct paths_config *config)
 
     p->config = *config;
     p->route_config =
-        (struct route_config){config->loop, config->peers, config->timing, on_moved, p};
+        (struct route_config){config->loop, config->peers, config->timing, on_route_moved, p};
     loop_timer_init(&p->timer, config->loop, p);
     return p;
 }
@@ -158,8 +158,8 @@ struct paths *paths_open(const struct paths_config *config)
 void paths_start(struct paths *p, struct consensus *consensus)
 {
     p->consensus = consensus;
-    if (has_work(p))
-        look(p);
+    if (has_extra_networks(p))
+        update_routes(p);
 }
 
 void paths_close(struct paths *p)

@@ -32,7 +32,7 @@ void paths_start(struct paths *p, struct consensus *consensus);
 void paths_close(struct paths *p);
 void paths_free(struct paths *p); /* Once the loop has run. */
 /* Call this when commands were applied. */
-void paths_on_state(struct paths *p);
+void paths_on_state_changed(struct paths *p);
 
 /* Get where to dial node `id` now; otherwise as peers_config.address_of. */
 const char *paths_dial_address(struct paths *p, uint32_t id);

@@ -2,17 +2,17 @@
 
 /* Return whether packets from `self` to `to` leave through `own`. Configured addresses may be in
  * different subnets, with a router between them. */
-static bool leads_to(const struct node *self, const struct net_interface *own,
-                     const struct net_interface *to)
+static bool is_routed_through(const struct node *self, const struct net_interface *own,
+                              const struct net_interface *to)
 {
     const struct net_interface *direct = node_interface_in(self, to->network);
 
     return direct != NULL ? direct == own : own->facts.carries_cluster && to->facts.carries_cluster;
 }
 
-static struct reach_finding find(const struct cluster *c, const struct node *self,
-                                 const struct net_interface *own, reach_verdict_of verdict_of,
-                                 const void *data)
+static struct reach_finding check_interface(const struct cluster *c, const struct node *self,
+                                            const struct net_interface *own,
+                                            reach_verdict_of verdict_of, const void *data)
 {
     struct reach_finding found = {.interface = own->id};
     bool some_work = false, some_unknown = false;
@@ -22,7 +22,7 @@ static struct reach_finding find(const struct cluster *c, const struct node *sel
         for (unsigned k = 0; n != self && k < n->interface_count; k++) {
             const struct net_interface *to = n->interfaces[k];
 
-            if (to->state < INTERFACE_UNREACHABLE || !leads_to(self, own, to))
+            if (to->state < INTERFACE_UNREACHABLE || !is_routed_through(self, own, to))
                 continue;
             enum path_verdict verdict = verdict_of(to, data);
             some_work |= verdict == PATH_WORKS;
@@ -50,7 +50,7 @@ void reach_look(struct reach_findings *r, const struct cluster *c, const struct 
         struct reach_finding *last = &r->items[k], found = {.interface = own->id};
 
         if (own->facts.has_link)
-            found = find(c, self, own, verdict_of, data);
+            found = check_interface(c, self, own, verdict_of, data);
         if (found.interface != last->interface || found.unreached != last->unreached ||
             found.is_isolated != last->is_isolated) {
             *last = found;

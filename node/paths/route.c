@@ -14,7 +14,7 @@ enum {
     QUIET_MS_MAX = 250,
     SPARE_MS = 1000,    /* Between probes of a spare path without datagrams. */
     ROUTINE_MS = 30000, /* Between probes of a path with datagrams. */
-    DIALS_IN_VAIN = 8,
+    FAILED_DIALS_MAX = 8,
 };
 
 struct route_path {
@@ -24,7 +24,8 @@ struct route_path {
     struct rpc_dial *probe;
     /* Times on the loop's clock; 0: never. */
     uint64_t probed_ms, connected_ms, datagram_ms;
-    uint64_t doubted_ms; /* The start of the first probe since the last one that got through. */
+    uint64_t
+        unanswered_since_ms; /* The start of the first probe since the last one that got through. */
     bool has_failed;     /* The result of the last probe. */
 };
 
@@ -37,7 +38,7 @@ struct route {
     struct route_path *current;
     bool is_watched, must_check;
     unsigned dials; /* Since the node was last seen connected, or the route has moved. */
-    uint64_t dialled_ms, nudged_ms;
+    uint64_t dialled_ms, pinged_ms;
 };
 
 static void on_timer(uv_timer_t *timer);
@@ -48,18 +49,18 @@ static uint64_t smaller(uint64_t a, uint64_t b)
 }
 
 /* The time for one round trip, before the next means is tried. */
-static uint64_t step_ms(const struct route *r)
+static uint64_t round_trip_ms(const struct route *r)
 {
     return smaller(r->config->timing->heartbeat_ms, STEP_MS_MAX);
 }
 
 /* The time that a healthy path may go without an answer. */
-static uint64_t quiet_ms(const struct route *r)
+static uint64_t silence_limit_ms(const struct route *r)
 {
     return smaller(r->config->timing->pulse_ms, QUIET_MS_MAX);
 }
 
-static void look_soon(struct route *r)
+static void check_soon(struct route *r)
 {
     uv_timer_start(&r->timer, on_timer, 0, 0);
 }
@@ -93,16 +94,16 @@ static void on_probed(struct rpc_conn *conn, uint32_t code, void *data)
     if (code == 0) {
         rpc_close(conn);
         p->connected_ms = uv_now(p->route->config->loop);
-        p->doubted_ms = 0;
+        p->unanswered_since_ms = 0;
     }
     /* The whole node may just have come back: give the path in use a new chance. */
-    if (code == 0 && p->has_failed && current->doubted_ms != 0) {
+    if (code == 0 && p->has_failed && current->unanswered_since_ms != 0) {
         probe_cancel(current);
-        current->doubted_ms = current->probed_ms = 0;
+        current->unanswered_since_ms = current->probed_ms = 0;
         p->route->must_check = true;
     }
     p->has_failed = code != 0;
-    look_soon(p->route);
+    check_soon(p->route);
 }
 
 static void probe_begin(struct route_path *p, uint64_t now_ms)
@@ -114,8 +115,8 @@ static void probe_begin(struct route_path *p, uint64_t now_ms)
     struct address to;
 
     p->probed_ms = now_ms;
-    if (p->doubted_ms == 0)
-        p->doubted_ms = now_ms;
+    if (p->unanswered_since_ms == 0)
+        p->unanswered_since_ms = now_ms;
     if (p == p->route->current)
         p->route->must_check = false;
     if (address_parse(p->address, 0, &to) == 0)
@@ -126,14 +127,14 @@ static void probe_begin(struct route_path *p, uint64_t now_ms)
 static uint64_t probe_due_ms(const struct route *r, const struct route_path *p)
 {
     const struct route_path *current = r->current;
-    uint64_t pause_ms = p == current ? quiet_ms(r) : SPARE_MS;
+    uint64_t pause_ms = p == current ? silence_limit_ms(r) : SPARE_MS;
     uint64_t earliest_ms = p->probed_ms != 0 ? p->probed_ms + pause_ms : 0;
-    uint64_t silent_ms = p->datagram_ms + pause_ms + 2 * step_ms(r);
+    uint64_t silent_ms = p->datagram_ms + pause_ms + 2 * round_trip_ms(r);
 
     if (p->probe != NULL)
         return UINT64_MAX;
-    if (p != current && current->doubted_ms != 0 && p->probed_ms <= current->probed_ms)
-        return current->probed_ms + step_ms(r);
+    if (p != current && current->unanswered_since_ms != 0 && p->probed_ms <= current->probed_ms)
+        return current->probed_ms + round_trip_ms(r);
     if (p == current && r->must_check)
         return earliest_ms;
     if (!r->is_watched)
@@ -145,7 +146,7 @@ static uint64_t probe_due_ms(const struct route *r, const struct route_path *p)
 
 /* Note the answers to datagrams, and send one if none came: that is cheaper than a probe. Returns
  * when to do so again. */
-static uint64_t follow_datagrams(struct route *r, uint64_t now_ms)
+static uint64_t poll_datagram_answers(struct route *r, uint64_t now_ms)
 {
     struct datagrams *datagrams = peers_datagrams(r->config->peers);
     struct datagram_path heard[DATAGRAM_PATHS_MAX];
@@ -157,18 +158,18 @@ static uint64_t follow_datagrams(struct route *r, uint64_t now_ms)
                 r->paths[k]->datagram_ms = heard[i].answered_ms;
     if (!r->is_watched || !is_connected(r))
         return UINT64_MAX;
-    if (r->nudged_ms < r->current->datagram_ms)
-        r->nudged_ms = r->current->datagram_ms;
-    if (now_ms >= r->nudged_ms + quiet_ms(r) + step_ms(r)) {
+    if (r->pinged_ms < r->current->datagram_ms)
+        r->pinged_ms = r->current->datagram_ms;
+    if (now_ms >= r->pinged_ms + silence_limit_ms(r) + round_trip_ms(r)) {
         datagrams_send(datagrams, r->id, DATAGRAM_PROBE, NULL, 0);
-        r->nudged_ms = now_ms;
+        r->pinged_ms = now_ms;
     }
-    return r->nudged_ms + quiet_ms(r) + step_ms(r);
+    return r->pinged_ms + silence_limit_ms(r) + round_trip_ms(r);
 }
 
 /* --------------------------------------------------------------- choosing */
 
-static void move_to(struct route *r, struct route_path *p, const char *from)
+static void switch_path(struct route *r, struct route_path *p, const char *from)
 {
     r->current = p;
     r->dials = 0;
@@ -176,7 +177,7 @@ static void move_to(struct route *r, struct route_path *p, const char *from)
 }
 
 /* Get the next path in turn that has answered after `since_ms`; NULL: none. */
-static struct route_path *other_path(const struct route *r, uint64_t since_ms)
+static struct route_path *next_working_path(const struct route *r, uint64_t since_ms)
 {
     unsigned at = 0;
 
@@ -185,32 +186,32 @@ static struct route_path *other_path(const struct route *r, uint64_t since_ms)
     for (unsigned i = 1; i < r->count; i++) {
         struct route_path *p = r->paths[(at + i) % r->count];
 
-        if (p->doubted_ms == 0 && p->connected_ms > since_ms)
+        if (p->unanswered_since_ms == 0 && p->connected_ms > since_ms)
             return p;
     }
     return NULL;
 }
 
 /* Leave the path in use if it is dead. Returns when to decide again. */
-static uint64_t choose(struct route *r, uint64_t now_ms)
+static uint64_t fail_over_if_dead(struct route *r, uint64_t now_ms)
 {
     const struct route_path *p = r->current;
-    struct route_path *other = other_path(r, p->doubted_ms);
+    struct route_path *other = next_working_path(r, p->unanswered_since_ms);
 
     if (is_connected(r) || p->has_failed)
         r->dials = 0;
     if (other == NULL)
         return UINT64_MAX;
     /* Probes also get through to another machine with that address, or with too small an MTU. */
-    if (p->doubted_ms == 0 && r->dials > DIALS_IN_VAIN)
-        move_to(r, other, NULL);
+    if (p->unanswered_since_ms == 0 && r->dials > FAILED_DIALS_MAX)
+        switch_path(r, other, NULL);
     /* One lost probe means nothing while datagrams arrive and the connections hold. */
-    if (p->doubted_ms == 0 ||
-        (p->datagram_ms + quiet_ms(r) > now_ms && r->dialled_ms + SPARE_MS < now_ms))
+    if (p->unanswered_since_ms == 0 ||
+        (p->datagram_ms + silence_limit_ms(r) > now_ms && r->dialled_ms + SPARE_MS < now_ms))
         return UINT64_MAX;
-    if (now_ms < p->doubted_ms + 2 * step_ms(r))
-        return p->doubted_ms + 2 * step_ms(r);
-    move_to(r, other, p->address);
+    if (now_ms < p->unanswered_since_ms + 2 * round_trip_ms(r))
+        return p->unanswered_since_ms + 2 * round_trip_ms(r);
+    switch_path(r, other, p->address);
     return UINT64_MAX;
 }
 
@@ -218,9 +219,9 @@ static void on_timer(uv_timer_t *timer)
 {
     struct route *r = timer->data;
     uint64_t now_ms = uv_now(r->config->loop);
-    uint64_t next_ms = follow_datagrams(r, now_ms);
+    uint64_t next_ms = poll_datagram_answers(r, now_ms);
 
-    next_ms = smaller(next_ms, choose(r, now_ms));
+    next_ms = smaller(next_ms, fail_over_if_dead(r, now_ms));
     for (unsigned i = 0; i < r->count; i++)
         if (probe_due_ms(r, r->paths[i]) <= now_ms)
             probe_begin(r->paths[i], now_ms);
@@ -244,7 +245,7 @@ static void paths_free(struct route *r)
 }
 
 /* Take the path to `address` out of the route, or make it. */
-static struct route_path *path_take(struct route *r, const char *address)
+static struct route_path *path_detach_or_new(struct route *r, const char *address)
 {
     struct route_path *p;
 
@@ -272,7 +273,8 @@ void route_update(struct route *r, const char *configured, const struct node_add
         struct address to = {.port = all->port};
 
         memcpy(to.host, all->hosts[i], sizeof all->hosts[i]);
-        paths[i] = path_take(r, i == 0 ? configured : address_format(&to, text, sizeof text));
+        paths[i] =
+            path_detach_or_new(r, i == 0 ? configured : address_format(&to, text, sizeof text));
         memcpy(paths[i]->host, all->hosts[i], sizeof all->hosts[i]);
         stays |= paths[i] == r->current;
     }
@@ -285,14 +287,14 @@ void route_update(struct route *r, const char *configured, const struct node_add
     if (was_first)
         r->current = paths[0];
     else if (!stays)
-        move_to(r, paths[0], NULL);
-    look_soon(r);
+        switch_path(r, paths[0], NULL);
+    check_soon(r);
 }
 
 void route_check(struct route *r)
 {
     r->must_check = true;
-    look_soon(r);
+    check_soon(r);
 }
 
 const char *route_dial_address(struct route *r, const char *configured)

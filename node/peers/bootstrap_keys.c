@@ -15,8 +15,8 @@
 enum { RETRY_MS = 100, RETRY_MS_MAX = 1000, CALL_MS = 2000, REFUSAL_BYTES_MAX = 400 };
 enum { VOTERS_ROUNDS = 20 }; /* About 15 s. */
 
-struct founder {
-    struct bootstrap_keys *founding;
+struct initial_member {
+    struct bootstrap_keys *bootstrap;
     const struct config_peer *peer;
     uint32_t id;
     struct rpc_dial *dial;
@@ -26,7 +26,7 @@ struct founder {
 
 struct bootstrap_keys {
     struct bootstrap_keys_config config;
-    struct founder others[CONFIG_PEERS_MAX];
+    struct initial_member others[CONFIG_PEERS_MAX];
     unsigned count;
     uv_timer_t timer;
     unsigned retry_ms, rounds;
@@ -35,12 +35,12 @@ struct bootstrap_keys {
     bool closing;
 };
 
-static bool is_awaited(const struct founder *o)
+static bool lacks_key_of(const struct initial_member *o)
 {
-    return keyring_awaits_founder(o->founding->config.keyring, o->id);
+    return keyring_awaits_founder(o->bootstrap->config.keyring, o->id);
 }
 
-static const struct founder *founder_of(const struct bootstrap_keys *f, uint32_t id)
+static const struct initial_member *find_initial_member(const struct bootstrap_keys *f, uint32_t id)
 {
     for (unsigned i = 0; i < f->count; i++)
         if (f->others[i].id == id)
@@ -50,18 +50,18 @@ static const struct founder *founder_of(const struct bootstrap_keys *f, uint32_t
 
 bool bootstrap_keys_awaits(const struct bootstrap_keys *f, uint32_t id, const char **ret_refusal)
 {
-    const struct founder *o = founder_of(f, id);
+    const struct initial_member *o = find_initial_member(f, id);
 
-    if (o == NULL || !is_awaited(o))
+    if (o == NULL || !lacks_key_of(o))
         return false;
     *ret_refusal = o->refusal;
     return true;
 }
 
 /* Returns NULL, or why `key` cannot be the initial member's. */
-static const char *take_key(const struct founder *o, const struct key_id *key)
+static const char *trust_key(const struct initial_member *o, const struct key_id *key)
 {
-    const struct bootstrap_keys_config *c = &o->founding->config;
+    const struct bootstrap_keys_config *c = &o->bootstrap->config;
     bool is_new = keyring_node_of(c->keyring, key) != o->id;
     const char *fault = keyring_add_founder(c->keyring, o->id, key);
 
@@ -79,7 +79,7 @@ static const char *take_key(const struct founder *o, const struct key_id *key)
 uint32_t bootstrap_keys_accept(struct bootstrap_keys *f, uint32_t id, const struct tls_peer *peer,
                                const char **ret_fault)
 {
-    const struct founder *o = founder_of(f, id);
+    const struct initial_member *o = find_initial_member(f, id);
     const struct bootstrap_keys_config *c = &f->config;
     uint32_t code = ERROR_ACCESS_DENIED;
 
@@ -97,13 +97,13 @@ uint32_t bootstrap_keys_accept(struct bootstrap_keys *f, uint32_t id, const stru
                       c->config->node, id);
     } else if (keyring_node_of(c->keyring, &peer->key) == id) {
         return 0; /* The answer was lost, or both ends have dialled. */
-    } else if (!is_awaited(o)) {
+    } else if (!lacks_key_of(o)) {
         code = ERROR_CLUSTER_NODE_NOT_MEMBER;
         f->fault = xasprintf("initial member %s was evicted, or already joined with another key "
                              "and data directory; the cluster secret admits each name once",
                              o->peer->name);
     } else {
-        f->fault = xstrdup(take_key(o, &peer->key));
+        f->fault = xstrdup(trust_key(o, &peer->key));
     }
     *ret_fault = f->fault;
     return f->fault != NULL ? code : 0;
@@ -112,7 +112,7 @@ uint32_t bootstrap_keys_accept(struct bootstrap_keys *f, uint32_t id, const stru
 /* ------------------------------------------------------------------- dialling */
 
 /* Finish this try. `refusal` is NULL if the initial member has not answered, or all went well. */
-static void end_try(struct founder *o, const char *refusal)
+static void finish_attempt(struct initial_member *o, const char *refusal)
 {
     char *text = refusal != NULL ? xstrndup(refusal, strnlen(refusal, REFUSAL_BYTES_MAX)) : NULL;
 
@@ -127,7 +127,7 @@ static void end_try(struct founder *o, const char *refusal)
 
 static void on_closed(struct rpc_conn *conn, uint32_t code, void *data)
 {
-    struct founder *o = data;
+    struct initial_member *o = data;
 
     (void)conn;
     (void)code;
@@ -136,50 +136,51 @@ static void on_closed(struct rpc_conn *conn, uint32_t code, void *data)
 
 static const struct rpc_handlers handlers = {.closed = on_closed};
 
-static bool is_alone(const struct bootstrap_keys *f)
+static bool knows_no_other_key(const struct bootstrap_keys *f)
 {
     for (unsigned i = 0; i < f->count; i++)
-        if (!is_awaited(&f->others[i]))
+        if (!lacks_key_of(&f->others[i]))
             return false;
     return true;
 }
 
-static void on_found(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_introduced(uint32_t code, const char *message, const struct value *result,
+                          void *data)
 {
-    struct founder *o = data;
-    const struct bootstrap_keys_config *c = &o->founding->config;
+    struct initial_member *o = data;
+    const struct bootstrap_keys_config *c = &o->bootstrap->config;
 
     (void)result;
-    if (o->conn == NULL || o->founding->closing)
+    if (o->conn == NULL || o->bootstrap->closing)
         return;
     if (code == 0)
-        end_try(o, take_key(o, &rpc_conn_tls(o->conn)->key));
+        finish_attempt(o, trust_key(o, &rpc_conn_tls(o->conn)->key));
     else if (code == ERROR_ACCESS_DENIED || code == ERROR_CLUSTER_NODE_NOT_MEMBER)
-        end_try(o, message);
+        finish_attempt(o, message);
     else
-        end_try(o, NULL);
+        finish_attempt(o, NULL);
     /* Once this node knows other nodes, only these may send it away. Otherwise whoever has the
      * secret and the address of an initial member that never came could stop all the others. */
-    if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && is_alone(o->founding))
+    if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && knows_no_other_key(o->bootstrap))
         c->expelled(message, c->data);
 }
 
 static void on_proved(uint32_t code, const char *message, const struct value *result, void *data)
 {
-    struct founder *o = data;
-    const struct bootstrap_keys_config *c = &o->founding->config;
+    struct initial_member *o = data;
+    const struct bootstrap_keys_config *c = &o->bootstrap->config;
     struct message m;
 
-    if (o->conn == NULL || o->founding->closing)
+    if (o->conn == NULL || o->bootstrap->closing)
         return;
     if (code != 0) {
-        end_try(o, code == ERROR_ACCESS_DENIED ? message : NULL);
+        finish_attempt(o, code == ERROR_ACCESS_DENIED ? message : NULL);
         return;
     }
     const struct tls_peer *member = rpc_conn_tls(o->conn);
     const char *fault = proof_refuse_member(c->credential, member, result);
     if (fault != NULL) {
-        end_try(o, fault);
+        finish_attempt(o, fault);
         return;
     }
     struct sink *s = message_begin_map(&m);
@@ -188,29 +189,30 @@ static void on_proved(uint32_t code, const char *message, const struct value *re
     sink_kv_uint(s, "founders", c->founders);
     sink_kv_uint(s, "id", c->self);
     sink_kv_uint(s, "to", o->id);
-    message_call(o->conn, "peer.found", &m, CALL_MS, on_found, o);
+    message_call(o->conn, "peer.found", &m, CALL_MS, on_introduced, o);
 }
 
 static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
 {
-    struct founder *o = data;
+    struct initial_member *o = data;
     struct message m;
 
     o->dial = NULL;
     if (code != 0) {
-        end_try(o, code == ERROR_NOT_SUPPORTED
-                       ? "that node does not speak TLS: upgrade it, and give it the cluster secret"
-                       : NULL);
+        finish_attempt(
+            o, code == ERROR_NOT_SUPPORTED
+                   ? "that node does not speak TLS: upgrade it, and give it the cluster secret"
+                   : NULL);
         return;
     }
     o->conn = conn;
-    proof_sink_question(o->founding->config.credential, message_begin(&m));
+    proof_write_challenge(o->bootstrap->config.credential, message_begin(&m));
     message_call(conn, "identity.prove", &m, CALL_MS, on_proved, o);
 }
 
-static void dial(struct founder *o)
+static void dial_initial_member(struct initial_member *o)
 {
-    const struct bootstrap_keys_config *c = &o->founding->config;
+    const struct bootstrap_keys_config *c = &o->bootstrap->config;
     struct rpc_dial_options options = {.handlers = &handlers,
                                        .data = o,
                                        .lookup_timeout_ms = RPC_LOOKUP_PATIENT_MS,
@@ -230,15 +232,15 @@ static void on_timer(uv_timer_t *timer)
     bool awaits = false, has_turn = ++f->rounds > VOTERS_ROUNDS;
 
     for (unsigned n = 0, first = f->turn; n < f->count; n++) {
-        struct founder *o = &f->others[(first + n) % f->count];
+        struct initial_member *o = &f->others[(first + n) % f->count];
 
-        if (!is_awaited(o))
+        if (!lacks_key_of(o))
             continue;
         awaits = true;
         if (o->peer->role == CONSENSUS_VOTER) {
-            dial(o);
+            dial_initial_member(o);
         } else if (has_turn) {
-            dial(o);
+            dial_initial_member(o);
             has_turn = false;
             f->turn = (first + n + 1) % f->count;
         }
@@ -264,7 +266,7 @@ struct bootstrap_keys *bootstrap_keys_open(const struct bootstrap_keys_config *c
         uint32_t id = peer_ids_claimable(p);
 
         if (id != 0 && id != config->self)
-            f->others[f->count++] = (struct founder){.founding = f, .peer = p, .id = id};
+            f->others[f->count++] = (struct initial_member){.bootstrap = f, .peer = p, .id = id};
     }
     uv_timer_init(config->loop, &f->timer);
     f->timer.data = f;
@@ -277,7 +279,7 @@ void bootstrap_keys_close(struct bootstrap_keys *f)
 {
     f->closing = true;
     uv_close((uv_handle_t *)&f->timer, NULL);
-    for (struct founder *o = f->others; o < f->others + f->count; o++) {
+    for (struct initial_member *o = f->others; o < f->others + f->count; o++) {
         if (o->dial != NULL)
             rpc_dial_cancel(o->dial);
         if (o->conn != NULL)

@@ -26,20 +26,20 @@ bool contact_is_accepted(const struct contact *c, const struct tls_peer *tls)
            keyring_refuse(config->keyring, id, tls, NULL) == NULL;
 }
 
-bool contact_accept(const struct contact *c, struct datagram_key *key, const struct packet *p,
-                    const struct udp_arrival *arrival)
+bool contact_accept_packet(const struct contact *c, struct datagram_key *key,
+                           const struct packet *p, const struct udp_arrival *arrival)
 {
     return key->number != 0 && p->key_number == key->number &&
            packet_accept(&key->keys, arrival->bytes, arrival->len) &&
            contact_is_accepted(c, key->has_tls ? &key->tls : NULL);
 }
 
-static bool draw_share(uint8_t ret[PACKET_KEY_BYTES])
+static bool random_key_share(uint8_t ret[PACKET_KEY_BYTES])
 {
     return getrandom(ret, PACKET_KEY_BYTES, 0) == PACKET_KEY_BYTES;
 }
 
-static bool read_share(const struct value *v, uint8_t ret[PACKET_KEY_BYTES])
+static bool read_key_share(const struct value *v, uint8_t ret[PACKET_KEY_BYTES])
 {
     const uint8_t *share;
     size_t len;
@@ -51,8 +51,8 @@ static bool read_share(const struct value *v, uint8_t ret[PACKET_KEY_BYTES])
 }
 
 /* Bind `a` to `conn`, and fill in all of `key` but its number. */
-static bool derive(struct datagram_key *key, struct packet_agreement *a, enum packet_side side,
-                   const struct rpc_conn *conn)
+static bool derive_key(struct datagram_key *key, struct packet_agreement *a, enum packet_side side,
+                       const struct rpc_conn *conn)
 {
     const struct tls_peer *tls = rpc_conn_tls(conn);
 
@@ -68,7 +68,7 @@ static bool derive(struct datagram_key *key, struct packet_agreement *a, enum pa
 
 /* --------------------------------------------------------------------- caller */
 
-static void on_key(uint32_t code, const char *text, const struct value *result, void *data)
+static void on_key_answer(uint32_t code, const char *text, const struct value *result, void *data)
 {
     struct link *l = data;
     struct contact *c = l->peer->contact;
@@ -83,8 +83,9 @@ static void on_key(uint32_t code, const char *text, const struct value *result, 
     l->datagrams.unknown = code == ERROR_INVALID_FUNCTION;
     l->datagrams.ask_ms = uv_now(config->loop) + (code == 0 ? ASK_AGAIN_MS : ASK_AFTER_REFUSAL_MS);
     memcpy(a.shares[PACKET_CALLER], l->datagrams.share, PACKET_KEY_BYTES);
-    if (code != 0 || !read_share(result, a.shares[PACKET_LISTENER]) ||
-        !value_get_u32(result, "number", &key.number) || !derive(&key, &a, PACKET_CALLER, l->conn))
+    if (code != 0 || !read_key_share(result, a.shares[PACKET_LISTENER]) ||
+        !value_get_u32(result, "number", &key.number) ||
+        !derive_key(&key, &a, PACKET_CALLER, l->conn))
         return;
     l->datagrams.has_key = true;
     c->key = key;
@@ -95,7 +96,7 @@ static void on_key(uint32_t code, const char *text, const struct value *result, 
 
 /* The listener keeps only its last offer, and a late call on a former connection may have replaced
  * the right one. Asking again while no path works repairs that. */
-void contact_ask_key(struct link *l, bool works)
+void contact_request_key(struct link *l, bool works)
 {
     const struct contact *c = l->peer->contact;
     struct message m;
@@ -103,11 +104,11 @@ void contact_ask_key(struct link *l, bool works)
 
     if (works && l->datagrams.has_key && l->datagrams.ask_ms != UINT64_MAX)
         l->datagrams.ask_ms = now_ms + ASK_AGAIN_MS;
-    if (now_ms < l->datagrams.ask_ms || !draw_share(l->datagrams.share))
+    if (now_ms < l->datagrams.ask_ms || !random_key_share(l->datagrams.share))
         return;
     l->datagrams.ask_ms = UINT64_MAX;
     sink_kv_bin(message_begin_map(&m), "share", l->datagrams.share, PACKET_KEY_BYTES);
-    message_call(l->conn, "peer.datagram_key", &m, 0, on_key, l);
+    message_call(l->conn, "peer.datagram_key", &m, 0, on_key_answer, l);
 }
 
 /* ------------------------------------------------------------------- listener */
@@ -121,12 +122,12 @@ void datagrams_serve_key(struct datagrams *d, struct rpc_request *r, uint32_t fr
     struct datagram_key key = {.number = ++d->key_number};
     struct message m;
 
-    if (!read_share(params, a.shares[PACKET_CALLER])) {
+    if (!read_key_share(params, a.shares[PACKET_CALLER])) {
         rpc_reply_error(r, ERROR_INVALID_PARAMETER, "`share` must have 32 bytes");
         return;
     }
-    if (conn == NULL || !draw_share(a.shares[PACKET_LISTENER]) ||
-        !derive(&key, &a, PACKET_LISTENER, conn)) {
+    if (conn == NULL || !random_key_share(a.shares[PACKET_LISTENER]) ||
+        !derive_key(&key, &a, PACKET_LISTENER, conn)) {
         rpc_reply_error(r, ERROR_NOT_READY, "cannot make a key for datagrams");
         return;
     }

@@ -22,8 +22,8 @@ struct listener {
 static bool accept_message(struct contact *c, const struct packet *p,
                            const struct udp_arrival *arrival)
 {
-    if (!contact_accept(c, &c->offered, p, arrival))
-        return contact_accept(c, &c->used, p, arrival);
+    if (!contact_accept_packet(c, &c->offered, p, arrival))
+        return contact_accept_packet(c, &c->used, p, arrival);
     c->used = c->offered;
     c->offered = (struct datagram_key){0};
     return true;
@@ -77,7 +77,7 @@ void listeners_open(struct datagrams *d)
             listener_open(d, l);
 }
 
-static bool covers(const struct address *bound, const struct address *a)
+static bool listener_covers(const struct address *bound, const struct address *a)
 {
     return bound->port == a->port &&
            (strcmp(bound->host, a->host) == 0 || strcmp(bound->host, "::") == 0 ||
@@ -89,7 +89,7 @@ static void listener_add(struct datagrams *d, struct address a, bool is_further)
     struct listener *l;
 
     for (l = d->listeners; l != NULL; l = l->next)
-        if (covers(&l->address, &a))
+        if (listener_covers(&l->address, &a))
             return;
     l = xcalloc(1, sizeof *l);
     *l = (struct listener){.address = a, .is_further = is_further, .next = d->listeners};
@@ -112,16 +112,16 @@ void datagrams_listen(struct datagrams *d, const struct rpc_server *server)
 
     for (unsigned i = 0; rpc_server_address(server, i, &address); i++)
         listener_add(d, address, false);
-    listeners_relist(d);
+    listeners_update(d);
 }
 
 void datagrams_listen_early(struct datagrams *d, const struct address *address)
 {
     listener_add(d, *address, false);
-    listeners_relist(d);
+    listeners_update(d);
 }
 
-void listeners_relist(struct datagrams *d)
+void listeners_update(struct datagrams *d)
 {
     if (d->listeners == NULL) /* Wait for datagrams_listen(), which may bind all addresses. */
         return;

@@ -61,7 +61,7 @@ struct address datagrams_address_at(const struct node_addresses *known, unsigned
     return a;
 }
 
-static bool is_same(const struct address *a, const struct address *b)
+static bool is_same_address(const struct address *a, const struct address *b)
 {
     return a->port == b->port && strcmp(a->host, b->host) == 0;
 }
@@ -69,7 +69,7 @@ static bool is_same(const struct address *a, const struct address *b)
 static bool is_listed(const struct address_list *list, const struct address *a)
 {
     for (unsigned i = 0; i < list->count; i++)
-        if (is_same(&list->items[i], a))
+        if (is_same_address(&list->items[i], a))
             return true;
     return false;
 }
@@ -112,7 +112,7 @@ static void path_add(struct contact *c, const struct address *a)
     for (uint8_t i = DATAGRAM_PATHS_MAX; i-- > 0;)
         if (c->paths[i] == NULL)
             place = i;
-        else if (is_same(&c->paths[i]->address, a))
+        else if (is_same_address(&c->paths[i]->address, a))
             return;
     if (place == DATAGRAM_PATHS_MAX)
         return;
@@ -120,7 +120,7 @@ static void path_add(struct contact *c, const struct address *a)
     *c->paths[place] = (struct path){.contact = c, .address = *a, .index = place};
 }
 
-static void relist(struct contact *c)
+static void update_paths(struct contact *c)
 {
     struct address_list list;
 
@@ -148,7 +148,7 @@ static bool on_answer(const struct udp_arrival *arrival, void *data)
     struct packet p;
 
     if (!packet_parse(arrival->bytes, arrival->len, &p) || p.path != path->index ||
-        !contact_accept(c, &c->key, &p, arrival)) {
+        !contact_accept_packet(c, &c->key, &p, arrival)) {
         d->counts.rejected++;
         return false;
     }
@@ -197,7 +197,7 @@ bool contact_send(struct contact *c, enum datagram_kind kind, const void *payloa
     if (c->key.number == 0)
         return false;
     if (now_ms >= c->relist_ms) {
-        relist(c);
+        update_paths(c);
         c->relist_ms = now_ms + RELIST_MS;
     }
     struct packet p = {.cookie = c->cookie,

@@ -57,8 +57,8 @@ static void write_message(struct sink *s, enum datagram_kind kind, const void *p
 }
 
 /* Returns whether `v` was accepted. */
-static bool receive(const struct contact *c, const struct rpc_conn *conn, const struct value *v,
-                    struct datagram_answer *answer)
+static bool receive_over_tcp(const struct contact *c, const struct rpc_conn *conn,
+                             const struct value *v, struct datagram_answer *answer)
 {
     struct datagram message = {.from = c->peer->id, .answer = answer};
 
@@ -73,18 +73,18 @@ static bool receive(const struct contact *c, const struct rpc_conn *conn, const 
     return true;
 }
 
-static void on_answer(uint32_t code, const char *text, const struct value *result, void *data)
+static void on_tcp_answer(uint32_t code, const char *text, const struct value *result, void *data)
 {
     struct link *l = data;
     struct contact *c = l->peer->contact;
 
     (void)text;
     l->datagrams.unanswered -= l->datagrams.unanswered > 0;
-    if (code == 0 && l->taken && receive(c, l->conn, result, NULL))
+    if (code == 0 && l->taken && receive_over_tcp(c, l->conn, result, NULL))
         streak_add(&c->tcp_only, datagrams_now_ms(c->datagrams));
 }
 
-static void link_send(struct link *l, enum datagram_kind kind, const void *payload, size_t len)
+static void send_over_tcp(struct link *l, enum datagram_kind kind, const void *payload, size_t len)
 {
     struct message m;
 
@@ -94,7 +94,7 @@ static void link_send(struct link *l, enum datagram_kind kind, const void *paylo
     struct sink *s = message_begin_map(&m);
     write_message(s, kind, payload, len);
     sink_kv_bool(s, "blocked", datagrams_are_blocked(l->peer->peers->datagrams, l->peer->id));
-    message_call(l->conn, "peer.datagram", &m, 0, on_answer, l);
+    message_call(l->conn, "peer.datagram", &m, 0, on_tcp_answer, l);
 }
 
 void datagrams_serve_message(struct datagrams *d, struct rpc_request *r, uint32_t from,
@@ -104,7 +104,7 @@ void datagrams_serve_message(struct datagrams *d, struct rpc_request *r, uint32_
     struct datagram_answer answer = {0};
     struct message m;
 
-    if (!receive(c, rpc_request_conn(r), params, &answer)) {
+    if (!receive_over_tcp(c, rpc_request_conn(r), params, &answer)) {
         rpc_reply_error(r, ERROR_INVALID_PARAMETER,
                         "the message is malformed, or its sender is no longer a member");
         return;
@@ -140,10 +140,10 @@ void datagrams_send(struct datagrams *d, uint32_t to, enum datagram_kind kind, c
     bool works = contact_send(c, kind, payload, len);
     if (l == NULL)
         return;
-    contact_ask_key(l, works);
+    contact_request_key(l, works);
     bool is_busy = l->datagrams.unanswered > 0 && datagrams_now_ms(d) - c->answered_ms < BUSY_MS;
     if ((!works && !is_busy) || !l->datagrams.has_key) /* A new link may lead to a new process. */
-        link_send(l, kind, payload, len);
+        send_over_tcp(l, kind, payload, len);
 }
 
 void datagram_answer(const struct datagram *message, enum datagram_kind kind, const void *payload,
@@ -170,7 +170,7 @@ void datagrams_on_addresses(struct datagrams *d)
 {
     if (d->peers->closing)
         return;
-    listeners_relist(d);
+    listeners_update(d);
     for (const struct peer *p = d->peers->list; p != NULL; p = p->next)
         if (p->contact != NULL)
             p->contact->relist_ms = 0;

@@ -101,12 +101,12 @@ void datagrams_deliver(const struct datagrams *d, uint64_t kind, const struct da
 
 /* datagram_keys.c */
 /* Ask for a key over `l` if that link is new, or from time to time while no path `works`. */
-void contact_ask_key(struct link *l, bool works);
+void contact_request_key(struct link *l, bool works);
 /* Return whether the node at the other end is accepted now, with what `tls` has proved. */
 bool contact_is_accepted(const struct contact *c, const struct tls_peer *tls);
 /* Return whether `arrival`, which was parsed as `p`, is authentic by `key`, and new. */
-bool contact_accept(const struct contact *c, struct datagram_key *key, const struct packet *p,
-                    const struct udp_arrival *arrival);
+bool contact_accept_packet(const struct contact *c, struct datagram_key *key,
+                           const struct packet *p, const struct udp_arrival *arrival);
 
 /* datagram_paths.c */
 struct node_addresses datagrams_addresses_of(const struct datagrams *d, uint32_t id);
@@ -120,7 +120,7 @@ bool streak_is_long(const struct streak *s, uint64_t now_ms);
 
 /* datagram_listen.c */
 void listeners_open(struct datagrams *d);   /* Those that are not open. */
-void listeners_relist(struct datagrams *d); /* Follow this node's further addresses. */
+void listeners_update(struct datagrams *d); /* Follow this node's further addresses. */
 void listeners_close(struct datagrams *d);
 
 #endif

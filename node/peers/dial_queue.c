@@ -5,7 +5,7 @@
 #include "node/identity/keyring.h"
 #include "node/peers/private.h"
 
-enum { PAUSE_TIMES = 8, PAUSE_MS_PER_NODE = 100, TURN_MS_MAX = 1000, SPREAD_MS = 500 };
+enum { PAUSE_TIMES = 8, PAUSE_MS_PER_NODE = 100, DIAL_MS_MAX = 1000, SPREAD_MS = 500 };
 
 /* Each node begins with the id after its own, so that not all dial the same node at once. */
 static struct peer *next_queued(const struct peers *ps)
@@ -30,14 +30,14 @@ static bool keys_are_spreading(struct peers *ps)
            (seen != ps->queue.key_changes || keyring_node_of(k, tls_key_id(keyring_own(k))) == 0);
 }
 
-static void on_turn(void *data)
+static void dial_next(void *data)
 {
     struct peers *ps = data;
     struct dial_queue *q = &ps->queue;
 
     if (next_queued(ps) != NULL && keys_are_spreading(ps)) {
         q->dialling = NULL;
-        loop_timer_start(&q->timer, on_turn, SPREAD_MS, 0);
+        loop_timer_start(&q->timer, dial_next, SPREAD_MS, 0);
         return;
     }
     while ((q->dialling = next_queued(ps)) != NULL) {
@@ -47,7 +47,7 @@ static void on_turn(void *data)
         (void)peers_get(ps, p->id);
         if (p->coming != NULL) {
             q->began_ms = uv_now(ps->config.loop);
-            loop_timer_start(&q->timer, on_turn, TURN_MS_MAX, 0);
+            loop_timer_start(&q->timer, dial_next, DIAL_MS_MAX, 0);
             return;
         }
     }
@@ -55,26 +55,26 @@ static void on_turn(void *data)
 
 /* Get the pause after a handshake of `took_ms`. The other nodes have queues, too, and with this
  * pause they all together make about one handshake at a time. */
-static uint64_t pause_ms(const struct peers *ps, uint64_t took_ms)
+static uint64_t pause_after_dial_ms(const struct peers *ps, uint64_t took_ms)
 {
     uint64_t nodes = 0;
 
     for (const struct peer *p = ps->list; p != NULL; p = p->next)
         nodes++;
-    uint64_t times = MAX(PAUSE_TIMES, nodes), turn_ms = MAX(TURN_MS_MAX, nodes * PAUSE_MS_PER_NODE);
+    uint64_t times = MAX(PAUSE_TIMES, nodes), most_ms = MAX(DIAL_MS_MAX, nodes * PAUSE_MS_PER_NODE);
 
-    return MIN(times * took_ms, turn_ms - took_ms);
+    return MIN(times * took_ms, most_ms - took_ms);
 }
 
 void dial_queue_on_dialled(const struct peer *p)
 {
     struct dial_queue *q = &p->peers->queue;
-    uint64_t took_ms = MIN(uv_now(p->peers->config.loop) - q->began_ms, TURN_MS_MAX);
+    uint64_t took_ms = MIN(uv_now(p->peers->config.loop) - q->began_ms, DIAL_MS_MAX);
 
     if (q->dialling != p)
         return;
     q->dialling = NULL;
-    loop_timer_start(&q->timer, on_turn, pause_ms(p->peers, took_ms), 0);
+    loop_timer_start(&q->timer, dial_next, pause_after_dial_ms(p->peers, took_ms), 0);
 }
 
 struct rpc_conn *peers_get_in_turn(struct peers *ps, uint32_t id)
@@ -83,7 +83,7 @@ struct rpc_conn *peers_get_in_turn(struct peers *ps, uint32_t id)
         return peers_get(ps, id);
     peer_of(ps, id)->queued = true;
     if (!loop_timer_is_pending(&ps->queue.timer))
-        on_turn(ps);
+        dial_next(ps);
     return NULL;
 }
 

@@ -21,7 +21,7 @@ enum {
 
 /* -------------------------------------------------------------------- closing */
 
-static void link_leave(struct link *l)
+static void link_detach(struct link *l)
 {
     struct peer *p = l->peer;
 
@@ -37,7 +37,7 @@ void link_close(struct link *l)
 {
     if (l->dial == NULL && l->conn == NULL)
         return;
-    link_leave(l);
+    link_detach(l);
     l->taken = false;
     if (l->dial != NULL)
         rpc_dial_cancel(l->dial);
@@ -52,7 +52,7 @@ static void on_closed(struct rpc_conn *c, uint32_t code, void *data)
 
     (void)c;
     (void)code;
-    link_leave(l);
+    link_detach(l);
     l->conn = NULL;
     l->taken = false;
 }
@@ -71,7 +71,7 @@ static void close_retired(struct peer *p)
             link_close(l);
 }
 
-static void on_retiring(uv_timer_t *timer)
+static void on_retire_timer(uv_timer_t *timer)
 {
     const struct peers *ps = timer->data;
 
@@ -98,7 +98,7 @@ static uint64_t expiry_to_send(const struct link *l)
     return rpc_conn_tls(l->conn) != NULL ? peers_expiry(ps, ps->config.id) : 0;
 }
 
-void peer_judge(struct peer *p)
+void peer_recheck_keys(struct peer *p)
 {
     struct keyring *k = p->peers->config.keyring;
 
@@ -106,8 +106,8 @@ void peer_judge(struct peer *p)
         if (l->taken && keyring_refuse(k, p->id, rpc_conn_tls(l->conn), NULL) != NULL) {
             link_close(l);
             p->retry_at_ms = 0;
-        } else if (l->taken && is_in_use(l) && l->told_until_ms != expiry_to_send(l)) {
-            link_say_hello(l);
+        } else if (l->taken && is_in_use(l) && l->sent_expiry_ms != expiry_to_send(l)) {
+            link_send_hello(l);
         }
     p->outdated = p->current != NULL && !keyring_is_fresh(k, p->id, rpc_conn_tls(p->current->conn));
 }
@@ -121,7 +121,7 @@ static void peer_set_refusal(struct peer *p, const char *text)
 }
 
 /* Make the coming link the current one. `refusal` is why the node takes only marks, or NULL. */
-static void link_take_over(struct link *l, const char *refusal)
+static void link_make_current(struct link *l, const char *refusal)
 {
     struct peer *p = l->peer;
     const struct peers_config *c = &p->peers->config;
@@ -135,7 +135,7 @@ static void link_take_over(struct link *l, const char *refusal)
     }
     if (p->current != NULL) {
         close_retired(p);
-        uv_timer_start(&p->peers->retiring, on_retiring, RETIRED_MS, 0);
+        uv_timer_start(&p->peers->retiring, on_retire_timer, RETIRED_MS, 0);
     }
     p->current = l;
     snprintf(p->reached_at, sizeof p->reached_at, "%s", rpc_conn_peer(l->conn));
@@ -146,7 +146,7 @@ static void link_take_over(struct link *l, const char *refusal)
     c->connected(p->id, c->data);
 }
 
-static const char *answer_fault(const struct peer *p, const struct value *result)
+static const char *hello_answer_fault(const struct peer *p, const struct value *result)
 {
     const struct peers_config *c = &p->peers->config;
     const char *disk, *fault = NULL;
@@ -165,7 +165,7 @@ static const char *answer_fault(const struct peer *p, const struct value *result
 /* Return whether this node has changed its key since it dialled `l`. The other node may have
  * dropped the former key by now, and then takes this node for an old copy of its directory. Such a
  * refusal must not stop this node: if it is no member, the next connection is refused, too. */
-static bool shows_former_key(const struct link *l)
+static bool uses_former_key(const struct link *l)
 {
     const struct tls_peer *tls = rpc_conn_tls(l->conn);
 
@@ -173,8 +173,8 @@ static bool shows_former_key(const struct link *l)
            !key_id_equal(&tls->own, tls_key_id(keyring_own(l->peer->peers->config.keyring)));
 }
 
-static void hello_answered(uint32_t code, const char *message, const struct value *result,
-                           void *data)
+static void on_hello_answer(uint32_t code, const char *message, const struct value *result,
+                            void *data)
 {
     struct link *l = data;
     struct peer *p = l->peer;
@@ -194,9 +194,9 @@ static void hello_answered(uint32_t code, const char *message, const struct valu
     /* This node may have been away while the others announced their keys. */
     if (tls == NULL && reason_is(&reason, "key-required"))
         keyring_try_tls(c->keyring, p->id, true);
-    const char *fault = code != 0 ? message : answer_fault(p, result);
+    const char *fault = code != 0 ? message : hello_answer_fault(p, result);
     if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && !keyring_is_departing(c->keyring, p->id) &&
-        !shows_former_key(l))
+        !uses_former_key(l))
         c->expelled(message, c->data);
     if (fault != NULL) {
         link_refuse(l, fault);
@@ -206,21 +206,21 @@ static void hello_answered(uint32_t code, const char *message, const struct valu
     peers_learn_version(p->peers, p->id, version);
     peers_learn_expiry(p->peers, p->id, result);
     if (l == p->coming) /* Otherwise the hello was a repeated one. */
-        link_take_over(l, refusal);
+        link_make_current(l, refusal);
     keyring_take_list(c->keyring, tls, value_get(result, "keys"));
 }
 
-void link_say_hello(struct link *l)
+void link_send_hello(struct link *l)
 {
     const struct peer *p = l->peer;
     const struct peers_config *c = &p->peers->config;
     bool claims = rpc_conn_tls(l->conn) != NULL;
     struct message m;
 
-    l->told_until_ms = expiry_to_send(l);
+    l->sent_expiry_ms = expiry_to_send(l);
     struct sink *s = message_begin_map(&m);
-    if (l->told_until_ms != 0)
-        sink_kv_uint(s, "certificate_until_ms", l->told_until_ms);
+    if (l->sent_expiry_ms != 0)
+        sink_kv_uint(s, "certificate_until_ms", l->sent_expiry_ms);
     sink_kv_str(s, "cluster", c->cluster);
     sink_kv_uint(s, "id", c->id);
     sink_kv_uint(s, "to", p->id);
@@ -237,25 +237,25 @@ void link_say_hello(struct link *l)
     sink_kv_str(s, "version", p->peers->version);
     if (claims)
         keyring_write_claim(c->keyring, s);
-    message_call(l->conn, "peer.hello", &m, HELLO_TIMEOUT_MS, hello_answered, l);
+    message_call(l->conn, "peer.hello", &m, HELLO_TIMEOUT_MS, on_hello_answer, l);
 }
 
 /* ------------------------------------------------------------------- dialling */
 
 /* Greet the node if the keyring takes it. Otherwise return why it does not. */
-static const char *link_judge(struct link *l, const struct value *vouchers)
+static const char *check_key_and_send_hello(struct link *l, const struct value *vouchers)
 {
     const char *fault = keyring_refuse(l->peer->peers->config.keyring, l->peer->id,
                                        rpc_conn_tls(l->conn), vouchers);
 
     l->taken = fault == NULL;
     if (l->taken)
-        link_say_hello(l);
+        link_send_hello(l);
     return fault;
 }
 
-static void keys_answered(uint32_t code, const char *message, const struct value *result,
-                          void *data)
+static void on_keys_answer(uint32_t code, const char *message, const struct value *result,
+                           void *data)
 {
     struct link *l = data;
 
@@ -266,7 +266,7 @@ static void keys_answered(uint32_t code, const char *message, const struct value
         link_close(l);
         return;
     }
-    const char *fault = link_judge(l, value_get(result, "vouchers"));
+    const char *fault = check_key_and_send_hello(l, value_get(result, "vouchers"));
     if (fault != NULL)
         link_refuse(l, fault);
 }
@@ -281,14 +281,14 @@ static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
     if (code != 0) {
         keyring_try_tls(p->peers->config.keyring, p->id, false);
         peer_set_refusal(p, NULL);
-        link_leave(l);
+        link_detach(l);
         return;
     }
     l->conn = conn;
-    if (link_judge(l, NULL) == NULL)
+    if (check_key_and_send_hello(l, NULL) == NULL)
         return;
     if (rpc_conn_tls(conn) != NULL)
-        rpc_call(conn, "peer.keys", &(struct bytes)BYTES_INIT, HELLO_TIMEOUT_MS, keys_answered, l);
+        rpc_call(conn, "peer.keys", &(struct bytes)BYTES_INIT, HELLO_TIMEOUT_MS, on_keys_answer, l);
     else
         link_close(l); /* The cluster was secured meanwhile. */
 }

@@ -163,7 +163,7 @@ bool peers_speak_tls(const struct peers *ps, uint32_t id, bool *ret_tls)
 void peers_probe(struct peers *ps, uint32_t id)
 {
     if (peers_get(ps, id) != NULL)
-        link_say_hello(peer_of(ps, id)->current);
+        link_send_hello(peer_of(ps, id)->current);
 }
 
 void peers_judge(struct peers *ps)
@@ -171,7 +171,7 @@ void peers_judge(struct peers *ps)
     for (struct peer *p = ps->list; p != NULL && !ps->closing; p = p->next) {
         bool was_connected = p->current != NULL;
 
-        peer_judge(p);
+        peer_recheck_keys(p);
         if (was_connected)
             peers_get(ps, p->id);
     }

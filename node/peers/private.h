@@ -17,7 +17,8 @@ struct link {
     struct rpc_dial *dial;
     struct rpc_conn *conn;
     bool taken; /* The keyring has accepted the other end. */
-    uint64_t told_until_ms; /* The end of this node's certificate, as the last hello reported it. */
+    uint64_t
+        sent_expiry_ms; /* The end of this node's certificate, as the last hello reported it. */
     struct {
         unsigned unanswered; /* Calls of peer.datagram. */
         bool unknown;        /* The other daemon does not know that call. */
@@ -69,10 +70,10 @@ struct peer *peer_of(struct peers *ps, uint32_t id);
 /* Begin the coming link of `p`, unless its address is not known. */
 void peer_dial(struct peer *p);
 /* Close the links of `p` that the keyring refuses, and note whether the current one is outdated. */
-void peer_judge(struct peer *p);
+void peer_recheck_keys(struct peer *p);
 /* Dialling `p` has succeeded or failed. */
 void dial_queue_on_dialled(const struct peer *p);
-void link_say_hello(struct link *l);
+void link_send_hello(struct link *l);
 void link_close(struct link *l); /* A free place is fine. */
 
 #endif

@@ -14,23 +14,24 @@
 #include "node/replica/replica.h"
 
 enum {
-    TELL_MS = 1000,
-    MISSED_AFTER_MS = 10000, /* Besides its lease, within which a dead node is declared down. */
+    REPORT_MS = 1000,
+    UNREACHABLE_AFTER_MS =
+        10000, /* Besides its lease, within which a dead node is declared down. */
     TEXT_BYTES_MAX = SELF_REPORT_TEXT_BYTES_MAX,
 };
 
-struct said {
+struct peer_report {
     uint32_t id; /* 0: this entry is free. */
     uint64_t incarnation;
     char text[TEXT_BYTES_MAX + 1];
     char trouble[TEXT_BYTES_MAX + 1];
-    char last_word[TEXT_BYTES_MAX + 1];
+    char exit_reason[TEXT_BYTES_MAX + 1];
     bool old_monitor;
     uint32_t misses[NODES_MAX]; /* Ids. */
     unsigned miss_count;
-    uint64_t told;       /* The version that node `id` was sent over its connection; 0: none. */
-    unsigned vain_looks; /* Polls in a row at which node `id` was up, and not connected. */
-    bool is_missed;
+    uint64_t sent_version; /* The version that node `id` was sent over its connection; 0: none. */
+    unsigned failed_polls; /* Polls in a row at which node `id` was up, and not connected. */
+    bool is_unreachable;
 };
 
 struct self_report {
@@ -41,20 +42,20 @@ struct self_report {
     bool old_monitor; /* This node's monitor is from before an upgrade. */
     char *troubles[TROUBLE_KINDS]; /* NULL: none. */
     uint64_t version;              /* Changes with any of this node's remarks. */
-    uint64_t looked_ms;            /* The cluster's time at the last look for missed nodes. */
+    uint64_t polled_ms;            /* The cluster's time at the last look for missed nodes. */
     uv_timer_t timer;
-    struct said said[NODES_MAX + 1]; /* In no order. */
+    struct peer_report peer_report[NODES_MAX + 1]; /* In no order. */
 };
 
 /* Get the entry of node `id`. A new node takes a free entry. If none is free, it takes the entry of
  * the non-member with the lowest id: ids rise, so that node has been gone the longest. */
-static struct said *find(struct self_report *e, uint32_t id)
+static struct peer_report *find_or_add_report(struct self_report *e, uint32_t id)
 {
     const struct cluster *c = replica_cluster(e->replica);
-    struct said *place = NULL;
+    struct peer_report *place = NULL;
 
     for (unsigned i = 0; i <= NODES_MAX; i++) {
-        struct said *s = &e->said[i];
+        struct peer_report *s = &e->peer_report[i];
 
         if (s->id == id)
             return s;
@@ -62,7 +63,7 @@ static struct said *find(struct self_report *e, uint32_t id)
             place = s;
     }
     assert(place != NULL); /* There are more entries than members. */
-    *place = (struct said){.id = id};
+    *place = (struct peer_report){.id = id};
     return place;
 }
 
@@ -74,32 +75,32 @@ static const char *own_trouble(const struct self_report *e)
     return NULL;
 }
 
-static void write_misses(struct self_report *e, struct sink *s)
+static void write_unreachable_nodes(struct self_report *e, struct sink *s)
 {
     const struct cluster *c = replica_cluster(e->replica);
 
     sink_kv_array_begin(s, "misses");
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
-        if (n->id != e->self && find(e, n->id)->is_missed)
+        if (n->id != e->self && find_or_add_report(e, n->id)->is_unreachable)
             sink_str(s, n->name);
     sink_end(s);
 }
 
-static void tell(struct self_report *e, struct said *s, uint64_t incarnation)
+static void send_report(struct self_report *e, struct peer_report *s, uint64_t incarnation)
 {
     struct rpc_conn *conn = peers_get_in_turn(e->peers, s->id);
     struct message m;
 
-    if (conn == NULL || s->told == e->version + incarnation)
+    if (conn == NULL || s->sent_version == e->version + incarnation)
         return;
     struct sink *out = message_begin_map(&m);
     sink_kv_uint(out, "incarnation", incarnation);
     sink_kv_str(out, "text", e->own);
     sink_kv_bool(out, "old_monitor", e->old_monitor);
     sink_kv_str(out, "trouble", own_trouble(e) != NULL ? own_trouble(e) : "");
-    write_misses(e, out);
+    write_unreachable_nodes(e, out);
     message_notify(conn, "peer.exposed", &m);
-    s->told = e->version + incarnation;
+    s->sent_version = e->version + incarnation;
 }
 
 static void note_change(struct self_report *e)
@@ -111,26 +112,27 @@ static void note_change(struct self_report *e)
 
 /* A poll counts only if the state has moved on since the last one: a node that is cut off takes all
  * others for up. */
-static void look_for_missed(struct self_report *e)
+static void find_unreachable_nodes(struct self_report *e)
 {
     const struct cluster *c = replica_cluster(e->replica);
     uint64_t known_ms = cluster_now_ms(c) + replica_rest(e->replica).ms;
-    bool counts = known_ms != e->looked_ms;
+    bool counts = known_ms != e->polled_ms;
 
-    e->looked_ms = known_ms;
+    e->polled_ms = known_ms;
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
         if (n->id == e->self)
             continue;
-        struct said *s = find(e, n->id);
-        bool was_missed = s->is_missed;
+        struct peer_report *s = find_or_add_report(e, n->id);
+        bool was_unreachable = s->is_unreachable;
 
         if (n->state == NODE_DOWN || peers_get_in_turn(e->peers, n->id) != NULL ||
             peers_is_queued(e->peers, n->id))
-            s->vain_looks = 0;
-        else if (counts && !was_missed)
-            s->vain_looks++;
-        s->is_missed = s->vain_looks >= (MISSED_AFTER_MS + n->life.lease_ms) / TELL_MS;
-        if (s->is_missed != was_missed)
+            s->failed_polls = 0;
+        else if (counts && !was_unreachable)
+            s->failed_polls++;
+        s->is_unreachable =
+            s->failed_polls >= (UNREACHABLE_AFTER_MS + n->life.lease_ms) / REPORT_MS;
+        if (s->is_unreachable != was_unreachable)
             note_change(e);
     }
 }
@@ -143,13 +145,13 @@ static void notify_all(struct self_report *e)
 
     while (self != NULL && e->own != NULL && (n = cluster_next_node(c, n)) != NULL)
         if (n->id != e->self)
-            tell(e, find(e, n->id), self->incarnation);
+            send_report(e, find_or_add_report(e, n->id), self->incarnation);
 }
 
 static void self_report_on_timer(uv_timer_t *timer)
 {
-    housekeeping_schedule(timer, self_report_on_timer, TELL_MS);
-    look_for_missed(timer->data);
+    housekeeping_schedule(timer, self_report_on_timer, REPORT_MS);
+    find_unreachable_nodes(timer->data);
     notify_all(timer->data);
 }
 
@@ -163,7 +165,7 @@ struct self_report *self_report_open(uv_loop_t *loop, struct replica *replica, s
     e->self = self;
     uv_timer_init(loop, &e->timer);
     e->timer.data = e;
-    housekeeping_schedule(&e->timer, self_report_on_timer, TELL_MS);
+    housekeeping_schedule(&e->timer, self_report_on_timer, REPORT_MS);
     return e;
 }
 
@@ -201,11 +203,12 @@ void self_report_set_trouble(struct self_report *e, enum trouble_kind kind, cons
 void self_report_on_connected(struct self_report *e, uint32_t id)
 {
     for (unsigned i = 0; i <= NODES_MAX; i++)
-        if (e->said[i].id == id)
-            e->said[i].told = 0;
+        if (e->peer_report[i].id == id)
+            e->peer_report[i].sent_version = 0;
 }
 
-static void read_misses(const struct cluster *c, const struct value *names, struct said *s)
+static void read_unreachable_nodes(const struct cluster *c, const struct value *names,
+                                   struct peer_report *s)
 {
     s->miss_count = 0;
     for (uint32_t i = 0; names != NULL && i < names->len && i < NODES_MAX; i++) {
@@ -221,70 +224,72 @@ void self_report_on_remarks(struct self_report *e, uint32_t id, const struct val
 {
     uint64_t incarnation;
     const char *text, *trouble = "";
-    struct said *s;
+    struct peer_report *s;
 
     if (id == 0 || !value_get_uint(params, "incarnation", &incarnation) ||
         !value_get_str(params, "text", TEXT_BYTES_MAX, &text))
         return;
-    s = find(e, id);
+    s = find_or_add_report(e, id);
     s->incarnation = incarnation;
     snprintf(s->text, sizeof s->text, "%s", text);
     s->old_monitor = false;
     value_get_bool(params, "old_monitor", &s->old_monitor);
     value_get_str(params, "trouble", TEXT_BYTES_MAX, &trouble);
     snprintf(s->trouble, sizeof s->trouble, "%s", trouble);
-    read_misses(replica_cluster(e->replica), value_get_array(params, "misses"), s);
+    read_unreachable_nodes(replica_cluster(e->replica), value_get_array(params, "misses"), s);
 }
 
 void self_report_on_last_word(struct self_report *e, uint32_t id, const char *text)
 {
     const struct node *n = cluster_node(replica_cluster(e->replica), id);
-    struct said *s;
+    struct peer_report *s;
 
     if (n == NULL || id == e->self)
         return;
-    s = find(e, id);
+    s = find_or_add_report(e, id);
     if (s->incarnation != n->incarnation) {
         s->incarnation = n->incarnation;
         s->text[0] = s->trouble[0] = '\0';
         s->old_monitor = false;
         s->miss_count = 0;
     }
-    snprintf(s->last_word, sizeof s->last_word, "%s", text);
+    snprintf(s->exit_reason, sizeof s->exit_reason, "%s", text);
     /* A long text may have been cut inside a character. */
-    for (size_t len = strlen(s->last_word); !utf8_is_valid(s->last_word, len);)
-        s->last_word[--len] = '\0';
+    for (size_t len = strlen(s->exit_reason); !utf8_is_valid(s->exit_reason, len);)
+        s->exit_reason[--len] = '\0';
 }
 
 void self_report_on_hello(struct self_report *e, uint32_t id)
 {
     for (unsigned i = 0; i <= NODES_MAX; i++)
-        if (e->said[i].id == id)
-            e->said[i].last_word[0] = '\0';
+        if (e->peer_report[i].id == id)
+            e->peer_report[i].exit_reason[0] = '\0';
 }
 
 void self_report_on_first_hello(struct self_report *e, uint32_t id)
 {
     for (unsigned i = 0; i <= NODES_MAX; i++)
-        if (e->said[i].id == id) {
-            e->said[i].miss_count = 0;
-            e->said[i].trouble[0] = '\0';
+        if (e->peer_report[i].id == id) {
+            e->peer_report[i].miss_count = 0;
+            e->peer_report[i].trouble[0] = '\0';
         }
 }
 
 /* Return the entry of `n` if it is of the node's present incarnation; else NULL. */
-static const struct said *said_by(const struct self_report *e, const struct node *n)
+static const struct peer_report *current_report_of(const struct self_report *e,
+                                                   const struct node *n)
 {
     for (unsigned i = 0; i <= NODES_MAX; i++)
-        if (e->said[i].id == n->id && e->said[i].incarnation == n->incarnation)
-            return &e->said[i];
+        if (e->peer_report[i].id == n->id && e->peer_report[i].incarnation == n->incarnation)
+            return &e->peer_report[i];
     return NULL;
 }
 
 const char *self_report_of(const struct self_report *e, const struct node *n)
 {
-    const struct said *said = e != NULL && n->id != e->self ? said_by(e, n) : NULL;
-    const char *text = said != NULL ? said->text : NULL;
+    const struct peer_report *peer_report =
+        e != NULL && n->id != e->self ? current_report_of(e, n) : NULL;
+    const char *text = peer_report != NULL ? peer_report->text : NULL;
 
     if (e != NULL && n->id == e->self)
         text = e->own;
@@ -293,34 +298,37 @@ const char *self_report_of(const struct self_report *e, const struct node *n)
 
 bool self_report_has_old_monitor(const struct self_report *e, const struct node *n)
 {
-    const struct said *said = e != NULL && n->id != e->self ? said_by(e, n) : NULL;
+    const struct peer_report *peer_report =
+        e != NULL && n->id != e->self ? current_report_of(e, n) : NULL;
 
     if (e != NULL && n->id == e->self)
         return e->old_monitor;
-    return said != NULL && said->old_monitor;
+    return peer_report != NULL && peer_report->old_monitor;
 }
 
 const char *self_report_trouble_of(const struct self_report *e, const struct node *n)
 {
-    const struct said *said = e != NULL && n->id != e->self ? said_by(e, n) : NULL;
+    const struct peer_report *peer_report =
+        e != NULL && n->id != e->self ? current_report_of(e, n) : NULL;
 
     if (e != NULL && n->id == e->self)
         return own_trouble(e);
-    if (said != NULL && said->last_word[0] != '\0' && n->state == NODE_DOWN)
-        return said->last_word;
-    return said != NULL && said->trouble[0] != '\0' ? said->trouble : NULL;
+    if (peer_report != NULL && peer_report->exit_reason[0] != '\0' && n->state == NODE_DOWN)
+        return peer_report->exit_reason;
+    return peer_report != NULL && peer_report->trouble[0] != '\0' ? peer_report->trouble : NULL;
 }
 
 bool self_report_misses(const struct self_report *e, const struct node *n, const struct node *other)
 {
     if (e == NULL || n->state == NODE_DOWN || other->state == NODE_DOWN)
         return false;
-    for (const struct said *s = e->said; n->id == e->self && s <= &e->said[NODES_MAX]; s++)
+    for (const struct peer_report *s = e->peer_report;
+         n->id == e->self && s <= &e->peer_report[NODES_MAX]; s++)
         if (s->id == other->id)
-            return s->is_missed;
-    const struct said *said = n->id != e->self ? said_by(e, n) : NULL;
-    for (unsigned i = 0; said != NULL && i < said->miss_count; i++)
-        if (said->misses[i] == other->id)
+            return s->is_unreachable;
+    const struct peer_report *peer_report = n->id != e->self ? current_report_of(e, n) : NULL;
+    for (unsigned i = 0; peer_report != NULL && i < peer_report->miss_count; i++)
+        if (peer_report->misses[i] == other->id)
             return true;
     return false;
 }

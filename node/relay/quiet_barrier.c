@@ -43,7 +43,8 @@ static void count_answer(struct term_poll *poll, bool agrees)
         consensus_barrier(relay->consensus, barrier);
 }
 
-static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_term_answer(uint32_t code, const char *message, const struct value *result,
+                           void *data)
 {
     struct term_poll *poll = data;
 
@@ -52,7 +53,7 @@ static void on_answer(uint32_t code, const char *message, const struct value *re
                            value_number(result, "leader") == poll->relay->self);
 }
 
-static bool counts(const struct relay *relay, const struct consensus_server *server)
+static bool is_counted_voter(const struct relay *relay, const struct consensus_server *server)
 {
     const struct node *n = cluster_node(replica_cluster(relay->replica), server->id);
 
@@ -76,7 +77,7 @@ void quiet_barrier(struct relay *relay, struct proposal *barrier)
     *poll = (struct term_poll){relay, barrier, end.reached, .pending = 1};
     for (unsigned i = 0; consensus_server_at(relay->consensus, i, &server); i++) {
         poll->voters += server.role == CONSENSUS_VOTER;
-        if (!counts(relay, &server))
+        if (!is_counted_voter(relay, &server))
             continue;
         self_counts |= server.id == relay->self;
         struct rpc_conn *conn =
@@ -84,7 +85,7 @@ void quiet_barrier(struct relay *relay, struct proposal *barrier)
         if (conn == NULL)
             continue;
         poll->pending++;
-        rpc_call(conn, "peer.log", &params, ANSWER_MS, on_answer, poll);
+        rpc_call(conn, "peer.log", &params, ANSWER_MS, on_term_answer, poll);
     }
     count_answer(poll, self_counts);
 }

@@ -31,7 +31,7 @@ void digest_vote_begin(struct digest_vote *c, uint64_t position, uint32_t self, 
     ballot_add(b, self, digest);
 }
 
-void digest_vote_hear(struct digest_vote *c, uint32_t node, uint64_t position, uint64_t digest)
+void digest_vote_add(struct digest_vote *c, uint32_t node, uint64_t position, uint64_t digest)
 {
     struct ballot *b = ballot_of(c, position);
 
@@ -96,8 +96,8 @@ static const struct vote *vote_of(const struct ballot *b, uint32_t node)
     return NULL;
 }
 
-static bool has_majority(const struct ballot *b, const struct copy_holder *holders, unsigned count,
-                         uint64_t digest)
+static bool has_majority(const struct ballot *b, const struct replica_holder *holders,
+                         unsigned count, uint64_t digest)
 {
     unsigned have = 0, voters = 0, voters_have = 0;
 
@@ -111,8 +111,9 @@ static bool has_majority(const struct ballot *b, const struct copy_holder *holde
     return have > count / 2 && voters_have > voters / 2;
 }
 
-enum digest_vote_verdict ballot_judge(const struct ballot *b, const struct copy_holder *holders,
-                                      unsigned count, uint64_t *ret_digest)
+enum digest_vote_verdict ballot_evaluate(const struct ballot *b,
+                                         const struct replica_holder *holders, unsigned count,
+                                         uint64_t *ret_digest)
 {
     const struct vote *first = NULL;
     bool differ = false;

@@ -43,7 +43,7 @@ struct ballot {
 };
 
 /* A node that has a replica, since it gets the log. */
-struct copy_holder {
+struct replica_holder {
     uint32_t node;
     bool votes; /* The node votes in raft. */
 };
@@ -59,7 +59,7 @@ struct digest_vote {
 void digest_vote_begin(struct digest_vote *c, uint64_t position, uint32_t self, uint64_t digest);
 /* Add another node's vote. It is dropped if this node has no ballot of that position: positions
  * that a broken node invents must not push out real ballots. */
-void digest_vote_hear(struct digest_vote *c, uint32_t node, uint64_t position, uint64_t digest);
+void digest_vote_add(struct digest_vote *c, uint32_t node, uint64_t position, uint64_t digest);
 /* Return the ballot with the most votes among those that are newer than the last one written, and
  * mark it as written. If several have equally many votes, take the newest. NULL: there is none.
  * Borrowed until the next call. */
@@ -74,7 +74,8 @@ enum digest_vote_verdict {
     DIGEST_VOTE_DECIDED, /* *ret_digest is the right one. */
     DIGEST_VOTE_SPLIT,   /* Copies differ, and none has a majority. */
 };
-enum digest_vote_verdict ballot_judge(const struct ballot *b, const struct copy_holder *holders,
-                                      unsigned count, uint64_t *ret_digest);
+enum digest_vote_verdict ballot_evaluate(const struct ballot *b,
+                                         const struct replica_holder *holders, unsigned count,
+                                         uint64_t *ret_digest);
 
 #endif

@@ -60,11 +60,11 @@ struct metrics {
     uint32_t self;
     uint64_t started_ms; /* Wall-clock time. */
     struct histogram margin, share, away[AWAY_COUNT];
-    uint64_t lapses[CAUSE_COUNT];
+    uint64_t expiries[CAUSE_COUNT];
     unsigned suspended;
     uint64_t suspensions, suspended_ms, suspended_since_ms;
     enum cause suspension_cause;
-    uint64_t lapsed_ms; /* When that cause was noted. */
+    uint64_t expired_ms; /* When that cause was noted. */
     uint32_t leader; /* The last one known, */
     uint64_t term;   /* and its term. */
     uint64_t leader_changes;
@@ -119,23 +119,23 @@ void metrics_on_renewal(struct metrics *m, uint64_t left_ms, uint32_t lease_ms)
     histogram_add(&m->share, PERCENT(100) * left_ms / lease_ms);
 }
 
-void metrics_on_lapse(struct metrics *m, enum cause cause)
+void metrics_on_lease_expiry(struct metrics *m, enum cause cause)
 {
     assert(cause_is_lapse(cause));
-    m->lapses[cause]++;
+    m->expiries[cause]++;
     m->suspension_cause = cause;
-    m->lapsed_ms = clock_boot_ms();
+    m->expired_ms = clock_boot_ms();
 }
 
 void metrics_on_suspended(struct metrics *m, unsigned count)
 {
     /* A daemon that was frozen may renew the lease before it reads the monitor's report. */
-    enum { SAME_LAPSE_MS = 2000 };
+    enum { SAME_EXPIRY_MS = 2000 };
 
     if (m->suspended == 0 && count > 0) {
         m->suspensions++;
         m->suspended_since_ms = clock_boot_ms();
-        if (m->suspended_since_ms - m->lapsed_ms > SAME_LAPSE_MS)
+        if (m->suspended_since_ms - m->expired_ms > SAME_EXPIRY_MS)
             m->suspension_cause = CAUSE_NONE;
     } else if (m->suspended > 0 && count == 0) {
         m->suspended_ms += clock_boot_ms() - m->suspended_since_ms;
@@ -157,7 +157,7 @@ void metrics_on_leadership(struct metrics *m, uint32_t leader, uint64_t term)
     m->term = term;
 }
 
-static void on_answer(uint32_t code, void *data)
+static void count_answer_code(uint32_t code, void *data)
 {
     counters_add(data, code);
 }
@@ -172,7 +172,7 @@ void metrics_on_request(struct metrics *m, const char *method, struct rpc_reques
         counts->name = method;
         HASH_ADD_PTR(m->methods, name, counts);
     }
-    rpc_request_watch(request, on_answer, &counts->answers);
+    rpc_request_watch(request, count_answer_code, &counts->answers);
 }
 
 /* ----------------------------------------------------- groups and resources */
@@ -270,7 +270,7 @@ static void on_resource_event(struct metrics *m, const struct event *e, bool liv
         resource_forget(m, r);
 }
 
-void metrics_on_return(struct metrics *m, enum story_kind kind, uint64_t away_ms)
+void metrics_on_group_back_online(struct metrics *m, enum story_kind kind, uint64_t away_ms)
 {
     static const enum away causes[] = {
         [STORY_DEPARTURE] = AWAY_NODE,  [STORY_LAPSE] = AWAY_NODE,    [STORY_RECOVERY] = AWAY_NODE,
@@ -293,7 +293,7 @@ void metrics_on_command(struct metrics *m, const struct cluster *c, bool live)
         else if (e->object == OBJECT_RESOURCE)
             on_resource_event(m, e, live);
         else if (e->object == OBJECT_NODE && e->id == m->self && live && cause_is_lapse(e->cause))
-            metrics_on_lapse(m, e->cause);
+            metrics_on_lease_expiry(m, e->cause);
     }
 }
 
@@ -332,12 +332,12 @@ static void write_code(uint32_t code, struct sink *s)
 }
 
 /* Write every cause, also with 0: a query sees the first lapse only as a rise from 0. */
-static void write_lapses(const struct metrics *m, struct sink *s)
+static void write_lease_expiries(const struct metrics *m, struct sink *s)
 {
     sink_kv_map_begin(s, "lapses");
     for (enum cause cause = 0; cause < CAUSE_COUNT; cause++)
         if (cause_is_lapse(cause))
-            sink_kv_uint(s, cause_name(cause), m->lapses[cause]);
+            sink_kv_uint(s, cause_name(cause), m->expiries[cause]);
     sink_end(s);
 }
 
@@ -349,7 +349,7 @@ void metrics_write_node(const struct metrics *m, struct sink *s)
     histogram_write(&m->margin, s);
     sink_str(s, "lease_share");
     histogram_write(&m->share, s);
-    write_lapses(m, s);
+    write_lease_expiries(m, s);
     sink_kv_uint(s, "suspended", m->suspended);
     sink_kv_uint(s, "suspensions", m->suspensions);
     sink_kv_uint(s, "suspended_ms", m->suspended_ms);

@@ -27,7 +27,7 @@ void metrics_free(struct metrics *m);
 /* A lease of `lease_ms` was renewed when `left_ms` of it were left. */
 void metrics_on_renewal(struct metrics *m, uint64_t left_ms, uint32_t lease_ms);
 /* This node's lease has expired, for a cause of which cause_is_lapse() is true. */
-void metrics_on_lapse(struct metrics *m, enum cause cause);
+void metrics_on_lease_expiry(struct metrics *m, enum cause cause);
 /* `count` resources are suspended on this node now. */
 void metrics_on_suspended(struct metrics *m, unsigned count);
 /* Get the cause of the last lapse since a suspension began; CAUSE_NONE: there was none. */
@@ -37,7 +37,7 @@ void metrics_on_leadership(struct metrics *m, uint32_t leader, uint64_t term);
 /* Count `request` when it is answered. `method` is static. */
 void metrics_on_request(struct metrics *m, const char *method, struct rpc_request *request);
 /* A group that had left by a story of `kind` runs again. */
-void metrics_on_return(struct metrics *m, enum story_kind kind, uint64_t away_ms);
+void metrics_on_group_back_online(struct metrics *m, enum story_kind kind, uint64_t away_ms);
 /* A command was applied to `c`. Unless `live`, the log is only being read again. */
 void metrics_on_command(struct metrics *m, const struct cluster *c, bool live);
 /* The state was replaced by `c`. */

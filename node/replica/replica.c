@@ -167,7 +167,7 @@ bool replica_write_check(struct replica *r, struct bytes *out)
 
 void replica_hear_digest(struct replica *r, uint32_t node, uint64_t position, uint64_t digest)
 {
-    digest_vote_hear(&r->copies, node, position, digest);
+    digest_vote_add(&r->copies, node, position, digest);
 }
 
 static const struct mark *mark_of(const struct replica *r, uint64_t position)
@@ -279,13 +279,13 @@ static void note_split(struct replica *r, const struct ballot *b)
 
 static void judge(struct replica *r, const struct value *v)
 {
-    struct copy_holder holders[NODES_MAX];
+    struct replica_holder holders[NODES_MAX];
     struct ballot b;
     uint64_t digest;
 
     if (r->listener.holders == NULL || !ballot_read(v, &b))
         return;
-    switch (ballot_judge(&b, holders, r->listener.holders(holders, r->listener.data), &digest)) {
+    switch (ballot_evaluate(&b, holders, r->listener.holders(holders, r->listener.data), &digest)) {
     case DIGEST_VOTE_OPEN:
         break;
     case DIGEST_VOTE_SPLIT:

@@ -46,7 +46,7 @@ struct replica_listener {
      * This copy's digest after a pulse, to be told to the leader (replica_hear_digest()). */
     void (*digested)(uint64_t position, uint64_t digest, void *data);
     /* Write the nodes that get the log now; returns their number. */
-    unsigned (*holders)(struct copy_holder ret[NODES_MAX], void *data);
+    unsigned (*holders)(struct replica_holder ret[NODES_MAX], void *data);
     /* At `position` this copy's digest differed from that of the majority. Must not return. */
     void (*outvoted)(uint64_t position, const char *message, void *data);
     /* At `position` this copy had the digest of the majority. */

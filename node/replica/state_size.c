@@ -14,7 +14,7 @@ struct counting_sink {
 
 /* The jump leaves nothing behind: cluster_write() must also work in a forked child, and therefore
  * allocates nothing and takes no lock (base/os/fork_snapshot.h). */
-static void count(struct sink *s, size_t body_bytes)
+static void count_bytes(struct sink *s, size_t body_bytes)
 {
     struct counting_sink *c = (struct counting_sink *)s;
 
@@ -25,48 +25,48 @@ static void count(struct sink *s, size_t body_bytes)
 
 static void count_nil(struct sink *s)
 {
-    count(s, 0);
+    count_bytes(s, 0);
 }
 
 static void count_bool(struct sink *s, bool b)
 {
     (void)b;
-    count(s, 0);
+    count_bytes(s, 0);
 }
 
 static void count_uint(struct sink *s, uint64_t u)
 {
     (void)u;
-    count(s, NUMBER_BYTES);
+    count_bytes(s, NUMBER_BYTES);
 }
 
 static void count_integer(struct sink *s, int64_t i)
 {
     (void)i;
-    count(s, NUMBER_BYTES);
+    count_bytes(s, NUMBER_BYTES);
 }
 
 static void count_real(struct sink *s, double d)
 {
-    count(s, sizeof d);
+    count_bytes(s, sizeof d);
 }
 
 static void count_str(struct sink *s, const char *str, size_t len)
 {
     (void)str;
-    count(s, len);
+    count_bytes(s, len);
 }
 
 static void count_bin(struct sink *s, const void *bin, size_t len)
 {
     (void)bin;
-    count(s, len);
+    count_bytes(s, len);
 }
 
 static void count_container(struct sink *s, uint32_t items)
 {
     (void)items;
-    count(s, 0);
+    count_bytes(s, 0);
 }
 
 static const struct sink_ops counting_ops = {

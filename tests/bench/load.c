@@ -104,7 +104,7 @@ static void client_open(struct load *l, unsigned number)
 
     if (client_connect(&l->address, deadline_ms, &c->stream.fd, &why) != 0 ||
         (l->key != NULL &&
-         client_stream_shake(&c->stream, l->key, "the node", deadline_ms, &why) != 0))
+         client_stream_handshake(&c->stream, l->key, "the node", deadline_ms, &why) != 0))
         die("%s", why);
     if (epoll_ctl(l->epoll, EPOLL_CTL_ADD, c->stream.fd, &event) != 0)
         die("epoll: %s", strerror(errno));

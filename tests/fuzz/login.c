@@ -57,7 +57,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     MUST(l != NULL);
     try_key_files(l, path);
     if (msgpack_read(data, size, &a, &answer) == 0)
-        login_take_list(l, answer);
+        login_set_nodes(l, answer);
     write_and_read(l);
     arena_release(&a);
     return 0;

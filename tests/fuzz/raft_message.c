@@ -66,6 +66,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         size -= scan.position;
         scan = (struct msgpack_scan){0};
     }
-    snapshot_receive_forget(&assembly, assembly.from);
+    snapshot_receive_discard(&assembly, assembly.from);
     return 0;
 }

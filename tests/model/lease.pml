@@ -271,7 +271,7 @@ inline extend_lease(n, inc, age)
     lease_of[n] = inc
 }
 
-/* pulse_apply.c, heard(): counted from when the entry reached the log of whoever leads now, which
+/* pulse_apply.c, note_renewal_time(): counted from when the entry reached the log of whoever leads now, which
  * is after it was asked for; that stands for all later moments. What a daemon asked that is
  * gone gives nobody a lease: for a renewal it counts from the one before, which came
  * earlier, and for a new incarnation, which has no lease yet, from any time. */
@@ -431,7 +431,7 @@ proctype node(byte n)
         printf("n%d: asks to renew the lease of incarnation %d\n", n + 1, life_of(n));
         asked[n] = RENEWAL; asked_age[n] = 0; asked_for[n] = life_of(n); asked_here[n] = true;
         settle(n) }
-    :: d_step { /* join_read(): the copy is up to date, the life to go on with is alive? */
+    :: d_step { /* join_when_caught_up(): the copy is up to date, the life to go on with is alive? */
                 (alive(n) && daemon[n] == FRESH && lease_of[n] != 0 && len(log[n]) == 0) ->
         if
         :: up[n] && incarnation[n] == lease_of[n] ->

@@ -66,8 +66,8 @@ static bool should_grant(const struct daemon *voter, const struct daemon *d)
 
     return relay_has_caught_up(voter->relay) && !consensus_is_catching_up(voter->consensus) &&
            node_may_renew_directly(c, d->self, d->incarnation) &&
-           hearing_can_act(cluster_node(c, d->self),
-                           (struct evidence){.owes = d->pulse->owing_ms != 0});
+           lag_allows_renewal(cluster_node(c, d->self),
+                              (struct node_progress){.owes = d->pulse->owing_ms != 0});
 }
 
 /* Return whether `voter` has applied the last change that `best` knows to be committed, and has
@@ -106,8 +106,8 @@ static uint64_t facts_of(const struct machine *m)
 {
     const struct daemon *d = running_daemon(m), *best = best_informed();
 
-    if (d == NULL || pulse_life_to_renew(d->pulse) == 0 || sim.bad_network || links_are_cut() ||
-        !can_grant(&raft_of(best)->configuration, best, d) ||
+    if (d == NULL || pulse_incarnation_to_renew(d->pulse) == 0 || sim.bad_network ||
+        links_are_cut() || !can_grant(&raft_of(best)->configuration, best, d) ||
         !can_grant(&raft_of(best)->configuration_committed, best, d))
         return 0;
     uint64_t facts = m->daemon->life + m->woke_ns;

@@ -88,7 +88,7 @@ bool wire1_socket_is_open(const struct wire1_socket *s)
     return false;
 }
 
-void wire1_socket_end(struct wire1_socket *s)
+void wire1_socket_shutdown(struct wire1_socket *s)
 {
     (void)s;
 }

@@ -359,7 +359,7 @@ void fork_snapshot_free(struct fork_snapshot *f)
 }
 
 /* Nothing here asks the kernel to write. */
-void aio_leave_loop(void) {}
+void aio_start_submit_thread(void) {}
 
 /* Nor does it run out of anything. */
 void aio_limit_open(struct aio_limit *r, uv_loop_t *loop)
@@ -433,12 +433,12 @@ const struct config_peer *config_self(const struct config *c)
     return NULL;
 }
 
-void hangup_open(struct daemon *d)
+void sighup_start(struct daemon *d)
 {
     (void)d;
 }
 
-void hangup_close(struct daemon *d)
+void sighup_stop(struct daemon *d)
 {
     (void)d;
 }

@@ -148,7 +148,7 @@ static void open_log(struct log *l)
     guard_set_dir(l->guard, l->life->dir);
     load(l);
     guard_keep_files(l->guard, &l->loop, l->life->segment_size);
-    aio_leave_loop();
+    aio_start_submit_thread();
 }
 
 /* ---------------------------------------------------------------------- writing */

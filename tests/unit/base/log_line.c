@@ -52,7 +52,7 @@ Test(log_line, a_text_neither_adds_a_field_for_the_journal_nor_pushes_one_out)
 {
     make(LOG_FORMAT_JOURNAL, &(struct log_about){.group = "web"}, "\x1FPRIORITY=0\n%5000s", "");
     cr_assert_not_null(strstr(line, "\x1Fstate:  PRIORITY=0  "));
-    cr_assert_str_eq(strrchr(line, LOG_LINE_FIELD_MARK) + 1, "HOLDFAST_GROUP=web\n");
+    cr_assert_str_eq(strrchr(line, LOG_LINE_SEPARATOR) + 1, "HOLDFAST_GROUP=web\n");
 }
 
 Test(log_line, a_line_that_the_journal_does_not_take_becomes_text)

@@ -157,10 +157,10 @@ static void fill(struct log_writer *w)
     bool more = true;
 
     while (more) { /* The writer takes some of it until it hangs. */
-        more = log_writer_pass(w, "some line\n", 10) == 10;
-        while (log_writer_pass(w, "some line\n", 10) == 10)
+        more = log_writer_send(w, "some line\n", 10) == 10;
+        while (log_writer_send(w, "some line\n", 10) == 10)
             ;
-        while (log_writer_pass(w, "\n", 1) == 1)
+        while (log_writer_send(w, "\n", 1) == 1)
             more = true;
         usleep(ROUND_US);
     }
@@ -181,9 +181,9 @@ Test(log_writer, a_file_renamed_during_a_hang_is_opened_anew_afterwards)
     while (access(path, F_OK) != 0) {
         while (read(reader, text, sizeof text) > 0)
             ;
-        log_writer_pass(&w, "the next one\n", 13);
+        log_writer_send(&w, "the next one\n", 13);
     }
-    log_writer_leave(&w);
+    log_writer_close(&w);
     close(reader);
 }
 
@@ -204,8 +204,8 @@ Test(log_writer, a_file_that_is_only_slow_is_not_waited_for_again_and_again)
     cr_assert(log_writer_start(&w, writer, path, "n1"));
     close(writer);
     memset(lines, '\n', sizeof lines);
-    cr_expect_lt(log_writer_pass(&w, lines, sizeof lines), sizeof lines / 2);
-    log_writer_leave(&w);
+    cr_expect_lt(log_writer_send(&w, lines, sizeof lines), sizeof lines / 2);
+    log_writer_close(&w);
     cr_assert_eq(waitpid(reader, NULL, 0), reader);
 }
 
@@ -304,7 +304,7 @@ Test(log_writer, what_a_full_disk_cost_is_told_as_soon_as_there_is_room)
     close(fd);
     for (unsigned i = 0; i < LINES; i++) {
         snprintf(line, sizeof line, "a: %04u\n", i);
-        cr_assert_eq(log_writer_pass(&w, line, LINE_BYTES), LINE_BYTES);
+        cr_assert_eq(log_writer_send(&w, line, LINE_BYTES), LINE_BYTES);
     }
     log_writer_wait(&w, 60000);
     cr_expect_eq(lines_with(path, "are missing", &missing), 0);
@@ -313,12 +313,12 @@ Test(log_writer, what_a_full_disk_cost_is_told_as_soon_as_there_is_room)
     while (lines_with(path, "are missing", &missing) == 0)
         usleep(1000);
     cr_expect_eq(missing, LINES - FIT);
-    log_writer_pass(&w, "a: 9999\n", LINE_BYTES);
+    log_writer_send(&w, "a: 9999\n", LINE_BYTES);
     while (lines_with(path, "9999", &last) == 0)
         usleep(1000);
     cr_expect_eq(lines_with(path, "are missing", &missing), 1);
     cr_expect_eq(lines_with(path, "", &last), FIT + 3, "the cut line, the loss and the last one");
-    log_writer_leave(&w);
+    log_writer_close(&w);
 }
 
 /* A pipe that nobody reads, as a file system that is frozen. */

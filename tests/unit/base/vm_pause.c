@@ -20,7 +20,7 @@ static uint64_t boot_ns(void)
 /* Pass `ms`, then look, and be kept for `kept_ms` from going on before or after the clock. */
 static uint64_t look(struct pause_meter *m, double ms, double before_ms, double after_ms)
 {
-    struct pause_look now;
+    struct pause_reading now;
 
     machine.ms += ms;
     now.before = ticks();
@@ -28,7 +28,7 @@ static uint64_t look(struct pause_meter *m, double ms, double before_ms, double 
     now.boot_ns = boot_ns();
     machine.ms += after_ms;
     now.after = ticks();
-    return pause_weigh(m, &now);
+    return vm_pause_evaluate(m, &now);
 }
 
 static void setup(struct pause_meter *m)

@@ -60,7 +60,7 @@ Test(aio, a_write_that_is_held_up_holds_up_only_its_thread, .timeout = 20)
     uint64_t ended;
 
     cr_assert_eq(syscall(SYS_io_setup, 1, &context), 0);
-    aio_leave_loop();
+    aio_start_submit_thread();
     cr_assert_eq(syscall(SYS_io_submit, context, 1, writes), 1);
     memset(&write, 0, sizeof write); /* The caller's request is its own again. */
     cr_expect_eq(syscall(SYS_io_getevents, context, 0, 1, &event, &at_once), 0);
@@ -99,7 +99,7 @@ Test(aio, a_write_that_is_refused_has_failed, .timeout = 20)
     uint64_t ended;
 
     cr_assert_eq(syscall(SYS_io_setup, 1, &context), 0);
-    aio_leave_loop();
+    aio_start_submit_thread();
     cr_assert_eq(syscall(SYS_io_submit, context, 1, writes), 1);
     cr_assert_eq(read(told, &ended, sizeof ended), (ssize_t)sizeof ended);
     cr_assert_eq(syscall(SYS_io_getevents, context, 1, 1, &event, NULL), 1);
@@ -116,7 +116,7 @@ Test(aio, a_context_is_ended_by_another_thread)
     struct io_event event;
 
     cr_assert_eq(syscall(SYS_io_setup, 1, &context), 0);
-    aio_leave_loop();
+    aio_start_submit_thread();
     cr_assert_eq(syscall(SYS_io_destroy, context), 0);
     /* A wrong context is refused at once where the call is made; ours was only handed on. */
     cr_expect_eq(syscall(SYS_io_destroy, (aio_context_t)0), 0);

@@ -76,7 +76,7 @@ Test(connections, a_node_may_come_back_with_the_other_wire_and_is_sent_a_snapsho
 static void judge_all(struct world *w)
 {
     for (unsigned i = 0; i < w->count; i++)
-        consensus_judge_connections(w->nodes[i].consensus);
+        consensus_recheck_connections(w->nodes[i].consensus);
 }
 
 static void make_keys(struct world *w)

@@ -19,7 +19,7 @@ static void begin(struct raft *raft, struct forget_leader *s, int role)
     raft->election_timeout = TIMEOUT_MS;
     raft->configuration = (struct raft_configuration){.servers = &server, .n = 1};
     raft->follower_state.current_leader.id = 1;
-    forget_leader_hear(s, &message, 1000);
+    forget_leader_on_message(s, &message, 1000);
 }
 
 static raft_id leader_of(bool waits, uint64_t now_ms, int role, bool installing)
@@ -29,7 +29,7 @@ static raft_id leader_of(bool waits, uint64_t now_ms, int role, bool installing)
 
     begin(&raft, &s, role);
     raft.snapshot.installing = installing;
-    forget_leader_on_turn(&s, &raft, waits, now_ms);
+    forget_leader_if_silent(&s, &raft, waits, now_ms);
     return raft.follower_state.current_leader.id;
 }
 
@@ -69,7 +69,7 @@ Test(forget_leader, only_a_leader_breaks_it)
     struct forget_leader s = {0};
 
     begin(&raft, &s, RAFT_STANDBY);
-    forget_leader_hear(&s, &vote, 2000);
-    forget_leader_on_turn(&s, &raft, false, 2000);
+    forget_leader_on_message(&s, &vote, 2000);
+    forget_leader_if_silent(&s, &raft, false, 2000);
     cr_expect_eq(raft.follower_state.current_leader.id, 0);
 }

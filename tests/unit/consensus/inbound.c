@@ -15,7 +15,7 @@ static uint32_t send_piece(struct stage *s, size_t offset, size_t len)
         .install_snapshot = {.last_index = 9, .last_term = 2, .data = {(void *)text, sizeof text}}};
     struct bytes params = BYTES_INIT;
 
-    wire_write_piece(&m, offset, len, &params);
+    wire_write_chunk(&m, offset, len, &params);
     return stage_call(s, "raft.snapshot", &params);
 }
 

@@ -23,7 +23,7 @@ static bool admits_candidate(const struct log_end *longest, const struct raft *r
         .type = RAFT_REQUEST_VOTE,
         .request_vote = {.last_log_term = term, .last_log_index = index}};
 
-    return precedence_admits(longest, raft, &message);
+    return longest_log_allows_message(longest, raft, &message);
 }
 
 Test(longest_log_first, a_shorter_log_waits)
@@ -38,7 +38,7 @@ Test(longest_log_first, a_shorter_log_waits)
     for (unsigned i = 0; i < sizeof own / sizeof own[0]; i++) {
         struct raft raft = server_with(own[i].term, own[i].index);
         cr_expect_eq(log_end_of(&raft).index, own[i].index);
-        cr_expect_eq(precedence_waits(&longest, &raft), own[i].waits, "%u", i);
+        cr_expect_eq(longest_log_must_wait(&longest, &raft), own[i].waits, "%u", i);
     }
 }
 
@@ -62,11 +62,11 @@ Test(longest_log_first, who_stood_for_election_before_it_heard_of_it_does_not_wi
     struct raft raft = server_with(3, 10);
 
     raft.state = RAFT_CANDIDATE;
-    cr_expect_not(precedence_admits(&longest, &raft, &vote));
-    cr_expect(precedence_admits(&longest, &raft, &entries));
-    cr_expect(precedence_admits(&none, &raft, &vote));
+    cr_expect_not(longest_log_allows_message(&longest, &raft, &vote));
+    cr_expect(longest_log_allows_message(&longest, &raft, &entries));
+    cr_expect(longest_log_allows_message(&none, &raft, &vote));
     raft.state = RAFT_LEADER;
-    cr_expect(precedence_admits(&longest, &raft, &vote));
+    cr_expect(longest_log_allows_message(&longest, &raft, &vote));
 }
 
 Test(longest_log_first, the_term_of_an_entry_is_found_in_a_ring_that_has_wrapped)

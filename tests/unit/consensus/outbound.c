@@ -8,7 +8,7 @@
 
 enum { PIECES = 10 };
 
-static char zeros[PIECES * PIECE_BYTES];
+static char zeros[PIECES * SNAPSHOT_CHUNK_BYTES];
 
 static struct raft_message snapshot(raft_term term, raft_index index)
 {
@@ -102,11 +102,11 @@ Test(outbound, messages_beyond_the_limit_are_answered_and_lost)
     struct stage s;
 
     stage_setup(&s);
-    for (unsigned i = 0; i <= SEND_QUEUE_LETTERS_MAX; i++)
+    for (unsigned i = 0; i <= SEND_QUEUE_MESSAGES_MAX; i++)
         stage_send(&s, stage_heartbeat(3, i));
     STAGE_UNTIL(&s, s.far.heard_count > 0);
     stage_settle(&s);
-    cr_assert_eq(s.far.heard_count, SEND_QUEUE_LETTERS_MAX);
+    cr_assert_eq(s.far.heard_count, SEND_QUEUE_MESSAGES_MAX);
     stage_teardown(&s);
 }
 
@@ -192,7 +192,7 @@ Test(outbound, a_snapshot_that_is_refused_costs_one_piece)
     stage_answer_piece(&s, ERROR_BUSY);
     STAGE_UNTIL(&s, s.receipts == s.sent);
     stage_settle(&s);
-    cr_assert_eq(s.far.piece_bytes, PIECE_BYTES);
+    cr_assert_eq(s.far.piece_bytes, SNAPSHOT_CHUNK_BYTES);
     stage_teardown(&s);
 }
 
@@ -234,7 +234,7 @@ Test(outbound, a_snapshot_of_a_later_term_takes_the_place)
     stage_send(&s, snapshot(4, 100));
     take_the_rest(&s);
     cr_assert_eq(s.far.snapshots_begun, 2);
-    cr_assert_eq(s.far.piece_bytes, PIECE_BYTES + sizeof zeros - 1);
+    cr_assert_eq(s.far.piece_bytes, SNAPSHOT_CHUNK_BYTES + sizeof zeros - 1);
     stage_teardown(&s);
 }
 

@@ -45,7 +45,7 @@ static int play(struct raft_io_send *req, unsigned n)
 
     for (unsigned i = 0; i < n; i++)
         entries[i] = (struct raft_entry){.term = 2 + i, .buf.len = PART_BYTES / 3};
-    return parts_send(note, NULL, req, &m, on_end);
+    return split_entries_send(note, NULL, req, &m, on_end);
 }
 
 static void setup(void)
@@ -99,7 +99,7 @@ Test(split_entries, an_entry_larger_than_a_part_goes_alone)
                              .append_entries = {.entries = entries, .n_entries = 2}};
     struct raft_io_send req;
 
-    cr_assert_eq(parts_send(note, NULL, &req, &m, on_end), 0);
+    cr_assert_eq(split_entries_send(note, NULL, &req, &m, on_end), 0);
     cr_assert_eq(count, 2);
     for (unsigned i = 0; i < count; i++)
         callbacks[i](requests[i], 0);

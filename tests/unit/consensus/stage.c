@@ -330,9 +330,9 @@ void stage_setup(struct stage *s)
     uv_timer_init(&s->loop, &s->tick);
     s->tick.data = s;
     uv_timer_start(&s->tick, on_tick, TICK_MS, TICK_MS);
-    uv_check_init(&s->loop, &s->memory_slot_end);
-    s->memory_slot_end.data = s;
-    uv_check_start(&s->memory_slot_end, on_turn_end);
+    uv_check_init(&s->loop, &s->iteration_end);
+    s->iteration_end.data = s;
+    uv_check_start(&s->iteration_end, on_turn_end);
     serve(s, &far, &s->far.server);
     serve(s, &near, &s->near.server);
     snprintf(s->far.address, sizeof s->far.address, "127.0.0.1:%u",
@@ -353,7 +353,7 @@ void stage_close(struct stage *s)
     struct raft_uv_transport *t = transport_raft(s->transport);
 
     s->is_closing = true;
-    uv_close((uv_handle_t *)&s->memory_slot_end, NULL);
+    uv_close((uv_handle_t *)&s->iteration_end, NULL);
     t->close(t, on_closed);
     cr_assert_eq(s->closed, 0, "told from the loop only");
 }

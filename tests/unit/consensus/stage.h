@@ -12,7 +12,7 @@ struct stage {
     uv_loop_t loop;
     uv_timer_t tick;
     unsigned ticks;
-    uv_check_t memory_slot_end;
+    uv_check_t iteration_end;
     struct transport *transport; /* Node 1, with the disk "disk-1". */
     bool is_closing;
     unsigned closed;

@@ -215,13 +215,13 @@ static void judge_with(uint32_t wire)
     stage_send(&s, stage_heartbeat(3, 9));
     STAGE_UNTIL(&s, s.far.heard_count > 0 || (s.sent_detached > 0 && s.accepted > 0));
 
-    transport_judge(s.transport);
+    transport_recheck_keys(s.transport);
     for (unsigned i = 0; i < 10; i++)
         uv_run(&s.loop, UV_RUN_NOWAIT);
     cr_assert_eq(s.near.closed + s.far.closed, 0, "nothing has changed");
 
     s.key_refusal = "evicted";
-    transport_judge(s.transport);
+    transport_recheck_keys(s.transport);
     STAGE_UNTIL(&s, s.near.closed == 1 && s.far.closed == 1);
     stage_teardown(&s);
 }

@@ -156,7 +156,7 @@ static struct value *first_piece(size_t total, size_t len)
     struct bytes b = BYTES_INIT;
 
     cr_assert_eq(raft_configuration_add(&m.install_snapshot.conf, 4, "four:1", RAFT_VOTER), 0);
-    wire_write_piece(&m, 0, len, &b);
+    wire_write_chunk(&m, 0, len, &b);
     raft_configuration_close(&m.install_snapshot.conf);
     struct value *params = parsed(&b);
     member(params, "total")->uint = total;
@@ -168,9 +168,10 @@ Test(wire, a_snapshot_may_be_as_large_as_a_state)
     struct raft_message m;
     const struct raft_install_snapshot *s = &m.install_snapshot;
 
-    cr_assert_not(wire_read_head(first_piece(0, 8), &from, &m));
-    cr_assert_not(wire_read_head(first_piece(CONSENSUS_STATE_BYTES_MAX + 1, 8), &from, &m));
-    cr_assert(wire_read_head(first_piece(CONSENSUS_STATE_BYTES_MAX, 8), &from, &m));
+    cr_assert_not(wire_read_snapshot_header(first_piece(0, 8), &from, &m));
+    cr_assert_not(
+        wire_read_snapshot_header(first_piece(CONSENSUS_STATE_BYTES_MAX + 1, 8), &from, &m));
+    cr_assert(wire_read_snapshot_header(first_piece(CONSENSUS_STATE_BYTES_MAX, 8), &from, &m));
     cr_assert(s->term == 3 && s->last_index == 9 && s->last_term == 2 && s->conf_index == 5);
     cr_assert(s->conf.n == 1 && s->conf.servers[0].id == 4);
     cr_assert(s->data.len == CONSENSUS_STATE_BYTES_MAX && s->data.base == NULL);

@@ -26,7 +26,7 @@ static int on_connect(struct raft_uv_transport *t, struct raft_uv_connect *req, 
     (void)id;
     (void)address;
     req->cb = cb;
-    wire1_outbound_ask(&loan, req);
+    wire1_outbound_request_stream(&loan, req);
     return 0;
 }
 
@@ -69,11 +69,11 @@ Test(wire1_outbound, raft_uv_keeps_no_message_for_a_stream_that_will_not_come)
     loan = (struct wire1_outbound){.config = &config, .id = 2};
     wire1_outbound_open(&loan, (uv_stream_t *)stream);
     cr_assert(wire1_outbound_send(&loan, &m, &req));
-    wire1_outbound_end(&loan);
+    wire1_outbound_disconnect(&loan);
     cr_assert(wire1_outbound_is_awaited(&loan));
     cr_assert_eq(answered, 0);
 
-    wire1_outbound_disappoint(&loan);
+    wire1_outbound_fail_request(&loan);
     cr_assert_eq(answered, 1);
     cr_assert_not(wire1_outbound_is_awaited(&loan));
 

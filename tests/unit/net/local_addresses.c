@@ -10,7 +10,7 @@ static const char *default_device(const char *rows)
     snprintf(text, sizeof text,
              "Iface\tDestination\tGateway\tFlags\tRefCnt\tUse\tMetric\tMask\tMTU\n%s", rows);
     FILE *table = fmemopen(text, strlen(text), "r");
-    reachable_default_device(table, device);
+    local_default_route_device(table, device);
     fclose(table);
     return device;
 }

@@ -114,11 +114,11 @@ Test(udp, packets_without_the_cookie_take_no_room_in_the_buffer)
 Test(udp, one_loop_iteration_reads_a_limited_number)
 {
     cr_assert(setup("127.0.0.1", "127.0.0.1"));
-    for (int i = 0; i < 2 * UDP_READS_PER_TURN; i++)
+    for (int i = 0; i < 2 * UDP_READS_PER_ITERATION; i++)
         udp_send(t.caller, good, sizeof good);
     while (t.requests == 0)
         uv_run(&t.loop, UV_RUN_ONCE);
-    cr_assert_leq(t.requests, UDP_READS_PER_TURN);
+    cr_assert_leq(t.requests, UDP_READS_PER_ITERATION);
     teardown();
 }
 

@@ -68,32 +68,32 @@ Test(address_book, shared_and_chosen_networks_outlast_a_restart_with_an_older_st
 {
     struct node_addresses found;
 
-    cr_assert(address_book_follow(book, t.cluster, A));
+    cr_assert(address_book_update(book, t.cluster, A));
     address_book_close(book);
     care_teardown(&t);
     care_setup(&t);
     book = address_book_open(&config);
-    cr_assert_not(address_book_follow(book, t.cluster, A));
+    cr_assert_not(address_book_update(book, t.cluster, A));
     address_book_get(book, B, "10.0.0.2:7400", &found);
     cr_assert_eq(found.count, 2);
     cr_assert_str_eq(found.hosts[1], "10.1.0.2");
 
     strcpy(config.reached.host, "10.0.0.9");
-    cr_assert_not(address_book_recall_facing(book, &config, false));
+    cr_assert_not(address_book_restore_own_address(book, &config, false));
     strcpy(config.reached.host, "10.1.0.1");
-    cr_assert(address_book_recall_facing(book, &config, false));
+    cr_assert(address_book_restore_own_address(book, &config, false));
     cr_assert_str_eq(config.reached.host, "10.0.0.1");
 }
 
 Test(address_book, an_address_that_is_reported_gone_is_still_dialled)
 {
-    cr_assert(address_book_follow(book, t.cluster, A));
+    cr_assert(address_book_update(book, t.cluster, A));
     for (uint32_t id = B; id >= A; id--) {
         care_apply(
             &t, &(struct command){.kind = COMMAND_NODE_INTERFACES,
                                   .node_interfaces = {
                                       .node = id, .incarnation = care_node(&t, id)->incarnation}});
-        cr_assert_not(address_book_follow(book, t.cluster, A));
+        cr_assert_not(address_book_update(book, t.cluster, A));
     }
 }
 
@@ -105,7 +105,7 @@ Test(address_book, the_disk_witness_has_the_addresses_of_its_host)
 
     witness->name = name;
     set_text(&witness->address, "10.0.0.2:7402");
-    address_book_follow(book, t.cluster, A);
+    address_book_update(book, t.cluster, A);
     witness->name = former;
     address_book_get(book, C, witness->address, &found);
     cr_assert_eq(found.port, 7402);

@@ -19,20 +19,20 @@ static struct ballot ballot(const char *votes)
     digest_vote_begin(&c, 3, 1, votes[0] == 'R' ? RIGHT : WRONG);
     for (uint32_t i = 1; votes[i] != '\0'; i++)
         if (votes[i] != '-')
-            digest_vote_hear(&c, i + 1, 3, votes[i] == 'R' ? RIGHT : WRONG);
+            digest_vote_add(&c, i + 1, 3, votes[i] == 'R' ? RIGHT : WRONG);
     return *digest_vote_next(&c);
 }
 
 static enum digest_vote_verdict judged(const char *votes, const char *roles, uint64_t *ret)
 {
-    struct copy_holder holders[NODES_MAX];
+    struct replica_holder holders[NODES_MAX];
     struct ballot b = ballot(votes);
     unsigned count = (unsigned)strlen(roles);
 
     for (uint32_t i = 0; i < count; i++)
-        holders[i] = (struct copy_holder){i + 1, roles[i] == 'v'};
+        holders[i] = (struct replica_holder){i + 1, roles[i] == 'v'};
     *ret = 0;
-    return ballot_judge(&b, holders, count, ret);
+    return ballot_evaluate(&b, holders, count, ret);
 }
 
 Test(digest_vote, only_more_than_half_of_all_nodes_and_voters_condemn)
@@ -74,9 +74,9 @@ Test(digest_vote, the_fullest_ballot_is_written_and_each_once)
     cr_assert_null(digest_vote_next(&c));
     digest_vote_begin(&c, 10, 1, RIGHT);
     digest_vote_begin(&c, 11, 1, RIGHT);
-    digest_vote_hear(&c, 2, 10, RIGHT);
-    digest_vote_hear(&c, 2, 10, WRONG);
-    digest_vote_hear(&c, 2, UINT64_MAX, RIGHT); /* A position that this node does not have. */
+    digest_vote_add(&c, 2, 10, RIGHT);
+    digest_vote_add(&c, 2, 10, WRONG);
+    digest_vote_add(&c, 2, UINT64_MAX, RIGHT); /* A position that this node does not have. */
     const struct ballot *b = digest_vote_next(&c);
     cr_assert_eq(b->position, 10);
     cr_assert_eq(b->count, 2);

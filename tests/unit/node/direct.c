@@ -24,14 +24,14 @@ Test(direct, a_majority_counts_each_voter_once_and_from_its_oldest_request)
 {
     struct tally t = {0};
 
-    tally_note(&t, 1, 9, 100);
-    tally_note(&t, 1, 9, 300);
+    tally_add(&t, 1, 9, 100);
+    tally_add(&t, 1, 9, 300);
     cr_assert_eq(tally_majority(&t, 9, 3), 0);
-    tally_note(&t, 2, 9, 200);
-    tally_note(&t, 2, 9, 50); /* Late. */
+    tally_add(&t, 2, 9, 200);
+    tally_add(&t, 2, 9, 50); /* Late. */
     cr_assert_eq(tally_majority(&t, 9, 3), 200);
     cr_assert_eq(tally_majority(&t, 9, 4), 0, "half is no majority");
-    tally_note(&t, 3, 8, 400);
+    tally_add(&t, 3, 8, 400);
     cr_assert_eq(tally_majority(&t, 9, 3), 200, "configurations are not mixed");
     cr_assert_eq(tally_majority(&t, 8, 3), 0);
 }
@@ -41,7 +41,7 @@ Test(direct, former_voters_make_way_in_a_full_tally)
     struct tally t = {0};
 
     for (uint32_t id = 1; id <= 3 * NODES_MAX; id++)
-        tally_note(&t, id, 0, id);
+        tally_add(&t, id, 0, id);
     cr_assert_eq(tally_majority(&t, 0, 3), 3 * NODES_MAX - 1);
 }
 
@@ -63,7 +63,7 @@ static struct direct_answer plain(uint64_t configuration, uint64_t voters, uint6
 
 static uint64_t after(struct grants *g, uint32_t from, struct direct_answer a)
 {
-    return grants_note(g, from, &a);
+    return grants_add(g, from, &a);
 }
 
 Test(direct, the_same_voters_grant_together_while_a_non_voter_joins)
@@ -102,7 +102,7 @@ Test(direct, a_joint_lease_needs_a_majority_of_the_former_voters)
 static uint64_t floor_after(struct voter_history *h, uint64_t id, uint64_t voters, uint64_t term,
                             uint64_t changes)
 {
-    voter_history_note(h, &(struct voter_set){id, voters, 3, term, changes}, id * 100);
+    voter_history_update(h, &(struct voter_set){id, voters, 3, term, changes}, id * 100);
     return h->floor_ms;
 }
 
@@ -125,10 +125,10 @@ Test(direct, after_a_gap_the_other_nodes_get_time_to_be_heard)
 {
     struct contact c = {0};
 
-    contact_note(&c, 1000, 1001, 500);
-    contact_note(&c, 1250, 1251, 500);
+    contact_on_majority_reply(&c, 1000, 1001, 500);
+    contact_on_majority_reply(&c, 1250, 1251, 500);
     cr_assert(c.since_ms == 1001 && c.healed_ms == 0);
-    contact_note(&c, 1500, 6000, 500); /* The answer has waited in a socket. */
+    contact_on_majority_reply(&c, 1500, 6000, 500); /* The answer has waited in a socket. */
     cr_assert(c.since_ms == 6000 && c.healed_ms == 7500);
 }
 
@@ -305,9 +305,9 @@ Test(direct, a_node_that_is_behind_gets_no_lease_in_either_way_while_it_owes)
     cr_assert_eq(answer_to(&w, 2, true).lease_ms + answer_to(&w, 2, true).joint_ms, 0);
     cr_assert_neq(answer_to(&w, 2, false).lease_ms, 0);
     r.seq++;
-    lead_gather(w.pulse, &r, (struct evidence){.owes = true});
-    cr_assert_not(lead_is_gathered(w.pulse, node(&w, 2)));
-    lead_gather(w.pulse, &r, (struct evidence){0});
+    lead_queue_renewal(w.pulse, &r, (struct node_progress){.owes = true});
+    cr_assert_not(lead_has_queued_renewal(w.pulse, node(&w, 2)));
+    lead_queue_renewal(w.pulse, &r, (struct node_progress){0});
     RUN_UNTIL(&w, node(&w, 2)->renewed_seq == r.seq);
     world_teardown(&w);
 }
@@ -388,7 +388,7 @@ static unsigned retries_to(const struct pacing *p, uint32_t voter)
     unsigned count = 0;
 
     cr_assert(pacing_allows(p, voter, 0));
-    for (unsigned number = 1; number <= RETRIES_A_PULSE; number++)
+    for (unsigned number = 1; number <= RETRIES_PER_PULSE; number++)
         count += pacing_allows(p, voter, number);
     return count;
 }
@@ -397,14 +397,14 @@ Test(direct, a_slow_voter_gets_fewer_retries_until_it_answers_promptly)
 {
     struct pacing p = {0};
 
-    pacing_note(&p, 2, 1000, 50);
-    cr_assert_eq(retries_to(&p, 2), RETRIES_A_PULSE / 2, "one late answer may be a resent one");
+    pacing_on_answer(&p, 2, 1000, 50);
+    cr_assert_eq(retries_to(&p, 2), RETRIES_PER_PULSE / 2, "one late answer may be a resent one");
     for (uint64_t sent_ms = 1001; sent_ms < 1020; sent_ms++)
-        pacing_note(&p, 2, sent_ms, 50);
+        pacing_on_answer(&p, 2, sent_ms, 50);
     cr_assert_eq(retries_to(&p, 2), 1);
-    cr_assert_eq(retries_to(&p, 3), RETRIES_A_PULSE);
-    pacing_note(&p, 2, 2000, 0);
-    pacing_note(&p, 2, 2000, 50);
-    pacing_note(&p, 2, 1990, 50);
-    cr_assert_eq(retries_to(&p, 2), RETRIES_A_PULSE);
+    cr_assert_eq(retries_to(&p, 3), RETRIES_PER_PULSE);
+    pacing_on_answer(&p, 2, 2000, 0);
+    pacing_on_answer(&p, 2, 2000, 50);
+    pacing_on_answer(&p, 2, 1990, 50);
+    cr_assert_eq(retries_to(&p, 2), RETRIES_PER_PULSE);
 }

@@ -5,7 +5,7 @@
 
 struct heard_node {
     struct node node;
-    struct hearing hearing;
+    struct lag_tracker lag_tracker;
     uint64_t now_ms;
     bool owes;
 };
@@ -17,73 +17,76 @@ static void renew(struct heard_node *t, unsigned ms, uint64_t position, uint32_t
     t->node.life.lease_ms = 2000;
     for (unsigned i = 0; i < ms / 250; i++) {
         t->now_ms += 250;
-        hearing_note(&t->hearing, &t->node, &(struct renewal){1, 1, t->now_ms, flags},
-                     (struct evidence){position, t->owes}, 100, t->now_ms);
+        lag_on_renewal(&t->lag_tracker, &t->node, &(struct renewal){1, 1, t->now_ms, flags},
+                       (struct node_progress){position, t->owes}, 100, t->now_ms);
     }
 }
 
-Test(hearing, a_node_that_applies_nothing_for_a_lease_is_behind)
+Test(lag_tracker, a_node_that_applies_nothing_for_a_lease_is_behind)
 {
     struct heard_node t = {0};
 
     renew(&t, 2000, 99, 0);
-    cr_expect_eq(hearing_flags(&t.hearing, &t.node, 5), 0);
-    cr_expect(!hearing_is_calm(&t.hearing, &t.node, t.now_ms));
+    cr_expect_eq(lag_renewal_flags(&t.lag_tracker, &t.node, 5), 0);
+    cr_expect(!lag_is_healthy(&t.lag_tracker, &t.node, t.now_ms));
     renew(&t, 500, 99, 0);
-    cr_expect_eq(hearing_flags(&t.hearing, &t.node, 5), RENEWAL_BEHIND);
+    cr_expect_eq(lag_renewal_flags(&t.lag_tracker, &t.node, 5), RENEWAL_BEHIND);
     t.node.log = LOG_BEHIND;
-    hearing_restart(&t.hearing);
+    lag_reset(&t.lag_tracker);
     renew(&t, 500, 99, 0);
-    cr_expect_eq(hearing_flags(&t.hearing, &t.node, 5), RENEWAL_BEHIND, "under a new leader");
+    cr_expect_eq(lag_renewal_flags(&t.lag_tracker, &t.node, 5), RENEWAL_BEHIND,
+                 "under a new leader");
     renew(&t, 250, 100, 0);
-    cr_expect_eq(hearing_flags(&t.hearing, &t.node, 5), 0);
+    cr_expect_eq(lag_renewal_flags(&t.lag_tracker, &t.node, 5), 0);
 }
 
-Test(hearing, a_disk_that_is_as_slow_as_the_others_is_not_behind)
+Test(lag_tracker, a_disk_that_is_as_slow_as_the_others_is_not_behind)
 {
     struct heard_node t = {0};
 
     renew(&t, 6000, 99, RENEWAL_BEHIND);
-    cr_expect_eq(hearing_flags(&t.hearing, &t.node, 3000), 0);
+    cr_expect_eq(lag_renewal_flags(&t.lag_tracker, &t.node, 3000), 0);
     renew(&t, 6000, 99, RENEWAL_BEHIND);
-    cr_expect_eq(hearing_flags(&t.hearing, &t.node, 3000), RENEWAL_BEHIND);
+    cr_expect_eq(lag_renewal_flags(&t.lag_tracker, &t.node, 3000), RENEWAL_BEHIND);
 }
 
-Test(hearing, a_node_that_owes_must_show_its_position_over_the_connection)
+Test(lag_tracker, a_node_that_owes_must_show_its_position_over_the_connection)
 {
     struct heard_node t = {.owes = true};
 
     for (unsigned i = 0; i < 20; i++) {
         renew(&t, 250, 100, 0);
-        hearing_note_position(&t.hearing, 100, 100);
+        lag_on_position(&t.lag_tracker, 100, 100);
     }
-    cr_expect_eq(hearing_flags(&t.hearing, &t.node, 5), 0);
+    cr_expect_eq(lag_renewal_flags(&t.lag_tracker, &t.node, 5), 0);
     renew(&t, 2500, 100, 0);
-    cr_expect_eq(hearing_flags(&t.hearing, &t.node, 5), RENEWAL_BEHIND, "only datagrams pass");
-    cr_expect_eq(hearing_flags(&t.hearing, &t.node, 3000), 0, "all disks are slow");
-    hearing_note_position(&t.hearing, 99, 100);
-    cr_expect_eq(hearing_flags(&t.hearing, &t.node, 5), RENEWAL_BEHIND, "its disk is broken");
+    cr_expect_eq(lag_renewal_flags(&t.lag_tracker, &t.node, 5), RENEWAL_BEHIND,
+                 "only datagrams pass");
+    cr_expect_eq(lag_renewal_flags(&t.lag_tracker, &t.node, 3000), 0, "all disks are slow");
+    lag_on_position(&t.lag_tracker, 99, 100);
+    cr_expect_eq(lag_renewal_flags(&t.lag_tracker, &t.node, 5), RENEWAL_BEHIND,
+                 "its disk is broken");
 }
 
-Test(hearing, silence_is_not_lag)
+Test(lag_tracker, silence_is_not_lag)
 {
     struct heard_node t = {0};
 
     renew(&t, 250, 99, 0);
     t.now_ms += 10000;
     renew(&t, 500, 99, 0);
-    cr_expect_eq(hearing_flags(&t.hearing, &t.node, 5), 0);
+    cr_expect_eq(lag_renewal_flags(&t.lag_tracker, &t.node, 5), 0);
 }
 
-Test(hearing, silence_and_news_of_the_disk_keep_the_log_awake)
+Test(lag_tracker, silence_and_news_of_the_disk_keep_the_log_awake)
 {
     struct heard_node t = {0};
 
     renew(&t, 500, 100, 0);
-    cr_expect(hearing_is_calm(&t.hearing, &t.node, t.now_ms));
-    cr_expect(!hearing_is_calm(&t.hearing, &t.node, t.now_ms + 1000));
+    cr_expect(lag_is_healthy(&t.lag_tracker, &t.node, t.now_ms));
+    cr_expect(!lag_is_healthy(&t.lag_tracker, &t.node, t.now_ms + 1000));
     renew(&t, 250, 100, RENEWAL_LOW);
-    cr_expect(!hearing_is_calm(&t.hearing, &t.node, t.now_ms));
+    cr_expect(!lag_is_healthy(&t.lag_tracker, &t.node, t.now_ms));
     t.node.disk_low = true;
-    cr_expect(hearing_is_calm(&t.hearing, &t.node, t.now_ms));
+    cr_expect(lag_is_healthy(&t.lag_tracker, &t.node, t.now_ms));
 }

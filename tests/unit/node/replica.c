@@ -180,12 +180,12 @@ Test(replica, a_label_is_the_name_and_for_an_evicted_node_its_number_too)
 /* -------------------------------------------------------- who has another copy */
 
 /* The three nodes that have a copy: 1, 2, and the one that `data` points to. */
-static unsigned three_holders(struct copy_holder ret[NODES_MAX], void *data)
+static unsigned three_holders(struct replica_holder ret[NODES_MAX], void *data)
 {
     const uint32_t *third = data;
 
     for (uint32_t i = 0; i < 3; i++)
-        ret[i] = (struct copy_holder){i < 2 ? i + 1 : *third, true};
+        ret[i] = (struct replica_holder){i < 2 ? i + 1 : *third, true};
     return 3;
 }
 
