@@ -1,5 +1,5 @@
-/* Counts by a key, such as a cause or a code, in a table of fixed size. Keys that come when all
- * places are taken are counted together. No allocation and no I/O. Not thread-safe. */
+/* Counts by a key, such as a cause or a code, in a table of fixed size. Keys that come when the
+ * table is full are counted together. No allocation and no I/O. Not thread-safe. */
 #ifndef HOLDFAST_BASE_COUNTERS_H
 #define HOLDFAST_BASE_COUNTERS_H
 
@@ -17,7 +17,7 @@ struct counters {
 };
 
 void counters_add(struct counters *t, uint32_t key);
-/* Write a map from keys to counts, with "other" for the keys that found no place. */
+/* Write a map from keys to counts, with "other" for the keys that did not fit. */
 void counters_write(const struct counters *t, void (*write_key)(uint32_t key, struct sink *s),
                     struct sink *s);
 

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* What the user asks for: the values of the property DiskFencing. */
+/* The fencing that the user asks for: the values of the property DiskFencing. */
 enum disk_fencing {
     DISK_FENCING_NONE, /* Also what a message without the field means. */
     DISK_FENCING_AUTO, /* The first of the next three that is possible and safe. */
@@ -34,7 +34,7 @@ enum { DISK_WATCHDOG_BUDGET_MS = 5000 };
 struct disk_order {
     enum disk_fencing fencing;
     bool must_reserve; /* A former owner has reserved the disk, so no other guard will do. */
-    uint16_t key_tag;  /* Stands for cluster and group in a reservation key. */
+    uint16_t key_tag;  /* Identifies cluster and group in a reservation key. */
 };
 
 /* Facts that limit a guard: the bits of disk_report.flags. */

@@ -1,11 +1,11 @@
 /* Holds committed entries that are applied in later loop iterations.
  *
- * libraft applies in one go all entries that become committed. commit.c reports commits to
- * libraft in small steps, with one exception. A new leader may have entries of former terms in its
- * log; these are all committed together with the leader's own first entry, and not before. After a
- * power cut of all nodes these may be 80,000 commands. Applying them takes a second in which the
- * loop handles no messages. The other nodes then elect another leader, which has the same problem.
- * So once a turn has applied enough, the other entries wait here for the next turns.
+ * libraft applies in one go all entries that become committed. commit.c reports commits to libraft
+ * in small steps, with one exception. A new leader may have entries of former terms in its log;
+ * these are all committed together with the leader's own first entry, and not before. After a power
+ * cut of all nodes these may be 80,000 commands. Applying them takes a second in which the loop
+ * handles no messages. The other nodes then elect another leader, which has the same problem. So
+ * once a loop iteration has applied enough, the other entries wait here for later iterations.
  *
  * Invariants:
  * - Entries are applied in the order of the log: while one waits, each that follows waits, too.
@@ -38,7 +38,7 @@ bool apply_queue_is_empty(const struct apply_queue *b);
 void apply_queue_add(struct apply_queue *b, const struct committed_entry *e);
 /* Take the entry that has waited longest; there must be one. */
 struct committed_entry apply_queue_take(struct apply_queue *b);
-/* Forget all. */
+/* Drop all waiting entries. */
 void apply_queue_clear(struct apply_queue *b);
 
 #endif

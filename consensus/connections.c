@@ -1,4 +1,4 @@
-/* Joins the transport to raft, and to the callbacks that check other nodes. */
+/* Connects the transport to libraft, and to the callbacks that check other nodes. */
 #include <stddef.h>
 
 #include "consensus/consensus_private.h"

@@ -1,4 +1,5 @@
-/* What the owner of a log needs in order to append nothing for a long time. Loop thread. */
+/* Hooks and queries that let an idle cluster stop appending to the Raft log (node/lease/rest.h).
+ * Loop thread. */
 #ifndef HOLDFAST_CONSENSUS_IDLE_H
 #define HOLDFAST_CONSENSUS_IDLE_H
 

@@ -78,7 +78,7 @@ uint32_t offline_log_open(const char *dir, struct offline_log **ret, char **ret_
         return code;
     }
     int rv = load_log(l, dir);
-    if (rv != 0) { /* As in consensus_open(), the caller exits. The guard has `l`. */
+    if (rv != 0) { /* As in consensus_open(), the caller exits. The guard still uses `l`. */
         *ret_why = xasprintf("%s: %s: %s", dir, raft_strerror(rv), l->io.errmsg);
         return rv == RAFT_CORRUPT ? ERROR_FILE_CORRUPT : ERROR_OPEN_FAILED;
     }

@@ -17,10 +17,10 @@ enum {
     BACKLOG_MS = 100,
     NO_SPACE_MS = 5000,
     UNCLOSED_MS = 1000,
-    UNCLOSED_CHECKS = 10, /* A count, not a time: this process may have stood still. */
+    UNCLOSED_CHECKS = 10, /* A count, not a time: this process may have been frozen. */
 };
 
-/* Put the snapshot off for `ms`. Also keeps libraft from asking for it with each entry. */
+/* Postpone the snapshot for `ms`. Also keeps libraft from asking for it with each entry. */
 static void postpone_snapshot(struct consensus *c, unsigned ms)
 {
     c->snapshot_retry_ms = clock_boot_ms() + ms;
@@ -49,8 +49,9 @@ static bool check_segments_closed(struct consensus *c)
 }
 
 /* Return whether the disk answers. If it does not, reading a directory would block. A write that
- * does not finish shows that the disk hangs; an idle node that doubts its disk causes
- * one. A snapshot that was put off because the disk hung is taken when the disk answers again. */
+ * does not finish shows that the disk hangs; an idle node that suspects its disk starts such a
+ * write. A snapshot that was postponed because the disk hung is taken when the disk answers
+ * again. */
 bool snapshot_disk_is_responsive(const struct consensus *c)
 {
     enum { HANGS_MS = 500 };

@@ -22,10 +22,10 @@ static uint64_t arrived_ms(const struct consensus *c)
     return ms != 0 ? ms : clock_boot_ms();
 }
 
-#ifndef AT_ONCE_BYTES /* The simulation defines less: its logs are short. */
+#ifndef AT_ONCE_BYTES /* The simulation uses lower limits. */
 enum {
-    AT_ONCE_BYTES = 32 << 10, /* Bytes of the log to apply when raft asks, in one loop turn; */
-    LATER_BYTES = 16 << 10,   /* bytes of the backlog to apply in each later turn. */
+    AT_ONCE_BYTES = 32 << 10, /* Bytes of the log to apply when raft asks, in one iteration; */
+    LATER_BYTES = 16 << 10,   /* bytes of the backlog to apply in each later one. */
 };
 #endif
 
@@ -111,8 +111,8 @@ static int fsm_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
     c->position = position;
     c->image_bytes = buf->len;
     retention_restart(&c->retention, c->retention.bytes);
-    /* Go on stamping from the snapshot's time. Otherwise a leader whose clock was set back would
-     * give earlier stamps, and the cluster's time would stand still. */
+    /* Continue the timestamps of entries from the snapshot's time. Otherwise a leader whose clock
+     * was set back would give earlier stamps, and the cluster's time would stand still. */
     if (c->callbacks.reached_ms != NULL) {
         c->stamp_ms = c->callbacks.reached_ms(c->data);
         c->stamp_boot_ms = clock_boot_ms();

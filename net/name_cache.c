@@ -81,7 +81,7 @@ static void addresses_add(struct addresses *a, const char *address)
         snprintf(a->items[a->count++], ADDRESS_BYTES, "%s", address);
 }
 
-/* The order does not count: name servers rotate it. */
+/* Compare without regard to order: name servers rotate the addresses. */
 static bool addresses_equal(const struct addresses *a, const struct addresses *b)
 {
     for (unsigned i = 0; i < a->count; i++)
@@ -126,8 +126,8 @@ bool name_cache_is_loaded(void)
     return cache.is_recalled;
 }
 
-/* Called with the lock. One thread writes at a time, and also what others change meanwhile. After a
- * failure the next look-up tries again. */
+/* Write the cache to its file; the caller holds the lock. One thread writes at a time, and repeats
+ * if others change the cache meanwhile. After a failure the next look-up tries again. */
 static void save_cache(void)
 {
     const struct file_options options = {.suffix = ".new", .durability = FILE_SYNC_DIRECTORY};

@@ -27,7 +27,7 @@ void name_cache_refresh(const char *host);
 bool name_cache_is_pending(const char *host);
 /* Get the known addresses of a name or a literal, for freeaddrinfo(); NULL: none. */
 struct addrinfo *name_cache_get(const char *host, uint16_t port);
-/* Get the first of them as text; "": none. */
+/* Get the first known address of `host` as text; "": none. */
 void name_cache_first(const char *host, char *ret, size_t size);
 
 #endif

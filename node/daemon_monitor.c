@@ -40,7 +40,8 @@ static void send_lease_to_monitor(struct daemon *d)
         monitor_set_lease(d->monitor, d->incarnation, d->lease_asked_ms, monitor_deadline_ms(d));
 }
 
-/* Set the trouble of `kind` to as much of `text` as the other nodes accept. Takes `text`. */
+/* Set this node's reported problem of `kind` to as much of `text` as the other nodes accept. Takes
+ * `text`. */
 static void set_trouble(struct daemon *d, enum trouble_kind kind, char *text)
 {
     size_t len = strnlen(text, SELF_REPORT_TEXT_BYTES_MAX);
@@ -52,7 +53,7 @@ static void set_trouble(struct daemon *d, enum trouble_kind kind, char *text)
     free(text);
 }
 
-/* Get the words for resources that run elsewhere while they have not stopped here; to free. */
+/* Get the warning about resources that run elsewhere while they have not stopped here; to free. */
 static char *describe_double_run(const struct daemon *d)
 {
     unsigned count;
@@ -98,7 +99,8 @@ static void join_when_idle(struct daemon *d)
     pulse_join(d->pulse, 0);
 }
 
-/* Count and log suspensions. `before` resources were suspended until the monitor's last word. */
+/* Count and log suspensions. `before` resources were suspended before the monitor's latest
+ * message. */
 static void report_suspensions(const struct daemon *d, unsigned before)
 {
     unsigned count = executor_suspended(d->executor);

@@ -77,7 +77,7 @@ const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data)
 
     if (cluster_departed(replica_cluster(d->replica), id, &removed) && removed)
         return "it was evicted";
-    /* A node without state and log accepts only the members that it was told of when it joined. A
+    /* A node without state and log accepts only the members that it learned of when it joined. A
      * node with a log also accepts other nodes. After a start its state is empty until there is a
      * leader, and the only members that are left may have joined later than this node. */
     if (cluster_index(replica_cluster(d->replica)) == 0 && d->joined.count > 0 && !has_log(d) &&

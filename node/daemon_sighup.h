@@ -5,7 +5,7 @@
 
 struct daemon;
 
-/* sighup_start() begins handling SIGHUP, and sighup_stop() ends it. Outside that time main.c
+/* sighup_start() begins handling SIGHUP, and sighup_stop() stops that. Outside that time main.c
  * handles the signal, and the log is reopened when its next line is written. */
 void sighup_start(struct daemon *d);
 void sighup_stop(struct daemon *d);

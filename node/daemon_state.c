@@ -1,5 +1,5 @@
 /* The daemon's callbacks for the replicated log and state: commands, snapshots, leadership, and
- * copies that differ. */
+ * replicas that diverge. */
 #include <stdlib.h>
 
 #include "base/error.h"
@@ -314,7 +314,7 @@ static void on_diverged(const char *message, void *data)
     log_exit(EXIT_UNUSABLE);
 }
 
-/* Send the leader the digest of this node's copy. A leader has counted its own digest already. A
+/* Send the leader the digest of this node's replica. A leader has counted its own digest already. A
  * node that is not a member yet only reads the log, and sends no digest. */
 static void on_digested(uint64_t position, uint64_t digest, void *data)
 {
@@ -347,8 +347,8 @@ static unsigned list_replica_holders(struct replica_holder ret[NODES_MAX], void 
     return count;
 }
 
-/* Terminate this process, because the state of a majority differs from this copy. The services run
- * on, and the next process renews the lease if the state on the disk is right. */
+/* Terminate this process, because the state of a majority differs from this replica. The services
+ * run on, and the next process renews the lease if the state on the disk is right. */
 static void on_outvoted(uint64_t position, const char *message, void *data)
     __attribute__((noreturn));
 static void on_outvoted(uint64_t position, const char *message, void *data)

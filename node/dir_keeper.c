@@ -27,7 +27,8 @@ enum { CHECK_MS = 250, TEXT_BYTES = 1 << 16 };
 enum { IDENTITY, MEMBER, EPOCH, PEERS, PID, ADDRESSES, NAMES, COPIED_COUNT };
 static const char *const copied_names[COPIED_COUNT] = {"identity", "member",    "epoch", "peers",
                                                        "pid",      "addresses", "names"};
-/* The keyring writes these itself, since they must fit each other. So it does with `secured`. */
+/* The keyring writes these itself, since they must fit each other. It also writes the file
+ * `secured`. */
 static const char *const key_names[] = {"keys/list", "keys/key.pem", "keys/cert.pem"};
 
 struct copied {
@@ -43,7 +44,7 @@ struct dir_keeper {
     struct data_dir *data_dir;
     struct mark_store *marks;
     struct keyring *keyring;
-    /* The thread has the rest while `working`. */
+    /* The members below belong to the thread while `working`. */
     struct dir_watch watch;
     struct stat dir_st, lock_st;
     struct copied copied[COPIED_COUNT];
@@ -105,7 +106,8 @@ static void restore_or_cache_file(struct dir_keeper *k, const char *name, struct
     }
 }
 
-/* Make the directories. The keeper of raft/ may have been first, and does not know the mode. */
+/* Recreate missing directories. kept_files_make_dir() may have done that for raft/ already, without
+ * the former owner and mode. */
 static void restore_directories(struct dir_keeper *k)
 {
     struct stat st;
@@ -127,7 +129,7 @@ static void restore_directories(struct dir_keeper *k)
 }
 
 /* Returns whether the lock file was missing or replaced. An old copy of the whole directory may
- * then have been put back, to whose marks the daemon does not write. */
+ * then have been put back, with a file `marks` that is not the one that the daemon has open. */
 static bool restore_lock(struct dir_keeper *k)
 {
     struct stat st = k->lock_st;

@@ -1,4 +1,4 @@
-/* Writes the small files of the data directory again if they vanish under the running daemon: the
+/* Restores the small files of the data directory if they vanish under the running daemon: the
  * directory itself, its lock, identity, member, epoch, peers, pid, marks and keys. raft/ has a
  * keeper of its own: consensus/storage/kept_files.h.
  *
@@ -18,7 +18,7 @@ struct mark_store;
 struct dir_keeper *dir_keeper_open(uv_loop_t *loop, const char *dir, struct data_dir *data_dir,
                                    struct mark_store *marks, struct keyring *keyring);
 void dir_keeper_close(struct dir_keeper *k);
-/* Look for the last time, and free `k`. Call it once the loop has run. Blocks. */
+/* Check the files for the last time, and free `k`. Call it once the loop has run. Blocks. */
 void dir_keeper_free(struct dir_keeper *k);
 
 #endif

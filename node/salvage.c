@@ -38,8 +38,8 @@ static void print_kept_commands(const struct salvage *s, uint64_t cut)
     salvage_list(s->log, offline_log_first(s->log), cut - 1, KEPT_LINES);
 }
 
-/* Find the first entry to cut off: the one that crashes, or `before` if that is earlier. The
- * recovery must work on what stays. Returns 0 after printing why there is none. */
+/* Find the first entry to drop: the one that crashes, or `before` if that is earlier. The recovery
+ * must work on what stays. Returns 0 after printing why there is none. */
 static uint64_t find_truncation_point(const struct salvage *s, uint64_t before)
 {
     uint64_t end = offline_log_last(s->log) + 1, cut = before != 0 ? before : end;

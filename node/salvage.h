@@ -1,10 +1,11 @@
 /* `holdfastd --salvage`: gets a node back whose log has an entry that crashes every daemon.
  *
  * The log is applied in a child process, to find that entry. With the operator's consent the data
- * directory is copied, and the entry and all later ones are cut off. A shorter log must never meet
- * the others in its epoch: two entries would have one index. So the node is marked before the cut
- * (recovery_note_salvage()), and takes no part until `holdfast cluster recover` begins a new epoch
- * with it. That call refuses if the other nodes can go on, and waits out their leases.
+ * directory is copied, and the log is truncated before that entry. The shorter log must never
+ * rejoin the other nodes in the same epoch: two entries would have one index. So a marker file is
+ * written before the truncation (recovery_note_salvage()), and takes no part until `holdfast
+ * cluster recover` begins a new epoch with it. That call refuses if the other nodes can go on, and
+ * waits out their leases.
  *
  * Each step can be repeated after a crash. */
 #ifndef HOLDFAST_NODE_SALVAGE_H
@@ -17,7 +18,7 @@ struct config;
 
 struct salvage_request {
     bool confirmed;  /* false: only show what would be done. */
-    uint64_t before; /* Cut off this entry, too, although it does not crash; 0: none. */
+    uint64_t before; /* Drop this entry, too, although it does not crash; 0: none. */
 };
 
 /* Print what was found and done, and return the exit status. Blocks. */

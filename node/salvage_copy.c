@@ -1,4 +1,4 @@
-/* Copies a node's data before its log is cut off. */
+/* Copies a node's data before its Raft log is truncated. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -14,7 +14,7 @@ struct replay_node {
 
 enum replay_end {
     REPLAY_DONE,
-    REPLAY_REFUSED,  /* The child could not know, and has printed why. */
+    REPLAY_REFUSED,  /* The child could not apply the log, and has printed why. */
     REPLAY_SNAPSHOT, /* The child crashed while it read the snapshot, */
     REPLAY_ENTRY,    /* while it applied `entry`, */
     REPLAY_RECOVERY, /* or while it simulated the recovery and the next snapshot. */

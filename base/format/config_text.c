@@ -37,8 +37,8 @@ static void trim_trailing_whitespace(char *text)
     }
 }
 
-/* Return whether a comment begins at `at`. Only call it for the beginning of the text, or after a
- * blank. `#1` is a number, not a comment. */
+/* Return whether a comment begins at `at`. Only call it for the beginning of the text, or after
+ * whitespace. `#1` is a number, not a comment. */
 static bool is_comment(const char *at)
 {
     return at[0] == ';' || (at[0] == '#' && !(at[1] >= '0' && at[1] <= '9'));

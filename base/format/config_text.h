@@ -1,7 +1,7 @@
 /* Reads the values that people type after `key =` in a configuration file: comments and the
  * quotation marks around a value are not part of it. Any thread.
  *
- * A comment begins with `;` or `#` after a blank, but not with `#` before a digit (`disk #1`).
+ * A comment begins with `;` or `#` after whitespace, but not with `#` before a digit (`disk #1`).
  * Within quotation marks everything is text. */
 #ifndef HOLDFAST_BASE_FORMAT_CONFIG_TEXT_H
 #define HOLDFAST_BASE_FORMAT_CONFIG_TEXT_H

@@ -26,7 +26,7 @@ static bool take_char(const char **text, char c)
     return true;
 }
 
-/* Take "2026-11-22T", or a blank instead of the T. If there is no day, sets tm_year to
+/* Take "2026-11-22T", or a space instead of the T. If there is no day, sets tm_year to
  * INT32_MIN. */
 static bool take_date(const char **text, struct tm *tm)
 {

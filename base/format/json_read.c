@@ -18,7 +18,7 @@ struct reader {
     const char *fault;
 };
 
-/* Note the fault. If the character there is a common slip, name that instead. */
+/* Note the fault. If the character there is a common mistake, name that instead. */
 static bool syntax_error(struct reader *r, const char *fault)
 {
     uint32_t code = 0;

@@ -1,4 +1,4 @@
-/* Makes text from elsewhere fit to be shown. Any thread. */
+/* Sanitizes untrusted text for display. Any thread. */
 #ifndef HOLDFAST_BASE_FORMAT_SANITIZE_H
 #define HOLDFAST_BASE_FORMAT_SANITIZE_H
 
@@ -6,7 +6,7 @@
 
 /* Copy `s` to `a` as UTF-8: invalid bytes become U+FFFD, and so does NUL. text_clean() also
  * replaces control characters, which could play tricks on a terminal: line breaks and tabs become
- * blanks, the others U+FFFD. */
+ * spaces, the others U+FFFD. */
 const char *text_utf8(struct arena *a, const char *s, size_t len);
 const char *text_clean(struct arena *a, const char *s, size_t len);
 

@@ -1,6 +1,6 @@
 /* Strict reading of the texts that Holdfast itself writes into files and messages.
  *
- * sscanf() and strtoul() also take blanks and signs, and let a number that is too large wrap. A
+ * sscanf() and strtoul() also accept spaces and signs, and let a number that is too large wrap. A
  * damaged text would then be read as another one. Each function here either takes what it is asked
  * for and moves `*at` behind it, or returns false and leaves `*at` and the result alone. Any
  * thread. */
@@ -18,7 +18,7 @@ bool scan_word(const char **at, char *ret, size_t size);
 /* Take all decimal digits: at least one, and their number must fit. */
 bool scan_u32(const char **at, uint32_t *ret);
 bool scan_u64(const char **at, uint64_t *ret);
-/* Take all digits and letters from a to f, likewise. */
+/* Take all lower-case hexadecimal digits: at least one, and their number must fit. */
 bool scan_hex(const char **at, uint64_t *ret);
 
 #endif

@@ -1,5 +1,5 @@
-/* Names in commands that a message advises to run. A name may have been chosen by somebody else,
- * and root pastes the command into a shell. Pure. */
+/* Quotes names for the shell commands that messages suggest. A name may have been chosen by
+ * somebody else, and root pastes the command into a shell. Pure. */
 #ifndef HOLDFAST_BASE_FORMAT_SHELL_QUOTE_H
 #define HOLDFAST_BASE_FORMAT_SHELL_QUOTE_H
 

@@ -1,4 +1,4 @@
-/* Finds the word that a mistyped one was meant to be. Any thread. */
+/* Finds the closest match for a mistyped word, for "did you mean" suggestions. Any thread. */
 #ifndef HOLDFAST_BASE_FORMAT_SPELLING_H
 #define HOLDFAST_BASE_FORMAT_SPELLING_H
 

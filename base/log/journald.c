@@ -11,7 +11,7 @@
 
 static const struct sockaddr_un journal = {AF_UNIX, "/run/systemd/journal/socket"};
 
-/* Find the marks before and after the message. Returns false if the line has no such two. */
+/* Find the separators before and after the message. Returns false if the line has no such two. */
 static bool find_separators(const char *line, size_t len, size_t *ret_first, size_t *ret_second)
 {
     const char *first = memchr(line, LOG_LINE_SEPARATOR, len);

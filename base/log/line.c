@@ -51,7 +51,7 @@ static size_t printed_len(int answer, size_t size)
     return (size_t)answer < size ? (size_t)answer : size - 1;
 }
 
-/* A line that is being made. What does not fit into `room` is left out. */
+/* A log line that is being built. Text beyond `capacity` is dropped. */
 struct line {
     char *text;
     size_t len, capacity;
@@ -115,7 +115,7 @@ static void add_as_text(struct line *l, const struct log_head *head, const char 
     add_cleaned(l, message);
 }
 
-/* Add a field, unless `value` is NULL. `name` has what parts it from the field before. */
+/* Add a field, unless `value` is NULL. `name` includes the separator from the previous field. */
 static void add_field(struct line *l, const char *name, const char *value, bool quoted)
 {
     if (value == NULL)

@@ -15,13 +15,13 @@
 #include "base/log/log.h"
 
 #define LOG_LINE_BYTES 4096
-/* No text in a line has this byte, because control characters become blanks. */
+/* No text in a line has this byte, because control characters become spaces. */
 #define LOG_LINE_SEPARATOR '\x1F'
 
 /* The format of this process, and of the processes that it forks: log_set_format(). */
 extern enum log_format log_line_format_in_use;
 
-/* The parts of a line, but for its time and its text. */
+/* The fields of a log line, except its time and its message. */
 struct log_head {
     enum log_level level;
     const char *who; /* The node that writes the line, or NULL. */

@@ -23,8 +23,9 @@ enum { PIPE_BYTES = 1 << 20, BUFFER_BYTES = 1 << 16, POLL_MS = 1, RETRY_MS = 100
 static const uint64_t ms_ns = 1000000;
 
 /* Asks the writer to reopen its file. No log line has this byte, because control characters in
- * lines become blanks. The mark is a byte and not a line, because the pipe may also carry standard
- * error of other programs. Their output may come in pieces, and may not end with a newline. */
+ * lines become spaces. The request is a byte and not a line, because the pipe may also carry
+ * standard error of other programs. Their output may come in pieces, and may not end with a
+ * newline. */
 static const char reopen_byte = '\x01';
 
 /* Shared by the writer and all processes that log. */
@@ -96,8 +97,8 @@ static size_t write_whole_lines(const char *text, size_t len, struct file *file)
     return end;
 }
 
-/* Read what comes next. If lines are missing, say so as soon as the file can be written again: the
- * next line may come much later. */
+/* Read more from the pipe. If lines are missing, say so as soon as the file can be written again:
+ * the next line may come much later. */
 static ssize_t read_more(struct file *file, char *buffer, size_t size)
 {
     struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
@@ -255,7 +256,7 @@ size_t log_writer_send(struct log_writer *w, const char *lines, size_t len)
 
 void log_writer_reopen(struct log_writer *w)
 {
-    /* If the pipe is full, log_writer_send() sends the mark before the next lines. */
+    /* If the pipe is full, log_writer_send() sends the request before the next lines. */
     w->reopen_due = !send_chunk(w, &reopen_byte, 1);
 }
 

@@ -30,7 +30,8 @@ static void *task_thread(void *data)
     do {
         while (sem_wait(&a->asked) != 0)
             ;
-        /* Rest only when asked again: on an idle node this thread then wakes once for a run. */
+        /* Sleep out the pause between runs only when the next request has come. On an idle node
+         * this thread then wakes only once for each run. */
         uint64_t rested_ms = clock_boot_ms() - ended_ms;
         if (rested_ms < BACKGROUND_TASK_REST_MS)
             usleep((unsigned)(BACKGROUND_TASK_REST_MS - rested_ms) * 1000);

@@ -3,8 +3,8 @@
  *
  * The task runs at least once after each request, but several requests may share one run. Requests
  * that arrive during a run, or within BACKGROUND_TASK_REST_MS after it, share the next run.
- * Thousands of requests may come in a second. If each of them woke the thread, it would take the
- * processor from the callers. */
+ * Thousands of requests may come in a second. If each of them woke the thread, it would take CPU
+ * time from the callers. */
 #ifndef HOLDFAST_BASE_OS_BACKGROUND_TASK_H
 #define HOLDFAST_BASE_OS_BACKGROUND_TASK_H
 

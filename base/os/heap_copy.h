@@ -20,7 +20,7 @@ struct heap_copy {
     size_t len; /* Bytes copied. */
 };
 
-/* Get the memory. Any thread; takes a while. */
+/* Allocate the memory for the copy. Any thread; takes a while. */
 void heap_copy_prepare(struct heap_copy *h);
 /* Copy the heap, and keep children from inheriting the original. Call this just before the fork.
  * Other threads go on writing meanwhile, so the child can rely only on data that the calling thread

@@ -1,15 +1,15 @@
 /* A marker file in a node's data directory that names PID 1 of the services' PID namespace
  * (resources/guardian/pid_namespace.h). When that process has exited, so have all services. A
- * daemon that finds its monitor dead learns from the mark whether the kernel still kills them.
+ * daemon that finds its monitor dead learns from the marker whether the kernel still kills them.
  *
  * Invariant: if the monitor's lock is free and init_marker_holds() is false, nothing runs that was
- * started in the namespace. The reason: the mark is set before anything is started there, and PID 1
- * exists until all other processes are gone. A free lock alone is no proof, since PID 1 releases
+ * started in the namespace. The reason: the marker is set before anything is started there, and PID
+ * 1 exists until all other processes are gone. A free lock alone is no proof, since PID 1 releases
  * the lock before the other processes are gone.
  *
- * The mark is a symbolic link. Its text names the boot, the process, and the start time of the
- * process, so that the mark is void once the process is gone. The text also names the directory, so
- * that the mark is void in a copy of the directory. Any thread. */
+ * The marker is a symbolic link. Its text names the boot, the process, and the start time of the
+ * process, so that the marker is invalid once the process is gone. The text also names the
+ * directory, so that the marker is invalid in a copy of the directory. Any thread. */
 #ifndef HOLDFAST_BASE_OS_INIT_MARKER_H
 #define HOLDFAST_BASE_OS_INIT_MARKER_H
 
@@ -17,7 +17,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* Set the mark for process `init`, which must be alive. Returns 0 or an error code. */
+/* Create the marker for process `init`, which must be alive. Returns 0 or an error code. */
 uint32_t init_marker_set(const char *dir, pid_t init);
 void init_marker_clear(const char *dir);
 /* Return whether the kernel may still be killing services. Call it only while the monitor's lock is

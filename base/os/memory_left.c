@@ -36,8 +36,8 @@ static void lower_to_limit(uint64_t *left, uint64_t limit, uint64_t used)
         *left = here;
 }
 
-/* Lower *left to the memory that the cgroup `folder` and its ancestors may still take. Stop at the
- * mount point of the cgroups, which is the first `mount_len` bytes of `folder`. */
+/* Lower *left to the memory that the directory `cgroup` and its ancestors may still take. Stop at
+ * the mount point of the cgroups, which is the first `mount_len` bytes of `cgroup`. */
 static void lower_to_cgroups(const char *root, char *cgroup, size_t mount_len,
                              const char *const limits[2], const char *usage, uint64_t *left)
 {

@@ -12,7 +12,7 @@ enum { HEAD_BYTES = 256 }; /* The kernel reads no more of the first line. */
 
 static const char *flaw_of_first_line(char *line)
 {
-    /* Perl reads the options of that line itself, and takes CR for a blank. */
+    /* Perl reads the options of that line itself, and takes CR for a space. */
     if (strchr(line, '\r') != NULL && strstr(line, "perl -") == NULL)
         return "has Windows line endings (CR LF); convert it with dos2unix";
     if (strncmp(line, "\uFEFF#!", strlen("\uFEFF#!")) == 0)

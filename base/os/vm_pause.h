@@ -1,10 +1,10 @@
 /* Finds out whether this machine was paused while its clocks stood still.
  *
  * While a hypervisor has paused a virtual machine with kvm-clock, the kernel's clocks stand still,
- * and with them its timers and clock_boot_ms(). The processor's time stamp counter goes on
- * counting, and is not reset when the machine goes on. So the length of the pause is what the
- * counter has counted and the clock has not. A machine that was saved and restored, or migrated,
- * gets its counter back as it was: such a pause is not seen here (docs/internals/consistency.md).
+ * and with them its timers and clock_boot_ms(). The CPU's time stamp counter goes on counting, and
+ * is not reset when the machine goes on. So the length of the pause is what the counter has counted
+ * and the clock has not. A machine that was saved and restored, or migrated, gets its counter back
+ * as it was: such a pause is not seen here (docs/internals/consistency.md).
  *
  * pause_look() reads a few clocks and makes no system call. Even if it is interrupted, it never
  * reports more time than the clock has missed. It does not report a pause of up to PAUSE_MS_MIN. If

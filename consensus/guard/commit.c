@@ -3,9 +3,9 @@
  * libraft applies all entries up to the commit index in one go. After the process got no processor
  * time for a moment, or after a restart, that can be thousands of commands. The loop that applies
  * them must also renew leases. So once a loop iteration has applied enough, the messages that
- * follow wait for the next turn; and a message lets a server commit only what one turn may apply.
- * Raft is given the rest in the turns that follow. A follower gets an empty AppendEntries with a
- * higher commit index. A leader gets its follower's answer again, with a higher last index.
+ * follow wait for the next iteration; and a message lets a server commit only what one iteration
+ * may apply. Raft is given the rest in later iterations. A follower gets an empty AppendEntries
+ * with a higher commit index. A leader gets its follower's answer again, with a higher last index.
  *
  * Invariant: raft is given only messages that their sender could have sent in that term. A follower
  * may be given a lower commit index than the leader has sent, and heartbeats after an entry that
@@ -19,7 +19,7 @@
 #include "base/memory.h"
 #include "consensus/guard/guard_private.h"
 
-#ifndef TURN_BYTES           /* The simulation defines less: its logs are short. */
+#ifndef TURN_BYTES           /* The simulation uses a lower limit. */
 #define TURN_BYTES (4 << 10) /* As BATCH_WORK_MAX in propose.c. */
 #endif
 
@@ -50,7 +50,7 @@ void guard_count_applied(struct guard *g)
     g->counted = commit;
 }
 
-/* Get the last entry that raft may commit in this turn, if it has committed `index`. */
+/* Get the last entry that raft may commit in this loop iteration, if it has committed `index`. */
 static raft_index commit_limit(const struct guard *g, raft_index index, raft_index target)
 {
     size_t bytes = g->turn_bytes;

@@ -1,14 +1,14 @@
-/* The guard's part for the steps of a cut that wait for the disk (cut.h).
+/* The blocking steps of a truncation of the Raft log (a "cut", see cut.h).
  *
- * A thread makes them, because the loop renews the lease. Their order on the disk is:
+ * A thread runs the steps, because the loop renews the lease. Their order on the disk is:
  *
- * 1. The acknowledged index is lowered, and the cut is recorded.
- * 2. raft_uv cuts the log.
- * 3. The directory shows the cut and is synced, and the record is cleared.
+ * 1. The acknowledged index is lowered, and the truncation is recorded.
+ * 2. raft_uv truncates the log.
+ * 3. The directory shows the truncation and is synced, and the record is cleared.
  *
  * Invariant: nothing new is written to the log from before step 1 until after step 3, since cut.h
  * holds all calls. Earlier writes may still finish, but log_ends_at() keeps them from raising the
- * acknowledged index beyond the cut. */
+ * acknowledged index beyond the truncation point. */
 #include <stdlib.h>
 #include <time.h>
 
@@ -44,7 +44,8 @@ static void poll_truncation(struct cut_step *s)
     if (s->state != CUT_UNDER_WAY || s->guard->loop == NULL)
         return;
     nanosleep(&(struct timespec){.tv_nsec = POLL_PAUSE_MS * 1000000L}, NULL);
-    /* A slow disk is no failure. Wait for it: cut_look() hardly counts a long pause. */
+    /* A slow disk must not count as a failed truncation. So block on a write until the disk
+     * answers: cut_look() hardly counts a long pause. */
     if (s->cut.waited_ms >= SLOW_DISK_MS)
         (void)acked_set_cut(s->guard->acked, s->cut.index);
 }

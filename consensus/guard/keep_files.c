@@ -1,9 +1,9 @@
-/* The guard's part for files that vanish. It decides when kept_files.h may check.
+/* Schedules the checks for deleted Raft files; kept_files.h finds and restores them.
  *
- * Invariant: while a check runs on its thread, raft_uv removes no file that is held. raft_uv
- * removes files only for a snapshot or a cut. These begin only right after a check (cut.h), and the
- * checks during them do not inspect files. So the loop has the kept files to itself whenever a
- * snapshot or a cut begins or ends. */
+ * Invariant: while a check runs on its thread, raft_uv removes no file that is kept open. raft_uv
+ * removes files only for a snapshot or a truncation. These begin only right after a check (cut.h),
+ * and the checks during them do not inspect files. So the loop has the kept files to itself
+ * whenever a snapshot or a truncation begins or ends. */
 #include <stdlib.h>
 
 #include "base/clock.h"
@@ -23,7 +23,7 @@ struct keeper {
     bool working;
     uint64_t next_ms;        /* When the next check is due. */
     unsigned metadata_files; /* Written by raft_uv when the last check began. */
-    /* The thread has the rest while `working`. */
+    /* The members below belong to the thread while `working`. */
     bool checks_files; /* This check covers the files. Otherwise only the directory. */
     struct dir_watch watch;
     struct kept_log log;
@@ -56,8 +56,8 @@ static void prepare_check(struct keeper *k, bool is_idle)
         .snapshot = g->stored_snapshot, .is_idle = is_idle, .last = g->stored_last};
 }
 
-/* The mark of acknowledged entries comes first: with it, the next start refuses a directory that
- * was restored only in part. */
+/* Restore the file with the acknowledged index first: with it, the next start refuses a directory
+ * that was restored only in part. */
 static void check_files(uv_work_t *work)
 {
     struct keeper *k = work->data;
@@ -115,7 +115,7 @@ static void on_files_checked(uv_work_t *work, int status)
     guard_go_on_closing(k->guard);
 }
 
-/* Return whether the last check found all in order, and neither log nor directory has changed. */
+/* Return whether the last check found nothing wrong, and neither log nor directory has changed. */
 static bool can_skip_check(const struct keeper *k)
 {
     const struct guard *g = k->guard;
@@ -128,9 +128,9 @@ static bool can_skip_check(const struct keeper *k)
 }
 
 /* Hazard deleted-files: raft_uv does not notice that its files were deleted. It goes on writing to
- * an open segment that has no name, and crashes when it cuts a log whose segments are gone
+ * an open segment that has no name, and crashes when it truncates a log whose segments are gone
  * (uv_truncate.c, uvTruncateWorkCb). Therefore the guard checks the directory four times a second,
- * before each snapshot and cut, and at the end, and writes again what has vanished: see
+ * before each snapshot and truncation, and at the end, and writes again what has vanished: see
  * kept_files.h. */
 void guard_check_files_if_due(struct guard *g)
 {
@@ -139,7 +139,7 @@ void guard_check_files_if_due(struct guard *g)
     if (k == NULL || k->working || g->closed != NULL)
         return;
     bool is_idle = g->cut.paused && g->cut.flying == 0;
-    /* Do not wait for the time if raft_uv has just written new files, or if writes are held. */
+    /* Check at once if raft_uv has just written new files, or if writes are held. */
     bool is_urgent = !is_removing_files(g) &&
                      (!k->checks_files || is_idle || cut_awaits_check(&g->cut, !k->result.failed));
     if (!is_urgent && clock_boot_ms() < k->next_ms)

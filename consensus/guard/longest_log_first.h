@@ -1,11 +1,11 @@
 /* Makes a server that has just started leave the leadership to a server with a longer log.
  *
  * Raft elects a server whose log a majority finds long enough. That log has all that was committed,
- * as long as each voter of the majority remembers what it acknowledged. A voter whose directory was
- * set back does not remember, and may not show it (node/membership/rollback.h). That voter and a
- * server that was away could elect one of themselves, although the server that has the entries is
- * reachable, too. Nobody can know whether a leader was set back: its disk may only have been the
- * slower one.
+ * as long as each voter of the majority remembers what it acknowledged. A voter whose data
+ * directory was rolled back does not remember, and may not show it (node/membership/rollback.h).
+ * That voter and a server that was away could elect one of themselves, although the server that has
+ * the entries is reachable, too. Nobody can know whether a leader was rolled back: its disk may
+ * only have been the slower one.
  *
  * So a server that starts learns how long the others' logs are. As long as its own log is shorter
  * than the longest of them, it neither stands for election nor votes for a server with a shorter
@@ -18,7 +18,7 @@
 #include <raft.h>
 #include <stdbool.h>
 
-/* Where a log ends. */
+/* The last entry of a Raft log. */
 struct log_end {
     raft_term term; /* Term of the last entry, which raft compares first. */
     raft_index index;

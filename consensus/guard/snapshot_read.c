@@ -1,4 +1,4 @@
-/* The guard's part for reading snapshots that followers are to be sent. */
+/* Reads and verifies the snapshots that the leader sends to followers. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -35,7 +35,8 @@ static void answer_with_empty_snapshot(const struct guarded_get *get)
     g->withholding = false;
 }
 
-/* Answer raft, and free `get`. `fault` is 0 if the snapshot may be sent. */
+/* Answer raft's request for a snapshot, and free `get`. `fault` is 0 if the snapshot may be
+ * sent. */
 static void finish_read(struct guarded_get *get, int fault)
 {
     enum { IDLE_SHARE = 10, PAUSE_MS_MAX = 5000 };

@@ -1,8 +1,8 @@
 /* Splits a message with many entries into messages of a bounded size.
  *
  * If a follower lags, libraft sends it all missing entries in one message: up to 1024 entries, many
- * of them of 64 KB. The follower reads, copies and writes the message in one turn of its loop: for
- * 30 MB that takes 0.1 to 0.2 s, during which the follower renews no lease.
+ * of them of 64 KB. The follower reads, copies and writes the message in one loop iteration: for 30
+ * MB that takes 0.1 to 0.2 s, during which the follower renews no lease.
  *
  * Invariant: each part is a message that libraft could have sent: its entries are consecutive, it
  * names the entry before them, and it goes after the part before it on the same connection. If the
@@ -13,7 +13,7 @@
 
 #include <raft.h>
 
-#ifndef PART_BYTES             /* The simulation defines less: its entries are short. */
+#ifndef PART_BYTES             /* The simulation uses a lower limit. */
 #define PART_BYTES (256 << 10) /* Bytes of entries in a message; at least one entry. */
 #endif
 

@@ -1,4 +1,4 @@
-/* The guard's part for writing term and vote.
+/* Writes Raft's term and vote in a thread.
  *
  * Hazard blocking-term-write: libraft writes both on the loop, which also renews the lease. So an
  * election would cost the lease of each node whose disk is slow or hangs. Therefore a thread
@@ -41,7 +41,7 @@ struct term_writer {
     int loop_fd, thread_fd; /* A socket pair for writes and their results. */
     int priority;           /* The loop's, so that a busy machine delays no election. */
     unsigned outstanding;   /* While there are any, only the thread writes term and vote. */
-    int failure;            /* Of one of them. */
+    int failure;            /* libraft's code of a failed write; 0: none. */
     bool is_unsaved;
     raft_term term;         /* On the disk once none is outstanding. It can be ahead of raft's. */
     raft_term raft_term;    /* The last one that raft has set, */
@@ -71,7 +71,7 @@ static void *writer_thread(void *data)
     return NULL;
 }
 
-/* Take the thread's results, and wait up to `wait_ms` for each. */
+/* Read the results of the thread's writes, and wait up to `wait_ms` for each. */
 static void collect_results(struct guard *g, int wait_ms)
 {
     struct term_writer *w = g->term_writer;
@@ -97,7 +97,8 @@ static void collect_results(struct guard *g, int wait_ms)
     w->saved_term = w->raft_term;
 }
 
-/* Have the thread write, unless that would change nothing. Returns how long to wait for it. */
+/* Have the thread write the term or vote, unless that would change nothing. Returns how long to
+ * wait for it. */
 static int request_write(struct guard *g, struct term_write what)
 {
     struct term_writer *w = g->term_writer;

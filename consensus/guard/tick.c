@@ -1,4 +1,4 @@
-/* The guard's part for raft's ticks.
+/* Wraps libraft's periodic tick, to add the heartbeats that it omits.
  *
  * Invariant: each tick of a leader sends a heartbeat or entries to every voter and non-voter. */
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 #include "base/memory.h"
 #include "consensus/guard/guard_private.h"
 
-/* Notes on what raft does in one tick. */
+/* What libraft has sent and requested during the current tick. */
 struct tick {
     bool wants_snapshot;
     unsigned served_count;

@@ -16,7 +16,8 @@
 #ifndef HOLDFAST_CONSENSUS_STORAGE_AIO_H
 #define HOLDFAST_CONSENSUS_STORAGE_AIO_H
 
-/* Install this for the whole process. Calling it twice is harmless. */
+/* Start the thread, and activate the replaced syscall() for the whole process. Calling it twice is
+ * harmless. */
 void aio_start_submit_thread(void);
 
 #endif

@@ -3,9 +3,9 @@
  * the same on all of them. If the entry differs, an id may mean different nodes, and two majorities
  * need not have a node in common.
  *
- * *Invariant:* two nodes that name different founders never speak to each other. A node names no
- * founders if it joined later, or if its directory is older than this check. Such a node is not
- * checked. */
+ * *Invariant:* two nodes that name different initial members (`founders`) never connect to each
+ * other. A node names none if it joined later, or if its directory is older than this check. Such a
+ * node is not checked. */
 #ifndef HOLDFAST_CONSENSUS_STORAGE_BOOTSTRAP_ID_H
 #define HOLDFAST_CONSENSUS_STORAGE_BOOTSTRAP_ID_H
 
@@ -17,7 +17,7 @@ const char *founders_refusal(uint64_t theirs, uint64_t ours);
 
 /* Like founders_refusal(), for digests of the cluster's first command.
  *
- * The same nodes may found a second cluster. That can happen if the nodes that know the first
+ * The same nodes may bootstrap a second cluster. That can happen if the nodes that know the first
  * cluster are off, and a node whose data directory was emptied starts together with a node that has
  * never run. Entries of the two clusters may have the same index and term, and raft would treat
  * them as equal. Therefore each node remembers the *origin*, a digest of the first command that was

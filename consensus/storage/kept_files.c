@@ -27,10 +27,10 @@ struct kept {
     uint64_t number;      /* N of the name open-N that it has or had; 0: not known. */
     int fd;               /* For reading; -1: released. */
     ino_t inode;
-    bool seen;          /* The last listing has it. */
+    bool seen;          /* The last directory listing has the file. */
     int writer;         /* raft_uv's descriptor, as of the last find_writers(); -1: none. */
     int replacement;    /* Descriptor of the copy, which is to replace `writer`; -1: none. */
-    ino_t former_inode; /* Of `writer`, while there is an heir. */
+    ino_t former_inode; /* Of `writer`, while there is a replacement. */
 };
 
 struct kept_files {
@@ -42,7 +42,7 @@ struct kept_files {
     uint64_t lowest;     /* raft_uv has closed or removed all open segments below this number. */
     ino_t metadata[2];   /* Inodes of the files with term and vote; 0: not known. */
     bool incomplete;     /* This check could not open a file. */
-    uint64_t whole_from; /* Every open segment from this number on has been held. */
+    uint64_t whole_from; /* Every open segment from this number on was kept open. */
     uint64_t lost;       /* Entries up to this one may be missing in the segments. */
     bool failing;        /* The last check has failed, and the log says why. */
     struct kept_result result;
@@ -149,8 +149,9 @@ static bool is_written(int fd)
     return pread(fd, word, sizeof word, 0) < 0 || raft_file_u64(word) != 0;
 }
 
-/* Hold the file at `path` as `name`. Returns NULL if the file is not the one with `inode` any more,
- * or is a segment that is still being prepared: raft_uv removes that itself if the disk is full. */
+/* Keep the file at `path` open, under `name`. Returns NULL if the file is not the one with `inode`
+ * any more, or is a segment that is still being prepared: raft_uv removes that itself if the disk
+ * is full. */
 static struct kept *keep_open(struct kept_files *k, const char *path, const char *name, ino_t inode)
 {
     struct kept f = {
@@ -172,8 +173,8 @@ static struct kept *keep_open(struct kept_files *k, const char *path, const char
     return &k->files[k->count++];
 }
 
-/* Return whether a segment that is not held repeats entries of the log. It was then put back from
- * an old copy. The next start would append the entries of an open segment once more. */
+/* Return whether a segment that is not kept open repeats entries of the log. It was then put back
+ * from an old copy. The next start would append the entries of an open segment once more. */
 static bool is_stale_segment(const struct kept_files *k, const char *name)
 {
     uint64_t first = 0, last = 0;
@@ -238,7 +239,7 @@ static void note_listed_file(struct kept_files *k, const char *name)
     free(path);
 }
 
-/* Mark the files that the directory has as seen. Returns false if it cannot be read. */
+/* Set `seen` for each file that the directory still has. Returns false if it cannot be read. */
 static bool scan_directory(struct kept_files *k)
 {
     struct dirent **names;
@@ -253,7 +254,8 @@ static bool scan_directory(struct kept_files *k)
     return count >= 0;
 }
 
-/* Hold the deleted file of descriptor `fd` if it is an open segment in `dir`; otherwise NULL. */
+/* Keep the deleted file of descriptor `fd` open if it is an open segment in `dir`; otherwise
+ * NULL. */
 static struct kept *keep_deleted_open(struct kept_files *k, const char *dir, int fd, ino_t inode)
 {
     char link[32], target[PATH_MAX + NAME_BYTES];
@@ -405,7 +407,7 @@ static void report_restore_failure(struct kept_files *k, const char *name, uint3
     k->result.failed = true;
 }
 
-/* Write the first `used` bytes of `f` to a new file `name` of `size` bytes, and hold that in the
+/* Write the first `used` bytes of `f` to a new file `name` of `size` bytes, and keep that open in
  * place of `f`. */
 static void restore_as(struct kept_files *k, struct kept *f, const char *name, off_t used,
                        off_t size)
@@ -522,7 +524,7 @@ static uint64_t restore_written_segment(struct kept_files *k, struct kept *f, ui
 
 /* Restore the open segments. Their names do not show their entries, so count back from the end of
  * the log. Stop before the snapshot, where raft_uv may have removed segments, and before a segment
- * that was never held: the count could be wrong there. */
+ * that was never kept open: the count could be wrong there. */
 static void restore_open_segments(struct kept_files *k, struct kept_log log)
 {
     uint64_t last = log.last, number = UINT64_MAX;
@@ -576,8 +578,8 @@ static uint64_t last_missing_entry(const struct kept_files *k, uint64_t snapshot
     return missing;
 }
 
-/* raft_uv writes to one open segment and has two more prepared. If fewer are held, one may have
- * been deleted before it was seen. */
+/* raft_uv writes to one open segment and has two more prepared. If fewer are kept open, one may
+ * have been deleted before it was seen. */
 static bool lacks_open_segments(const struct kept_files *k)
 {
     unsigned count = 0;

@@ -5,8 +5,8 @@
  * was deleted, moved away or replaced by another one. A segment that is put back from an old copy
  * is renamed if it repeats entries.
  *
- * raft_uv removes files, too: when it writes a snapshot or cuts the log. The caller releases these
- * files before, and does not call kept_files_check() until raft_uv has finished.
+ * raft_uv removes files, too: when it writes a snapshot or truncates the log. The caller releases
+ * these files before, and does not call kept_files_check() until raft_uv has finished.
  *
  * raft_uv goes on writing to an open segment that has vanished. The copy of such a segment is made
  * while nothing is written, and then takes the place of raft_uv's descriptor. If raft_uv has tried
@@ -34,7 +34,7 @@ struct kept_result {
     bool restored;       /* Files were written again, and the log says which. */
     bool failed;         /* A file could not be written again, and the log says why. */
     bool needs_idle;     /* An open segment has vanished: call again with `is_idle`. */
-    bool needs_snapshot; /* A file has vanished before it was held: only a new snapshot helps. */
+    bool needs_snapshot; /* A file has vanished before it was opened: only a new snapshot helps. */
     unsigned metadata_files; /* How many of the two files with term and vote are there. */
 };
 
@@ -42,7 +42,7 @@ struct kept_result {
 struct kept_files *kept_files_new(const char *dir, size_t segment_bytes);
 void kept_files_free(struct kept_files *k); /* NULL is fine. */
 
-/* Hold the files that are new, and write those again that have vanished. Blocks. */
+/* Keep new files open, and restore those that have vanished. Blocks. */
 struct kept_result kept_files_check(struct kept_files *k, struct kept_log log);
 /* Make raft_uv write to the copies that the last check has made. Loop thread, on which raft_uv
  * closes its descriptors. */
@@ -51,11 +51,10 @@ void kept_files_redirect(struct kept_files *k);
 /* Release what raft_uv may remove for a snapshot: older snapshots, and segments that end before
  * entry `keep`. */
 void kept_files_release_before(struct kept_files *k, uint64_t keep);
-/* Release the segments that raft_uv may remove when it cuts off entry `index` and all later ones.
- */
+/* Release the segments that raft_uv may remove when it truncates the log before entry `index`. */
 void kept_files_release_from(struct kept_files *k, uint64_t index);
 
-/* Return whether a file that is held has been deleted. Blocks. */
+/* Return whether a file that is kept open has been deleted. Blocks. */
 bool kept_files_any_deleted(const struct kept_files *k);
 
 /* Make `dir` again if it has vanished, and also the directories that it is in. Returns whether

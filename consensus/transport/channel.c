@@ -9,12 +9,12 @@
 #include "net/rpc/rpc.h"
 
 struct channel {
-    struct transport *transport; /* NULL: given up. */
+    struct transport *transport; /* NULL: channel_close() was called. */
     uint32_t id;
     const struct channel_events *events;
     void *data;
-    struct rpc_dial *dial; /* At first, */
-    struct rpc_conn *conn; /* then this. */
+    struct rpc_dial *dial; /* While connecting. */
+    struct rpc_conn *conn; /* Once connected. */
     bool is_detaching;
 };
 
@@ -42,7 +42,7 @@ static void on_refused(const struct channel *c, uint32_t code, const char *messa
 
     if (code == ERROR_ACCESS_DENIED || code == ERROR_CLUSTER_NODE_NOT_MEMBER)
         transport_log_refusal(c->transport, c->id, "to", "by that node", message);
-    /* This refusal stops the node, so only a known node is believed. */
+    /* This refusal stops the node, so accept it only from a peer whose key is known. */
     if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && config->outlived != NULL &&
         handshake_key_fault(config, c->id, rpc_conn_tls(c->conn), NULL) == NULL)
         config->outlived(message, config->data);

@@ -107,8 +107,8 @@ static bool knows_own_disk(const struct transport_config *c, const struct value 
            strcmp(to_disk, c->disk) == 0;
 }
 
-/* Check a caller that belongs to this cluster and epoch, if what it says is true. The key comes
- * first: the other callbacks may note what they are told. */
+/* Authenticate a caller that claims this cluster and epoch. Check the key first: the other
+ * callbacks may record the caller's claims. */
 static uint32_t check_member(const struct transport_config *c, uint32_t id, const char *disk,
                              const struct tls_peer *peer, const struct value *params,
                              const char **ret_fault)

@@ -9,12 +9,12 @@
 #include "consensus/transport/wire1_socket.h"
 #include "net/rpc/rpc.h"
 
-/* A peer's connection, and the one that it replaces. Older ones are left from breaks that this node
- * has not noticed. */
+/* Keep a peer's newest connection, and the one that it replaces. Older ones are left over from
+ * disconnects that this node has not noticed. */
 enum { INBOUND_PER_PEER_MAX = 2 };
 
 struct inbound {
-    struct transport *transport; /* NULL: given up. */
+    struct transport *transport; /* NULL: the connection is being closed. */
     struct wire_sender sender;
     struct rpc_conn *conn;   /* Wire 2. */
     struct wire1_socket wire1; /* Wire 1, */

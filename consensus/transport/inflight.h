@@ -6,8 +6,8 @@
  * resend.h does not see it. The repetitions grow with the square of the lag, and later entries wait
  * behind them: a lag of 8 MB at 12 Mbit/s stopped all commits for more than a minute.
  *
- * Invariant: entries are left out only if the same connection has taken them in this term, and is
- * still busy. An idle connection takes everything, so a follower gets again what it has ignored.
+ * Invariant: entries are left out only if they were queued on the same connection in this term, and
+ * is still busy. An idle connection takes everything, so a follower gets again what it has ignored.
  * Pure; loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_TRANSPORT_INFLIGHT_H
 #define HOLDFAST_CONSENSUS_TRANSPORT_INFLIGHT_H
@@ -15,7 +15,8 @@
 #include <raft.h>
 #include <stdbool.h>
 
-/* The last entries without a gap that one connection has taken. A zeroed struct knows none. */
+/* The latest run of consecutive entries that was queued on one connection. A zeroed struct knows
+ * none. */
 struct inflight {
     raft_term term;
     raft_index prev, last; /* The entries are those after `prev`, up to `last`. */

@@ -1,5 +1,5 @@
-/* All that raft sends to one peer: the messages that wait, the connection, and the snapshot that is
- * on its way.
+/* Outbound Raft traffic to one peer: the queued messages, the connection, and the snapshot in
+ * transit.
  *
  * Invariant: messages leave in the order in which raft sent them, since a heartbeat that overtakes
  * entries is rejected. Only a snapshot is overtaken: see reset_heartbeat_index(). */
@@ -17,8 +17,8 @@
 #include "net/rpc/rpc.h"
 #include "net/tls/tls.h"
 
-/* With this much unwritten in the connection, further messages wait here, where they are not
- * copied. That also bounds what one loop iteration encodes and encrypts. */
+/* Once the connection has this many unsent bytes, further messages wait in the send queue, where
+ * they are not copied. That also bounds what one loop iteration encodes and encrypts. */
 #define UNWRITTEN_BYTES_MAX ((size_t)512 << 10)
 
 enum { RETRY_FLUSH_MS = 1 };
@@ -28,7 +28,7 @@ struct outbound {
     uint32_t id;
     char *address; /* Owned. The newest that raft has named; NULL: none. */
     struct send_queue queue;
-    struct channel *connecting; /* Being made. */
+    struct channel *connecting; /* Not connected yet. */
     struct channel *serving; /* Wire 2, */
     struct rpc_conn *conn;   /* and its connection. */
     struct wire1_outbound wire1;    /* COMPAT(level 2): wire 1. */
@@ -79,8 +79,8 @@ static void on_snapshot_done(uint32_t code, void *data)
         rpc_close(o->conn); /* Then the follower frees its part, too. */
 }
 
-/* libraft sends a snapshot again after 5 s, or a newer one. Beginning again each time, a slow link
- * would never carry a whole one. Only a snapshot of a former term is of no use. */
+/* libraft sends a snapshot again after 5 s, or a newer one. If the transfer restarted each time, a
+ * slow link would never carry a whole snapshot. So replace only a snapshot of a former term. */
 static void start_snapshot(struct outbound *o, const struct queued_message *l)
 {
     if (o->chunks != NULL &&
@@ -93,10 +93,10 @@ static void start_snapshot(struct outbound *o, const struct queued_message *l)
     o->chunks = snapshot_chunks_send(o->conn, &l->message, on_snapshot_done, o);
 }
 
-/* A leader anchors its heartbeats at the snapshot that it sends. The follower would reject one that
- * overtakes the snapshot; libraft takes that for the end of the transfer, and reads the snapshot
- * again (progress.c, progressMaybeDecrement). A heartbeat at index 0 is always accepted, and proves
- * nothing but that both nodes live. */
+/* While a leader sends a snapshot, its heartbeats name the snapshot's last index. The follower
+ * would reject one that overtakes the snapshot; libraft takes that for the end of the transfer, and
+ * reads the snapshot again (progress.c, progressMaybeDecrement). A heartbeat at index 0 is always
+ * accepted, and proves nothing but that both nodes live. */
 static void reset_heartbeat_index(struct raft_append_entries *heartbeat)
 {
     heartbeat->prev_log_index = 0;
@@ -147,7 +147,7 @@ static const struct tls_peer *tls_peer_of(const struct outbound *o)
     return o->conn != NULL ? rpc_conn_tls(o->conn) : NULL;
 }
 
-/* Return whether the connection shows another key than the node would dial with now. */
+/* Return whether the connection was made with another key than the node would dial with now. */
 static bool has_outdated_key(const struct outbound *o)
 {
     const struct transport_config *c = &o->transport->config;
@@ -236,7 +236,7 @@ static void dial_if_due(struct outbound *o)
     schedule_flush(o, o->dial_due_ms - now);
 }
 
-/* Do all that can be done now. Never called from inside raft_uv. */
+/* Send the queued messages, and connect if necessary. Never called from inside raft_uv. */
 static void flush_and_dial(struct outbound *o)
 {
     struct queued_message l;
@@ -341,7 +341,7 @@ void outbound_close_all(struct transport *t)
 {
     for (struct outbound *o = t->outbound; o != NULL; o = o->next) {
         if (o->conn != NULL)
-            rpc_flush(o->conn); /* A leader's last word may be that another is to take over. */
+            rpc_flush(o->conn); /* The last message may transfer the leadership. */
         disconnect(o, false);
         if (o->connecting != NULL)
             channel_close(o->connecting, false);

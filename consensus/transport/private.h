@@ -5,8 +5,8 @@
  *   outbound.c      all that goes to one peer
  *   inbound.c       one accepted connection
  *
- * A channel or an inlet that is given up belongs to its connection, and is freed with that. So the
- * transport closes without waiting for any peer. */
+ * A channel or a struct inbound that is being closed belongs to its connection, and is freed with
+ * that. So the transport closes without waiting for any peer. */
 #ifndef HOLDFAST_CONSENSUS_TRANSPORT_PRIVATE_H
 #define HOLDFAST_CONSENSUS_TRANSPORT_PRIVATE_H
 
@@ -50,17 +50,18 @@ struct channel_events {
 /* Dial node `id`, and call raft.connect. Returns NULL if the node has no address. */
 struct channel *channel_open(struct transport *t, uint32_t id, const char *known_address,
                              const struct channel_events *events, void *data);
-/* Give a channel up; no event follows. `gently`: the peer gets what was sent, if it reads. */
+/* Close a channel; no event follows. `gently`: the peer gets what was sent, if it reads. */
 void channel_close(struct channel *c, bool gently);
 
 /* ------------------------------------------------------------------- outbound.c */
 
-/* Get the outlet to node `id`; make it if there is none. It lives as long as the transport. */
+/* Get the outbound state for node `id`; create it if there is none. It lives as long as the
+ * transport. */
 struct outbound *outbound_find_or_add(struct transport *t, uint32_t id);
 void outbound_send(struct outbound *o, const struct raft_message *m, struct raft_io_send *req);
-/* Note that raft_uv asks for a stream. */
+/* COMPAT(level 2): note that raft_uv requests a stream to this peer. */
 void outbound_request_stream(struct outbound *o, struct raft_uv_connect *req);
-/* Note that node `id` has connected: it is worth dialling at once. */
+/* Dial node `id` at once: it has just connected to this node, so it is up. */
 void outbound_dial_now(struct transport *t, uint32_t id);
 void outbound_recheck_keys(struct transport *t);
 void outbound_close_all(struct transport *t);

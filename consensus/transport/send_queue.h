@@ -20,7 +20,7 @@ struct completions {
 };
 
 void completions_add(struct completions *r, struct raft_io_send *req); /* NULL is fine. */
-/* Call the callbacks. libraft ignores their status. */
+/* Run the callbacks that are due. libraft ignores their status. */
 void completions_run(struct completions *r);
 void completions_release(struct completions *r);
 
@@ -36,21 +36,21 @@ struct queued_message {
     struct queued_message *next;
 };
 
-/* A zeroed struct with `receipts` is ready. */
+/* A zeroed struct with `completions` is ready. */
 struct send_queue {
     struct completions *completions;
     struct queued_message *first, *last;
     unsigned count;
-    bool has_snapshot; /* An outbox keeps at most one snapshot. */
+    bool has_snapshot; /* A queue keeps at most one snapshot. */
 };
 
 void send_queue_put(struct send_queue *o, const struct raft_message *m, struct raft_io_send *req,
                     uint64_t now_ms);
-/* Take out the oldest message; false if there is none. The caller answers for `ret->req`. */
+/* Take out the oldest message; false if there is none. The caller must complete `ret->req`. */
 bool send_queue_take(struct send_queue *o, struct queued_message *ret);
-/* Drop what should not wait for a peer that cannot be reached. Entries would stay in use forever
- * (hazard pinned-entries). The newest SEND_QUEUE_KEPT_MAX other messages are kept, if they were put
- * after `since_ms`: so a node that starts is asked for its vote at once. */
+/* Drop the queued messages for an unreachable peer. Entries would stay in use forever (hazard
+ * pinned-entries). The newest SEND_QUEUE_KEPT_MAX other messages are kept, if they were put after
+ * `since_ms`: so a node that starts is asked for its vote at once. */
 void send_queue_drop_stale(struct send_queue *o, uint64_t since_ms);
 
 #endif

@@ -1,10 +1,10 @@
-/* Puts the pieces of a snapshot together (wire.h, snapshot_send.h).
+/* Reassembles a snapshot from its chunks (wire.h, snapshot_send.h).
  *
- * Whether the node wants a snapshot is asked at its first piece, so one that is refused costs 64
+ * Whether the node wants a snapshot is asked at its first chunk, so one that is refused costs 64
  * KiB of the network and no memory.
  *
- * Invariant: a node assembles one snapshot at a time, from one connection, and each byte in its
- * turn. So all peers together make it hold at most CONSENSUS_STATE_BYTES_MAX here. A first piece
+ * Invariant: a node assembles one snapshot at a time, from one connection, and with the bytes in
+ * order. So all peers together make it hold at most CONSENSUS_STATE_BYTES_MAX here. A first chunk
  * that is wanted replaces what was begun. Pure, but for raft_malloc(). */
 #ifndef HOLDFAST_CONSENSUS_TRANSPORT_SNAPSHOT_RECEIVE_H
 #define HOLDFAST_CONSENSUS_TRANSPORT_SNAPSHOT_RECEIVE_H
@@ -15,7 +15,7 @@
 struct snapshot_receive {
     bool (*wants)(const struct raft_install_snapshot *head, void *data);
     void *data;
-    const struct wire_sender *from; /* Stands for its connection; NULL: nothing is begun. */
+    const struct wire_sender *from; /* Identifies the connection; NULL: no transfer. */
     struct raft_message message;
     size_t filled;
 };
@@ -27,13 +27,13 @@ enum snapshot_receive_result {
     SNAPSHOT_RECEIVE_MALFORMED,
 };
 
-/* Take the parameters of a raft.snapshot, which may be anything. With SNAPSHOT_RECEIVE_WHOLE, *ret
+/* Add the chunk in the untrusted parameters of a raft.snapshot. With SNAPSHOT_RECEIVE_WHOLE, *ret
  * is the caller's. `from` is borrowed until then, or until snapshot_receive_discard(). */
 enum snapshot_receive_result snapshot_receive_add(struct snapshot_receive *a,
                                                   const struct wire_sender *from,
                                                   const struct value *params,
                                                   struct raft_message *ret);
-/* Free what `from` has begun, if anything. */
+/* Free the partial snapshot from `from`, if there is one. */
 void snapshot_receive_discard(struct snapshot_receive *a, const struct wire_sender *from);
 
 #endif

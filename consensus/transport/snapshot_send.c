@@ -7,7 +7,7 @@
 #include "consensus/transport/wire.h"
 #include "net/rpc/rpc.h"
 
-/* Freed with the last answer, which may come after the end. */
+/* A snapshot transfer. It is freed with the last answer, which may come after it was cancelled. */
 struct snapshot_chunks {
     struct rpc_conn *conn;
     struct raft_message snapshot;

@@ -1,9 +1,9 @@
-/* Sends a snapshot in pieces, each a call of raft.snapshot (wire.h, snapshot_receive.h).
+/* Sends a snapshot in chunks, each a call of raft.snapshot (wire.h, snapshot_receive.h).
  *
  * A snapshot that is written whole fills every queue on its way, and whatever else goes to that
  * node waits for seconds. Here the answers are the flow control.
  *
- * Invariant: at most SNAPSHOT_CHUNKS_UNANSWERED_MAX pieces are on their way, and only the first
+ * Invariant: at most SNAPSHOT_CHUNKS_UNANSWERED_MAX chunks are on their way, and only the first
  * until the follower has said that it wants the snapshot. Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_TRANSPORT_SNAPSHOT_SEND_H
 #define HOLDFAST_CONSENSUS_TRANSPORT_SNAPSHOT_SEND_H
@@ -11,7 +11,7 @@
 #include <raft.h>
 #include <stdint.h>
 
-#ifndef SNAPSHOT_CHUNK_BYTES /* The simulation defines less: its snapshots are small. */
+#ifndef SNAPSHOT_CHUNK_BYTES /* The simulation uses smaller chunks. */
 #define SNAPSHOT_CHUNK_BYTES ((size_t)64 << 10)
 #endif
 
@@ -29,7 +29,7 @@ struct rpc_conn;
 struct snapshot_chunks *snapshot_chunks_send(struct rpc_conn *conn,
                                              const struct raft_message *snapshot,
                                              void (*done)(uint32_t code, void *data), void *data);
-/* Cancel before `done` was called; it will not be. */
+/* Cancel a transfer that has not finished. `done` is not called. */
 void snapshot_chunks_cancel(struct snapshot_chunks *p);
 
 #endif

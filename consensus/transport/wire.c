@@ -27,7 +27,7 @@ struct field {
             offsetof(struct raft_message, member)         \
     }
 
-/* `version` must travel: without it, libraft counts the answer to a pre-vote as a vote
+/* `version` must be sent: without it, libraft counts the answer to a pre-vote as a vote
  * (recv_request_vote_result.c). */
 static const struct field fields_of[RAFT_TIMEOUT_NOW + 1][FIELDS_MAX + 1] = {
     [RAFT_APPEND_ENTRIES] = {FIELD(append_entries.version), FIELD(append_entries.term),

@@ -67,8 +67,8 @@ bool wire1_outbound_is_awaited(const struct wire1_outbound *l)
     return l->asked != NULL && l->may_hold && !l->is_open;
 }
 
-/* When its question fails, raft_uv keeps only its newest messages. So it is given as many answers
- * of term 0, which each server ignores. */
+/* When its request for a stream fails, raft_uv keeps its newest PENDING_MAX messages. So push those
+ * out with dummy messages of term 0, which each server ignores. */
 void wire1_outbound_fail_request(struct wire1_outbound *l)
 {
     struct raft_message nothing = {.type = RAFT_APPEND_ENTRIES_RESULT, .server_id = l->id};

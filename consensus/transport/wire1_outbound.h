@@ -1,7 +1,7 @@
 /* COMPAT(level 2): a dialled connection that raft_uv writes to: wire 1 of transport.h.
  *
  * raft_uv asks for a stream when it has none, and keeps its messages until it is answered. Here it
- * is given messages only while there is a stream for it, and its question waits until there is one.
+ * is given messages only while there is a stream for it, and its request waits until there is one.
  * So raft_uv never dials itself, and the peer may come back with either wire. Loop thread. */
 #ifndef HOLDFAST_CONSENSUS_TRANSPORT_WIRE1_OUTBOUND_H
 #define HOLDFAST_CONSENSUS_TRANSPORT_WIRE1_OUTBOUND_H
@@ -16,25 +16,28 @@ struct wire1_outbound {
     bool is_open;
     struct wire1_socket socket;
     uv_stream_t *spare;            /* Owned; raft_uv has not taken it yet. */
-    struct raft_uv_connect *asked; /* raft_uv's question; NULL: none. */
+    struct raft_uv_connect *asked; /* raft_uv's request for a stream; NULL: none. */
     bool may_hold;                 /* raft_uv may keep messages of libraft. */
 };
 
 void wire1_outbound_open(struct wire1_outbound *l, uv_stream_t *stream); /* Takes `stream`. */
-/* Give raft_uv a message; the loan is open. `req` may be NULL. Returns false if raft_uv has not
- * taken it, and will not answer `req`. */
+/* Pass a message to raft_uv, which must have an open stream. `req` may be NULL. Returns false if
+ * raft_uv has not taken it, and will not answer `req`. */
 bool wire1_outbound_send(struct wire1_outbound *l, const struct raft_message *m,
                          struct raft_io_send *req);
-/* Note raft_uv's question. If it had the stream, the stream has broken, and the loan is over. */
+/* Note raft_uv's request for a stream. If raft_uv had a stream already, that has broken, and is
+ * closed. */
 void wire1_outbound_request_stream(struct wire1_outbound *l, struct raft_uv_connect *req);
-/* Answer the question, if a stream is there. Do not call it from inside raft_uv. */
+/* Hand raft_uv the stream that it has requested, if there is one. Do not call it from inside
+ * raft_uv. */
 void wire1_outbound_deliver_stream(struct wire1_outbound *l);
 /* Return whether raft_uv waits for a stream with messages of libraft. */
 bool wire1_outbound_is_awaited(const struct wire1_outbound *l);
-/* Make raft_uv drop those messages: hazard pinned-entries. Do not call it from inside raft_uv. */
+/* Fail raft_uv's request, and make it drop the messages that wait for the stream: hazard
+ * pinned-entries. Do not call it from inside raft_uv. */
 void wire1_outbound_fail_request(struct wire1_outbound *l);
 void wire1_outbound_disconnect(struct wire1_outbound *l);
-/* Take the stream back, and cancel the question: raft_uv is closing. */
+/* Close the stream, and cancel raft_uv's request: raft_uv is closing. */
 void wire1_outbound_close(struct wire1_outbound *l);
 
 #endif

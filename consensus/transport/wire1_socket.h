@@ -1,6 +1,6 @@
 /* COMPAT(level 2): a socket that was handed to raft_uv, and a way to close it anyway.
  *
- * raft_uv closes and frees its streams without a word, and the descriptor may then be used for
+ * raft_uv closes and frees its streams without notice, and the descriptor may then be used for
  * something else. So the socket's inode is noted beside the descriptor. Only the loop's thread
  * closes raft_uv's streams: if the inode is the same, the socket is. Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_TRANSPORT_WIRE1_SOCKET_H

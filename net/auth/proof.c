@@ -1,4 +1,4 @@
-/* The arithmetic of net/auth/proof.h. */
+/* The cryptography of net/auth/proof.h. */
 #include "net/auth/proof.h"
 
 #include <gnutls/abstract.h>

@@ -1,5 +1,6 @@
-/* Mutual proof between an enrolling client (guest) and a member that both know a secret: a token
- * (net/auth/join_token.h), or the bootstrap secret. docs/internals/identity.md has the argument.
+/* Mutual proof between an enrolling client (the "guest") and a member that both know a secret: a
+ * token (net/auth/join_token.h), or the bootstrap secret. docs/internals/identity.md has the
+ * argument.
  *
  *     id         = HMAC(secret, "holdfast id"), its first 16 bytes
  *     member key = HMAC(secret, "holdfast member")
@@ -32,7 +33,7 @@ enum {
     PROOF_SECRET_CHARS_MIN = 32, /* Of the bootstrap secret: whoever learns the id can guess. */
 };
 
-/* The keys derived from a token or from the bootstrap secret. */
+/* The keys that are derived from a token or from the bootstrap secret. */
 struct proof_keys {
     uint8_t id[PROOF_ID_BYTES];
     uint8_t member_key[PROOF_KEY_BYTES];
@@ -70,7 +71,7 @@ enum proof_kind {
     PROOF_AUTHORITY, /* {authority: true}: the handshake is the proof (tls_peer.subject). */
 };
 
-/* The token, secret or certificate that a guest has. */
+/* The token, secret or certificate that an enrolling client has. */
 struct credential {
     enum proof_kind kind;
     struct proof_keys keys; /* Of PROOF_TOKEN and PROOF_SECRET. */
@@ -78,12 +79,14 @@ struct credential {
 
 enum { PROOF_PAIRS = 2 };
 
-/* Write the parameters of the guest's first call, identity.prove. */
+/* Write the parameters of the client's first call, identity.prove. */
 void proof_write_challenge(const struct credential *c, struct sink *s);
-/* Get why `answer` to that call does not prove that `member` is one; NULL: it does. */
+/* Get why `answer` to that call does not prove that `member` belongs to the cluster; NULL: it
+ * does. */
 const char *proof_refuse_member(const struct credential *c, const struct tls_peer *member,
                                 const struct value *answer);
-/* Write the PROOF_PAIRS pairs that each later call of the guest has among its parameters. */
+/* Add the client's proof to an open map: each call after identity.prove has it among its
+ * parameters. */
 void proof_sink_pairs(const struct credential *c, const struct tls_peer *member, struct sink *s);
 
 /* A caller's claim, not yet checked. */
@@ -94,7 +97,7 @@ struct proof_claim {
     uint8_t proof[PROOF_CLIENT_BYTES];
 };
 
-/* Read the claim in `params`, which may be anything. Returns false if it is malformed. */
+/* Read the claim in the untrusted `params`. Returns false if it is malformed. */
 bool proof_read_claim(const struct value *params, struct proof_claim *ret);
 /* Return whether the CA validates `peer`, and its common name is `name`, in any case. */
 bool proof_is_vouched_as(const struct tls_peer *peer, const char *name);

@@ -5,8 +5,8 @@
  * A node that changes its key signs one for the new key with the old. Each node keeps the chain of
  * vouchers that leads to its own key, oldest first, and shows it to whoever asks.
  *
- * A reader ignores each voucher that is not newer than its own list, because the list then knows
- * better. So an evicted node gains nothing by a voucher from a reader that knows of the eviction.
+ * A reader ignores each voucher that is not newer than its own list, because the list is then more
+ * recent. So a voucher does not get an evicted node past a reader that knows of the eviction.
  *
  * Any thread. */
 #ifndef HOLDFAST_NET_AUTH_VOUCHER_H
@@ -41,8 +41,8 @@ struct voucher_reader {
     void *data;
 };
 
-/* Return whether `chain`, which may be anything, leads from a key that `reader` knows to `key`. If
- * so, *ret is the voucher for `key`. */
+/* Return whether the untrusted `chain` leads from a key that `reader` knows to `key`. If so, *ret
+ * is the voucher for `key`. */
 bool voucher_leads_to(const void *chain, size_t len, const struct voucher_reader *reader,
                       const struct key_id *key, struct voucher *ret);
 

@@ -1,4 +1,4 @@
-/* A guest's connection to a member, for a node that joins and a user that logs in. All functions
+/* Connects an enrolling client to a member: a node that joins, or a user who logs in. All functions
  * block. Any thread. */
 #ifndef HOLDFAST_NET_CLIENT_ENROLL_H
 #define HOLDFAST_NET_CLIENT_ENROLL_H

@@ -59,8 +59,8 @@ void once_note(struct once *o, uint32_t code)
 
 bool once_is_over(const struct once *o, uint32_t code)
 {
-    /* RPC_S_CALL_FAILED_DNE says only that this copy of the call came too late. An earlier one may
-     * have been applied. */
+    /* RPC_S_CALL_FAILED_DNE says only that this attempt came too late. An earlier one may have been
+     * applied. */
     return o->uncertain && (code == RPC_S_CALL_FAILED_DNE || clock_boot_ms() >= o->give_up_ms);
 }
 

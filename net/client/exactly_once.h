@@ -1,15 +1,15 @@
 /* Repeats a call that changes the cluster until it is answered. The change is made only once.
  *
- * The cluster remembers an answer for as long as a copy of the call may still be applied, and no
- * longer (docs/api/wire.md). So all copies carry the same deadline, after which no node applies
- * them. The client asks a node for this deadline before it sends the first copy. A call that may
- * have been applied is repeated only until the deadline: if there is no answer by then, its outcome
+ * The cluster remembers an answer for as long as an attempt may still be applied, and no longer
+ * (docs/api/wire.md). So all attempts carry the same deadline, after which no node applies them.
+ * The client asks a node for this deadline before it sends the first attempt. A call that may have
+ * been applied is repeated only until the deadline: if there is no answer by then, its outcome
  * stays unknown. A call that was certainly not applied gets a new deadline, so the caller may
  * repeat it for as long as it likes, for example until there is a leader.
  *
- * For each copy, call once_ask(), send the call with `client`, `seq` and `until_ms`, and pass the
- * result to once_note(). Before repeating the call, check once_is_over(). To give up, return the
- * code of once_give_up().
+ * For each attempt, call once_ask(), send the call with `client`, `seq` and `until_ms`, and pass
+ * the result to once_note(). Before repeating the call, check once_is_over(). To give up, return
+ * the code of once_give_up().
  *
  * Used by libclusapi and the command. */
 #ifndef HOLDFAST_NET_CLIENT_EXACTLY_ONCE_H
@@ -23,24 +23,24 @@
 struct once {
     uint64_t until_ms;   /* For the call's parameters; 0: leave it out, the node
                           * knows no such time. */
-    uint64_t give_up_ms; /* No node applies a copy from this time (clock_boot_ms()). */
-    bool uncertain;      /* A copy may have been applied. */
+    uint64_t give_up_ms; /* No node applies an attempt from this time (clock_boot_ms()). */
+    bool uncertain;      /* An attempt may have been applied. */
 };
 
-/* Ask the node that `c` is connected to for a new deadline. If a copy may have been applied, keep
- * the old deadline instead. Call this before each copy. Returns 0, or why the node gave no answer,
- * with the node's message in `a`, as client_call() does. */
+/* Ask the node that `c` is connected to for a new deadline. If an attempt may have been applied,
+ * keep the old deadline instead. Call this before each attempt. Returns 0, or why the node gave no
+ * answer, with the node's message in `a`, as client_call() does. */
 uint32_t once_ask(struct once *o, struct client *c, unsigned timeout_ms, struct arena *a,
                   const char **ret_message);
 
 /* Use this in place of once_ask() for a call that goes without a deadline. */
 void once_skip_asking(struct once *o);
 
-/* Note the `code` that a copy got, from the node or from client_call(). */
+/* Note the `code` that an attempt got, from the node or from client_call(). */
 void once_note(struct once *o, uint32_t code);
 
-/* True if no later copy would be applied and the outcome of the earlier ones is unknown. `code` is
- * the result of the last copy. */
+/* True if no later attempt would be applied and the outcome of the earlier ones is unknown. `code`
+ * is the result of the last attempt. */
 bool once_is_over(const struct once *o, uint32_t code);
 
 /* Get the code to return for a call that ends without an answer: `code` if it was not applied, or

@@ -37,7 +37,7 @@ struct attempt {
     const struct value *answer; /* Of identity.get on `client`; NULL: not asked. */
 
     struct key_id seen;   /* The key of whoever answered last. */
-    const char *distrust; /* Why the claimant's authority does not vouch for that key. */
+    const char *distrust; /* Why the CA of the expected login does not validate that key. */
     char *why;            /* Owned. */
 };
 
@@ -74,7 +74,7 @@ static void disconnect(struct attempt *v)
     v->why = NULL;
 }
 
-/* Be connected with the key of `l`. */
+/* Connect with the key of `l`, unless the present connection uses it. */
 static uint32_t reconnect_with_login(struct attempt *v, struct login *l)
 {
     uint32_t code;
@@ -144,9 +144,9 @@ static bool subject_names_node(const struct login *l, const char *subject)
     return false;
 }
 
-/* Returns whether the login's authority alone makes the peer a node. An authority also vouches for
- * users and other clusters. So it suffices only while the login knows no node, and for a known node
- * with a new certificate. */
+/* Returns whether the login's CA alone proves that the peer is a node. A CA also signs the
+ * certificates of users and other clusters. So it suffices only while the login knows no node, and
+ * for a known node with a new certificate. */
 static bool ca_alone_suffices(const struct attempt *v, const struct login *l, const char *subject)
 {
     if (l->facts[LOGIN_KEY].count == 0 && l->facts[LOGIN_NODE].count == 0)
@@ -154,7 +154,8 @@ static bool ca_alone_suffices(const struct attempt *v, const struct login *l, co
     return (l == v->expected || l->facts[LOGIN_KEY].count == 0) && subject_names_node(l, subject);
 }
 
-/* Connect with `l`, and check the peer of that very connection. Returns 0, STRANGER or an error. */
+/* Connect with `l`, and check the peer of that very connection. Returns 0, UNKNOWN_NODE or an
+ * error. */
 static uint32_t try_login(struct attempt *v, struct login *l)
 {
     uint32_t code = reconnect_with_login(v, l);
@@ -213,8 +214,8 @@ static uint32_t first_handshake(struct attempt *v)
     return code == ERROR_ACCESS_DENIED ? UNKNOWN_NODE : code;
 }
 
-/* Connect with the login whose cluster answers, trying the cheap ways first. Returns 0, STRANGER,
- * ERROR_NOT_SUPPORTED or another error. */
+/* Connect with the login whose cluster answers, trying the cheap ways first. Returns 0,
+ * UNKNOWN_NODE, ERROR_NOT_SUPPORTED or another error. */
 static uint32_t find_login(struct attempt *v)
 {
     uint32_t code = first_handshake(v);
@@ -242,7 +243,8 @@ static uint32_t find_login(struct attempt *v)
     return code;
 }
 
-/* Note what the connection has taught, if the login is old or the node or its address are new. */
+/* Update the login's list of nodes over this connection, if the list is old or the node or its
+ * address are new. */
 static uint32_t refresh_login(struct attempt *v)
 {
     const struct login *l = v->shown;

@@ -1,12 +1,12 @@
 /* A user's logins, and connecting with the right one. For the `holdfast` command and libclusapi.
  *
  * A login is a directory with the user's key for one cluster (key.pem, cert.pem), and the keys and
- * addresses of that cluster's nodes (nodes). With a company's certificate it also has the
- * authority's (authority.pem). Logins are looked for in $HOLDFAST_LOGINS if that is set; else in
+ * addresses of that cluster's nodes (nodes). With a certificate from a CA it also has the CA's
+ * certificate (authority.pem). Logins are looked for in $HOLDFAST_LOGINS if that is set; else in
  * $XDG_CONFIG_HOME/holdfast or ~/.config/holdfast, then in /etc/holdfast/clusters.
  *
- * Invariant: an address that a login knows is never called plain, and is sent no call of the user
- * before it has shown the key of a node of a cluster that the user is logged in to.
+ * Invariant: an address that a login knows is never called without TLS, and is sent no call of the
+ * user before it has shown the key of a node of a cluster that the user is logged in to.
  *
  * All functions block. Any thread. */
 #ifndef HOLDFAST_NET_CLIENT_LOGIN_H

@@ -187,7 +187,7 @@ static const char *dir_name(struct arena *a, const char *cluster)
     return name;
 }
 
-/* The node that has given a new login. */
+/* The node that has issued a new login. */
 struct issuer {
     const struct key_id *key; /* Proved by the handshake. */
     const struct value *answer;
@@ -220,7 +220,7 @@ static bool shares_address(const struct login *a, const struct login *b)
 }
 
 /* Returns whether the new login `l` has made the key of `old` void: a cluster lists one key for a
- * user. Any cluster can list the keys of another's nodes, so only the giver's own key counts. Two
+ * user. Any cluster can list the keys of another's nodes, so only the issuer's own key counts. Two
  * clusters on the same machines may even share that key of [tls], but not their addresses. */
 static bool supersedes(const struct login *l, struct login *old, const struct issuer *issuer)
 {

@@ -85,7 +85,7 @@ bool login_shares_key(const struct login *a, const struct login *b)
     return false;
 }
 
-/* Get `word` as the file has it; NULL if it is no such fact. */
+/* Get `word` in the spelling that the file uses; NULL if it is not a valid value of `fact`. */
 static const char *canonical_value(struct arena *a, enum login_fact fact, const char *word)
 {
     struct address address;
@@ -271,8 +271,8 @@ static void format_nodes_file(const struct login *l, struct bytes *text)
     }
 }
 
-/* Replace the file durably: an empty one would let known addresses be called plain. All may read
- * it, whatever the umask, since a group may share the login. Returns 0 or an errno. */
+/* Replace the file durably: an empty one would let known addresses be called without TLS. All may
+ * read it, whatever the umask, since a group may share the login. Returns 0 or an errno. */
 static int replace_file(const struct login *l, const struct bytes *text)
 {
     const struct file_options options = {.mode = 0644};

@@ -1,4 +1,5 @@
-/* A login's list of the cluster's nodes, and the file `nodes` that holds it. For net/login*.c.
+/* A login's list of the cluster's nodes, and the file `nodes` that holds it. For
+ * net/client/login*.c.
  *
  * The file has one fact a line, a word and its value; docs/reference/security.md shows one. Readers
  * take no lock, because the file is replaced whole. Writers lock the directory and read the file
@@ -19,7 +20,7 @@
 #include "net/address.h"
 #include "net/tls/tls.h"
 
-enum { LOGIN_VALUES_MAX = 256 }; /* Of one kind; a longer list loses its first. */
+enum { LOGIN_VALUES_MAX = 256 }; /* For each kind of fact; the oldest are dropped. */
 
 enum login_fact {
     LOGIN_NODE,           /* The name of a node. */
@@ -68,11 +69,11 @@ bool login_shares_key(const struct login *a, const struct login *b);
 /* Get the addresses at which to try the login's nodes, the most promising first; may be none. */
 void login_addresses(const struct login *l, struct address_list *ret);
 void login_add(struct login *l, enum login_fact fact, const char *word);
-/* Take the nodes that `answer` of identity.get lists, which may be anything. Returns false, and
+/* Replace the login's nodes by those in the untrusted `answer` of identity.get. Returns false, and
  * changes nothing, if it lists no key or is older than the login's list. */
 bool login_set_nodes(struct login *l, const struct value *answer);
 
-/* Write the file again, with nothing of what it held. Returns 0 or an errno. */
+/* Replace the file `nodes`, without merging its former contents. Returns 0 or an errno. */
 int login_write(const struct login *l);
 /* Add to the file that `address` was reached, and take the list of `answer` (may be NULL) unless
  * the file has a newer one by now. A directory that cannot be written stays as it is. */

@@ -1,4 +1,4 @@
-/* The bytes below a struct client: frames of MessagePack-RPC in both directions.
+/* The byte stream under a struct client: frames of MessagePack-RPC in both directions.
  *
  * A program links one implementation: stream.c on a socket, or that of ClusAPI.dll on HTTPS.
  * Deadlines are times of clock_boot_ms(). One thread at a time, except for the interruption. */

@@ -4,7 +4,7 @@
  *         8-11   from        the sender's node id
  *         12-15  key number  which of the keys between the two nodes
  *         16-23  number      counts the messages, from 1; an answer repeats it
- *         24     path        tells the copies of one message apart; an answer repeats it
+ *         24     path        distinguishes the copies of one message; an answer repeats it
  *         25     kind
  *         26-    payload
  *   last 16      HMAC-SHA-256 of all the bytes before, truncated
@@ -67,7 +67,7 @@ bool packet_keys_derive(const struct packet_agreement *a, enum packet_side side,
 /* Write `p` with its MAC. Returns the length, or 0 if the cryptographic library fails. */
 size_t packet_seal(const struct packet_keys *k, const struct packet *p,
                    uint8_t ret[PACKET_BYTES_MAX]);
-/* Read any bytes, to find their keys. The result is not authentic yet. */
+/* Parse untrusted bytes, to find out which key applies. The result is not authentic yet. */
 bool packet_parse(const uint8_t *bytes, size_t len, struct packet *ret);
 /* Return whether the bytes are an authentic packet that is new, and note its number. */
 bool packet_accept(struct packet_keys *k, const uint8_t *bytes, size_t len);

@@ -36,7 +36,7 @@ struct udp {
 struct udp_origin {
     struct udp *udp;
     struct msghdr *header;
-    struct sockaddr_in6 source; /* Has room for an IPv4 address, too. */
+    struct sockaddr_in6 source; /* Has space for an IPv4 address, too. */
     _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct in6_pktinfo))];
     struct iovec vector;
     uint8_t bytes[UDP_BYTES_MAX];

@@ -2,10 +2,10 @@
  * and a packet that cannot be sent at once is dropped.
  *
  * Two things keep a flood from the loop. The kernel drops packets that do not begin with a
- * listener's cookie, before they take room in its buffer; only a sender that sees the traffic knows
- * the cookie. And a socket reads a limited number of packets in one loop iteration, and pauses
- * after many useless ones. Its buffer then overflows, and good packets are lost as well, so the
- * caller needs another way for them. Loop thread. */
+ * listener's cookie, before they take space in its buffer; only a sender that sees the traffic
+ * knows the cookie. And a socket reads a limited number of packets in one loop iteration, and
+ * pauses after many useless ones. Its buffer then overflows, and good packets are lost as well, so
+ * the caller needs another way for them. Loop thread. */
 #ifndef HOLDFAST_NET_DATAGRAM_UDP_H
 #define HOLDFAST_NET_DATAGRAM_UDP_H
 

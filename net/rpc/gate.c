@@ -83,7 +83,7 @@ static void share_enter(struct rpc_conn *c, enum lane_kind kind, const char *nam
     c->slot.share = s;
 }
 
-/* --------------------------------------------------------------- strangers */
+/* --------------------------------------------------------------- unauthorized clients */
 
 /* Get the peer's address without its port, or its user on a Unix socket. */
 static void host_of(const struct rpc_conn *c, char host[HOST_BYTES_MAX])
@@ -107,8 +107,8 @@ static bool is_from_peer_host(const struct rpc_conn *c)
     return false;
 }
 
-/* A host has up to three shares of strangers. So a flood of one kind neither delays nor displaces
- * the connections of another kind. */
+/* A host has up to three shares of unauthorized connections: silent ones, peers and other callers.
+ * So a flood of one kind neither delays nor displaces the connections of another kind. */
 static void enter_unauthorized_share(struct rpc_conn *c, enum lane_kind lane, const char *kind)
 {
     char host[HOST_BYTES_MAX], name[2 * HOST_BYTES_MAX];
@@ -160,12 +160,12 @@ unsigned gate_conn_count(const struct rpc_gate *g)
     return count;
 }
 
-/* Close the oldest connection of the strangers' share that has most. */
+/* Close the oldest connection of the unauthorized share that has the most connections. */
 static void drop_oldest_unauthorized(struct rpc_gate *g)
 {
     struct rpc_share *most = g->lanes[LANE_UNAUTHORIZED].shares;
 
-    assert(most != NULL); /* The newcomer is in this lane. */
+    assert(most != NULL); /* The new connection is in this lane. */
     for (struct rpc_share *s = most; s != NULL; s = s->hh.next)
         if (s->conn_count > most->conn_count)
             most = s;
@@ -237,7 +237,8 @@ static void exempt_peer(struct rpc_conn *c)
     if (!c->local && uv_fileno((uv_handle_t *)c->stream, &fd) == 0)
         socket_limit_unsent(fd, 0, UNACKNOWLEDGED_MS_MAX);
     share_leave(c);
-    /* A peer forwards the calls of its clients. They must not stop the reading of its own. */
+    /* A peer forwards the calls of its clients. These must not keep the peer's own calls from being
+     * read. */
     c->limits.in_flight_max = PEER_REQUESTS_MAX;
 }
 

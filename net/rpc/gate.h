@@ -2,17 +2,17 @@
  * loop from its other work, or take the memory that others need.
  *
  * The gate's owner gives each connection a rank and the name of a share: all connections of one
- * identity have one share. Peers pass the gate: the loop serves them as soon as it polls them. All
- * other connections are served after the poll, share by share, for a limited time.
+ * identity have one share. Other nodes (peers) bypass the gate: the loop serves them as soon as it
+ * polls them. All other connections are served after the poll, share by share, for a limited time.
  *
  * Invariants:
  * - Time. Between two polls, the gate works for at most twice RPC_GATE_TURN_US, and the calls or
  *   handshakes that were under way when that time ended. Shares of one rank get equal time.
- *   Strangers together get a quarter of the loop's time, even if it is idle. A share with a
- *   crowd of calls gets a quarter while a client with few calls is busy.
- * - Room. At most `connections_max` connections are not peers'. Callers with permissions never take
- * all of that room, and a stranger gives way to a newer connection. So a peer or the local
- *   administrator always gets in.
+ *   Unauthorized clients together get a quarter of the loop's time, even if it is idle. A share
+ *   with many calls gets a quarter while a client with few calls is busy.
+ * - Slots. At most `connections_max` connections are not peers'. Callers with permissions never
+ *   take all of these slots, and an unauthorized client is dropped for a newer connection. So a
+ *   peer or the local administrator always gets in.
  * - Memory. The buffers of a share, and of all shares together, have a limit.
  *
  * Loop thread. */
@@ -44,7 +44,7 @@ struct rpc_gate_limits {
     size_t share_bytes_max, clients_bytes_max, strangers_bytes_max;
     size_t stranger_frame_bytes_max;
     unsigned message_ms;  /* To send the first message, or the rest of one that was begun. */
-    unsigned stranger_ms; /* A stranger's time limit, from its first message. */
+    unsigned stranger_ms; /* An unauthorized client's time limit, from its first message. */
     unsigned unread_ms;   /* To take any byte of the output that waits. */
     unsigned idle_ms;     /* Without a message or a request under way. See rpc_gate_keep(). */
 };
@@ -53,18 +53,18 @@ struct rpc_gate_config {
     uv_loop_t *loop;
     struct rpc_gate_limits limits; /* None may be 0. */
     /* The first request of a plain peer has one of these methods; ends with NULL. A TLS peer says
-     * in its handshake that it is one. A stranger that claims to be a peer gets a share of its own,
-     * so that its handshake does not wait behind those of clients. If a peer has come from the same
-     * host before, that share is also served before all others. */
+     * in its handshake that it is one. An unauthorized client that claims to be a peer gets a share
+     * of its own, so that its handshake does not wait behind those of clients. If a peer has come
+     * from the same host before, that share is also served before all others. */
     const char *const *peer_methods;
-    /* Called when it is known what `c` proves, and again around each of its messages. May call
+    /* Called once the credentials of `c` are known, and again around each of its messages. May call
      * rpc_gate_rank(). */
     void (*judge)(struct rpc_conn *c, void *data);
     /* Called, instead of logging, when `c` is closed for a fault or a limit. `topic` is one of a
      * few literals, for counting. */
     void (*dropped)(struct rpc_conn *c, const char *topic, const char *reason, void *data);
-    /* Called when the connections hold megabytes less than they did a moment ago, and when
-     * hundreds have come and gone. May be NULL. */
+    /* Called when memory can go back to the system: when the connections hold megabytes less than
+     * they did a moment ago, and when hundreds have come and gone. May be NULL. */
     void (*relieved)(void *data);
     void *data;
 };
@@ -75,11 +75,12 @@ void rpc_gate_close(struct rpc_gate *g);
 /* Let the connections that `s` accepts from now on go through `g`. */
 void rpc_server_set_gate(struct rpc_server *s, struct rpc_gate *g);
 
-/* Give `c` a rank. `share` names a client's share; a stranger's share is that of its host. A peer
- * stays a peer. Returns false, and changes nothing, if there is no capacity for one more client. */
+/* Give `c` a rank. `share` names a client's share; an unauthorized client's share is that of its
+ * host. A peer stays a peer. Returns false, and changes nothing, if there is no capacity for one
+ * more client. */
 bool rpc_gate_rank(struct rpc_conn *c, enum rpc_rank rank, const char *share);
-/* Count `c` as a subscriber, which may be idle for any time. Returns false, and changes nothing, if
- * its share has `share_max` others. */
+/* Count `c` as a subscriber to events, which may be idle for any time. Returns false, and changes
+ * nothing, if its share has `share_max` others. */
 bool rpc_gate_keep(struct rpc_conn *c, unsigned share_max);
 
 /* Call `work` once, in the time of the share that `r` came from. Use it to make an answer that has

@@ -171,7 +171,7 @@ static enum overdue conn_overdue(const struct rpc_conn *c)
         return NOT_READING;
     if (slot->message_ms > limits->message_ms)
         return NO_MESSAGE;
-    /* A stranger's call that is under way may be the one that gives it permissions. */
+    /* An unauthorized client's call that is under way may be the one that gives it permissions. */
     if (slot->stranger_ms > limits->stranger_ms + (c->in_flight > 0 ? limits->message_ms : 0))
         return NOT_AUTHORIZED;
     return slot->idle_ms > limits->idle_ms ? IDLE : IN_TIME;
@@ -209,7 +209,8 @@ static unsigned next_age_ms(unsigned age_ms, bool goes_on, unsigned passed_ms)
     return goes_on ? age_ms + passed_ms : 0;
 }
 
-/* Ages count sweeps, not the clock: time in which this process stood still is nobody's fault. */
+/* Timeouts count sweeps, not the clock, so that clients are not dropped because this process was
+ * frozen. */
 static void conn_advance_ages(struct rpc_conn *c, unsigned ms)
 {
     struct rpc_slot *slot = &c->slot;

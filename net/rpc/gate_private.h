@@ -1,4 +1,4 @@
-/* The inside of net/rpc/gate.h:
+/* The internals of net/rpc/gate.h:
  *
  *   gate.c        shares, and which connection belongs to which; capacity
  *   gate_schedule.c   who is served when
@@ -17,9 +17,9 @@
 
 enum { PEER_HOSTS_MAX = 128, HOST_BYTES_MAX = 64 };
 
-/* The queues of a gate, in the order in which a turn serves them. */
+/* The queues of a gate, in the order in which each loop iteration serves them. */
 enum lane_kind {
-    LANE_EXPECTED, /* Strangers that claim to be peers, from the hosts of peers. */
+    LANE_EXPECTED, /* Unauthorized clients that claim to be peers, from the hosts of peers. */
     LANE_CLIENTS,
     LANE_UNAUTHORIZED,
     LANE_COUNT,
@@ -30,7 +30,7 @@ struct lane {
     struct rpc_share *ready;  /* Shares that have a connection to serve. */
     unsigned conn_count;
     size_t held_bytes;
-    int64_t credit_ns; /* Time that strangers may still use. */
+    int64_t credit_ns; /* Time that unauthorized clients may still use. */
 };
 
 /* A share lives while it has connections or requests, or is being served. */
@@ -54,14 +54,15 @@ struct rpc_gate {
     struct lane lanes[LANE_COUNT];
     uv_idle_t idle; /* Idle and check run only while a connection can be served. */
     uv_check_t check;
-    uv_timer_t pause;        /* Runs while strangers wait for credit, or a crowd rests. */
+    /* Runs while unauthorized clients wait for credit, or a busy share is throttled. */
+    uv_timer_t pause;
     struct loop_timer sweep; /* Runs while there are connections, and once more. */
     unsigned handles_open;
     bool closing;
 
     struct rpc_share *serving;
     uint64_t slice_end_ns; /* When the connection that is being served must give way. */
-    uint64_t credited_ns;  /* When strangers last got credit. */
+    uint64_t credited_ns;  /* When unauthorized clients last got credit. */
     const struct rpc_share *last_client; /* Only compared: it may have been freed. */
     uint64_t contended_until_ns;
     const struct rpc_share *modest; /* The last modest share that was served. Only compared. */
@@ -82,9 +83,10 @@ static inline bool share_is_of_clients(const struct rpc_share *s)
 /* ------------------------------------------------------------- gate.c */
 
 unsigned gate_conn_count(const struct rpc_gate *g);
-/* Free `s` if nothing keeps it alive. */
+/* Free `s` if it has no connections or requests, and is not being served. */
 void share_free_if_unused(struct rpc_share *s);
-/* Move a stranger that has sent its first bytes to the share that they ask for. */
+/* Move an unauthorized connection to the share for peers or for other callers, by its first
+ * bytes. */
 void gate_classify_first_bytes(struct rpc_conn *c);
 
 /* -------------------------------------------------------- gate_schedule.c */
@@ -96,11 +98,12 @@ void gate_unqueue(struct rpc_conn *c);
 /* ------------------------------------------------------ gate_limits.c */
 
 void gate_sweep_start(struct rpc_gate *g);
-/* Close `c` if it has passed a limit of time. */
+/* Close `c` if one of its timeouts has expired. */
 void gate_check_timeouts(struct rpc_conn *c);
 /* Return whether more output must wait until the peer has read. */
 bool gate_is_backed_up(const struct rpc_conn *c);
-/* Let the connections of `s` go on that wait to send a large request, if there is space now. */
+/* Resume reading the connections of `s` that have a large request, if the share is below its limit
+ * again. */
 void share_resume_reading(struct rpc_share *s);
 
 #endif

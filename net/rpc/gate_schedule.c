@@ -6,8 +6,9 @@
  * share that has used more sits out rounds.
  *
  * Equal time is not enough for a client that makes one call after another: its call needs several
- * turns, and would wait for a crowd's work in each. So while such a modest share is active, crowds
- * are served only in the first quarter of each period. Most of its calls then meet an idle loop. */
+ * loop iterations, and in each it would wait for a share with many calls (a "crowd"). So while such
+ * a "modest" share is active, crowds are served only in the first quarter of each period. Most of
+ * its calls then meet an idle loop. */
 #include <poll.h>
 #include <stdlib.h>
 
@@ -16,8 +17,9 @@
 
 enum {
     SLICE_NS = 100000,
-    /* A turn is short while several shares are busy, because a call needs a few turns. It is long
-     * for one share alone, because the changes of a turn make one entry of the log. */
+    /* The gate's time in one loop iteration is short while several shares are busy, because a call
+     * needs a few iterations. It is long for one share alone, because the changes of an iteration
+     * make one entry of the log. */
     TURN_NS = RPC_GATE_TURN_US * 1000,
     SHORT_TURN_NS = 200000,
     CONTENDED_NS = 100000000,
@@ -26,7 +28,8 @@ enum {
      * limits forgive time in which this thread did not run. */
     CREDIT_NS_MAX = 10000000,
     DEBT_NS_MAX = 50000000,
-    /* A stranger is served this often before newer ones of its share: enough for a handshake. */
+    /* An unauthorized client is served this often before newer ones of its share: enough for a
+     * handshake. */
     FIRST_SERVICES = 4,
     MODEST_MAX = 8, /* Connections of a modest share, and its requests. */
     CROWD_MIN = 64, /* Requests and waiting connections of a crowd, together. */
@@ -62,7 +65,8 @@ void rpc_gate_queue(struct rpc_conn *c)
     s->ready_count++;
     if (s->ready == NULL)
         DL_APPEND(s->lane->ready, s);
-    /* Finish the handshakes that were begun. Otherwise all of a crowd would finish last. */
+    /* Finish the handshakes that were begun. Otherwise, with many new connections, all handshakes
+     * would finish late. */
     if (slot->rank == RPC_RANK_STRANGER && slot->services > 0 && slot->services < FIRST_SERVICES)
         DL_PREPEND2(s->ready, c, slot.ready_prev, slot.ready_next);
     else
@@ -136,8 +140,8 @@ bool rpc_gate_has_time(const struct rpc_conn *c)
     return c->slot.share == NULL || (c->slot.share == g->serving && uv_hrtime() < g->slice_end_ns);
 }
 
-/* Return whether a client has given up while it waited for its handshake. Shaking hands with such
- * clients would let all later ones wait too long, too. */
+/* Return whether a client has given up while it waited for its handshake. Handshakes with such
+ * clients would make all later clients time out, too. */
 static bool has_left_before_handshake(const struct rpc_conn *c)
 {
     struct pollfd p = {.fd = -1, .events = POLLRDHUP};
@@ -174,7 +178,7 @@ static void conn_serve(struct rpc_conn *c)
     else if (c->state == RPC_OPEN)
         rpc_dispatch(c);
     if (slot->share == NULL)
-        return; /* `c` has closed, or is a peer's and has turns of its own. */
+        return; /* `c` has closed, or is a peer's and bypasses the gate. */
     gate_unqueue(c);
     rpc_write_out(c);
     rpc_gate_account(c);

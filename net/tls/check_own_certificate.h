@@ -1,21 +1,21 @@
-/* Finds the faults of a key whose certificate is from an authority. Any thread. */
+/* Finds the faults of a key whose certificate is from a CA. Any thread. */
 #ifndef HOLDFAST_NET_TLS_CHECK_OWN_CERTIFICATE_H
 #define HOLDFAST_NET_TLS_CHECK_OWN_CERTIFICATE_H
 
 #include "net/tls/tls.h"
 
-/* Get why the key's own authority does not vouch for it now, as a caller or as the called (to
- * free). NULL: it does, or the key has no authority. */
+/* Get why the key's own CA does not validate its certificate now, as a client or as a server (to
+ * free). NULL: it does, or the key has no CA. */
 char *tls_own_fault(const struct tls_key *k);
-/* Get the subject of the key's certificate (to free); NULL unless its authority vouches for it. */
+/* Get the subject of the key's certificate (to free); NULL unless its CA validates it. */
 char *tls_own_subject(const struct tls_key *k);
 /* Get when the first certificate of the key's chain expires, in ms since 1970; 0 if the key has no
- * authority. */
+ * CA. */
 uint64_t tls_own_until_ms(const struct tls_key *k);
 /* Get a warning (to free) if every user may read the key in `path`; otherwise NULL. Blocks. */
 char *tls_own_exposure(const char *path);
-/* Return whether the authority has signed the peer's certificate, and yet does not vouch for it:
- * it has expired, say. `peer` may be NULL. */
+/* Return whether the CA has signed the peer's certificate, but the certificate is invalid, for
+ * example expired. `peer` may be NULL. */
 bool tls_peer_has_lapsed(const struct tls_peer *peer);
 
 #endif

@@ -51,7 +51,7 @@ static int contents_read(int fd, gnutls_datum_t *ret)
     return 0;
 }
 
-/* Each of the three functions decodes one file into `k`. Returns 0 or GnuTLS's error. */
+/* This function and the next two each decode one file into `k`. Returns 0 or GnuTLS's error. */
 
 static int secret_decode(struct tls_key *k, const gnutls_datum_t *pem)
 {
@@ -147,7 +147,7 @@ uint32_t tls_key_load(const struct tls_files *files, struct tls_key **ret, char 
 
 /* ----------------------------------------------------------------- writing */
 
-/* Each of the three functions returns 0 or an errno. */
+/* Replace the file durably. Returns 0, or a code with *ret_why (to free). */
 
 static uint32_t file_save(const char *path, mode_t mode, const uint8_t *data, size_t len,
                           char **ret_why)

@@ -6,8 +6,8 @@
 #include "base/memory.h"
 #include "net/tls/private.h"
 
-/* Finite-field groups are left out: a stranger could choose one that costs 100 ms a handshake.
- * AES-128 comes first: it is as strong as the keys' curve, and faster than AES-256. */
+/* Finite-field groups are left out: an unauthorized client could choose one that costs 100 ms a
+ * handshake. AES-128 comes first: it is as strong as the keys' curve, and faster than AES-256. */
 #define PRIORITY \
     "NORMAL:-VERS-ALL:+VERS-TLS1.3:-GROUP-ALL:+GROUP-X25519:+GROUP-SECP256R1:+GROUP-SECP384R1" \
     ":-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305"

@@ -1,4 +1,4 @@
-/* The inside of net/tls/tls.h, and all that knows GnuTLS:
+/* The internals of net/tls/tls.h, shared by the files that use GnuTLS:
  *
  *   key.c      making a key; signatures
  *   files.c    reading and writing a key
@@ -42,8 +42,8 @@ int tls_key_complete(struct tls_key *k);
 
 /* Returns 0 or GnuTLS's error. */
 int tls_public_key_id(gnutls_pubkey_t key, struct key_id *ret);
-/* Return whether a signature of `key` is checked within a few milliseconds. A stranger chooses the
- * key, and RSA with a huge exponent would hold up the loop for a second. */
+/* Return whether a signature of `key` is checked within a few milliseconds. An unauthorized client
+ * chooses the key, and RSA with a huge exponent would hold up the loop for a second. */
 bool tls_public_key_is_cheap(gnutls_pubkey_t key);
 
 /* The certificates that a peer has shown. */
@@ -59,7 +59,8 @@ const char *tls_chain_read(struct tls_chain *chain, gnutls_session_t session);
 /* Do as tls_chain_read() does, with certificates in DER. */
 const char *tls_chain_fill(struct tls_chain *chain, const gnutls_datum_t *ders, unsigned count);
 void tls_chain_release(struct tls_chain *chain);
-/* Ask `authority` about the chain of the peer of `side`. Sets one of the two texts, to free. */
+/* Verify the peer's chain against the CA `authority`; `side` is this end's. Sets one of the two
+ * texts, to free. */
 void tls_chain_check(struct tls_chain *chain, gnutls_x509_trust_list_t authority,
                      enum tls_side side, char **ret_subject, char **ret_distrust);
 

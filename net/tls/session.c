@@ -111,7 +111,7 @@ static struct tls_session *session_open(struct tls_key *k, enum tls_side side)
     if (side == TLS_PEER)
         gnutls_alpn_set_protocols(s->gnutls, &protocol, 1, 0);
     gnutls_session_set_ptr(s->gnutls, s);
-    gnutls_handshake_set_timeout(s->gnutls, 0); /* The owner of the socket keeps the time. */
+    gnutls_handshake_set_timeout(s->gnutls, 0); /* The socket's owner has the timeout. */
     gnutls_handshake_set_max_packet_length(s->gnutls, HANDSHAKE_BYTES_MAX);
     gnutls_handshake_set_hook_function(s->gnutls, GNUTLS_HANDSHAKE_CERTIFICATE_VERIFY,
                                        GNUTLS_HOOK_PRE, on_certificate_verify);

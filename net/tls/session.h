@@ -36,7 +36,7 @@ struct tls_engine {
     void (*close)(struct tls_session *s);
     /* Keep a copy of bytes from the peer for shake() or read(). */
     void (*feed)(struct tls_session *s, const void *data, size_t len);
-    /* Go on with the handshake. One call may compute for a millisecond. */
+    /* Continue the handshake. One call may compute for a millisecond. */
     enum tls_result (*shake)(struct tls_session *s, struct bytes *wire);
     /* After the handshake: decrypt all that was fed, and append it to `plain`. */
     enum tls_result (*read)(struct tls_session *s, struct bytes *plain, struct bytes *wire);

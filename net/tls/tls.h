@@ -16,7 +16,7 @@
 #include "base/bytes.h"
 #include "base/key_id.h"
 
-/* A private key with its certificate. Counted: each connection holds its key. */
+/* A private key with its certificate. Reference-counted: each connection holds a reference. */
 struct tls_key;
 
 /* Make a P-256 key with a self-signed certificate that never expires. `name` and `cluster` are
@@ -40,8 +40,8 @@ const struct key_id *tls_key_id(const struct tls_key *k);
 
 /* Append to `signature` the public key and its signature of `data`. Returns 0 or a code. */
 uint32_t tls_sign(const struct tls_key *k, const void *data, size_t len, struct bytes *signature);
-/* Return whether `signature`, which may be anything, is what tls_sign() made for `data`. If so,
- * *ret_signer is the key that signed. */
+/* Return whether the untrusted `signature` is what tls_sign() made for `data`. If so, *ret_signer
+ * is the key that signed. */
 bool tls_verify(const void *data, size_t len, const void *signature, size_t signature_len,
                 struct key_id *ret_signer);
 
@@ -54,9 +54,9 @@ struct tls_peer {
     /* Equal at both ends, and different for each connection (RFC 9266). A proof that covers it is
      * worthless on any other connection. */
     uint8_t binding[TLS_BINDING_BYTES];
-    /* Set only if this side's key was loaded with an authority; then exactly one is not NULL. */
+    /* Set only if this side's key was loaded with a CA; then exactly one is not NULL. */
     const char *subject;  /* "CN=ops,O=Example" (RFC 4514): the CA validates it now. */
-    const char *distrust; /* Why the CA does not validate the peer, in words. */
+    const char *distrust; /* Why the CA does not validate the peer, as a message. */
 };
 
 #endif

@@ -43,10 +43,10 @@ struct pulse;
 
 struct direct {
     uv_timer_t retry;
-    uint64_t incarnation;  /* For which this node asks; 0: none. */
+    uint64_t incarnation;  /* Whose lease is requested; 0: none. */
     uint64_t round_ms;     /* When the last regular request was sent. */
     uint64_t ungranted_ms; /* The oldest request that no majority has granted; 0: none. */
-    uint64_t unleased_ms;  /* The same, if the log has not renewed the lease either. */
+    uint64_t unleased_ms;  /* Like `ungranted_ms`, but the log has not renewed it either. */
     uint64_t change_ms;    /* When an answer last named a change of members. */
     struct grants grants;
     struct tally replies; /* Sending times, whether granted or refused. */
@@ -61,7 +61,7 @@ struct direct {
 /* ---------------------------------------------------------------- direct_ask.c */
 
 void direct_start(struct pulse *p);
-/* Ask the voters to renew the lease of `incarnation`, which may be 0. */
+/* Ask the voters to renew the lease of `incarnation`. With 0, only test the contact with them. */
 void direct_request_renewal(struct pulse *p, uint64_t incarnation, uint64_t now);
 /* Return whether this node must renew its lease through the log. */
 bool direct_needs_log(const struct pulse *p, uint64_t now);

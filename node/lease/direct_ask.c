@@ -22,7 +22,8 @@ static unsigned retry_ms(const struct pulse *p)
     return ms < RETRY_MS_MIN ? RETRY_MS_MIN : ms;
 }
 
-/* A gap is longer than any round trip with which Raft works, unless leases would expire in it. */
+/* Get after how long without replies the contact with the voters counts as lost. That is longer
+ * than any round trip with which Raft works, unless leases would expire meanwhile. */
 static uint64_t contact_timeout_ms(const struct pulse *p)
 {
     uint64_t period_ms = lease_length_pulse_ms(p), half_ms = pulse_lease_ms(p) / 2;
@@ -65,8 +66,8 @@ bool direct_needs_log(const struct pulse *p, uint64_t now)
            (p->direct.ungranted_ms != 0 && now - p->direct.ungranted_ms >= late_ms);
 }
 
-/* Return whether this round needs no more answers. The leader must hear the node even if the other
- * voters are a majority, or it would suspect the node. */
+/* Return whether this round needs no more answers. The leader must receive the request even if the
+ * other voters are a majority, or it would suspect the node. */
 static bool round_is_done(const struct pulse *p)
 {
     const struct direct *d = &p->direct;

@@ -47,13 +47,13 @@ struct direct_report {
     uint64_t silent_ms; /* In the reply: the voter has granted the node nothing for so long. */
 };
 
-/* Convert a message of `size` bytes to or from its form on the wire. */
+/* Convert a datagram's struct of `size` bytes to or from its form on the wire. */
 void direct_encode(const void *message, size_t size, uint8_t *ret);
 bool direct_decode(const uint8_t *payload, size_t len, void *ret, size_t size);
 
 /* ---------------------------------------------------------------------- tally */
 
-/* The highest value that each voter has given. A zeroed struct is empty. */
+/* The highest value, such as a time, that each voter has sent. A zeroed struct is empty. */
 struct tally {
     unsigned count;
     struct tally_entry {
@@ -121,8 +121,8 @@ void voter_history_update(struct voter_history *h, const struct voter_set *set, 
 
 /* -------------------------------------------------------------------- contact */
 
-/* Since when a voter has reached a majority without a gap. Other nodes may have been unable to ask
- * during a gap, and need time to be heard after it. */
+/* Since when this voter has had uninterrupted contact with a majority. Other nodes may have been
+ * unable to ask during a gap, and need time to be heard after it. */
 struct contact {
     uint64_t last_ms; /* Sending time of the last request to which a majority replied. */
     uint64_t since_ms;

@@ -13,7 +13,7 @@
 struct grant_reports {
     uint64_t suspicion, configuration;
     uint64_t began_ms, next_ms; /* When the voters were first asked, and when to ask again. */
-    struct tally reports; /* UINT64_MAX minus the time of the last grant: the earliest count. */
+    struct tally reports; /* UINT64_MAX minus the time of the last grant: earlier is higher. */
 };
 
 struct suspicion_proposal {
@@ -29,7 +29,7 @@ static void on_suspicion_proposed(struct proposal *proposal, uint32_t code)
 }
 
 /* The command does not go through the relay. That would pass it on to the next leader, which may
- * have heard the node all along. */
+ * have received the node's renewals all along. */
 void pulse_suspect(struct pulse *p, const struct node *n)
 {
     struct command cmd = {.kind = COMMAND_NODE_SUSPECT,
@@ -51,7 +51,7 @@ void pulse_suspect(struct pulse *p, const struct node *n)
     message_release(&encoded);
 }
 
-/* Get the inquiry about `n`; NULL while the configuration changes. */
+/* Get the voters' reports about `n`; NULL while the configuration changes. */
 static struct grant_reports *grant_reports_of(struct pulse *p, const struct node *n,
                                               const struct member *m)
 {
@@ -69,7 +69,8 @@ static struct grant_reports *grant_reports_of(struct pulse *p, const struct node
     return q;
 }
 
-/* A report's delay only makes the grant seem later. So does the millisecond for rounding. */
+/* Record when `voter` last granted a lease. The report's delay, and the millisecond for rounding,
+ * only make the grant seem later, which is safe. */
 static void note_report(struct grant_reports *q, uint32_t voter, uint64_t silent_ms)
 {
     uint64_t now = clock_boot_ms();

@@ -1,5 +1,3 @@
-/* A voter has listened for as long as it has reached a majority, whoever led. After a gap, other
- * nodes get up to 1.5 s to be heard again. */
 #include "node/lease/hearing.h"
 
 #include "base/invariant.h"

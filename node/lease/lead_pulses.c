@@ -147,7 +147,7 @@ static void on_pulse_done(struct proposal *proposal, uint32_t code)
 }
 
 /* List the direct renewals that the state has not seen, and return their number. This leader's
- * verdict on a node's lag also replaces the node's own in a gathered renewal. */
+ * measurement of a node's lag also replaces the node's own flags in a gathered renewal. */
 static unsigned list_direct_renewals(struct pulse *p, struct renewal ret[NODES_MAX])
 {
     uint64_t now = clock_boot_ms();

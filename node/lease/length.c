@@ -2,19 +2,19 @@
  * it waits for as the leader.
  *
  * At functional level 3 or above, the replicated state holds the lease length of each incarnation
- * of a node (groupmgr/commands/nodes/former_life.c). For an incarnation that began below that level, the
- * node reports the length once, by NODE_LIFE. Invariant: no lease that this incarnation has at the
- * time of the report, or gets later, is longer than the reported length. So a node reports the
- * longest lease that it was given, and from then on takes none that is longer. A daemon that
- * continues the incarnation of a former daemon does not know that daemon's leases, which may be
- * based on another lease_ms. So it reports the length only after any such lease has expired.
+ * of a node (groupmgr/commands/nodes/former_life.c). For an incarnation that began below that
+ * level, the node reports the length once, by NODE_LIFE. Invariant: no lease that this incarnation
+ * has at the time of the report, or gets later, is longer than the reported length. So a node
+ * reports the longest lease that it was given, and from then on takes none that is longer. A daemon
+ * that continues the incarnation of a former daemon does not know that daemon's leases, which may
+ * be based on another lease_ms. So it reports the length only after any such lease has expired.
  *
  * Below level 3 the state has no place for a length, and each node goes by its own file. Nodes
- * whose files differ refuse each other, but still vote and lead. So each node heeds the lengths
- * that it hears in peer.hello, even from nodes that it refuses. As the leader, it waits for the
+ * whose files differ refuse each other, but still vote and lead. So each node respects the lengths
+ * that it receives in peer.hello, even from nodes that it refuses. As the leader, it waits for the
  * longest lease that the silent node has ever reported. As a member, it asks for a lease that is no
  * longer than that of any other member: a leader with an older program waits only for the length in
- * its own file. A node that has just started has heard nothing, and knows only its own file. So
+ * its own file. A node that has just started has received none, and knows only its own file. So
  * below level 3 change lease_ms only while the whole cluster is stopped. */
 #include <inttypes.h>
 
@@ -24,7 +24,7 @@
 #include "node/lease/pulse_private.h"
 #include "node/peers/peers.h"
 
-/* Get the place of `node` among those that have reported their length; NODES_MAX: it has none. */
+/* Get the index of `node` in the table of reported lease lengths; NODES_MAX: it has none. */
 static unsigned find_peer_lease(const struct pulse *p, uint32_t node)
 {
     unsigned i = 0;
@@ -34,10 +34,9 @@ static unsigned find_peer_lease(const struct pulse *p, uint32_t node)
     return i;
 }
 
-/* Get the place of `node`, or a place that it may take. Prefer a free place; otherwise take the
- * place of the former member that was heard least recently. Former members pile up here because
- * every node that joins has a new id. Returns NODES_MAX if members have all places and `node` is
- * not a member. */
+/* Get the table entry of `node`, or one that it may reuse. Prefer a free entry; otherwise take that
+ * of the former member with the oldest hello. Former members pile up here because every node that
+ * joins has a new id. Returns NODES_MAX if members have all entries and `node` is not a member. */
 static unsigned find_or_reuse_peer_lease(const struct pulse *p, uint32_t node)
 {
     unsigned place = find_peer_lease(p, node);

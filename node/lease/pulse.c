@@ -1,7 +1,7 @@
 /* Renews this node's lease, and runs the timer that drives all of node/lease/.
  *
- * Short-lived leaders cost no leases: nodes ask as soon as they know the leader. A renewal's
- * number is the node's clock reading, so even a newly started leader can see that it is late. */
+ * Frequent elections cost no leases: nodes ask as soon as they know the leader. A renewal's number
+ * is the node's clock reading, so even a newly started leader can see that it is late. */
 #include "node/lease/pulse.h"
 
 #include <inttypes.h>
@@ -68,8 +68,9 @@ static void renew_through_log(struct pulse *p, uint64_t now)
         send_renewal(p, &r, e, leader);
 }
 
-/* Return whether this node owes: see hearing.h. A restarted daemon does until it has joined, but
- * not while it works through a long log: that ends by itself. */
+/* Return whether this node has an outcome that the cluster does not know yet: see hearing.h. A
+ * restarted daemon has until it has joined, but not while it works through a long log: that ends by
+ * itself. */
 static bool has_unreported_outcome(const struct pulse *p)
 {
     if (p->phase == PULSE_MEMBER)
@@ -103,9 +104,9 @@ void pulse_renew(struct pulse *p, uint64_t now)
         renew_through_log(p, now);
 }
 
-/* Set the timer to the pace that this node's leases need. A daemon may resume an incarnation whose
- * whole lease is shorter than pulse_ms in its file, and the timer must fire before that lease
- * ends. */
+/* Set the timer to the renewal interval that this node's leases need. A daemon may resume an
+ * incarnation whose whole lease is shorter than pulse_ms in its file, and the timer must fire
+ * before that lease ends. */
 void pulse_adjust_timer(struct pulse *p)
 {
     unsigned ms = lease_length_pulse_ms(p);
@@ -116,8 +117,9 @@ void pulse_adjust_timer(struct pulse *p)
     uv_timer_start(&p->timer, pulse_on_timer, ms, ms);
 }
 
-/* Count the margin of a renewal that lasts until `end_ms`. A lease may also lapse without this node
- * being declared down, as while there is no majority: no event tells of that, so count it here. */
+/* Count the margin of a renewal that lasts until `end_ms`. A lease may also expire without this
+ * node being declared down, as while there is no majority: no event reports that, so count it
+ * here. */
 static void count_renewal_metrics(struct pulse *p, uint64_t now, uint64_t end_ms, uint32_t lease_ms)
 {
     uint64_t ms;
@@ -145,7 +147,7 @@ void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms)
     if (lease_ms > p->most_ms)
         p->most_ms = lease_ms;
     pulse_adjust_timer(p);
-    if (end_ms <= p->lease_end_ms) /* Known before, from the log or the leader. */
+    if (end_ms <= p->lease_end_ms) /* The lease lasts that long already. */
         return;
     /* With regular pulses far more of the lease is left. So something delayed this renewal, usually
      * an election. */

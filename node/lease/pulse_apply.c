@@ -59,11 +59,11 @@ static void note_renewal_time(struct pulse *p, uint32_t node, uint64_t incarnati
     m->heard_ms = at_ms;
 }
 
-/* Fall into step with the leader: send the next renewal shortly before its next pulse, so that the
- * renewal waits at the leader only for a moment, not for up to a whole pulse. Count from when this
- * pulse came to the log, since the disk delays only its commit. If the new schedule delays the
- * renewal by much, also send one now. Otherwise many extra pulses would delay the renewal for
- * ever. */
+/* Align this node's renewals with the leader's pulses: send the next renewal shortly before its
+ * next pulse, so that the renewal waits at the leader only for a moment, not for up to a whole
+ * pulse. Count from when this pulse came to the log, since the disk delays only its commit. If the
+ * new schedule delays the renewal by much, also send one now. Otherwise many extra pulses would
+ * delay the renewal for ever. */
 static void align_with_leader(struct pulse *p)
 {
     unsigned ms = lease_length_pulse_ms(p);
@@ -153,14 +153,15 @@ static void on_node_down(struct pulse *p)
         return;
     pulse_enter(p, PULSE_DOWN, 0);
     if (p->stopped)
-        return; /* This node has reported its end itself. */
+        return; /* This node has reported its shutdown itself. */
     log_error("pulse", "this node was declared down: %s",
               cause_text(n->why.cause, n->name, &phrase));
     pulse_record_expiry_cause(p);
     p->config.lost(p->config.data);
 }
 
-/* The leader asks for reports at once, and a suspected node clears itself at once. */
+/* A node has become suspected. The leader asks the voters for their reports at once, and the
+ * suspected node renews at once, which clears the suspicion. */
 static void on_node_suspect(struct pulse *p, uint32_t node)
 {
     if (p->consensus == NULL || p->closing)
@@ -215,9 +216,9 @@ void pulse_on_command(struct pulse *p, const struct command *cmd, const struct r
     }
 }
 
-/* A snapshot says which nodes are up, not when they were last heard. These nodes get a whole lease
- * from now on. That lease ends later than the real one, which is safe. Nodes that are down likewise
- * get the whole budgets of what they ran. */
+/* A snapshot says which nodes are up, not when they last renewed their leases. These nodes get a
+ * whole lease from now on. That lease ends later than the real one, which is safe. Nodes that are
+ * down likewise get the whole budgets of what they ran. */
 void pulse_on_restored(struct pulse *p)
 {
     const struct node *self = NULL;

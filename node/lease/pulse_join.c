@@ -79,7 +79,7 @@ static void on_join_answer(uint32_t code, const struct reply *reply, void *data)
 static void on_resumption_reported(uint32_t code, const struct reply *reply, void *data)
 {
     (void)code;
-    (void)reply; /* The report is only for people. */
+    (void)reply; /* The report only informs operators. */
     (void)data;
 }
 
@@ -121,13 +121,13 @@ void pulse_on_joined(struct pulse *p, bool resumed)
     report_resumption(p);
 }
 
-/* The former incarnation cannot be taken over: join anew when nothing runs. */
+/* The former incarnation cannot be taken over: join as a new one when nothing runs. */
 static void give_up_former_incarnation(struct pulse *p)
 {
     const struct node *n = cluster_node(pulse_state(p), p->self);
     uint64_t now = clock_boot_ms(), number = clock_slewed_ms();
 
-    /* If this daemon has run for half a lease, its own measurements show what was in the way.
+    /* If this daemon has run for half a lease, its own measurements show why the lease expired.
      * Otherwise the former daemon had died: the number of its last renewal is a boot time, and
      * shows since when it was silent. */
     if (n != NULL && n->why.cause == CAUSE_RECOVERED) {
@@ -145,7 +145,7 @@ static void give_up_former_incarnation(struct pulse *p)
 }
 
 /* Return whether services with a TerminateBudget ran here since this machine was booted, as far as
- * this copy of the state knows. */
+ * this replica knows. */
 static bool ran_with_terminate_budget(const struct pulse *p)
 {
     const struct node *n = cluster_node(pulse_state(p), p->self);
@@ -163,13 +163,13 @@ void pulse_on_crash(struct pulse *p)
         p->crashed_ms = clock_boot_ms();
     if (pulse_own_incarnation(p) == 0)
         return;
-    /* A daemon that is still resuming gives up in any case: its copy may lack the budgets. */
+    /* A daemon that is still resuming gives up in any case: its replica may lack the budgets. */
     pulse_enter(p, PULSE_DOWN, 0);
     p->config.lost(p->config.data);
 }
 
-/* Return whether something of this node's former life may be left, and log why. `n` is this
- * node. */
+/* Return whether something of this node's former incarnation may still run, and log why. `n` is
+ * this node. */
 static bool must_wait_to_join(struct pulse *p, const struct node *n, const struct life_facts *life)
 {
     if (node_may_run_elsewhere(pulse_state(p), n, life)) {
@@ -195,7 +195,7 @@ static bool must_wait_to_join(struct pulse *p, const struct node *n, const struc
     return true;
 }
 
-/* This copy of the state is up to date: take over the former incarnation, or begin a new one. */
+/* The replica is up to date: take over the former incarnation, or begin a new one. */
 static void join_when_caught_up(uint32_t code, void *data)
 {
     struct pulse *p = data;

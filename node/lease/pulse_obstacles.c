@@ -27,7 +27,7 @@ static bool has_reply_from_any_voter(const struct pulse *p)
     return false;
 }
 
-/* Note whether the monitor has been silent for a whole lease. By then its services have ended, and
+/* Note whether the monitor has been silent for a whole lease. By then its services were killed, and
  * it can neither report that nor start them again. So this node lets its lease run out, and other
  * nodes take its groups. */
 void pulse_check_monitor(struct pulse *p)
@@ -35,7 +35,7 @@ void pulse_check_monitor(struct pulse *p)
     uint64_t silent_ms = p->config.monitor_silent_ms(p->config.data);
     uint64_t most_ms = p->watched_ms + 2 * (uint64_t)p->period_ms;
 
-    /* If this process has stood still, the monitor's answer may only be unread. */
+    /* If this process was frozen, the monitor's answer may only be unread. */
     p->watched_ms = silent_ms < most_ms ? silent_ms : most_ms;
     bool hangs = p->watched_ms > pulse_lease_ms(p);
 
@@ -89,8 +89,8 @@ uint64_t pulse_paused_ms(struct pulse *p)
     return p->missed_ms - p->allowed_ms;
 }
 
-/* Note what was in the way of renewals since the last call. When the machine was paused, this
- * process was frozen, too, though clock_boot_ms() does not show it. */
+/* Attribute the time since the last call to whatever prevents renewals now. When the machine was
+ * paused, this process was frozen, too, though clock_boot_ms() does not show it. */
 void pulse_measure_obstacles(struct pulse *p)
 {
     pulse_note_vm_pause(p);

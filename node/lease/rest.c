@@ -15,7 +15,7 @@
 #include "node/lease/pulse_private.h"
 
 enum {
-    QUIET_MS = 1000, /* With the longest lease: for how long nothing must have happened. */
+    QUIET_MS = 1000, /* A rest begins after this idle time plus the longest lease. */
     NEAR_PULSES = 2, /* A rest ends this many pulses before a deadline. */
     JUMP_MS = 500,
     CHECK_MS = 200, /* Least time between two checks of the replica. */
@@ -23,7 +23,8 @@ enum {
 
 /* ------------------------------------------------------------------- as leader */
 
-/* Get the time until which a majority has followed and all nodes were well; 0: one is not. */
+/* Get the time until which a majority has followed and all nodes were healthy; 0: some node is
+ * not. */
 static uint64_t healthy_until_ms(struct pulse *p, uint64_t now)
 {
     uint64_t until_ms = consensus_progress_ms(p->consensus);
@@ -52,14 +53,14 @@ static bool has_work(const struct pulse *p)
            !replica_is_agreed(p->config.replica);
 }
 
-/* Return whether the present rest must end although all nodes are well. */
+/* Return whether the present rest must end although all nodes are healthy. */
 static bool must_wake_log(const struct pulse *p, uint64_t now)
 {
     const struct rest *r = &p->rest;
     uint64_t wall_ms = clock_wall_ms(), expected_ms = now + r->wall_offset_ms;
 
     return wall_ms > expected_ms + JUMP_MS || wall_ms + JUMP_MS < expected_ms ||
-           now - r->idle_ms > pulse_lease_ms(p) / 2 || /* This process has stood still. */
+           now - r->idle_ms > pulse_lease_ms(p) / 2 || /* This process was frozen. */
            now - r->active_ms > REST_MS_MAX ||
            r->configuration != consensus_configuration(p->consensus) ||
            !(p->tick_under_way || replica_rests(p->config.replica));

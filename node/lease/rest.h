@@ -1,4 +1,5 @@
-/* Lets the log rest: an idle cluster appends no pulses, and so writes nothing.
+/* Keeps the Raft log of an idle cluster from growing: the leader appends no pulses, so nothing is
+ * written. Such a period is called a *rest*.
  *
  * The leader announces a rest with a last pulse, when for a few seconds there has been no other
  * command, and every node that is up has renewed directly and followed the log. It wakes the log as
@@ -8,8 +9,8 @@
  * Invariant: a leader's first command after a rest is a pulse, since every proposal passes
  * idle_log_wake_for_proposal(). So other commands find the state's time, and its knowledge of who
  * is alive, as if pulses had never paused. That pulse also says how long the rest lasted, which
- * tells it from an outage and from a jump of the clock. No lease depends on any of this. Loop
- * thread. */
+ * distinguishes it from an outage and from a jump of the clock. No lease depends on any of this.
+ * Loop thread. */
 #ifndef HOLDFAST_NODE_LEASE_REST_H
 #define HOLDFAST_NODE_LEASE_REST_H
 
@@ -17,8 +18,8 @@
 
 struct pulse;
 
-/* Only a write proves that a disk writes. This also limits how vague the start of a power cut is.
- */
+/* The longest rest. Only a write proves that a disk still works, and the last entry also shows
+ * roughly when a power cut began. */
 enum { REST_MS_MAX = 15 * 60 * 1000 };
 
 /* Part of struct pulse. Times are boot times. */
@@ -28,7 +29,7 @@ struct rest {
     uint64_t led_term;   /* The term of the last pulse. */
     uint64_t pulsed_ms;  /* When it was proposed. */
     uint64_t active_ms;  /* The last time with a reason for pulses. */
-    uint64_t idle_ms;    /* The last time without one. */
+    uint64_t idle_ms;    /* The last time without such a reason. */
     uint64_t wall_offset_ms; /* The wall clock minus the boot time when the rest began, */
     uint64_t configuration;  /* and consensus_configuration(). */
     uint64_t commit_ms;      /* How long pulses have lately taken to commit. */

@@ -22,8 +22,8 @@ struct address_book;
 struct address_book *address_book_open(const struct config *config);
 void address_book_close(struct address_book *b);
 
-/* Take the addresses from `c`: those in networks that node `self` has, too. Returns whether they
- * have changed. */
+/* Update the addresses from the state `c`: those in networks that node `self` has, too. Returns
+ * whether they have changed. */
 bool address_book_update(struct address_book *b, const struct cluster *c, uint32_t self);
 /* Get the lowest id above `after` that has an address here; 0: none. */
 uint32_t address_book_next(const struct address_book *b, uint32_t after);

@@ -13,7 +13,7 @@ enum { UPDATE_MS = 1000, AFTER_COMMAND_MS = 100 };
 struct destination {
     uint32_t id;
     struct route *route;
-    uint32_t interfaces_up; /* A bit for each, as of the last look. */
+    uint32_t interfaces_up; /* A bit for each, as of the last update. */
     struct destination *next;
 };
 

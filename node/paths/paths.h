@@ -23,7 +23,7 @@ struct paths_config {
     uint32_t self;
     const char *(*address_of)(uint32_t id, void *data); /* The configured one; see peers.h. */
     void (*addresses_changed)(void *data);
-    void (*looked)(void *data); /* Once a second: verdicts may have changed. */
+    void (*looked)(void *data); /* Once a second: paths_verdict() may differ. */
     void *data;
 };
 
@@ -31,7 +31,7 @@ struct paths *paths_open(const struct paths_config *config);
 void paths_start(struct paths *p, struct consensus *consensus);
 void paths_close(struct paths *p);
 void paths_free(struct paths *p); /* Once the loop has run. */
-/* Call this when commands were applied. */
+/* Update the routes soon. Call this when commands were applied. */
 void paths_on_state_changed(struct paths *p);
 
 /* Get where to dial node `id` now; otherwise as peers_config.address_of. */

@@ -1,9 +1,9 @@
-/* Decides which interfaces of this node are Unreachable, from the verdicts about its paths.
+/* Decides which interfaces of this node are Unreachable, from the probes of its paths.
  *
- * A node over whose interface nobody answers takes the blame. The others do not count an interface
- * that has done so, or that has no link; they wait longer, so that its report comes first. A
- * finding counts once it has lasted for seconds. The end of an isolation counts at once, since the
- * node's groups are about to leave (groupmgr/rules/placement/dead_port.h). Pure. */
+ * If no other node answers over an interface, its node reports the interface as isolated. The other
+ * nodes ignore an interface that is isolated or has no link; they wait longer, so that this report
+ * comes first. A finding counts once it has lasted for seconds. The end of an isolation counts at
+ * once, since the node's groups are about to leave (groupmgr/rules/placement/dead_port.h). Pure. */
 #ifndef HOLDFAST_NODE_PATHS_REACH_H
 #define HOLDFAST_NODE_PATHS_REACH_H
 
@@ -12,7 +12,7 @@
 
 enum { REACH_HOLD_MS = 3000, REACH_PARTIAL_HOLD_MS = 7000 };
 
-/* All zero at first. */
+/* The findings about each interface of this node. All zero at first. */
 struct reach_findings {
     struct reach_finding {
         uint64_t interface;

@@ -48,7 +48,8 @@ static uint64_t smaller(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-/* The time for one round trip, before the next means is tried. */
+/* Get the time allowed for one round trip, before another kind of probe or another path is
+ * tried. */
 static uint64_t round_trip_ms(const struct route *r)
 {
     return smaller(r->config->timing->heartbeat_ms, STEP_MS_MAX);
@@ -176,7 +177,7 @@ static void switch_path(struct route *r, struct route_path *p, const char *from)
     r->config->moved(r->id, from, p->address, r->config->data);
 }
 
-/* Get the next path in turn that has answered after `since_ms`; NULL: none. */
+/* Get the next path, round robin, that has answered after `since_ms`; NULL: none. */
 static struct route_path *next_working_path(const struct route *r, uint64_t since_ms)
 {
     unsigned at = 0;
@@ -244,7 +245,7 @@ static void paths_free(struct route *r)
     }
 }
 
-/* Take the path to `address` out of the route, or make it. */
+/* Detach the path to `address` from the route for reuse, or create a new one. */
 static struct route_path *path_detach_or_new(struct route *r, const char *address)
 {
     struct route_path *p;

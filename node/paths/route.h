@@ -4,9 +4,9 @@
  * where a firewall passes only one of TCP and UDP. While datagrams are answered on a path, it is
  * probed only twice a minute.
  *
- * Invariant: the route leaves a path only for one that has answered a probe since the doubt about
- * the first began. So a dead node, a stalled loop or the loss of all networks closes no connection.
- * The route does not return while its path works. Loop thread. */
+ * Invariant: the route leaves a path only for one that has answered a probe since the first path
+ * stopped answering. So a dead node, a stalled loop or the loss of all networks closes no
+ * connection. The route does not return while its path works. Loop thread. */
 #ifndef HOLDFAST_NODE_PATHS_ROUTE_H
 #define HOLDFAST_NODE_PATHS_ROUTE_H
 

@@ -30,7 +30,8 @@ struct bootstrap_keys {
     unsigned count;
     uv_timer_t timer;
     unsigned retry_ms, rounds;
-    unsigned turn; /* Place in `others` from which the next non-voter to dial is looked for. */
+    /* Index in `others` at which the search for the next non-voter to dial begins. */
+    unsigned turn;
     char *fault; /* Last result of bootstrap_keys_accept(). */
     bool closing;
 };
@@ -111,7 +112,8 @@ uint32_t bootstrap_keys_accept(struct bootstrap_keys *f, uint32_t id, const stru
 
 /* ------------------------------------------------------------------- dialling */
 
-/* Finish this try. `refusal` is NULL if the initial member has not answered, or all went well. */
+/* Finish this connection attempt. `refusal` is NULL if the initial member has not answered, or all
+ * went well. */
 static void finish_attempt(struct initial_member *o, const char *refusal)
 {
     char *text = refusal != NULL ? xstrndup(refusal, strnlen(refusal, REFUSAL_BYTES_MAX)) : NULL;
@@ -159,8 +161,9 @@ static void on_introduced(uint32_t code, const char *message, const struct value
         finish_attempt(o, message);
     else
         finish_attempt(o, NULL);
-    /* Once this node knows other nodes, only these may send it away. Otherwise whoever has the
-     * secret and the address of an initial member that never came could stop all the others. */
+    /* Once this node knows other nodes, only these may make it stop as evicted. Otherwise whoever
+     * has the secret and the address of an initial member that never came could stop all the
+     * others. */
     if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && knows_no_other_key(o->bootstrap))
         c->expelled(message, c->data);
 }

@@ -2,7 +2,7 @@
  *
  * Each initial member dials the initial members whose keys it does not know. Both ends prove the
  * cluster secret (net/auth/proof.h). Then both note the other's key (keyring_add_founder()).
- * Initial members with certificates of an authority need none of this: the keyring takes its word.
+ * Initial members with certificates of an authority need none of this: the keyring trusts the CA.
  *
  *   identity.prove {secret}                                           -> {proof}
  *   peer.found     {secret, proof, cluster, founders, id, to}         -> nil

@@ -1,5 +1,6 @@
 /* The keys of datagrams are agreed over the connection, and kept only in memory. Both processes
- * draw a share, so no packet of an earlier process, epoch or agreement fits a new key.
+ * contribute a random key share, so no packet of an earlier process, epoch or agreement fits a new
+ * key.
  *
  * A key outlives its connection, since TCP may be broken while datagrams pass. So each packet is
  * checked as that connection would be checked now: an eviction, a replaced node key and the

@@ -14,7 +14,7 @@ struct listener {
     struct address address;
     struct udp *socket; /* NULL: it could not be opened. */
     bool has_failed;
-    bool is_further; /* It is for a further network, and is closed when that is given up. */
+    bool is_further; /* It is for a further network, and is closed when that network is removed. */
     struct listener *next;
 };
 

@@ -1,8 +1,8 @@
 /* Sends this node's messages by UDP, and rates each path by the answers.
  *
  * Each path has a socket of its own. Packets to a dead machine wait for ARP in the sender's buffer,
- * and in a shared socket they would leave no room for the packets to live machines. A flood on this
- * node's port does not reach these sockets either. */
+ * and in a shared socket they would leave no space for the packets to live machines. A flood on
+ * this node's port does not reach these sockets either. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -28,7 +28,7 @@ struct datagram_key {
     struct tls_peer tls; /* What the connection had proved. Its texts are static. */
 };
 
-/* Like events in a row. A zeroed struct has none. */
+/* Counts consecutive events of one kind, such as unanswered packets. A zeroed struct has none. */
 struct streak {
     unsigned count;
     uint64_t first_ms, last_ms;
@@ -57,7 +57,7 @@ struct contact {
     struct datagram_key key;
     uint64_t cookie;                        /* The other node's. */
     uint64_t number;                        /* Of the last message. */
-    struct path *paths[DATAGRAM_PATHS_MAX]; /* Owned; NULL: a free place. */
+    struct path *paths[DATAGRAM_PATHS_MAX]; /* Owned; NULL: a free entry. */
     struct address resolved;                /* The last IP address of a node that has only one. */
     uint64_t relist_ms;                     /* The node's addresses are read again then. */
     uint64_t answered_ms;                   /* Of the last answer on any path. */
@@ -81,7 +81,8 @@ struct datagrams {
     struct datagram_counts counts;
 };
 
-/* What is known of a path or a block is forgotten after so long without a message. */
+/* A path's state, and the finding that UDP is blocked, are forgotten after so long without a
+ * message. */
 enum { DATAGRAM_MEMORY_MS = 15000 };
 
 static inline uint64_t datagrams_now_ms(const struct datagrams *d)
@@ -119,8 +120,8 @@ void streak_add(struct streak *s, uint64_t now_ms);
 bool streak_is_long(const struct streak *s, uint64_t now_ms);
 
 /* datagram_listen.c */
-void listeners_open(struct datagrams *d);   /* Those that are not open. */
-void listeners_update(struct datagrams *d); /* Follow this node's further addresses. */
+void listeners_open(struct datagrams *d);   /* Opens those that are not open yet. */
+void listeners_update(struct datagrams *d); /* Match this node's further addresses. */
 void listeners_close(struct datagrams *d);
 
 #endif

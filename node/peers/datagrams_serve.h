@@ -1,4 +1,5 @@
-/* What the daemon's server does for datagrams.h, and what it shows of them. Loop thread.
+/* The server side of datagrams.h: UDP listeners, the fallback over TCP, and statistics. Loop
+ * thread.
  *
  *   peer.datagram      {kind, payload, blocked} -> {kind, payload}: a message and its answer;
  *                      `blocked` says that the caller's UDP packets get no answer
@@ -12,7 +13,7 @@
 /* Receive UDP at the addresses and the port of `server`. A port that is taken is logged, and is
  * tried again whenever a node asks for a key. */
 void datagrams_listen(struct datagrams *d, const struct rpc_server *server);
-/* The same for a numeric address that this machine does not have yet. */
+/* Like datagrams_listen(), for a numeric address that this machine does not have yet. */
 void datagrams_listen_early(struct datagrams *d, const struct address *address);
 
 void datagrams_serve_message(struct datagrams *d, struct rpc_request *r, uint32_t from,

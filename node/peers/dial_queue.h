@@ -1,4 +1,4 @@
-/* Makes the first connections that nothing waits for, one after another.
+/* Staggers the first connections to other nodes, unless something needs them at once.
  *
  * Each node keeps a connection to every other one, for reports. When 64 nodes start together, that
  * takes 4,032 handshakes. All at once, they would delay the few that elections and leases need,
@@ -13,10 +13,10 @@
 struct peers;
 struct rpc_conn;
 
-/* As peers_get(), but a node that this process has never dialled waits for its turn. peers_get()
- * still dials such a node at once. */
+/* As peers_get(), but a node that this process has never dialled is only queued. peers_get() still
+ * dials such a node at once. */
 struct rpc_conn *peers_get_in_turn(struct peers *p, uint32_t id);
-/* Return whether node `id` waits for its turn. */
+/* Return whether node `id` is still queued to be dialled. */
 bool peers_is_queued(struct peers *p, uint32_t id);
 
 #endif

@@ -43,7 +43,7 @@ void link_close(struct link *l)
         rpc_dial_cancel(l->dial);
     l->dial = NULL;
     if (l->conn != NULL)
-        rpc_close(l->conn); /* on_closed() frees the place. */
+        rpc_close(l->conn); /* on_closed() frees the slot. */
 }
 
 static void on_closed(struct rpc_conn *c, uint32_t code, void *data)
@@ -90,7 +90,8 @@ static void link_refuse(struct link *l, const char *fault)
     link_close(l);
 }
 
-/* COMPAT(level 2): a plain connection shows nothing: its other end may be an older program. */
+/* COMPAT(level 2): send the certificate's expiry only over TLS: the other end of a plain connection
+ * may be an older program. */
 static uint64_t expiry_to_send(const struct link *l)
 {
     const struct peers *ps = l->peer->peers;
@@ -120,7 +121,8 @@ static void peer_set_refusal(struct peer *p, const char *text)
     p->refusal = xstrdup(text);
 }
 
-/* Make the coming link the current one. `refusal` is why the node takes only marks, or NULL. */
+/* Make the new link the current one. `refusal` is why the other node accepts only the calls of
+ * rollback detection, or NULL. */
 static void link_make_current(struct link *l, const char *refusal)
 {
     struct peer *p = l->peer;
@@ -242,7 +244,7 @@ void link_send_hello(struct link *l)
 
 /* ------------------------------------------------------------------- dialling */
 
-/* Greet the node if the keyring takes it. Otherwise return why it does not. */
+/* Send peer.hello if the keyring accepts the node's key. Otherwise return why it does not. */
 static const char *check_key_and_send_hello(struct link *l, const struct value *vouchers)
 {
     const char *fault = keyring_refuse(l->peer->peers->config.keyring, l->peer->id,

@@ -11,14 +11,14 @@
 
 enum { LINKS_MAX = 3 }; /* The current one, the coming one, and a retired one. */
 
-/* One connection to a node. The place is free if it has neither `dial` nor `conn`. */
+/* One connection to a node. The slot is free if it has neither `dial` nor `conn`. */
 struct link {
     struct peer *peer;
     struct rpc_dial *dial;
     struct rpc_conn *conn;
     bool taken; /* The keyring has accepted the other end. */
     uint64_t
-        sent_expiry_ms; /* The end of this node's certificate, as the last hello reported it. */
+        sent_expiry_ms; /* The expiry of this node's certificate, as the last hello reported it. */
     struct {
         unsigned unanswered; /* Calls of peer.datagram. */
         bool unknown;        /* The other daemon does not know that call. */
@@ -48,10 +48,10 @@ struct peer {
 };
 
 struct dial_queue {
-    struct loop_timer timer; /* Begins the next turn. */
-    struct peer *dialling;   /* The node whose turn it is, or NULL, */
+    struct loop_timer timer; /* Dials the next queued node. */
+    struct peer *dialling;   /* The node that is being dialled, or NULL, */
     uint64_t began_ms;       /* and since when, on the loop's clock. */
-    uint64_t key_changes;    /* Of the keyring, at the last turn. */
+    uint64_t key_changes;    /* Of the keyring, at the last dial. */
 };
 
 struct peers {
@@ -67,13 +67,13 @@ struct peers {
 
 /* Get the entry of node `id`; it is made if there is none. */
 struct peer *peer_of(struct peers *ps, uint32_t id);
-/* Begin the coming link of `p`, unless its address is not known. */
+/* Start a new connection to `p`, unless its address is not known. */
 void peer_dial(struct peer *p);
 /* Close the links of `p` that the keyring refuses, and note whether the current one is outdated. */
 void peer_recheck_keys(struct peer *p);
 /* Dialling `p` has succeeded or failed. */
 void dial_queue_on_dialled(const struct peer *p);
 void link_send_hello(struct link *l);
-void link_close(struct link *l); /* A free place is fine. */
+void link_close(struct link *l); /* A free slot is fine. */
 
 #endif

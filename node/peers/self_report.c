@@ -41,8 +41,8 @@ struct self_report {
     char *own;        /* NULL: this node has never had anything to say. */
     bool old_monitor; /* This node's monitor is from before an upgrade. */
     char *troubles[TROUBLE_KINDS]; /* NULL: none. */
-    uint64_t version;              /* Changes with any of this node's remarks. */
-    uint64_t polled_ms;            /* The cluster's time at the last look for missed nodes. */
+    uint64_t version;              /* Changes with any part of this node's report. */
+    uint64_t polled_ms;            /* The cluster's time at the last poll for unreachable nodes. */
     uv_timer_t timer;
     struct peer_report peer_report[NODES_MAX + 1]; /* In no order. */
 };
@@ -137,7 +137,7 @@ static void find_unreachable_nodes(struct self_report *e)
     }
 }
 
-/* Send all other nodes what they have not been sent. */
+/* Send this node's report to each node that lacks its current version. */
 static void notify_all(struct self_report *e)
 {
     const struct cluster *c = replica_cluster(e->replica);

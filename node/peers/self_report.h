@@ -2,8 +2,9 @@
  * its services would run on if all its Holdfast processes were killed at once
  * (resources/guardian/pid_namespace.h). Second, whether its monitor is older than its daemon,
  * because an upgrade replaced only the daemon. Third, what keeps it from coming up or from working.
- * Fourth, which nodes it misses: they are up, but it has had no connection to them for their lease
- * and ten seconds. No decision depends on the remarks, so they are not part of the state.
+ * Fourth, which nodes it cannot reach (`misses`): they are up, but it has had no connection to them
+ * for their lease and ten seconds. No decision depends on the reports, so they are not part of the
+ * state.
  *
  *   peer.exposed  {incarnation, text, old_monitor,   notification to each other node;
  *                  trouble, misses: [name]}          "" in `text`: services do not run on,
@@ -45,8 +46,8 @@ enum trouble_kind {
     TROUBLE_KINDS
 };
 void self_report_set_trouble(struct self_report *e, enum trouble_kind kind, const char *text);
-/* Send all remarks to node `id` again, because there is a new connection to it. That node may have
- * restarted and forgotten them. */
+/* Send this node's report to node `id` again, because there is a new connection to it. That node
+ * may have restarted and lost it. */
 void self_report_on_connected(struct self_report *e, uint32_t id);
 /* Node `id` has sent peer.exposed. */
 void self_report_on_remarks(struct self_report *e, uint32_t id, const struct value *params);
@@ -54,15 +55,15 @@ void self_report_on_remarks(struct self_report *e, uint32_t id, const struct val
 void self_report_on_last_word(struct self_report *e, uint32_t id, const char *text);
 /* A daemon of node `id` runs: forget why the former one exited. */
 void self_report_on_hello(struct self_report *e, uint32_t id);
-/* Node `id` has made a new connection: forget whom it missed, and its trouble. It reports both
- * again, unless it was restarted and has nothing to say. */
+/* Node `id` has made a new connection: forget which nodes it could not reach, and its reported
+ * problem. It reports both again, unless it was restarted and has nothing to say. */
 void self_report_on_first_hello(struct self_report *e, uint32_t id);
-/* Get the remarks of `n` in its present incarnation; NULL or false: none. Borrowed until the next
- * loop iteration. */
+/* Get the parts of the report of `n` in its present incarnation; NULL or false: none. Borrowed
+ * until the next loop iteration. */
 const char *self_report_of(const struct self_report *e, const struct node *n);
 bool self_report_has_old_monitor(const struct self_report *e, const struct node *n);
 const char *self_report_trouble_of(const struct self_report *e, const struct node *n);
-/* Return whether `n` and `other` are up, and `n` says that it misses `other`. */
+/* Return whether `n` and `other` are up, and `n` reports that it cannot reach `other`. */
 bool self_report_misses(const struct self_report *e, const struct node *n,
                         const struct node *other);
 void self_report_close(struct self_report *e);

@@ -1,5 +1,5 @@
-/* A read barrier that lets the log rest: the leader asks the voters for their terms (Raft thesis,
- * section 6.4). In any doubt it appends an entry after all.
+/* A read barrier that appends nothing to an idle Raft log: the leader asks the voters for their
+ * terms (Raft thesis, section 6.4). In any doubt it appends an entry after all.
  *
  * Invariant: the barrier passes only if no later leader was elected before it began. Such a leader
  * would have raised the term of a majority, and a majority has named this term since. A voter that

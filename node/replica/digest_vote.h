@@ -1,19 +1,19 @@
-/* Finds the right replica: the one that more than half of all nodes have.
+/* Finds diverged replicas by a majority vote on their digests.
  *
- * After each pulse (node/lease/pulse.h) every node digests its copy, and sends the digest to the
+ * After each pulse (node/lease/pulse.h) every node hashes its replica, and sends the digest to the
  * leader. The leader collects the digests for one log position, and writes them into a later entry,
- * the *ballot*. So all nodes read the same ballot, and each checks its own copy by it
+ * the *ballot*. So all nodes read the same ballot, and each checks its own replica against it
  * (node/replica/replica.c).
  *
- * Invariant: a copy is condemned only by a digest that more than half of all nodes have, and that
- * more than half of raft's voters have. Nodes that are down count, too. The invariant holds because
- * nothing else gives DIGEST_VOTE_DECIDED. Therefore:
- * - there is at most one such digest at a position, so no two nodes condemn each other;
- * - the voters that condemn are a majority, so the cluster goes on without the condemned node;
+ * Invariant: a replica is declared corrupt only by a digest that more than half of all nodes have,
+ * and that more than half of raft's voters have. Nodes that are down count, too. The invariant
+ * holds because nothing else gives DIGEST_VOTE_DECIDED. Therefore:
+ * - there is at most one such digest at a position, so no two nodes declare each other corrupt;
+ * - the voters that agree are a majority, so the cluster goes on without the corrupt node;
  * - if only one node votes, as in most clusters of two nodes, that node does not check alone;
- * - one wrong bit condemns no good copy. A wrong bit in a node's state, even the leader's, changes
- *   only that node's vote. A wrong bit in a ballot changes only one vote. The leader decides
- *   nothing.
+ * - one wrong bit never makes a good replica count as corrupt. A wrong bit in a node's state, even
+ *   the leader's, changes only that node's vote. A wrong bit in a ballot changes only one vote. The
+ *   leader decides nothing.
  *
  * The connection shows which node a vote comes from, and raft's configuration shows which nodes
  * there are. Neither is read from the state, since the state may be wrong.
@@ -70,9 +70,9 @@ void ballot_write(const struct ballot *b, struct sink *s);
 bool ballot_read(const struct value *v, struct ballot *ret);
 
 enum digest_vote_verdict {
-    DIGEST_VOTE_OPEN,    /* No copy differs, but too few nodes have voted. */
+    DIGEST_VOTE_OPEN,    /* No replica differs, but too few nodes have voted. */
     DIGEST_VOTE_DECIDED, /* *ret_digest is the right one. */
-    DIGEST_VOTE_SPLIT,   /* Copies differ, and none has a majority. */
+    DIGEST_VOTE_SPLIT,   /* Replicas differ, and none has a majority. */
 };
 enum digest_vote_verdict ballot_evaluate(const struct ballot *b,
                                          const struct replica_holder *holders, unsigned count,

@@ -25,12 +25,13 @@ static const struct histogram_scale margin_scale = {
 static const struct histogram_scale share_scale = {
     {PERCENT(5), PERCENT(10), PERCENT(25), PERCENT(50), PERCENT(75), PERCENT(90)}};
 
-/* From the move of an address to a database that recovers. */
+/* Buckets for a group's downtime: from the move of a floating IP to a database's crash recovery. */
 static const struct histogram_scale away_scale = {{MS(100), MS(500), MS(1000), MS(2500), MS(5000),
                                                    MS(10000), MS(30000), MS(60000), MS(300000),
                                                    MS(1800000)}};
 
-/* The causes are few, so that each has a histogram from the start: a query sees only its rise. */
+/* The causes are few, so that each has a histogram from the start: a Prometheus query sees only
+ * increases. */
 enum away { AWAY_OTHER, AWAY_NODE, AWAY_FAILURE, AWAY_MOVE, AWAY_RESTART, AWAY_COUNT };
 static const char *const away_names[AWAY_COUNT] = {"other", "node", "failure", "move", "restart"};
 
@@ -331,7 +332,7 @@ static void write_code(uint32_t code, struct sink *s)
     sink_str(s, text);
 }
 
-/* Write every cause, also with 0: a query sees the first lapse only as a rise from 0. */
+/* Write every cause, also with 0: a query sees the first lease expiry only as a rise from 0. */
 static void write_lease_expiries(const struct metrics *m, struct sink *s)
 {
     sink_kv_map_begin(s, "lapses");

@@ -30,13 +30,13 @@ void metrics_on_renewal(struct metrics *m, uint64_t left_ms, uint32_t lease_ms);
 void metrics_on_lease_expiry(struct metrics *m, enum cause cause);
 /* `count` resources are suspended on this node now. */
 void metrics_on_suspended(struct metrics *m, unsigned count);
-/* Get the cause of the last lapse since a suspension began; CAUSE_NONE: there was none. */
+/* Get the cause of the last lease expiry since a suspension began; CAUSE_NONE: there was none. */
 enum cause metrics_suspension_cause(const struct metrics *m);
 /* `leader` leads in `term`; 0: no leader is known. */
 void metrics_on_leadership(struct metrics *m, uint32_t leader, uint64_t term);
 /* Count `request` when it is answered. `method` is static. */
 void metrics_on_request(struct metrics *m, const char *method, struct rpc_request *request);
-/* A group that had left by a story of `kind` runs again. */
+/* A group is online again after `away_ms`; it had gone offline in a story of `kind`. */
 void metrics_on_group_back_online(struct metrics *m, enum story_kind kind, uint64_t away_ms);
 /* A command was applied to `c`. Unless `live`, the log is only being read again. */
 void metrics_on_command(struct metrics *m, const struct cluster *c, bool live);

@@ -12,7 +12,7 @@ struct counting_sink {
     jmp_buf exceeded;
 };
 
-/* The jump leaves nothing behind: cluster_write() must also work in a forked child, and therefore
+/* The longjmp() leaks nothing: cluster_write() must also work in a forked child, and therefore
  * allocates nothing and takes no lock (base/os/fork_snapshot.h). */
 static void count_bytes(struct sink *s, size_t body_bytes)
 {
