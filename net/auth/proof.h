@@ -77,7 +77,7 @@ struct credential {
     struct proof_keys keys; /* Of PROOF_TOKEN and PROOF_SECRET. */
 };
 
-enum { PROOF_PAIRS = 2 };
+enum { PROOF_PAIRS = 2 }; /* That proof_sink_pairs() writes. */
 
 /* Write the parameters of the client's first call, identity.prove. */
 void proof_write_challenge(const struct credential *c, struct sink *s);

@@ -45,8 +45,7 @@ void metrics_on_restored(struct metrics *m, const struct cluster *c);
 
 /* Add the counters of the whole node to an open map. */
 void metrics_write_node(const struct metrics *m, struct sink *s);
-/* Write METRICS_GROUP_PAIRS pairs of a map: the counts of group `id`. */
-enum { METRICS_GROUP_PAIRS = 2 };
+/* Add the counters of group `id` to an open map. */
 void metrics_write_group(const struct metrics *m, uint64_t id, struct sink *s);
 /* Write a map from the names of the resources that were restarted to how often. */
 void metrics_write_restarts(const struct metrics *m, const struct cluster *c, struct sink *s);
