@@ -1,5 +1,4 @@
 #include <errno.h>
-#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -9,6 +8,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "net/resolve.h"
+#include "net/rpc/mtu.h"
 #include "net/rpc/rpc_private.h"
 #include "net/socket.h"
 
@@ -119,19 +119,6 @@ static uint16_t port_of(int fd)
     return ntohs(((struct sockaddr_in6 *)&name)->sin6_port);
 }
 
-/* A switch or tunnel with too small an MTU drops large packets silently. Heartbeats and probes then
- * pass, and the first long message hangs forever. So both ends of each accepted connection keep to
- * 1280 bytes, the smallest MTU of IPv6. */
-static void limit_segments(int fd, const struct addrinfo *ai)
-{
-    const int segment_bytes = 1280 - 40 - 20; /* Less the headers of IPv6 and TCP. */
-    struct address own = {0};
-
-    getnameinfo(ai->ai_addr, ai->ai_addrlen, own.host, sizeof own.host, NULL, 0, NI_NUMERICHOST);
-    if (!address_is_loopback(&own))
-        setsockopt(fd, IPPROTO_TCP, TCP_MAXSEG, &segment_bytes, sizeof segment_bytes);
-}
-
 /* Returns 0 or an errno. */
 static int listen_one(const struct addrinfo *ai, struct rpc_listening *l)
 {
@@ -141,7 +128,7 @@ static int listen_one(const struct addrinfo *ai, struct rpc_listening *l)
     if (fd < 0)
         return errno;
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
-    limit_segments(fd, ai);
+    mtu_limit_segments(fd, ai);
     port_set(ai->ai_addr, l->port);
     if (bind(fd, ai->ai_addr, ai->ai_addrlen) != 0 || listen(fd, BACKLOG) != 0) {
         rc = errno;
