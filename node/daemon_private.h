@@ -60,8 +60,8 @@ void daemon_on_log_progress(uint32_t id, uint64_t term, uint64_t index, void *da
 const char *daemon_own_generation(void *data);
 const char *daemon_refuse_generation(uint32_t id, const char *mark, void *data);
 uint64_t daemon_own_origin(void *data);
-/* End this node for good. daemon_on_evicted(): the node is no longer a member.
- * daemon_on_rolled_back(): its data folder has forgotten what it had acknowledged. `message` is the
+/* Stop this node permanently. daemon_on_evicted(): the node is no longer a member.
+ * daemon_on_rolled_back(): its data directory has lost what it had acknowledged. `message` is the
  * reason. */
 void daemon_on_evicted(const char *message, void *data);
 void daemon_on_rolled_back(const char *message, void *data);

@@ -52,8 +52,7 @@ static void on_timer(uv_timer_t *timer)
     flush_and_dial(timer->data);
 }
 
-/* Have flush_and_dial() called from the loop. It sets the timer again for whatever is left to do.
- */
+/* Call flush_and_dial() after `ms`. It sets the timer again if work is left. */
 static void schedule_flush(struct outbound *o, uint64_t ms)
 {
     uv_timer_start(&o->timer, on_timer, ms, 0);
