@@ -94,7 +94,7 @@ static bool runs_unmanaged(const struct plan *p, const struct value *r, const ch
 static bool is_down_since_release(const struct plan *p, const struct scheduled_group *g,
                                   const struct value *r)
 {
-    return cluster_management_mode(p->s->status) != NULL && resource_should_run(g, r) &&
+    return cluster_management_mode(p->s->status) != NULL && schedule_desires(g, r) &&
            field_equals(r, "state", "Offline") && value_text(g->view, "spare")[0] == '\0' &&
            !value_is_true(value_get(g->view, "operation"), "queued");
 }
@@ -395,7 +395,7 @@ static bool needs_start(const struct plan *p, const struct scheduled_group *g,
                         const struct value *r)
 {
     return should_run(p, g, r) && !awaits_adoption(p, g, r) &&
-           (!resource_should_run(g, r) || field_equals(r, "state", "Failed") ||
+           (!schedule_desires(g, r) || field_equals(r, "state", "Failed") ||
             (!is_set(g) && is_down_since_release(p, g, r)));
 }
 

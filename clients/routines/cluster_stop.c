@@ -23,7 +23,7 @@ static unsigned count_desired(const struct scheduled_group *g)
     unsigned count = 0;
 
     VALUE_EACH (resource, &g->resources)
-        count += resource_should_run(g, resource);
+        count += schedule_desires(g, resource);
     return count;
 }
 
@@ -33,9 +33,9 @@ static enum granularity granularity_for_member(const struct scheduled_group *m)
     if (is_desired_online(m->set->view) && !is_desired_online(m->view) && count_desired(m) == 0)
         return BY_RESOURCE;
     VALUE_EACH (copy, &m->resources)
-        if (resource_should_run(m, copy) !=
-            resource_should_run(m->set,
-                                tree_find_named(&m->set->resources, value_text(copy, "original"))))
+        if (schedule_desires(m, copy) !=
+            schedule_desires(m->set,
+                             tree_find_named(&m->set->resources, value_text(copy, "original"))))
             return BY_MEMBER;
     return WHOLE;
 }
@@ -66,7 +66,7 @@ static struct value resources_to_restart(struct arena *a, const struct scheduled
 
         VALUE_EACH (provider, value_get(r, "providers"))
             is_blocked |= tree_find_named(&desired, text_value(a, provider)) == NULL;
-        if (resource_should_run(g, r) && !(is_blocked && is_offline(r)))
+        if (schedule_desires(g, r) && !(is_blocked && is_offline(r)))
             tree_append(a, &desired, *r);
     }
     return desired;

@@ -86,7 +86,7 @@ bool schedule_read(struct schedule *s)
     return stop_record_read(&s->routine, &s->record);
 }
 
-bool resource_should_run(const struct scheduled_group *g, const struct value *resource)
+bool schedule_desires(const struct scheduled_group *g, const struct value *resource)
 {
     bool inherits = field_equals(resource, "persistent", "inherited");
 

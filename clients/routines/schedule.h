@@ -43,7 +43,7 @@ bool schedule_read(struct schedule *s);
 /* Find a group by name; NULL if there is none. */
 struct scheduled_group *schedule_find_group(const struct schedule *s, const char *name);
 /* Return whether the desired state of `resource`, its own or that of its group `g`, is Online. */
-bool resource_should_run(const struct scheduled_group *g, const struct value *resource);
+bool schedule_desires(const struct scheduled_group *g, const struct value *resource);
 /* Get the stop record's key for `object`, which is the view of `g` or one of its resources. */
 const char *schedule_record_key(const struct schedule *s, const struct scheduled_group *g,
                                 const struct value *object);
