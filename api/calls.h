@@ -25,7 +25,7 @@ enum right {
                      * needs full access. In a secured one it needs a key that is no user's, and
                      * the handler must check that key: keyring_refuse(), or an invitation. */
     RIGHT_KNOWN,    /* A node whose peer.hello was accepted. */
-    RIGHT_MEMBER,   /* A known node whose build and settings fit: node_fault(). */
+    RIGHT_MEMBER,   /* A known node whose build and settings fit: peer_incompatibility(). */
 };
 
 enum param_type {

@@ -331,7 +331,7 @@ static uint64_t generation_of(uint32_t id, void *data)
     const struct daemon *d = data;
     struct mark_record known;
 
-    return mark_store_get(d->mark_store, id, &known) ? known.mark.count : 0;
+    return mark_store_get(d->mark_store, id, &known) ? known.generation.count : 0;
 }
 
 static uint64_t monitor_silence_ms(void *data)

@@ -165,7 +165,7 @@ void daemon_on_log_progress(uint32_t id, uint64_t term, uint64_t index, void *da
 {
     const struct daemon *d = data;
 
-    rollback_on_reach(d->rollback, id, &(struct reach){term, index});
+    rollback_on_reach(d->rollback, id, &(struct log_position){term, index});
     if (index == 0)
         return;
     members_on_follow(d->members, id, index);

@@ -1,4 +1,4 @@
-/* The calls about the list of access: access.list, access.grant, access.deny, access.undeny,
+/* The calls about the access list: access.list, access.grant, access.deny, access.undeny,
  * access.remove and token.create.
  *
  *   peer.seen  -> [{name, address, ago_ms}…]: each name of an entry that fits one of that node's
@@ -95,30 +95,30 @@ uint32_t build_token_create(struct building *b)
 
 /* ------------------------------------------------------- whom this node has seen */
 
-/* The latest sighting of each entry, by the entry's place in the list. */
-struct latest {
+/* The latest sighting of each entry, by the entry's index in the list. */
+struct latest_sightings {
     const struct access_entry *first;
     const struct sighting *sighting, *of[ACCESS_ENTRIES_MAX];
 };
 
-static void note_entry(const struct access_entry *e, void *data)
+static void update_latest_sighting(const struct access_entry *e, void *data)
 {
-    struct latest *l = data;
+    struct latest_sightings *l = data;
     const struct sighting **place = &l->of[e - l->first];
 
     if (*place == NULL || (*place)->last_ms < l->sighting->last_ms)
         *place = l->sighting;
 }
 
-static void write_seen(const struct api *a, struct sink *s)
+static void write_recent_callers(const struct api *a, struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
-    struct latest l = {.first = cluster_next_access(c, NULL)};
+    struct latest_sightings l = {.first = cluster_next_access(c, NULL)};
     uint64_t now_ms = clock_boot_ms();
 
     for (unsigned i = 0; i < a->seen.count; i++) {
         l.sighting = a->seen.all[i];
-        cluster_each_entry_of(c, &l.sighting->who, note_entry, &l);
+        cluster_each_entry_of(c, &l.sighting->who, update_latest_sighting, &l);
     }
     sink_array_begin(s);
     for (const struct access_entry *e = l.first; e != NULL; e = cluster_next_access(c, e)) {
@@ -134,11 +134,11 @@ static void write_seen(const struct api *a, struct sink *s)
     sink_end(s);
 }
 
-void serve_seen(const struct request *r)
+void serve_recent_callers(const struct request *r)
 {
     struct message result;
 
-    write_seen(r->api, message_begin(&result));
+    write_recent_callers(r->api, message_begin(&result));
     message_reply(r->rpc, &result);
 }
 
@@ -149,9 +149,9 @@ struct last_seen {
     uint64_t ago_ms;
 };
 
-/* Enter what one node has answered into `ret`, by the entries' places in the list. */
-static void merge(const struct cluster *c, const struct ask_all_answer *answer,
-                  struct last_seen *ret)
+/* Merge one node's answer to peer.seen into `ret`, which is indexed like the access list. */
+static void merge_last_seen(const struct cluster *c, const struct ask_all_answer *answer,
+                            struct last_seen *ret)
 {
     VALUE_EACH (item, answer->result) {
         struct last_seen seen = {.node = answer->node};
@@ -169,7 +169,8 @@ static void merge(const struct cluster *c, const struct ask_all_answer *answer,
     }
 }
 
-static void write_entry(const struct access_entry *e, const struct last_seen *seen, struct sink *s)
+static void write_access_entry(const struct access_entry *e, const struct last_seen *seen,
+                               struct sink *s)
 {
     bool has_key = !key_id_is_none(&e->key);
     char kind[sizeof "subject"] = "key";
@@ -193,21 +194,21 @@ static void write_entry(const struct access_entry *e, const struct last_seen *se
     sink_kv_str(s, "node", seen->node);
 }
 
-static void write_list(const struct api *a, const struct ask_all_answer *answers, unsigned count,
-                       struct sink *s)
+static void write_access_list(const struct api *a, const struct ask_all_answer *answers,
+                              unsigned count, struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
     struct last_seen *seen = xcalloc(ACCESS_ENTRIES_MAX, sizeof *seen);
     const struct access_entry *first = cluster_next_access(c, NULL), *e;
 
     for (unsigned i = 0; i < count; i++)
-        merge(c, &answers[i], seen);
+        merge_last_seen(c, &answers[i], seen);
     sink_map_begin(s);
     sink_kv_bool(s, "secured", cluster_is_secured(c));
     sink_kv_uint(s, "index", cluster_access_index(c));
     sink_kv_array_begin(s, "entries");
     for (e = first; e != NULL; e = cluster_next_access(c, e))
-        write_entry(e, &seen[e - first], s);
+        write_access_entry(e, &seen[e - first], s);
     sink_end(s);
     ask_all_write_unanswered(answers, count, s);
     sink_end(s);
@@ -216,7 +217,7 @@ static void write_list(const struct api *a, const struct ask_all_answer *answers
 
 void serve_access_list(const struct request *r)
 {
-    static const struct ask_all_plan plan = {"peer.seen", write_seen, write_list};
+    static const struct ask_all_plan plan = {"peer.seen", write_recent_callers, write_access_list};
 
-    canvass(r, &plan);
+    ask_all_nodes(r, &plan);
 }

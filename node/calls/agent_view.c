@@ -118,8 +118,8 @@ static void write_cluster(const struct view *v, bool with_resources, struct sink
 
 /* ------------------------------------------------------------------ one set */
 
-static bool is_about(const struct cluster *c, uint32_t node, const struct attribute *a,
-                     const char *name)
+static bool attribute_belongs_to(const struct cluster *c, uint32_t node, const struct attribute *a,
+                                 const char *name)
 {
     size_t len = strlen(a->name), name_len = strlen(name);
 
@@ -134,7 +134,7 @@ static void write_attributes(const struct cluster *c, uint32_t node, const char 
 
     sink_kv_map_begin(s, "attributes");
     for (unsigned i = 0; (a = cluster_attribute_at(c, node, i)) != NULL; i++)
-        if (is_about(c, node, a, name))
+        if (attribute_belongs_to(c, node, a, name))
             sink_kv_str(s, a->name, a->value);
     sink_end(s);
 }
@@ -189,7 +189,7 @@ static void write_set(const struct cluster *c, const struct resource *original, 
 
 /* ----------------------------------------------------------------- the call */
 
-static void reply(const struct request *r, const struct view *v)
+static void reply_view(const struct request *r, const struct view *v)
 {
     bool with_resources = value_is_true(r->params, "resources");
     const char *name = NULL;
@@ -223,5 +223,5 @@ void serve_agent_view(const struct request *r)
     else if (!has_caught_up || v.executor == NULL || executor_incarnation(v.executor) == 0)
         rpc_reply_error(r->rpc, ERROR_CLUSTER_NODE_NOT_READY, NULL);
     else
-        reply(r, &v);
+        reply_view(r, &v);
 }

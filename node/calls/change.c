@@ -92,7 +92,7 @@ static void journal_refusal(const struct submitted *p, const char *why)
     const struct connection *c = conn != NULL ? rpc_conn_user(conn) : NULL;
 
     if (c != NULL)
-        caller_journal(p->api, &c->caller.author, AUDIT_LOG_REFUSAL, p->method->name, why);
+        audit_caller(p->api, &c->caller.author, AUDIT_LOG_REFUSAL, p->method->name, why);
 }
 
 static bool has_lost_lock(const struct submitted *p, const struct reply *reply)
@@ -228,7 +228,7 @@ static void change_answer(uint32_t code, const struct reply *reply, void *data)
         retry_after_refusal(p->retry);
         p->retry = NULL;
     } else if (code == ERROR_CLUSTER_NO_QUORUM &&
-               api_tell_refusal(p->api, refusal, sizeof refusal)) {
+               api_describe_refusal(p->api, refusal, sizeof refusal)) {
         rpc_reply_error(p->request, code, refusal);
     } else if (code != 0) {
         rpc_reply_error(p->request, code,
@@ -264,7 +264,7 @@ static void submit(struct building *b, const struct request *r, struct retry *t)
     unsigned timeout_ms = api_timeout(b->params);
 
     if (t != NULL && t->refusals > 0) {
-        b->cmd.client = retry_client(t, b->cmd.client);
+        b->cmd.client = retry_client_id(t, b->cmd.client);
         timeout_ms = retry_left_ms(t);
     }
     p->retry = t;
@@ -274,7 +274,7 @@ static void submit(struct building *b, const struct request *r, struct retry *t)
     if (b->cmd.kind == COMMAND_RESOURCE_LOCK)
         note_renewal(p, &b->cmd);
     p->warning = b->warning != NULL ? xstrdup(b->warning) : NULL;
-    if (disk_prediction_is_due(replica_cluster(b->api->config.replica), &b->cmd))
+    if (disk_prediction_is_needed(replica_cluster(b->api->config.replica), &b->cmd))
         p->disk = deferred_new(r);
     p->release = disk_deletion_new(r, &b->cmd);
     if (b->cmd.client == 0) {
@@ -317,10 +317,10 @@ static uint32_t check_safety(struct building *b)
 
 void serve_change(const struct request *r)
 {
-    change_try(r, NULL, NULL);
+    change_attempt(r, NULL, NULL);
 }
 
-void change_try(const struct request *r, const struct type_found *found, struct retry *t)
+void change_attempt(const struct request *r, const struct type_found *found, struct retry *t)
 {
     const struct cluster *c = replica_cluster(r->api->config.replica);
     struct building b = {.api = r->api, .params = r->params, .found = found};
@@ -330,7 +330,7 @@ void change_try(const struct request *r, const struct type_found *found, struct 
         b.cmd.name = own->name;
         b.cmd.lock.by_service = true;
     }
-    b.cmd.by = rights_author(r);
+    b.cmd.by = request_author(r);
     value_get_uint(r->params, "client", &b.cmd.client);
     value_get_uint(r->params, "seq", &b.cmd.seq);
     value_get_uint(r->params, "until_ms", &b.cmd.until_ms);

@@ -1,15 +1,15 @@
-/* resource.control: takes a program's control to the handler of a resource. A client may ask any
- * node.
+/* resource.control: delivers a program's control code to the handler of a resource. A client may
+ * ask any node.
  *
  *   resource.control  {name, code, data, client, seq, until_ms}  -> {node, data}
  *   peer.control      {id, code, data, limit_ms, client, seq, until_ms}
  *                                                                -> control_answer_write()
  *
- * The node that is asked first brings its replica up to date: the client may just have
- * moved the resource through another node. It then passes the control on to the owner. The owner
- * answers peer.control with a result also if the control has failed, so an error of that call
- * always comes from the way there. Whether the resource is online, only the owner's monitor
- * decides. Loop thread. */
+ * The node that is asked first brings its replica up to date: the client may just have moved the
+ * resource through another node. It then passes the control on to the owner. The owner answers
+ * peer.control with a result also if the control has failed, so an error of that call always means
+ * that the control was not delivered or not answered. Only the owner's monitor decides whether the
+ * resource is online. Loop thread. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -31,13 +31,13 @@ enum {
     CALL_MS = 4000,
     READ_MS = 2000,
     HANDLER_MS = 3000,
-    WAY_MS = 2 * MONITOR_CONTROL_GRACE_MS, /* For the answer's way back from the handler. */
-    CALLS_MAX = 64,                        /* Of resource.control, under way on this node. */
-    /* Renewals take the connection to the owner, too, and would wait behind the data. */
+    REPLY_MARGIN_MS = 2 * MONITOR_CONTROL_GRACE_MS, /* For the handler's answer to arrive here. */
+    CALLS_MAX = 64, /* Of resource.control, under way on this node. */
+    /* Lease renewals share the connection to the owner, and would wait behind the data. */
     BACKLOG_BYTES_MAX = 512 * 1024,
 };
 
-/* Read code and data. Returns 0, or a code with *ret_why. */
+/* Parse the parameters `code` and `data`. Returns 0, or a code with *ret_why. */
 static uint32_t read_control(const struct value *params, struct control *ret, const char **ret_why)
 {
     *ret = (struct control){0};
@@ -65,8 +65,8 @@ static struct control_caller caller_of(const struct value *params, control_done 
 
 /* ---------------------------------------------------------------- on the owner */
 
-static void run_here(const struct request *r, uint64_t id, uint64_t limit_ms, control_done done,
-                     void *data)
+static void run_control_here(const struct request *r, uint64_t id, uint64_t limit_ms,
+                             control_done done, void *data)
 {
     const struct control_caller caller = caller_of(r->params, done, data);
     struct control_answer refusal = {.refused = true};
@@ -92,8 +92,8 @@ static void answer_peer(const struct control_answer *answer, void *data)
 
 void serve_peer_control(const struct request *r)
 {
-    run_here(r, value_number(r->params, "id"), value_number(r->params, "limit_ms"), answer_peer,
-             r->rpc);
+    run_control_here(r, value_number(r->params, "id"), value_number(r->params, "limit_ms"),
+                     answer_peer, r->rpc);
 }
 
 /* ------------------------------------------------- on the node that is asked */
@@ -125,17 +125,19 @@ static void answer_client(const struct control_answer *answer, void *data)
     free(c);
 }
 
-static void fail(struct call *c, uint32_t code, const char *text)
+static void fail_call(struct call *c, uint32_t code, const char *text)
 {
     answer_client(&(struct control_answer){.code = code, .text = text}, c);
 }
 
 static void fail_for_owner(struct call *c, uint32_t code, const char *what)
 {
-    fail(c, code, arena_printf(&c->held->arena, "the resource's owner, %s, %s", c->node, what));
+    fail_call(c, code,
+              arena_printf(&c->held->arena, "the resource's owner, %s, %s", c->node, what));
 }
 
-static void on_told(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_owner_answer(uint32_t code, const char *message, const struct value *result,
+                            void *data)
 {
     struct control_answer answer;
 
@@ -146,14 +148,15 @@ static void on_told(uint32_t code, const char *message, const struct value *resu
         fail_for_owner(data, ERROR_RESOURCE_CALL_TIMED_OUT,
                        "does not answer: the control may have run");
     else if (code != 0)
-        fail(data, code, message);
+        fail_call(data, code, message);
     else if (control_answer_read(result, &answer) != 0)
         fail_for_owner(data, ERROR_INVALID_DATA, "has sent an answer that cannot be read");
     else
         answer_client(&answer, data);
 }
 
-static void ask_there(struct call *c, const struct node *owner, uint64_t id, unsigned limit_ms)
+static void forward_to_owner(struct call *c, const struct node *owner, uint64_t id,
+                             unsigned limit_ms)
 {
     const struct request *r = &c->held->request;
     struct rpc_conn *conn = peers_get(r->api->config.peers, owner->id);
@@ -176,15 +179,16 @@ static void ask_there(struct call *c, const struct node *owner, uint64_t id, uns
     sink_kv_uint(s, "client", value_number(r->params, "client"));
     sink_kv_uint(s, "seq", value_number(r->params, "seq"));
     sink_kv_uint(s, "until_ms", value_number(r->params, "until_ms"));
-    message_call(conn, "peer.control", &params, limit_ms + WAY_MS, on_told, c);
+    message_call(conn, "peer.control", &params, limit_ms + REPLY_MARGIN_MS, on_owner_answer, c);
 }
 
-static void pass_on(struct call *c)
+static void route_to_owner(struct call *c)
 {
     const struct request *r = &c->held->request;
     struct cluster *cluster = replica_cluster(r->api->config.replica);
     uint64_t used_ms = clock_boot_ms() - c->began_ms;
-    unsigned limit_ms = CALL_MS - WAY_MS - (used_ms < READ_MS ? (unsigned)used_ms : READ_MS);
+    unsigned limit_ms =
+        CALL_MS - REPLY_MARGIN_MS - (used_ms < READ_MS ? (unsigned)used_ms : READ_MS);
     const struct resource *resource;
     const struct node *owner;
     const char *name = "";
@@ -192,38 +196,38 @@ static void pass_on(struct call *c)
     value_get_str(r->params, "name", NAME_BYTES_MAX, &name);
     resource = cluster_resource_by_name(cluster, name);
     if (resource == NULL) {
-        fail(c, ERROR_RESOURCE_NOT_FOUND, name);
+        fail_call(c, ERROR_RESOURCE_NOT_FOUND, name);
         return;
     }
     owner = cluster_node(cluster, resource->group->owner);
     if (owner == NULL) {
-        fail(c, ERROR_RESOURCE_NOT_ONLINE, "the resource has copies: name one, as NAME@NODE");
+        fail_call(c, ERROR_RESOURCE_NOT_ONLINE, "the resource has copies: name one, as NAME@NODE");
         return;
     }
     snprintf(c->node, sizeof c->node, "%s", owner->name);
     if (owner->state == NODE_DOWN)
         fail_for_owner(c, ERROR_HOST_NODE_NOT_AVAILABLE, "is down");
     else if (owner->id == r->api->config.self)
-        run_here(r, resource->id, limit_ms, answer_client, c);
+        run_control_here(r, resource->id, limit_ms, answer_client, c);
     else
-        ask_there(c, owner, resource->id, limit_ms);
+        forward_to_owner(c, owner, resource->id, limit_ms);
 }
 
-static void on_read(uint32_t code, void *data)
+static void on_caught_up(uint32_t code, void *data)
 {
     struct call *c = data;
     const struct api *a = c->held->request.api;
     char message[READ_FAILURE_BYTES];
 
     if (a->closing)
-        fail(c, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
+        fail_call(c, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
     else if (code != 0)
-        fail(c, api_read_failure(a, code, message, sizeof message), message);
+        fail_call(c, api_read_failure(a, code, message, sizeof message), message);
     else
-        pass_on(c);
+        route_to_owner(c);
 }
 
-void serve_control(const struct request *r)
+void serve_resource_control(const struct request *r)
 {
     struct api *a = r->api;
     struct control_caller caller;
@@ -245,8 +249,8 @@ void serve_control(const struct request *r)
     *c = (struct call){.held = deferred_new(r), .began_ms = clock_boot_ms()};
     read_control(c->held->request.params, &c->control, &why);
     snprintf(c->node, sizeof c->node, "%s", a->config.file->node);
-    /* This node may have run the first copy, and the group may have left since. */
+    /* If the call is a retry, this node may have run the original before the group moved away. */
     caller = caller_of(r->params, answer_client, c);
     if (!executor_repeat_control(a->config.executor, &caller))
-        relay_read(a->config.relay, READ_MS, on_read, c);
+        relay_read(a->config.relay, READ_MS, on_caught_up, c);
 }

@@ -1,4 +1,4 @@
-/* cluster.digest: a digest of this node's own replica, for comparing copies.
+/* cluster.digest: a digest of this node's own replica, for comparing replicas.
  *
  * Digesting all bytes takes a second at 200 MB of state. A forked copy of this process does it
  * while a thread waits. The digest describes the moment of the fork.
@@ -59,19 +59,19 @@ static void digest_wait(uv_work_t *work)
 }
 
 static void digest_prepare(uv_work_t *work);
-static void digest_begin(uv_work_t *work, int status);
+static void digest_fork(uv_work_t *work, int status);
 
-static void digest_start(struct api *a)
+static void digest_start_next(struct api *a)
 {
     struct digest_query *q = a->digest_next;
 
     a->digest_next = NULL;
     a->digesting = q != NULL;
-    if (q != NULL && uv_queue_work(a->config.loop, &q->work, digest_prepare, digest_begin) != 0)
+    if (q != NULL && uv_queue_work(a->config.loop, &q->work, digest_prepare, digest_fork) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
-static void digest_end(struct digest_query *q)
+static void digest_finish(struct digest_query *q)
 {
     struct api *a = q->api;
 
@@ -80,14 +80,14 @@ static void digest_end(struct digest_query *q)
         deferred_free(h);
     }
     free(q);
-    digest_start(a);
+    digest_start_next(a);
 }
 
 static void digest_refuse(struct digest_query *q, uint32_t code, const char *why)
 {
     for (const struct deferred *h = q->calls; h != NULL; h = h->next)
         rpc_reply_error(h->request.rpc, code, why);
-    digest_end(q);
+    digest_finish(q);
 }
 
 static void digest_reply(struct digest_query *q)
@@ -107,10 +107,10 @@ static void digest_reply(struct digest_query *q)
     for (const struct deferred *h = q->calls; h != NULL; h = h->next)
         rpc_reply(h->request.rpc, message_bytes(&result));
     message_release(&result);
-    digest_end(q);
+    digest_finish(q);
 }
 
-static void digest_done(uv_work_t *work, int status)
+static void on_digest_done(uv_work_t *work, int status)
 {
     struct digest_query *q = work->data;
 
@@ -122,7 +122,7 @@ static void digest_done(uv_work_t *work, int status)
 }
 
 /* Digest the state in this process, since there is no memory to fork another process. */
-static void digest_make(struct digest_query *q, struct replica *replica)
+static void digest_without_fork(struct digest_query *q, struct replica *replica)
 {
     struct bytes out = BYTES_INIT;
 
@@ -133,9 +133,9 @@ static void digest_make(struct digest_query *q, struct replica *replica)
     digest_reply(q);
 }
 
-/* Refuse the callers that may not have a digest of the state as it is now. A reader knows all that
- * is digested but the secrets, and could try guesses of these at home. */
-static void digest_judge(struct digest_query *q, const struct cluster *c)
+/* Refuse the callers that may not get a digest of the current state. A reader knows everything in
+ * it but the secrets, and could guess those offline. */
+static void refuse_unauthorized_callers(struct digest_query *q, const struct cluster *c)
 {
     bool has_secrets = secrets_are_in(c);
     struct deferred *h = q->calls;
@@ -149,7 +149,7 @@ static void digest_judge(struct digest_query *q, const struct cluster *c)
             api_refuse(
                 r, ERROR_ACCESS_DENIED,
                 "full access is required: the cluster state's checksum could reveal secrets");
-        } else if (!rights_refuse_now(q->api, r->rpc, r->method)) {
+        } else if (!refuse_if_not_permitted(q->api, r->rpc, r->method)) {
             LL_PREPEND(q->calls, h);
             continue;
         }
@@ -164,7 +164,7 @@ static void digest_prepare(uv_work_t *work)
     q->forked = fork_snapshot_prepare(STATE_BYTES_MAX);
 }
 
-static void digest_begin(uv_work_t *work, int status)
+static void digest_fork(uv_work_t *work, int status)
 {
     struct digest_query *q = work->data;
     const struct api *a = q->api;
@@ -176,10 +176,10 @@ static void digest_begin(uv_work_t *work, int status)
         digest_refuse(q, ERROR_NOT_READY, "this node is stopping");
         return;
     }
-    digest_judge(q, c);
+    refuse_unauthorized_callers(q, c);
     if (q->calls == NULL) {
         fork_snapshot_free(q->forked);
-        digest_end(q);
+        digest_finish(q);
         return;
     }
     struct view v = api_view(a, c);
@@ -191,8 +191,8 @@ static void digest_begin(uv_work_t *work, int status)
     q->digest = cluster_digest(c);
     q->objects = cluster_objects_digest(c);
     if (!fork_snapshot_begin(q->forked, write_digest, replica))
-        digest_make(q, replica);
-    else if (uv_queue_work(a->config.loop, work, digest_wait, digest_done) != 0)
+        digest_without_fork(q, replica);
+    else if (uv_queue_work(a->config.loop, work, digest_wait, on_digest_done) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
@@ -209,5 +209,5 @@ void serve_digest(const struct request *r)
     }
     LL_PREPEND(q->calls, h);
     if (!a->digesting)
-        digest_start(a);
+        digest_start_next(a);
 }

@@ -35,13 +35,13 @@ static const char *copy_text(struct enrollee *g, const struct value *params, con
 
 /* ------------------------------------------------------------------- lifecycle */
 
-static void enroll_end(struct enrollee *g, enum audit_log_kind kind, const char *outcome)
+static void enroll_finish(struct enrollee *g, enum audit_log_kind kind, const char *outcome)
 {
     struct key_id_text key = key_id_brief(&g->tls.key);
     const char *who = key_id_is_none(&g->tls.key) ? "anonymous" : key.text;
 
-    audit_log_note(g->api->journal,
-                   &(struct audit_log_entry){kind, who, g->address, g->method, outcome});
+    audit_log_add(g->api->audit_log,
+                  &(struct audit_log_entry){kind, who, g->address, g->method, outcome});
     arena_release(&g->arena);
     free(g);
 }
@@ -51,7 +51,7 @@ void enroll_refuse(struct enrollee *g, uint32_t code, const char *message)
     bool has_message = message != NULL && message[0] != '\0';
 
     rpc_reply_error(g->rpc, code, has_message ? message : NULL);
-    enroll_end(g, AUDIT_LOG_REFUSAL, has_message ? message : error_text(code));
+    enroll_finish(g, AUDIT_LOG_REFUSAL, has_message ? message : error_text(code));
 }
 
 void enroll_answer(struct enrollee *g, struct message *result, const char *outcome)
@@ -60,7 +60,7 @@ void enroll_answer(struct enrollee *g, struct message *result, const char *outco
         message_reply(g->rpc, result);
     else
         rpc_reply(g->rpc, NULL);
-    enroll_end(g, AUDIT_LOG_TOKEN, outcome);
+    enroll_finish(g, AUDIT_LOG_TOKEN, outcome);
 }
 
 struct enrollee *enroll_new(const struct request *r)
@@ -120,8 +120,8 @@ static const char UNKNOWN[] =
 static const char WRONG_PROOF[] =
     "the proof of the token or secret is wrong, or is for another connection";
 
-/* Get why this node does not share the secret or the authority that the guest names, or NULL. */
-static const char *founder_fault(struct enrollee *g)
+/* Get why this node does not share the secret or the CA that the enrollee names, or NULL. */
+static const char *credential_mismatch(struct enrollee *g)
 {
     const struct credential *own = g->api->config.credential;
     const char *node = g->api->config.file->node;
@@ -153,14 +153,14 @@ static bool has_listed_key(const struct enrollee *g)
     return cluster_access_if_secured(cluster_of(g), &who) != ACCESS_NONE;
 }
 
-/* Get why the invitation lets this guest in no more, or NULL. */
-static const char *spent_fault(struct enrollee *g, const struct invitation *i)
+/* Get why the invitation is used up or expired for this enrollee, or NULL. */
+static const char *used_or_expired_reason(struct enrollee *g, const struct invitation *i)
 {
     const struct node *n = cluster_node_by_name(cluster_of(g), i->name);
     const char *noun = i->role == INVITE_NODE ? "node" : "user";
     bool is_used = !key_id_is_none(&i->used_by);
     /* `node join` may be repeated on the machine that has joined. It proposes nothing, and shows a
-     * key of its own. A guest that was removed since gets no command into the log. */
+     * key of its own. An enrollee that was removed since gets no command into the log. */
     bool is_repeated =
         g->cmd.kind != 0
             ? key_id_equal(&i->used_by, &g->tls.key) && has_listed_key(g)
@@ -168,7 +168,7 @@ static const char *spent_fault(struct enrollee *g, const struct invitation *i)
 
     if (is_used ? is_repeated : relay_now_ms(g->api->config.relay) <= i->until_ms)
         return NULL;
-    if (is_used) /* A new token for the same name would replace the guest that has come. */
+    if (is_used) /* A new token for the same name would replace the first enrollee. */
         return arena_printf(&g->arena,
                             "the invitation of %s was used already. Another machine needs a name "
                             "of its own: `holdfast %s invite NAME`",
@@ -179,7 +179,7 @@ static const char *spent_fault(struct enrollee *g, const struct invitation *i)
         shell_operand_with(i->name, i->role == INVITE_ADMINISTRATOR ? "--full" : NULL, NULL).text);
 }
 
-static const char *token_fault(struct enrollee *g)
+static const char *token_refusal_reason(struct enrollee *g)
 {
     const struct invitation *i = enroll_invitation(g);
     struct arena *a = &g->arena;
@@ -201,16 +201,16 @@ static const char *token_fault(struct enrollee *g)
             g->name);
     if (g->name == NULL)
         g->name = arena_printf(a, "%s", i->name);
-    return spent_fault(g, i);
+    return used_or_expired_reason(g, i);
 }
 
-/* Get why the cluster secret or the authority does not add this node, or NULL. */
-static const char *adding_fault(struct enrollee *g)
+/* Get why the cluster secret or the CA does not admit this node, or NULL. */
+static const char *join_refusal_reason(struct enrollee *g)
 {
     const char *name = g->name != NULL ? g->name : "NAME";
     bool by_secret = g->claim.kind == PROOF_SECRET;
 
-    /* An authority vouches for users and evicted nodes, too, so JoinSecret does not apply to it.
+    /* A CA signs certificates of users and evicted nodes, too, so JoinSecret does not apply to it.
      * The keyring of an initial member is secured before the state is. */
     if (keyring_is_secured(g->api->config.keyring) &&
         (!by_secret || cluster_settings(cluster_of(g))->join_secret != JOIN_SECRET_ALWAYS))
@@ -229,10 +229,10 @@ static const char *adding_fault(struct enrollee *g)
 
 /* -------------------------------------------------------------------- admitting */
 
-bool enroll_check_founder(struct enrollee *g)
+bool enroll_check_credential(struct enrollee *g)
 {
     bool is_founder = g->claim.kind == PROOF_SECRET || g->claim.kind == PROOF_AUTHORITY;
-    const char *fault = is_founder ? founder_fault(g) : NO_CLAIM;
+    const char *fault = is_founder ? credential_mismatch(g) : NO_CLAIM;
 
     if (fault == NULL && g->claim.kind == PROOF_SECRET &&
         !proof_is_of_client(g->api->config.credential->keys.guest_digest, &g->tls, g->claim.proof,
@@ -243,20 +243,20 @@ bool enroll_check_founder(struct enrollee *g)
     return fault == NULL;
 }
 
-/* Refuse the guest if the state could not be read, or does not admit it. Returns true then. */
+/* Refuse the enrollee if the state could not be read, or does not admit it. Returns true then. */
 static bool refuse_by_state(struct enrollee *g, uint32_t code)
 {
     const char *fault = NULL;
 
     if (code == 0)
-        fault = g->claim.kind == PROOF_TOKEN ? token_fault(g) : adding_fault(g);
+        fault = g->claim.kind == PROOF_TOKEN ? token_refusal_reason(g) : join_refusal_reason(g);
     if (code == 0 && fault == NULL)
         return false;
     enroll_refuse(g, code != 0 ? code : ERROR_ACCESS_DENIED, fault);
     return true;
 }
 
-static void on_admit_read(uint32_t code, void *data)
+static void on_admit_barrier(uint32_t code, void *data)
 {
     struct enrollee *g = data;
 
@@ -264,13 +264,13 @@ static void on_admit_read(uint32_t code, void *data)
         g->then(g);
 }
 
-/* A barrier is an entry of the log, so only a guest with a good claim gets one. */
-static void on_admit_glanced(uint32_t code, void *data)
+/* A read barrier costs a Raft log entry, so only an enrollee with a valid claim gets one. */
+static void on_admit_precheck(uint32_t code, void *data)
 {
     struct enrollee *g = data;
 
     if (!refuse_by_state(g, code))
-        relay_read(g->api->config.relay, READ_MS, on_admit_read, g);
+        relay_read(g->api->config.relay, READ_MS, on_admit_barrier, g);
 }
 
 void enroll_admit(struct enrollee *g, enum invitation_role role, void (*then)(struct enrollee *g))
@@ -279,13 +279,13 @@ void enroll_admit(struct enrollee *g, enum invitation_role role, void (*then)(st
     g->then = then;
     if (g->claim.kind != PROOF_TOKEN && role != INVITE_NODE)
         enroll_refuse(g, ERROR_ACCESS_DENIED, NO_CLAIM);
-    else if (g->claim.kind == PROOF_TOKEN || enroll_check_founder(g))
-        relay_glance(g->api->config.relay, READ_MS, on_admit_glanced, g);
+    else if (g->claim.kind == PROOF_TOKEN || enroll_check_credential(g))
+        relay_glance(g->api->config.relay, READ_MS, on_admit_precheck, g);
 }
 
 /* --------------------------------------------------------------- identity.prove */
 
-static void prove(struct enrollee *g, const uint8_t member_key[PROOF_KEY_BYTES])
+static void reply_member_proof(struct enrollee *g, const uint8_t member_key[PROOF_KEY_BYTES])
 {
     uint8_t proof[PROOF_MEMBER_BYTES];
     struct message result;
@@ -298,20 +298,20 @@ static void prove(struct enrollee *g, const uint8_t member_key[PROOF_KEY_BYTES])
                   "this node has authenticated itself to a client that wants to join or log in");
 }
 
-static void on_prove_read(uint32_t code, void *data)
+static void on_caught_up_for_proof(uint32_t code, void *data)
 {
     struct enrollee *g = data;
     const struct invitation *i = code == 0 ? enroll_invitation(g) : NULL;
 
     if (i != NULL)
-        prove(g, i->secrets.member_key);
+        reply_member_proof(g, i->secrets.member_key);
     else if (code == 0)
         enroll_refuse(g, ERROR_ACCESS_DENIED, UNKNOWN);
     else
         enroll_refuse(g, code, NULL);
 }
 
-void serve_prove(const struct request *r)
+void serve_identity_prove(const struct request *r)
 {
     struct enrollee *g = enroll_new(r);
 
@@ -319,12 +319,12 @@ void serve_prove(const struct request *r)
         return;
     if (g->claim.kind == PROOF_TOKEN) {
         /* The invitation may be newer than this replica. */
-        relay_glance(r->api->config.relay, READ_MS, on_prove_read, g);
+        relay_glance(r->api->config.relay, READ_MS, on_caught_up_for_proof, g);
         return;
     }
-    const char *fault = g->claim.kind != PROOF_NONE ? founder_fault(g) : NO_CLAIM;
+    const char *fault = g->claim.kind != PROOF_NONE ? credential_mismatch(g) : NO_CLAIM;
     if (fault != NULL)
         enroll_refuse(g, ERROR_ACCESS_DENIED, fault);
     else
-        prove(g, r->api->config.credential->keys.member_key);
+        reply_member_proof(g, r->api->config.credential->keys.member_key);
 }

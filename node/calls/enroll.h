@@ -1,9 +1,9 @@
-/* Enrollment calls. A "guest" is a caller with an unregistered key that authenticates with a token
- * or the cluster secret (net/auth/proof.h). Each call carries its proof, so a connection has no
- * state.
+/* Enrollment calls. An "enrollee" is a caller with an unregistered key that authenticates with a
+ * token or the cluster secret (net/auth/proof.h). Each call carries its proof, so a connection has
+ * no state.
  *
- * Invariant: each guest ends in exactly one enroll_refuse() or enroll_answer(), and that writes it
- * to the audit log. */
+ * Invariant: each enrollee is finished by exactly one enroll_refuse() or enroll_answer(), and that
+ * writes it to the audit log. */
 #ifndef HOLDFAST_NODE_CALLS_ENROLL_H
 #define HOLDFAST_NODE_CALLS_ENROLL_H
 
@@ -21,9 +21,9 @@ struct enrollee {
     const char *address;
     struct tls_peer tls;       /* Zeroed for a plain connection. */
     struct proof_claim claim;  /* PROOF_NONE: a node that joins an open cluster. */
-    const char *name;          /* The name that the guest wants, or that it was invited under. */
+    const char *name;          /* The name that the enrollee wants, or that it was invited under. */
     const char *disk;          /* The data directory of a node; NULL: not reported. */
-    const char *unfit;         /* Why a node finds that its [tls] does not fit; NULL: unknown. */
+    const char *unfit;         /* The joining node's complaint about its [tls]; NULL: none. */
     struct command cmd;        /* The command to propose; kind 0: none. */
     enum invitation_role role; /* These two are the arguments of enroll_admit(). */
     void (*then)(struct enrollee *g);
@@ -31,16 +31,16 @@ struct enrollee {
 
 /* Begin to serve `r`. Returns NULL after a refusal: the claim is malformed, or is not on TLS. */
 struct enrollee *enroll_new(const struct request *r);
-/* Check the proof of the cluster secret, or the authority's word. Returns false after a
+/* Check the proof of the cluster secret, or the CA's signature. Returns false after a
  * refusal. */
-bool enroll_check_founder(struct enrollee *g);
-/* Refuse the client, or call `then`: the client has proved a claim that lets it in now, as far as a
- * replica that is as new as the call shows. `role` is what the invitation must be for:
- * INVITE_NODE, or INVITE_READER for any user. */
+bool enroll_check_credential(struct enrollee *g);
+/* Refuse the client, or call `then`: the client has proved a claim that is valid in an up-to-date
+ * replica. `role` is what the invitation must be for: INVITE_NODE, or INVITE_READER for any
+ * user. */
 void enroll_admit(struct enrollee *g, enum invitation_role role, void (*then)(struct enrollee *g));
-/* Get the invitation that the guest names; NULL: there is none. */
+/* Get the invitation that the enrollee names; NULL: there is none. */
 const struct invitation *enroll_invitation(const struct enrollee *g);
-/* Get the author of the guest's commands. It borrows from `g`. */
+/* Get the author of the enrollee's commands. It borrows from `g`. */
 struct author enroll_author(const struct enrollee *g);
 
 /* Answer, and free `g`. `message` NULL: the text of the code. `result` is released, and

@@ -11,23 +11,23 @@
 #include "node/replica/replica.h"
 #include "node/server/server.h"
 
-/* After `cluster secure --off` no key is refused, so none is noted. The initial member opens when
- * it has the state, and then announces its key. */
-static bool is_open_on_purpose(const struct api *a)
+/* After `cluster secure --off` no key is refused, so none is recorded. The calling member turns its
+ * security off when it has the state, and then announces its key. */
+static bool security_was_turned_off(const struct api *a)
 {
     return !keyring_is_secured(a->config.keyring) &&
            cluster_was_opened(replica_cluster(a->config.replica));
 }
 
 /* peer.found: an initial member reports its key; see node/peers/bootstrap_keys.h. */
-void serve_found(const struct request *r)
+void serve_bootstrap_key(const struct request *r)
 {
     struct api *a = r->api;
     struct enrollee *g = enroll_new(r);
     uint32_t id = 0, to = 0, code = ERROR_ACCESS_DENIED;
     const char *cluster = "";
 
-    if (g == NULL || !enroll_check_founder(g))
+    if (g == NULL || !enroll_check_credential(g))
         return;
     value_get_str(r->params, "cluster", ENROLL_TEXT_BYTES_MAX, &cluster);
     value_get_u32(r->params, "id", &id);
@@ -39,7 +39,7 @@ void serve_found(const struct request *r)
         fault = "peer.found (forming a new cluster) needs the cluster secret";
     if (fault == NULL && to != a->config.self)
         fault = "the requested node is not at this address";
-    if (fault == NULL && is_open_on_purpose(a))
+    if (fault == NULL && security_was_turned_off(a))
         code = 0;
     else if (fault == NULL)
         code = bootstrap_keys_accept(a->config.founding, id, &g->tls, &fault);
@@ -53,7 +53,7 @@ void serve_found(const struct request *r)
 
 /* ------------------------------------------------------------------ peer.preview */
 
-static void preview(struct enrollee *g)
+static void reply_join_preview(struct enrollee *g)
 {
     struct view v = api_view(g->api, replica_cluster(g->api->config.replica));
     struct message result;
@@ -71,18 +71,18 @@ static void preview(struct enrollee *g)
 }
 
 /* peer.preview: `holdfast node join` asks what it must check and write before the daemon joins. */
-void serve_preview(const struct request *r)
+void serve_join_preview(const struct request *r)
 {
     struct enrollee *g = enroll_new(r);
 
     if (g != NULL)
-        enroll_admit(g, INVITE_NODE, preview);
+        enroll_admit(g, INVITE_NODE, reply_join_preview);
 }
 
 /* -------------------------------------------------------------------- user.join */
 
-/* Answer once this copy has the user, since the client's next call is checked by it. */
-static void on_user_known(uint32_t code, void *data)
+/* Answer once this replica has the user, since it authorizes the client's next call. */
+static void on_user_replicated(uint32_t code, void *data)
 {
     struct enrollee *g = data;
     struct message result;
@@ -105,10 +105,10 @@ static void on_user_joined(uint32_t code, const struct reply *reply, void *data)
     else if (reply->code != 0)
         enroll_refuse(g, reply->code, reply->detail);
     else
-        relay_read(g->api->config.relay, ENROLL_CHANGE_MS, on_user_known, g);
+        relay_read(g->api->config.relay, ENROLL_CHANGE_MS, on_user_replicated, g);
 }
 
-static void user_join(struct enrollee *g)
+static void propose_user_join(struct enrollee *g)
 {
     g->cmd.by = enroll_author(g);
     g->cmd.user_join.invitation = enroll_invitation(g)->id;
@@ -124,5 +124,5 @@ void serve_user_join(const struct request *r)
     if (g == NULL)
         return;
     g->cmd.kind = COMMAND_USER_JOIN;
-    enroll_admit(g, INVITE_READER, user_join);
+    enroll_admit(g, INVITE_READER, propose_user_join);
 }

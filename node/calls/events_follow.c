@@ -22,8 +22,9 @@
 
 enum {
     EVENTS_WAITING_MAX = 16 << 20, /* Bytes of events that a follower may leave unread. */
-    /* All followers together get at most so many bytes of registry changes in so much time. Copying
-     * a large write for hundreds of them would hold the loop for as long as a lease lasts. */
+    /* All followers together get at most this many bytes of registry changes in each period.
+     * Copying a large write for hundreds of them would block the loop for as long as a lease
+     * lasts. */
     CHANGES_BYTES_MAX = 16 << 20,
     CHANGES_PERIOD_MS = 100,
 };
@@ -46,9 +47,9 @@ static void send_event(struct connection *c, const struct event *e, uint64_t num
     rpc_notify(c->rpc, "event", params);
 }
 
-/* Send the kept events that `c` has not had, if their index is above `since`; but only the newest,
- * if they are many. */
-static void send_kept(struct connection *c, uint64_t since)
+/* Send the retained events that `c` has not had, if their index is above `since`; but only the
+ * newest, if they are many. */
+static void send_retained_events(struct connection *c, uint64_t since)
 {
     const struct view v = api_view(c->api, replica_cluster(c->api->config.replica));
     uint64_t total = cluster_event_total(v.cluster);
@@ -66,7 +67,7 @@ static void send_kept(struct connection *c, uint64_t since)
 }
 
 /* Send the events that `since` or `after` asks for at once, all later ones when they happen. */
-void serve_follow(const struct request *r)
+void serve_events_follow(const struct request *r)
 {
     struct connection *c = connection_of(r);
     const struct cluster *cluster = replica_cluster(r->api->config.replica);
@@ -88,7 +89,7 @@ void serve_follow(const struct request *r)
     sink_kv_uint(s, "registry_number", c->last_change);
     message_reply(r->rpc, &result);
     c->last_event = after;
-    send_kept(c, since);
+    send_retained_events(c, since);
     c->last_event = after > newest ? after : newest;
     if (c->follows)
         return;
@@ -100,7 +101,7 @@ void serve_follow(const struct request *r)
 /* Disconnect a client that leaves too many events unread, and return true. Disconnecting limits the
  * memory that a slow client takes. The client can connect again, and ask with `since` for what it
  * has missed. */
-static bool drop_if_behind(struct connection *c)
+static bool disconnect_if_behind(struct connection *c)
 {
     size_t waiting = rpc_conn_waiting(c->rpc);
 
@@ -109,13 +110,13 @@ static bool drop_if_behind(struct connection *c)
     log_warn("api",
              "disconnected %s: the client is not reading its event stream (%zu bytes queued)",
              c->caller.address, waiting);
-    follow_end(c);
+    stop_following_events(c);
     rpc_close(c->rpc);
     return true;
 }
 
 /* Return whether `len` more bytes of changes may be sent now, and count them if so. */
-static bool changes_fit(struct api *a, size_t len)
+static bool try_spend_change_budget(struct api *a, size_t len)
 {
     uint64_t now_ms = uv_now(a->config.loop);
 
@@ -129,8 +130,8 @@ static bool changes_fit(struct api *a, size_t len)
     return true;
 }
 
-static const struct bytes *changes_encoded(uint64_t number, const struct registry_steps *changes,
-                                           struct bytes *params)
+static const struct bytes *
+encode_changes_once(uint64_t number, const struct registry_steps *changes, struct bytes *params)
 {
     struct msgpack_sink m;
 
@@ -140,19 +141,19 @@ static const struct bytes *changes_encoded(uint64_t number, const struct registr
     return params;
 }
 
-/* Notify the followers of the registry that it has reached its present number by `changes`. */
-static void send_changes(struct api *a, const struct registry_steps *changes)
+/* Send `changes` and the registry's current change number to the clients that follow it. */
+static void send_registry_changes(struct api *a, const struct registry_steps *changes)
 {
     uint64_t number = cluster_registry_number(replica_cluster(a->config.replica));
     struct bytes whole = BYTES_INIT, missed = BYTES_INIT; /* Encoded once for all followers. */
 
     for (struct connection *c = a->followers, *next; c != NULL; c = next) {
         next = c->next_follower;
-        if (!c->with_registry || c->last_change == number || drop_if_behind(c))
+        if (!c->with_registry || c->last_change == number || disconnect_if_behind(c))
             continue;
-        const struct bytes *params = changes_encoded(number, changes, &whole);
-        if (!changes_fit(a, params->len))
-            params = changes_encoded(number, &(struct registry_steps){0}, &missed);
+        const struct bytes *params = encode_changes_once(number, changes, &whole);
+        if (!try_spend_change_budget(a, params->len))
+            params = encode_changes_once(number, &(struct registry_steps){0}, &missed);
         c->last_change = number;
         rpc_notify(c->rpc, "registry", params);
     }
@@ -160,13 +161,13 @@ static void send_changes(struct api *a, const struct registry_steps *changes)
     bytes_release(&missed);
 }
 
-static void send_to_all(struct api *a, const struct event *e, uint64_t number)
+static void send_event_to_followers(struct api *a, const struct event *e, uint64_t number)
 {
     struct bytes params[2] = {BYTES_INIT, BYTES_INIT}; /* Encoded once for all followers. */
 
     for (struct connection *c = a->followers, *next; c != NULL; c = next) {
         next = c->next_follower;
-        if (!drop_if_behind(c))
+        if (!disconnect_if_behind(c))
             send_event(c, e, number, &params[c->with_candidates]);
     }
     bytes_release(&params[0]);
@@ -175,7 +176,7 @@ static void send_to_all(struct api *a, const struct event *e, uint64_t number)
 
 void api_on_command(struct api *a, const struct command *cmd, const struct reply *reply)
 {
-    recent_unlocks_note(&a->unlocks, replica_cluster(a->config.replica), cmd, reply);
+    recent_unlocks_record(&a->unlocks, replica_cluster(a->config.replica), cmd, reply);
     const struct cluster *cluster = replica_cluster(a->config.replica);
     unsigned count = cluster_change_count(cluster);
     uint64_t first_number = cluster_event_total(cluster) - count + 1;
@@ -183,16 +184,17 @@ void api_on_command(struct api *a, const struct command *cmd, const struct reply
 
     if (a->closing || a->consensus == NULL)
         return;
-    rights_review(a); /* Before the events: a caller does not get those of its own removal. */
+    /* Before the events: a caller does not get those of its own removal. */
+    dismiss_revoked_callers(a);
     if (a->follower_count == 0)
         return;
     for (unsigned i = 0; i < count; i++)
-        send_to_all(a, cluster_change(cluster, i), first_number + i);
+        send_event_to_followers(a, cluster_change(cluster, i), first_number + i);
     if (cluster_registry_changes(cluster, &changes))
-        send_changes(a, &changes);
+        send_registry_changes(a, &changes);
 }
 
-/* A snapshot has taken the place of commands, whose events the followers have not had. */
+/* A snapshot has replaced the state. Send the events that the followers have missed with it. */
 void api_on_restored(struct api *a)
 {
     const struct cluster *cluster = replica_cluster(a->config.replica);
@@ -201,8 +203,8 @@ void api_on_restored(struct api *a)
 
     if (a->closing || a->consensus == NULL)
         return;
-    rights_review(a);
+    dismiss_revoked_callers(a);
     for (unsigned i = 0; i < count; i++)
-        send_to_all(a, cluster_event(cluster, i), first_number + i);
-    send_changes(a, &(struct registry_steps){0});
+        send_event_to_followers(a, cluster_event(cluster, i), first_number + i);
+    send_registry_changes(a, &(struct registry_steps){0});
 }

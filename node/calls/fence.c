@@ -29,7 +29,7 @@ enum { PEER_MS = 16000, DIAL_MS = 2000, POLL_MS = 20, NAMES_BYTES = 200 };
 
 struct agent_search {
     struct api *api;
-    struct deferred *call; /* For the change after the search. */
+    struct deferred *call; /* The call, which is served after the search. */
     char *agent;
     bool force;
     struct inquiry inquiry;
@@ -38,7 +38,7 @@ struct agent_search {
     char names[NAMES_BYTES]; /* Nodes that do not have the agent. */
 };
 
-static bool names_program(const char *agent)
+static bool is_valid_agent_name(const char *agent)
 {
     return agent[0] != '\0' && strpbrk(agent, " \t") == NULL &&
            strlen(agent) <= FENCE_VALUE_BYTES_MAX &&
@@ -56,7 +56,7 @@ static const char *agent_of(const struct value *params)
         if (map->pairs[i].key.type == VALUE_STR && name_equal(map->pairs[i].key.str, "agent") &&
             map->pairs[i].value.type == VALUE_STR)
             agent = map->pairs[i].value.str;
-    return agent != NULL && names_program(agent) ? agent : NULL;
+    return agent != NULL && is_valid_agent_name(agent) ? agent : NULL;
 }
 
 /* ----------------------------------------------------------------- the answer */
@@ -68,7 +68,7 @@ static void agent_search_free(struct agent_search *s)
     free(s);
 }
 
-static void make_change(struct agent_search *s)
+static void apply_device_change(struct agent_search *s)
 {
     if (s->api->closing)
         rpc_reply_error(s->call->request.rpc, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
@@ -77,13 +77,13 @@ static void make_change(struct agent_search *s)
     agent_search_free(s);
 }
 
-static void refuse(struct agent_search *s, uint32_t code, const char *why)
+static void refuse_change(struct agent_search *s, uint32_t code, const char *why)
 {
     rpc_reply_error(s->call->request.rpc, code, why);
     agent_search_free(s);
 }
 
-static void add_name(struct agent_search *s, uint32_t id)
+static void add_node_without_agent(struct agent_search *s, uint32_t id)
 {
     const struct node *n = cluster_node(replica_cluster(s->api->config.replica), id);
     size_t len = strlen(s->names);
@@ -92,30 +92,30 @@ static void add_name(struct agent_search *s, uint32_t id)
         snprintf(s->names + len, sizeof s->names - len, "%s%s", len > 0 ? ", " : "", n->name);
 }
 
-/* Note what node `id` says of the agent: see fence_agents_check(). */
-static void note(struct agent_search *s, uint32_t id, uint32_t code, const char *why)
+/* Record node `id`'s result for the agent: see fence_agents_check(). */
+static void record_agent_result(struct agent_search *s, uint32_t id, uint32_t code, const char *why)
 {
     s->found |= code == 0;
     if (code == ERROR_NOT_SUPPORTED)
         snprintf(s->unfit, sizeof s->unfit, "%s", why);
     if (code == ERROR_FILE_NOT_FOUND)
-        add_name(s, id);
+        add_node_without_agent(s, id);
 }
 
-static void decide(void *data)
+static void accept_or_refuse_change(void *data)
 {
     struct agent_search *s = data;
     char why[600];
 
     if (s->found || (s->force && s->unfit[0] == '\0')) {
-        make_change(s);
+        apply_device_change(s);
     } else if (s->unfit[0] != '\0') {
-        refuse(s, ERROR_NOT_SUPPORTED, s->unfit);
+        refuse_change(s, ERROR_NOT_SUPPORTED, s->unfit);
     } else {
         snprintf(why, sizeof why,
                  FORMAT_UNKNOWN_FENCE_AGENT "%s: install it first, or set it anyway with --force",
                  s->agent, s->names);
-        refuse(s, ERROR_NOT_FOUND, why);
+        refuse_change(s, ERROR_NOT_FOUND, why);
     }
 }
 
@@ -123,7 +123,7 @@ static void decide(void *data)
 
 static void on_peer_answer(const struct inquiry_answer *answer, void *data)
 {
-    note(data, answer->node, answer->code, answer->message);
+    record_agent_result(data, answer->node, answer->code, answer->message);
 }
 
 /* Ask all other nodes that are connected. Returns whether to wait for another connection. */
@@ -147,19 +147,21 @@ static bool ask_other_nodes(void *data)
 
 static void on_checked_here(uint32_t code, const char *why, void *data)
 {
-    static const struct inquiry_plan plan = {
-        .poll_ms = POLL_MS, .poll = ask_other_nodes, .answered = on_peer_answer, .done = decide};
+    static const struct inquiry_plan plan = {.poll_ms = POLL_MS,
+                                             .poll = ask_other_nodes,
+                                             .answered = on_peer_answer,
+                                             .done = accept_or_refuse_change};
     struct agent_search *s = data;
 
     /* If this node has no agents at all, accept the name: this node cannot know whether it is
      * mistyped. */
     if (code == 0 ||
         (code == ERROR_FILE_NOT_FOUND && s->agent[0] != '/' && !fence_agents_are_installed())) {
-        make_change(s);
+        apply_device_change(s);
     } else if (code != ERROR_FILE_NOT_FOUND && code != ERROR_NOT_SUPPORTED) {
-        refuse(s, code, why);
+        refuse_change(s, code, why);
     } else {
-        note(s, s->api->config.self, code, why);
+        record_agent_result(s, s->api->config.self, code, why);
         inquiry_start(&s->inquiry, &plan, s->api->config.peers, s);
     }
 }
@@ -181,7 +183,7 @@ void serve_fence_create(const struct request *r)
     fence_agents_check(fence_agents_of(s->api->config.fence), s->agent, on_checked_here, s);
 }
 
-static void on_described(uint32_t code, const char *text, void *data)
+static void on_agent_metadata(uint32_t code, const char *text, void *data)
 {
     struct message result;
 
@@ -201,8 +203,8 @@ void serve_fence_describe(const struct request *r)
 {
     const char *agent;
 
-    if (value_get_str(r->params, "agent", SIZE_MAX, &agent) && names_program(agent))
-        fence_agents_check(fence_agents_of(r->api->config.fence), agent, on_described, r->rpc);
+    if (value_get_str(r->params, "agent", SIZE_MAX, &agent) && is_valid_agent_name(agent))
+        fence_agents_check(fence_agents_of(r->api->config.fence), agent, on_agent_metadata, r->rpc);
     else
         rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER,
                         "the agent must be a program in /usr/sbin, or an absolute path, without "
@@ -223,7 +225,7 @@ static void test_devices(uint32_t code, void *data)
 
     if (code == ERROR_CLUSTER_NODE_SHUTTING_DOWN)
         rpc_reply_error(t->rpc, code, NULL);
-    else if (!rights_refuse_now(t->api, t->rpc, t->method))
+    else if (!refuse_if_not_permitted(t->api, t->rpc, t->method))
         fence_test(t->api->config.fence, t->rpc, t->node);
     free(t);
 }
@@ -254,7 +256,7 @@ static void on_checked_for_peer(uint32_t code, const char *why, void *data)
         rpc_reply_error(data, code, why);
 }
 
-void serve_agent(const struct request *r)
+void serve_agent_check(const struct request *r)
 {
     const char *agent;
 

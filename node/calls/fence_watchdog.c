@@ -1,4 +1,4 @@
-/* Tests whether a node's watchdog resets the machine, by letting it run out.
+/* Tests whether a node's watchdog resets the machine, by letting it expire.
  *
  *   fence.watchdog  {name, begin, force, passed}  -> {boot, timeout_ms, lasts_ms}
  *   peer.watchdog   {begin, force, passed}        -> the same, of that node
@@ -39,7 +39,7 @@
 
 enum {
     BEGIN_MS = 10000,
-    SIGN_MS = 1000,
+    STATUS_MS = 1000,
     DIAL_MS = 2000, /* Time to connect to the other voters. */
     POLL_MS = 50,
 };
@@ -47,11 +47,11 @@ enum {
 /* --------------------------------------------------------------- of this node */
 
 /* A test that was asked for, and has neither been refused nor begun. */
-struct asked {
+struct watchdog_test {
     struct api *api;
     struct rpc_request *request;
     struct inquiry inquiry;
-    unsigned stay; /* Voters that said that they are not about to be reset. */
+    unsigned surviving_voters; /* Voters that said that they are not about to be reset. */
 };
 
 static bool is_about_to_reset(const struct api *a)
@@ -59,7 +59,7 @@ static bool is_about_to_reset(const struct api *a)
     return a->resets_until_ms > clock_boot_ms();
 }
 
-static void reply_sign(const struct api *a, struct rpc_request *r)
+static void reply_reset_status(const struct api *a, struct rpc_request *r)
 {
     struct message result;
     char boot[BOOT_ID_BYTES];
@@ -71,7 +71,7 @@ static void reply_sign(const struct api *a, struct rpc_request *r)
     message_reply(r, &result);
 }
 
-static void reply_begun(struct rpc_request *r, const struct monitor_trial *trial)
+static void reply_test_started(struct rpc_request *r, const struct monitor_trial *trial)
 {
     struct message result;
     char boot[BOOT_ID_BYTES];
@@ -85,30 +85,30 @@ static void reply_begun(struct rpc_request *r, const struct monitor_trial *trial
 }
 
 /* Refuse the test, and free `asked`. */
-static void refuse(struct asked *asked, uint32_t code, const char *message)
+static void refuse_test(struct watchdog_test *test, uint32_t code, const char *message)
 {
-    asked->api->resets_until_ms = 0;
-    rpc_reply_error(asked->request, code, message);
-    free(asked);
+    test->api->resets_until_ms = 0;
+    rpc_reply_error(test->request, code, message);
+    free(test);
 }
 
-static void on_begun(uint32_t code, const char *message, const struct monitor_trial *trial,
-                     void *data)
+static void on_test_started(uint32_t code, const char *message, const struct monitor_trial *trial,
+                            void *data)
 {
-    struct asked *asked = data;
+    struct watchdog_test *test = data;
 
     if (code != 0) {
-        refuse(asked, code, message);
+        refuse_test(test, code, message);
         return;
     }
-    asked->api->resets_until_ms = clock_boot_ms() + trial->lasts_ms;
-    reply_begun(asked->request, trial);
-    free(asked);
+    test->api->resets_until_ms = clock_boot_ms() + trial->lasts_ms;
+    reply_test_started(test->request, trial);
+    free(test);
 }
 
-/* Search the state for a resource that runs on this node or is about to start here. NULL: there is
+/* Get the name of a resource that runs on this node or is about to start here. NULL: there is
  * none. */
-static const char *running_here(const struct api *a)
+static const char *find_running_resource(const struct api *a)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
 
@@ -121,37 +121,38 @@ static const char *running_here(const struct api *a)
     return NULL;
 }
 
-static void go_on(void *data)
+static void start_if_quorum_survives(void *data)
 {
-    struct asked *asked = data;
-    const struct api *a = asked->api;
+    struct watchdog_test *test = data;
+    const struct api *a = test->api;
     struct consensus_server server;
     unsigned voters = 0;
 
     for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
         voters += server.role == CONSENSUS_VOTER;
-    if (asked->stay > voters / 2)
-        executor_try_watchdog(a->config.executor, on_begun, asked);
+    if (test->surviving_voters > voters / 2)
+        executor_try_watchdog(a->config.executor, on_test_started, test);
     else
-        refuse(asked, ERROR_CLUSTER_NO_QUORUM,
-               "the reset would lose quorum: other voters do not answer, or are also about to be "
-               "reset. Wait for them, or reset this node anyway with --force");
+        refuse_test(
+            test, ERROR_CLUSTER_NO_QUORUM,
+            "the reset would lose quorum: other voters do not answer, or are also about to be "
+            "reset. Wait for them, or reset this node anyway with --force");
 }
 
-static void on_sign(const struct inquiry_answer *answer, void *data)
+static void on_voter_status(const struct inquiry_answer *answer, void *data)
 {
-    struct asked *asked = data;
+    struct watchdog_test *test = data;
 
     /* A node whose version does not know the call cannot be under test. */
-    asked->stay += answer->code == ERROR_INVALID_FUNCTION ||
-                   (answer->code == 0 && !value_is_true(answer->result, "resets"));
+    test->surviving_voters += answer->code == ERROR_INVALID_FUNCTION ||
+                              (answer->code == 0 && !value_is_true(answer->result, "resets"));
 }
 
 /* Ask all voters that are connected. Returns whether to wait for another connection. */
 static bool ask_voters(void *data)
 {
-    struct asked *asked = data;
-    const struct api *a = asked->api;
+    struct watchdog_test *test = data;
+    const struct api *a = test->api;
     struct consensus_server server;
     bool missing = false;
 
@@ -159,17 +160,19 @@ static bool ask_voters(void *data)
     for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
         if (server.role == CONSENSUS_VOTER && server.id != a->config.self)
             missing |=
-                !inquiry_ask_once(&asked->inquiry, server.id, "peer.watchdog", NULL, SIGN_MS);
-    return missing && inquiry_elapsed_ms(&asked->inquiry) < DIAL_MS;
+                !inquiry_ask_once(&test->inquiry, server.id, "peer.watchdog", NULL, STATUS_MS);
+    return missing && inquiry_elapsed_ms(&test->inquiry) < DIAL_MS;
 }
 
-static void begin(struct api *a, struct rpc_request *r, bool force)
+static void start_test(struct api *a, struct rpc_request *r, bool force)
 {
-    static const struct inquiry_plan plan = {
-        .poll_ms = POLL_MS, .poll = ask_voters, .answered = on_sign, .done = go_on};
-    const char *running = force ? NULL : running_here(a);
+    static const struct inquiry_plan plan = {.poll_ms = POLL_MS,
+                                             .poll = ask_voters,
+                                             .answered = on_voter_status,
+                                             .done = start_if_quorum_survives};
+    const char *running = force ? NULL : find_running_resource(a);
     char text[NAME_BYTES_MAX + 100];
-    struct asked *asked;
+    struct watchdog_test *test;
 
     if (running != NULL) {
         snprintf(text, sizeof text,
@@ -187,14 +190,14 @@ static void begin(struct api *a, struct rpc_request *r, bool force)
                         "more nodes first, or reset it anyway with --force");
         return;
     }
-    asked = xcalloc(1, sizeof *asked);
-    asked->api = a;
-    asked->request = r;
+    test = xcalloc(1, sizeof *test);
+    test->api = a;
+    test->request = r;
     a->resets_until_ms = UINT64_MAX; /* The note stays until the test is refused or has begun. */
     if (force || consensus_role(a->consensus) != CONSENSUS_VOTER)
-        executor_try_watchdog(a->config.executor, on_begun, asked);
+        executor_try_watchdog(a->config.executor, on_test_started, test);
     else
-        inquiry_start(&asked->inquiry, &plan, a->config.peers, asked);
+        inquiry_start(&test->inquiry, &plan, a->config.peers, test);
 }
 
 struct verdict {
@@ -221,7 +224,7 @@ static void on_verdict_written(uv_work_t *work, int status)
         rpc_reply_error(v->request, error_from_errno(v->error),
                         "the node cannot write to its data directory");
     else
-        reply_sign(v->api, v->request);
+        reply_reset_status(v->api, v->request);
     free(v);
 }
 
@@ -234,21 +237,22 @@ static void record_verdict(const struct request *r)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
-void serve_watchdog(const struct request *r)
+void serve_own_watchdog_test(const struct request *r)
 {
     bool passed;
 
     if (value_is_true(r->params, "begin"))
-        begin(r->api, r->rpc, value_is_true(r->params, "force"));
+        start_test(r->api, r->rpc, value_is_true(r->params, "force"));
     else if (value_get_bool(r->params, "passed", &passed))
         record_verdict(r);
     else
-        reply_sign(r->api, r->rpc);
+        reply_reset_status(r->api, r->rpc);
 }
 
 /* ------------------------------------------------------------ of another node */
 
-static void on_told(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_target_answer(uint32_t code, const char *message, const struct value *result,
+                             void *data)
 {
     struct message answer;
 
@@ -264,28 +268,29 @@ static void on_told(uint32_t code, const char *message, const struct value *resu
     message_reply(data, &answer);
 }
 
-static void ask_there(const struct api *a, struct rpc_request *r, const struct node *n,
-                      const struct value *params)
+static void forward_to_target(const struct api *a, struct rpc_request *r, const struct node *n,
+                              const struct value *params)
 {
     bool begin = value_is_true(params, "begin"), down = n->state == NODE_DOWN;
     bool passed, has_verdict = value_get_bool(params, "passed", &passed);
     struct rpc_conn *conn = peers_get(a->config.peers, n->id);
-    struct message asked;
+    struct message test;
 
     if (conn == NULL || (begin && down)) {
         rpc_reply_error(r, down ? ERROR_HOST_NODE_NOT_AVAILABLE : ERROR_RETRY,
                         down ? "the node is down" : "the node is not connected at the moment");
         return;
     }
-    struct sink *s = message_begin_map(&asked);
+    struct sink *s = message_begin_map(&test);
     if (has_verdict) /* COMPAT(level 4): a former release refuses this. */
         sink_kv_bool(s, "passed", passed);
     sink_kv_bool(s, "begin", begin);
     sink_kv_bool(s, "force", value_is_true(params, "force"));
-    message_call(conn, "peer.watchdog", &asked, begin || has_verdict ? BEGIN_MS : SIGN_MS, on_told, r);
+    message_call(conn, "peer.watchdog", &test, begin || has_verdict ? BEGIN_MS : STATUS_MS,
+                 on_target_answer, r);
 }
 
-void serve_fence_watchdog(const struct request *r)
+void serve_watchdog_test(const struct request *r)
 {
     const struct api *a = r->api;
     const struct node *n;
@@ -299,5 +304,5 @@ void serve_fence_watchdog(const struct request *r)
         rpc_reply_error(r->rpc, ERROR_CLUSTER_INVALID_REQUEST,
                         "this node would be reset before it could answer: call another node");
     else
-        ask_there(a, r->rpc, n, r->params);
+        forward_to_target(a, r->rpc, n, r->params);
 }

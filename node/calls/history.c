@@ -99,7 +99,7 @@ static void on_work_done(uv_work_t *work, int status)
         rpc_reply_error(q->request, ERROR_CLUSTER_NODE_SHUTTING_DOWN, "this node is stopping");
     else if (q->code != 0)
         rpc_reply_error(q->request, q->code, q->why);
-    else if (!rights_refuse_now(q->api, q->request, q->method))
+    else if (!refuse_if_not_permitted(q->api, q->request, q->method))
         rpc_reply(q->request, &q->answer);
     bytes_release(&q->answer);
     free(q->why);

@@ -23,9 +23,9 @@ static void write_node(const struct cluster *c, const struct node *n, struct sin
     sink_end(s);
 }
 
-/* Write an initial member that has a key and has never been up. A login needs that key: no voucher
- * leads to it. */
-static void write_founder(const struct node_keys *keys, struct sink *s)
+/* Write an initial member that has a key and has never been up. A login needs that key: no other
+ * key has endorsed it. */
+static void write_absent_initial_member(const struct node_keys *keys, struct sink *s)
 {
     sink_map(s, 5);
     sink_kv_uint(s, "id", keys->node);
@@ -43,7 +43,7 @@ static void write_nodes(const struct cluster *c, struct sink *s)
         write_node(c, n, s);
     for (const struct node_keys *k = NULL; (k = cluster_next_node_keys(c, k)) != NULL;)
         if (cluster_node(c, k->node) == NULL)
-            write_founder(k, s);
+            write_absent_initial_member(k, s);
     sink_end(s);
 }
 
@@ -51,7 +51,7 @@ void api_write_caller(const struct api *a, const struct author *who, struct sink
 {
     const struct cluster *c = replica_cluster(a->config.replica);
     char fault[PARAMS_FAULT_BYTES];
-    uint32_t code = rights_check_access(a, who, ACCESS_READ, fault);
+    uint32_t code = permission_check_access(a, who, ACCESS_READ, fault);
     enum access access = code == 0 ? cluster_access(c, who) : ACCESS_NONE;
 
     sink_map(s, 3);
@@ -67,13 +67,13 @@ void serve_identity(const struct request *r)
     const struct bytes *vouchers = keyring_vouchers(a->config.keyring);
     const struct author *who = &r->caller->author;
     char fault[PARAMS_FAULT_BYTES];
-    uint32_t code = rights_check_access(a, who, ACCESS_READ, fault);
+    uint32_t code = permission_check_access(a, who, ACCESS_READ, fault);
     struct message result;
     struct sink *s = message_begin_map(&result);
 
     sink_kv_str(s, "cluster",
                 cluster_name(c)[0] != '\0' ? cluster_name(c) : a->config.file->cluster);
-    sink_kv_bool(s, "secured", rights_are_secured(a));
+    sink_kv_bool(s, "secured", api_is_secured(a));
     sink_kv_bin(s, "vouchers", vouchers->len > 0 ? vouchers->data : (const void *)"",
                 vouchers->len);
     sink_str(s, "you");

@@ -2,8 +2,8 @@
  *
  * Invariant: a connection on which this call has succeeded has served no other call, and each later
  * call is checked as the web user's alone. The call must be the first of its connection, so nothing
- * that was begun with the permissions of holdfast-web goes on; and rights_judge() refuses it to a
- * web user, so there is no way back. docs/internals/identity.md has the whole argument. */
+ * that was begun with the permissions of holdfast-web goes on; and permission_check_call() refuses
+ * it to a web user, so there is no way back. docs/internals/identity.md has the whole argument. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,20 +15,20 @@
 #include "node/server/server.h"
 
 /* Copy the parameter `key` into `a`; NULL if it is missing, or longer than `max`. */
-static const char *take_text(const struct value *params, const char *key, size_t max,
-                             struct arena *a)
+static const char *copy_text_param(const struct value *params, const char *key, size_t max,
+                                   struct arena *a)
 {
     const char *text;
 
     return value_get_str(params, key, max, &text) ? arena_strndup(a, text, strlen(text)) : NULL;
 }
 
-static const char *take_account(const struct value *params, struct arena *a, struct author *who)
+static const char *parse_account(const struct value *params, struct arena *a, struct author *who)
 {
     const struct value *list = value_get_array(params, "gids");
     uint32_t *gids;
 
-    who->account = take_text(params, "name", USER_NAME_BYTES_MAX, a);
+    who->account = copy_text_param(params, "name", USER_NAME_BYTES_MAX, a);
     if (who->account == NULL || !value_get_u32(params, "uid", &who->uid))
         return "a login by password needs `uid`, and a `name` of at most 64 bytes";
     if (list == NULL || list->len == 0)
@@ -47,7 +47,7 @@ static const char *take_account(const struct value *params, struct arena *a, str
     return NULL;
 }
 
-static const char *take_key(const struct value *params, struct arena *a, struct author *who)
+static const char *parse_key(const struct value *params, struct arena *a, struct author *who)
 {
     if (!key_id_parse(value_text(params, "key"), &who->key) || key_id_is_none(&who->key))
         return "a token or a certificate needs `key`: sha256: and 64 hexadecimal digits";
@@ -55,12 +55,12 @@ static const char *take_key(const struct value *params, struct arena *a, struct 
         return "`role` is not allowed with a token or certificate: the access list decides";
     if (who->kind == AUTHOR_TOKEN || !param_is_given(params, "subject"))
         return NULL;
-    who->subject = take_text(params, "subject", AUTHOR_SUBJECT_BYTES_MAX, a);
+    who->subject = copy_text_param(params, "subject", AUTHOR_SUBJECT_BYTES_MAX, a);
     return who->subject == NULL ? "`subject` must have at most 1024 bytes" : NULL;
 }
 
-/* Fill `who` with texts in `a`. Returns NULL, or what is wrong. */
-static const char *take_visitor(const struct value *params, struct arena *a, struct author *who)
+/* Parse the web user into `who`, with its strings in `a`. Returns NULL, or what is wrong. */
+static const char *parse_web_user(const struct value *params, struct arena *a, struct author *who)
 {
     for (enum author_kind kind = AUTHOR_ACCOUNT; kind < AUTHOR_KIND_END; kind++)
         if (value_is_str(value_get(params, "kind"), author_kind_name(kind)))
@@ -69,13 +69,13 @@ static const char *take_visitor(const struct value *params, struct arena *a, str
         return "`kind` must be password, token, certificate or anonymous";
     if (param_is_given(params, "role") && !api_access_parse(value_get(params, "role"), &who->role))
         return "`role` must be none, read, operate or full";
-    who->address = take_text(params, "address", NAME_BYTES_MAX, a);
+    who->address = copy_text_param(params, "address", NAME_BYTES_MAX, a);
     if (who->kind == AUTHOR_ACCOUNT)
-        return take_account(params, a, who);
-    return who->kind == AUTHOR_ANONYMOUS ? NULL : take_key(params, a, who);
+        return parse_account(params, a, who);
+    return who->kind == AUTHOR_ANONYMOUS ? NULL : parse_key(params, a, who);
 }
 
-void serve_assume(const struct request *r)
+void serve_identity_assume(const struct request *r)
 {
     struct connection *c = connection_of(r);
     struct author who = {.node = r->api->config.self};
@@ -86,14 +86,14 @@ void serve_assume(const struct request *r)
                    "identity.assume must be the first call of a connection");
         return;
     }
-    const char *fault = take_visitor(r->params, &c->visitor, &who);
+    const char *fault = parse_web_user(r->params, &c->web_user, &who);
     if (fault != NULL) {
         rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, fault);
         return;
     }
     c->caller.author = who;
     c->caller.address = who.address;
-    limits_rank(c);
+    limits_update_rank(c);
     api_write_caller(r->api, &who, message_begin(&result));
     message_reply(r->rpc, &result);
 }

@@ -14,7 +14,7 @@ static const char DIGITS[] = "0123456789abcdef";
 static const char *const role_names[] = {
     [INVITE_NODE] = "node", [INVITE_READER] = "read", [INVITE_ADMINISTRATOR] = "full"};
 
-static uint32_t take_bytes(struct building *b, const char *key, uint8_t *ret, size_t size)
+static uint32_t parse_bytes_param(struct building *b, const char *key, uint8_t *ret, size_t size)
 {
     const uint8_t *given;
     size_t len;
@@ -27,7 +27,7 @@ static uint32_t take_bytes(struct building *b, const char *key, uint8_t *ret, si
     return ERROR_INVALID_PARAMETER;
 }
 
-static uint32_t take_id(struct building *b)
+static uint32_t parse_invitation_id(struct building *b)
 {
     const char *text = "";
 
@@ -47,18 +47,19 @@ static uint32_t take_id(struct building *b)
 
 uint32_t build_invitation_revoke(struct building *b)
 {
-    return take_id(b);
+    return parse_invitation_id(b);
 }
 
 uint32_t build_invitation_create(struct building *b)
 {
     struct invitation_secrets *secrets = &b->cmd.invite.secrets;
-    uint32_t code = take_id(b);
+    uint32_t code = parse_invitation_id(b);
 
     if (code == 0)
-        code = take_bytes(b, "guest_digest", secrets->guest_digest, sizeof secrets->guest_digest);
+        code = parse_bytes_param(b, "guest_digest", secrets->guest_digest,
+                                 sizeof secrets->guest_digest);
     if (code == 0)
-        code = take_bytes(b, "member_key", secrets->member_key, sizeof secrets->member_key);
+        code = parse_bytes_param(b, "member_key", secrets->member_key, sizeof secrets->member_key);
     if (code != 0)
         return code;
     value_get_str(b->params, "name", NAME_BYTES_MAX, &b->cmd.name);

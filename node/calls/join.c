@@ -28,7 +28,7 @@ static void sink_founders(const struct api *a, struct sink *s)
     struct consensus_server server;
 
     for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
-        if (server.id != a->config.self && founder_is_absent(c, server.id))
+        if (server.id != a->config.self && initial_member_is_absent(c, server.id))
             sink_member(s, server.id, JOIN_ANY_DISK);
 }
 

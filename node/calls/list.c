@@ -17,10 +17,10 @@
 #include "node/server/server.h"
 
 /* Maximum size of a list. It leaves space for the rest of the answer in a frame to a client. */
-enum { LIST_BYTES_MAX = 60 << 20, PIECE_PAUSE_MS = 1 };
+enum { LIST_BYTES_MAX = 60 << 20, BATCH_PAUSE_MS = 1 };
 
 struct listing {
-    struct list_wish wish;
+    struct list_options wish;
     struct rpc_request *request;
     struct bytes items; /* Encoded one after the other. */
     uint32_t count;
@@ -29,18 +29,18 @@ struct listing {
 
 struct lists {
     struct listing *first, *last; /* A queue; the first one is being made. */
-    uv_timer_t timer;             /* Starts the next piece of the first list. */
+    uv_timer_t timer;             /* Writes the next batch of `first`. */
 };
 
 /* ------------------------------------------------------------------ parameters */
 
-static bool cursor_read(struct list_wish *w, const char *text)
+static bool cursor_read(struct list_options *w, const char *text)
 {
     return scan_u64(&text, &w->group) && scan_text(&text, ".") && scan_u64(&text, &w->resource) &&
            *text == '\0';
 }
 
-const char *list_wish_read(struct list_wish *w, const struct value *params)
+const char *list_options_parse(struct list_options *w, const struct value *params)
 {
     const char *text;
     uint32_t limit;
@@ -71,9 +71,9 @@ const char *list_wish_read(struct list_wish *w, const struct value *params)
 
 /* ----------------------------------------------------------------------- items */
 
-/* Get the group to go on with; NULL: the list is complete. Ids rise in the order of the list, so
+/* Get the next group to list; NULL: the list is complete. Ids rise in the order of the list, so
  * the cursor still works if its group was deleted. */
-static const struct group *list_group(struct list_wish *w, const struct cluster *c)
+static const struct group *next_group_to_list(struct list_options *w, const struct cluster *c)
 {
     const struct group *g = cluster_group(c, w->only != 0 ? w->only : w->group);
 
@@ -94,7 +94,7 @@ static const struct group *list_group(struct list_wish *w, const struct cluster 
     return g;
 }
 
-static bool is_wanted(const struct list_wish *w, const char *name)
+static bool matches_prefix(const struct list_options *w, const char *name)
 {
     size_t len = strlen(w->prefix);
 
@@ -104,15 +104,15 @@ static bool is_wanted(const struct list_wish *w, const char *name)
     return true;
 }
 
-static bool is_full(const struct listing *l, unsigned looked, size_t before)
+static bool batch_is_full(const struct listing *l, unsigned visited, size_t before)
 {
-    return looked >= PIECE_OBJECTS || l->items.len - before >= PIECE_BYTES ||
+    return visited >= BATCH_OBJECTS || l->items.len - before >= BATCH_BYTES ||
            (l->wish.limit != 0 && l->count >= l->wish.limit);
 }
 
 /* Index of the first resource of `g` whose id is above `resource`. Ids rise in the order of the
  * list. */
-static unsigned first_after(const struct group *g, uint64_t resource)
+static unsigned first_resource_after(const struct group *g, uint64_t resource)
 {
     unsigned from = 0, to = g->resource_count;
 
@@ -127,18 +127,18 @@ static unsigned first_after(const struct group *g, uint64_t resource)
 }
 
 /* Write one group, or as many of its resources as there is space for. Check one resource at least,
- * so that every piece moves the cursor on. Returns true if the group is complete. */
+ * so that every batch advances the cursor. Returns true if the group is complete. */
 static bool write_group(struct listing *l, const struct view *v, const struct group *g,
-                        unsigned *looked, size_t before)
+                        unsigned *visited, size_t before)
 {
     struct msgpack_sink m;
-    struct list_wish *w = &l->wish;
-    unsigned first = w->resources ? first_after(g, w->resource) : 0;
+    struct list_options *w = &l->wish;
+    unsigned first = w->resources ? first_resource_after(g, w->resource) : 0;
 
     msgpack_sink_init(&m, &l->items);
-    ++*looked;
+    ++*visited;
     if (!w->resources) {
-        if (is_wanted(w, g->name)) {
+        if (matches_prefix(w, g->name)) {
             view_group_brief(v, g, w->detail, &m.sink);
             l->count++;
         }
@@ -146,11 +146,11 @@ static bool write_group(struct listing *l, const struct view *v, const struct gr
     }
     for (unsigned at = first; at < g->resource_count; at++) {
         const struct resource *r = g->resources[at];
-        if (at > first && is_full(l, *looked, before))
+        if (at > first && batch_is_full(l, *visited, before))
             return false;
-        ++*looked;
+        ++*visited;
         w->resource = r->id;
-        if (!is_wanted(w, r->name))
+        if (!matches_prefix(w, r->name))
             continue;
         view_resource_brief(v, r, w->detail, &m.sink);
         l->count++;
@@ -158,19 +158,19 @@ static bool write_group(struct listing *l, const struct view *v, const struct gr
     return true;
 }
 
-/* Write the next piece of the list. Returns true if the list is complete. */
-static bool write_piece(struct listing *l, const struct view *v)
+/* Write the next batch of the list. Returns true if the list is complete. */
+static bool write_batch(struct listing *l, const struct view *v)
 {
     size_t before = l->items.len;
-    unsigned looked = 0;
+    unsigned visited = 0;
     const struct group *g;
 
-    while ((g = list_group(&l->wish, v->cluster)) != NULL) {
+    while ((g = next_group_to_list(&l->wish, v->cluster)) != NULL) {
         bool done;
 
-        if (is_full(l, looked, before))
+        if (batch_is_full(l, visited, before))
             return false;
-        done = write_group(l, v, g, &looked, before);
+        done = write_group(l, v, g, &visited, before);
         l->wish.group = g->id;
         if (!done)
             return false;
@@ -226,9 +226,9 @@ static void lists_on_timer(uv_timer_t *timer)
     bool ends = true;
 
     loop_latency_note(a->config.gap, "building part of a list");
-    if (rights_refuse_now(a, l->request, l->wish.method))
+    if (refuse_if_not_permitted(a, l->request, l->wish.method))
         listing_free(l);
-    else if (write_piece(l, &v))
+    else if (write_batch(l, &v))
         listing_reply(l, true);
     else if (l->items.len > LIST_BYTES_MAX)
         listing_refuse(l, ERROR_MORE_DATA,
@@ -241,10 +241,10 @@ static void lists_on_timer(uv_timer_t *timer)
     if (lists->first == NULL)
         lists->last = NULL;
     if (lists->first != NULL)
-        uv_timer_start(timer, lists_on_timer, PIECE_PAUSE_MS, 0);
+        uv_timer_start(timer, lists_on_timer, BATCH_PAUSE_MS, 0);
 }
 
-void list_answer(struct api *a, struct rpc_request *r, const struct list_wish *w)
+void list_answer(struct api *a, struct rpc_request *r, const struct list_options *w)
 {
     struct view v = api_view(a, replica_cluster(a->config.replica));
     struct listing *l = xcalloc(1, sizeof *l);
@@ -252,7 +252,7 @@ void list_answer(struct api *a, struct rpc_request *r, const struct list_wish *w
 
     l->wish = *w;
     l->request = r;
-    whole = write_piece(l, &v);
+    whole = write_batch(l, &v);
     if (whole || w->limit != 0) {
         listing_reply(l, whole);
         return;
@@ -263,7 +263,7 @@ void list_answer(struct api *a, struct rpc_request *r, const struct list_wish *w
         a->lists->first = l;
     a->lists->last = l;
     if (a->lists->first == l)
-        uv_timer_start(&a->lists->timer, lists_on_timer, PIECE_PAUSE_MS, 0);
+        uv_timer_start(&a->lists->timer, lists_on_timer, BATCH_PAUSE_MS, 0);
 }
 
 /* -------------------------------------------------------------------- lifecycle */

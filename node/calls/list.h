@@ -1,10 +1,11 @@
-/* Lists of groups and resources: page by page, or as a whole made in pieces. Part of the API.
+/* Lists of groups and resources: page by page, or as a whole that is built in batches. Part of the
+ * API.
  *
- * Invariant: one loop iteration writes at most PIECE_OBJECTS objects and about PIECE_BYTES, and
- * only one whole list is being made at a time. So neither the loop's turn nor the memory grows with
- * the size of the cluster or the number of clients. A list that takes more than one turn is not a
- * consistent snapshot: an object that changes meanwhile is listed in its old or its new state. Only
- * a resource that changes its group may be listed twice, or not at all. */
+ * Invariant: one loop iteration writes at most BATCH_OBJECTS objects and about BATCH_BYTES, and
+ * only one whole list is being made at a time. So neither the time of an iteration nor the memory
+ * grows with the size of the cluster or the number of clients. A list that takes more than one
+ * batch is not a consistent snapshot: an object that changes meanwhile is listed in its old or its
+ * new state. Only a resource that changes its group may be listed twice, or not at all. */
 #ifndef HOLDFAST_NODE_CALLS_LIST_H
 #define HOLDFAST_NODE_CALLS_LIST_H
 
@@ -14,11 +15,11 @@
 struct api;
 struct rpc_request;
 
-enum { PAGE_OBJECTS_MAX = 1000, PIECE_OBJECTS = 4000, PIECE_BYTES = 512 << 10 };
+enum { PAGE_OBJECTS_MAX = 1000, BATCH_OBJECTS = 4000, BATCH_BYTES = 512 << 10 };
 
 /* The options that a client has given for a list. */
-struct list_wish {
-    const struct method *method;     /* The method's right is checked again before each piece. */
+struct list_options {
+    const struct method *method;     /* Its permission is checked again before each batch. */
     bool resources;                  /* List resources; false: groups. */
     bool sets;                       /* Include group sets, or their originals. */
     uint64_t only;                   /* List only the resources of this group; 0: of all. */
@@ -31,9 +32,9 @@ struct list_wish {
 
 /* Read the parameters `detail`, `prefix`, `limit` and `after`. Returns NULL, or what is wrong with
  * them. */
-const char *list_wish_read(struct list_wish *w, const struct value *params);
+const char *list_options_parse(struct list_options *w, const struct value *params);
 /* Answer the request, now or later. */
-void list_answer(struct api *a, struct rpc_request *r, const struct list_wish *w);
+void list_answer(struct api *a, struct rpc_request *r, const struct list_options *w);
 
 void lists_open(struct api *a);
 /* Refuse all lists that are not complete. */

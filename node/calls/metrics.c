@@ -47,15 +47,16 @@ static void write_raft(struct consensus *c, struct sink *s)
     histogram_write(consensus_write_times(c), s);
 }
 
-/* Return whether items of `kind` rest on what this node sees itself, and not on its copy. */
-static bool is_first_hand(enum attention_kind kind)
+/* Return whether items of `kind` come from what this node observes itself, and not from its
+ * replica. */
+static bool is_observed_locally(enum attention_kind kind)
 {
     return kind == ATTENTION_NO_QUORUM || kind == ATTENTION_REFUSED_BY ||
            kind == ATTENTION_NODE_AIO;
 }
 
-/* Write the number of items for each kind, also where it is 0. A copy that is not `current` counts
- * for nothing: a node that is cut off would keep up an alert about what has long been fixed. */
+/* Write the number of items for each kind, also where it is 0. Ignore a replica that is not
+ * `current`: a node that is cut off would keep alerting about a problem that was fixed long ago. */
 static void write_attention(const struct view *v, bool current, struct sink *s)
 {
     unsigned counts[ATTENTION_KIND_COUNT][SEVERITY_NOTICE + 1] = {{0}};
@@ -66,7 +67,7 @@ static void write_attention(const struct view *v, bool current, struct sink *s)
     view_attention_facts(v, clock_wall_ms(), &arena, &facts);
     attention_find(&facts, &found);
     for (unsigned i = 0; i < found.count; i++)
-        if (current || is_first_hand(found.items[i].kind))
+        if (current || is_observed_locally(found.items[i].kind))
             counts[found.items[i].kind][found.items[i].severity]++;
     attention_release(&found);
     arena_release(&arena);
@@ -92,7 +93,8 @@ static void write_datagrams(const struct peers *peers, struct sink *s)
     sink_kv_uint(s, "rejected", counts.rejected);
 }
 
-static void write_own(const struct api *a, const struct view *v, bool current, struct sink *s)
+static void write_node_metrics(const struct api *a, const struct view *v, bool current,
+                               struct sink *s)
 {
     const struct node *self = cluster_node(v->cluster, v->self);
     uint32_t lease_ms = self != NULL ? self->life.lease_ms : 0;
@@ -175,7 +177,7 @@ static void write_interfaces(const struct view *v, struct sink *s)
     sink_end(s);
 }
 
-static void write_cluster(const struct api *a, const struct view *v, struct sink *s)
+static void write_cluster_metrics(const struct api *a, const struct view *v, struct sink *s)
 {
     unsigned voters, voters_up;
     char text[256];
@@ -194,9 +196,9 @@ static void write_cluster(const struct api *a, const struct view *v, struct sink
     metrics_write_restarts(a->config.metrics, v->cluster, s);
 }
 
-/* Return whether `g` is as desired, or on its way there and not late. A group that runs while its
- * move waits for its turn is no reason for an alert. */
-static bool is_as_wanted(const struct view *v, const struct group *g)
+/* Return whether `g` is in its desired state, or is getting there in time. A group that runs while
+ * its move is queued is no reason for an alert. */
+static bool is_in_desired_state(const struct view *v, const struct group *g)
 {
     struct arena arena = {0};
     enum sign sign = badge_of_group(v, g, true, &arena).sign;
@@ -215,14 +217,15 @@ static void write_group(const struct api *a, const struct view *v, const struct 
     sink_map_begin(s);
     sink_kv_str(s, "name", g->name);
     sink_kv_uint(s, "state_code", g->state);
-    sink_kv_bool(s, "as_wanted", is_as_wanted(v, g));
+    sink_kv_bool(s, "as_wanted", is_in_desired_state(v, g));
     sink_kv_str(s, "owner", view_node_name(v, g->owner));
     metrics_write_group(a->config.metrics, g->id, s);
     sink_end(s);
 }
 
 /* Write the groups whose ids follow `after`. Ids rise in the order of cluster_next_group(). */
-static void write_page(const struct api *a, const struct view *v, uint64_t after, struct sink *s)
+static void write_group_page(const struct api *a, const struct view *v, uint64_t after,
+                             struct sink *s)
 {
     const struct group *g = cluster_next_group(v->cluster, NULL);
 
@@ -244,7 +247,7 @@ void serve_metrics(const struct request *r)
     const struct view v = api_view(a, replica_cluster(a->config.replica));
     uint64_t after = value_number(r->params, "after");
     bool quorum = quorum_stands(&v), first = after == 0;
-    /* A daemon that still reads its log would show the past as the present. */
+    /* A daemon that still reads its log would report old state as current. */
     bool current = quorum && replica_is_live(v.replica);
     struct message result;
 
@@ -253,10 +256,10 @@ void serve_metrics(const struct request *r)
     sink_kv_bool(s, "quorum", quorum);
     sink_kv_bool(s, "current", current);
     if (first)
-        write_own(a, &v, current, s);
+        write_node_metrics(a, &v, current, s);
     if (first && current)
-        write_cluster(a, &v, s);
+        write_cluster_metrics(a, &v, s);
     if (current)
-        write_page(a, &v, after, s);
+        write_group_page(a, &v, after, s);
     message_reply(r->rpc, &result);
 }

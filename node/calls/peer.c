@@ -126,7 +126,7 @@ static uint32_t hello_fault(const struct request *r, const char **ret_fault, boo
     }
     code = membership_fault(a, id, epoch, ret_fault);
     if (code == 0)
-        code = key_fault(r, id, ret_fault);
+        code = check_peer_key(r, id, ret_fault);
     if (code != 0)
         return code;
     *ret_proved = true;
@@ -203,7 +203,7 @@ static void hear_hello(const struct request *r)
     value_get_u32(r->params, "id", &c->node_id);
     c->is_node = true;
     value_get_u32(r->params, "level", &c->level);
-    if (c->level != 0) { /* Level 0: the caller runs no daemon; see node_fault(). */
+    if (c->level != 0) { /* Level 0: the caller runs no daemon; see peer_incompatibility(). */
         value_get_str(r->params, "version", TEXT_BYTES_MAX, &version);
         peers_learn_version(a->config.peers, c->node_id, version);
         peers_learn_expiry(a->config.peers, c->node_id, r->params);
@@ -254,7 +254,7 @@ void serve_hello(const struct request *r)
     if (code == ERROR_ACCESS_DENIED && has_key_of_its_id(r) && r->caller->tls->distrust != NULL)
         proved = true;
     if (code != 0 && !proved) {
-        api_journal(r, AUDIT_LOG_REFUSAL, fault);
+        audit_request(r, AUDIT_LOG_REFUSAL, fault);
         rpc_reply_error(r->rpc, code, fault);
         return;
     }
@@ -267,7 +267,7 @@ void serve_hello(const struct request *r)
     }
     bool repeats = r->caller->is_node; /* An evicted node asks twice a second. */
     hear_hello(r);
-    fault = node_fault(a, r->caller);
+    fault = peer_incompatibility(a, r->caller);
     if (fault != NULL && !repeats)
         log_warn("peers", "node %s, connecting from %s, is excluded from the cluster: %s",
                  replica_label(a->config.replica, r->caller->node_id).text, r->caller->address,

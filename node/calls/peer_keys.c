@@ -7,8 +7,8 @@
 #include "node/server/server.h"
 #include "node/server/tcp_listeners.h"
 
-/* peer.keys: a node that does not know this node's key asks what leads to it. */
-void serve_keys(const struct request *r)
+/* peer.keys: a node that does not know this node's key asks for its chain of endorsements. */
+void serve_key_claim(const struct request *r)
 {
     struct message result;
 
@@ -16,12 +16,12 @@ void serve_keys(const struct request *r)
     message_reply(r->rpc, &result);
 }
 
-void hear_listed(const struct request *r)
+void hear_key_list(const struct request *r)
 {
     keyring_hear_leader(r->api->config.keyring, r->caller->tls, value_get(r->params, "keys"));
 }
 
-uint32_t key_fault(const struct request *r, uint32_t id, const char **ret_fault)
+uint32_t check_peer_key(const struct request *r, uint32_t id, const char **ret_fault)
 {
     struct keyring *k = r->api->config.keyring;
 

@@ -42,7 +42,7 @@ struct query {
     bool candidates; /* Placement events come with their candidates. */
     char kind[16];   /* Kind of object that `name` names; "": any. */
     char known[NODES_MAX * 17]; /* Digests of cards, of 16 digits each, with separators. */
-    struct list_wish list;
+    struct list_options list;
     uint32_t read_code; /* How its barrier has finished. */
 };
 
@@ -368,7 +368,7 @@ static void query_resume(void *data)
 {
     struct query *q = data;
 
-    if (rights_refuse_now(q->api, q->request, q->method))
+    if (refuse_if_not_permitted(q->api, q->request, q->method))
         free(q);
     else
         query_finish(q->read_code, q);
@@ -467,7 +467,7 @@ void serve_time(const struct request *r)
 static void serve_list(const struct request *r, bool resources)
 {
     struct query *q = query_new(r);
-    const char *fault = list_wish_read(&q->list, r->params);
+    const char *fault = list_options_parse(&q->list, r->params);
 
     q->list.resources = resources;
     q->list.method = r->method;

@@ -18,7 +18,7 @@
 #include "node/server/rights.h"
 #include "node/server/server.h"
 
-enum { READ_BYTES_MAX = 4 << 20 }; /* Data in the answer to one registry.read. */
+enum { READ_BYTES_MAX = 4 << 20 }; /* Limits the data that one registry.read returns. */
 
 #define fault_with(fault, code, ...) (snprintf(fault, PARAMS_FAULT_BYTES, __VA_ARGS__), code)
 
@@ -38,7 +38,7 @@ static bool has_only_keys(const struct value *map, const char *const *keys)
 }
 
 /* Read `key` and `value` of a step or a read. Returns what is wrong, or NULL. */
-static const char *names_read(const struct value *item, struct registry_step *ret)
+static const char *parse_key_and_value(const struct value *item, struct registry_step *ret)
 {
     if (!value_get_str(item, "key", SIZE_MAX, &ret->key))
         return "`key` must be a string";
@@ -47,7 +47,7 @@ static const char *names_read(const struct value *item, struct registry_step *re
     return NULL;
 }
 
-static const char *step_read(const struct value *item, struct registry_step *ret)
+static const char *parse_step(const struct value *item, struct registry_step *ret)
 {
     static const char *const keys[] = {"do", "key", "value", "type", "data", NULL};
 
@@ -63,12 +63,12 @@ static const char *step_read(const struct value *item, struct registry_step *ret
         return "`type` must be a 32-bit number";
     if (param_is_given(item, "data") && !value_get_bin(item, "data", &ret->data, &ret->len))
         return "`data` must be bytes";
-    return names_read(item, ret);
+    return parse_key_and_value(item, ret);
 }
 
 /* Return whether `step` would take the disk from a witness that is a member. The nodes would stop
  * that witness, even if quorum depends on it. */
-static bool disturbs_witness(const struct cluster *c, const struct registry_step *step)
+static bool changes_witness_setting(const struct cluster *c, const struct registry_step *step)
 {
     if (disk_witness_of(c) == NULL)
         return false;
@@ -89,12 +89,12 @@ uint32_t build_registry_write(struct building *b)
                           "one registry call must have at most %d steps", REGISTRY_STEPS_MAX);
     struct registry_step *steps = arena_alloc(&b->arena, (list->len + 1) * sizeof *steps);
     for (uint32_t i = 0; i < list->len; i++) {
-        const char *fault = step_read(&list->items[i], &steps[i]);
+        const char *fault = parse_step(&list->items[i], &steps[i]);
 
         if (fault != NULL)
             return fault_with(b->fault, ERROR_INVALID_PARAMETER, FORMAT_STEP_REFUSED "%s", i,
                               fault);
-        if (disturbs_witness(replica_cluster(b->api->config.replica), &steps[i]))
+        if (changes_witness_setting(replica_cluster(b->api->config.replica), &steps[i]))
             return fault_with(b->fault, ERROR_INVALID_STATE,
                               FORMAT_STEP_REFUSED "the disk witness needs the key " WITNESS_KEY
                                                   ": change it with `holdfast cluster witness`",
@@ -191,7 +191,7 @@ static uint32_t answer_read(const struct cluster *c, const struct value *params,
         struct registry_step read = {.value = ""};
 
         if (item->type != VALUE_MAP || !has_only_keys(item, keys) ||
-            names_read(item, &read) != NULL)
+            parse_key_and_value(item, &read) != NULL)
             return fault_with(fault, ERROR_INVALID_PARAMETER,
                               FORMAT_STEP_REFUSED
                               "each registry read must be a map of the strings `key` and `value`",
@@ -220,13 +220,13 @@ typedef uint32_t answer_fn(const struct cluster *c, const struct value *params, 
                            char *fault);
 
 /* A read that waits for its barrier. Its parameters do not fit into a struct query. */
-struct reading {
+struct pending_read {
     struct deferred *held; /* Owns the arena of this struct. */
     answer_fn *answer;
-    uint32_t code; /* How its barrier has finished. */
+    uint32_t code; /* Result of the barrier. */
 };
 
-static void reply(const struct request *r, answer_fn *answer, uint32_t code)
+static void reply_to_read(const struct request *r, answer_fn *answer, uint32_t code)
 {
     const struct cluster *c = replica_cluster(r->api->config.replica);
     struct bytes result = BYTES_INIT;
@@ -250,43 +250,43 @@ static void reply(const struct request *r, answer_fn *answer, uint32_t code)
     bytes_release(&result);
 }
 
-static void reading_resume(void *data)
+static void resume_read(void *data)
 {
-    struct reading *reading = data;
+    struct pending_read *reading = data;
     const struct request *r = &reading->held->request;
 
-    if (!rights_refuse_now(r->api, r->rpc, r->method))
-        reply(r, reading->answer, reading->code);
+    if (!refuse_if_not_permitted(r->api, r->rpc, r->method))
+        reply_to_read(r, reading->answer, reading->code);
     deferred_free(reading->held);
 }
 
-static void reading_caught_up(uint32_t code, void *data)
+static void on_caught_up(uint32_t code, void *data)
 {
-    struct reading *reading = data;
+    struct pending_read *reading = data;
 
     reading->code = code;
-    limits_defer(reading->held->request.rpc, reading_resume, reading);
+    limits_defer(reading->held->request.rpc, resume_read, reading);
 }
 
-static void serve_reading(const struct request *r, answer_fn *answer)
+static void serve_after_barrier(const struct request *r, answer_fn *answer)
 {
     if (value_is_true(r->params, "stale")) {
-        reply(r, answer, 0);
+        reply_to_read(r, answer, 0);
         return;
     }
     struct deferred *held = deferred_new(r);
-    struct reading *reading = arena_alloc(&held->arena, sizeof *reading);
+    struct pending_read *reading = arena_alloc(&held->arena, sizeof *reading);
 
-    *reading = (struct reading){.held = held, .answer = answer};
-    relay_read_quietly(r->api->config.relay, api_timeout(r->params), reading_caught_up, reading);
+    *reading = (struct pending_read){.held = held, .answer = answer};
+    relay_read_quietly(r->api->config.relay, api_timeout(r->params), on_caught_up, reading);
 }
 
 void serve_registry_get(const struct request *r)
 {
-    serve_reading(r, answer_get);
+    serve_after_barrier(r, answer_get);
 }
 
 void serve_registry_read(const struct request *r)
 {
-    serve_reading(r, answer_read);
+    serve_after_barrier(r, answer_read);
 }

@@ -3,7 +3,7 @@
  *   node.rekey  {name, replaces}  -> {key}
  *   peer.rekey  {replaces}        -> the same, of that node
  *
- * The answer comes when the node shows the new key. The state lists it a moment later, and drops
+ * The answer comes when the node uses the new key. The state lists it a moment later, and drops
  * the old one after a lease. A node whose key is not `replaces` any more only answers, so a call
  * that is repeated makes no second key. */
 #include <stdlib.h>
@@ -70,7 +70,8 @@ void serve_own_rekey(const struct request *r)
                     "the node is still writing a new key to disk: try again later");
 }
 
-static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_peer_rekeyed(uint32_t code, const char *message, const struct value *result,
+                            void *data)
 {
     const char *key = NULL;
 
@@ -80,12 +81,12 @@ static void on_answer(uint32_t code, const char *message, const struct value *re
         rpc_reply_error(data, code != 0 ? code : ERROR_INVALID_DATA, message);
 }
 
-static void pass_on(const struct request *r, struct rpc_conn *conn)
+static void forward_rekey(const struct request *r, struct rpc_conn *conn)
 {
     struct message params;
 
     sink_value(message_begin(&params), r->params);
-    message_call(conn, "peer.rekey", &params, REKEY_MS, on_answer, r->rpc);
+    message_call(conn, "peer.rekey", &params, REKEY_MS, on_peer_rekeyed, r->rpc);
 }
 
 void serve_rekey(const struct request *r)
@@ -108,7 +109,7 @@ void serve_rekey(const struct request *r)
     } else if (n->id == a->config.self) {
         serve_own_rekey(r);
     } else if ((conn = peers_get(a->config.peers, n->id)) != NULL) {
-        pass_on(r, conn);
+        forward_rekey(r, conn);
     } else if (n->state != NODE_DOWN) {
         rpc_reply_error(r->rpc, ERROR_HOST_NODE_NOT_AVAILABLE,
                         "the node to rekey is not connected: repeat the command in a moment, or "

@@ -26,10 +26,10 @@
 #include "resources/logs/read.h"
 #include "resources/os/secret_files.h"
 
-enum { LINES_PRESET = 20, PEER_TIMEOUT_MS = 5000, KEPT_INDEXES_MAX = 64 };
+enum { LINES_DEFAULT = 20, PEER_TIMEOUT_MS = 5000, KEPT_INDEXES_MAX = 64 };
 
-/* A question for a service's log. */
-struct wish {
+/* Which part of which service's log a caller wants. */
+struct log_query {
     char name[NAME_BYTES_MAX + 1];
     uint32_t lines;
     bool follows; /* Read only what comes after offset `after`. */
@@ -37,12 +37,12 @@ struct wish {
 };
 
 /* The last failure of the resource, if it was on another node than the one whose log is shown. */
-struct elsewhere {
+struct remote_failure {
     char node[NAME_BYTES_MAX + 1]; /* "": no such failure within the last day. */
     uint64_t stamp_ms;
 };
 
-static void write_elsewhere(const struct elsewhere *e, struct sink *s)
+static void write_remote_failure(const struct remote_failure *e, struct sink *s)
 {
     if (e->node[0] == '\0') {
         sink_str(s, "failed_on");
@@ -54,9 +54,9 @@ static void write_elsewhere(const struct elsewhere *e, struct sink *s)
     sink_kv_uint(s, "stamp_ms", e->stamp_ms);
 }
 
-static struct wish wish_read(const struct value *params)
+static struct log_query parse_log_query(const struct value *params)
 {
-    struct wish w = {.lines = LINES_PRESET};
+    struct log_query w = {.lines = LINES_DEFAULT};
     const char *name;
 
     if (value_get_str(params, "name", NAME_BYTES_MAX, &name))
@@ -68,15 +68,15 @@ static struct wish wish_read(const struct value *params)
 
 /* --------------------------------------------------------------- kept indexes */
 
-/* The indexes of a log that was read lately, so that following it costs only what is new. A reading
- * takes them out of the list while its thread works, so no two threads share them. */
+/* The cached indexes of a log that was read recently, so that following it costs only what is new.
+ * A reading takes them out of the list while its thread works, so no two threads share them. */
 struct kept_indexes {
     char service[NAME_BYTES_MAX + 1];
     struct log_index index, rotated_index;
     struct kept_indexes *next, *prev;
 };
 
-static void kept_free(struct api *a, struct kept_indexes *k)
+static void cached_indexes_free(struct api *a, struct kept_indexes *k)
 {
     DL_DELETE(a->kept_indexes, k);
     log_index_release(&k->index);
@@ -84,7 +84,7 @@ static void kept_free(struct api *a, struct kept_indexes *k)
     free(k);
 }
 
-static void indexes_take(struct api *a, struct log_source *s)
+static void take_cached_indexes(struct api *a, struct log_source *s)
 {
     struct kept_indexes *k = a->kept_indexes;
 
@@ -98,7 +98,7 @@ static void indexes_take(struct api *a, struct log_source *s)
     free(k);
 }
 
-static void indexes_keep(struct api *a, const struct log_source *s)
+static void cache_indexes(struct api *a, const struct log_source *s)
 {
     struct kept_indexes *k = xcalloc(1, sizeof *k);
     unsigned count;
@@ -108,13 +108,13 @@ static void indexes_keep(struct api *a, const struct log_source *s)
     DL_APPEND(a->kept_indexes, k);
     DL_COUNT(a->kept_indexes, k, count);
     if (count > KEPT_INDEXES_MAX)
-        kept_free(a, a->kept_indexes);
+        cached_indexes_free(a, a->kept_indexes);
 }
 
 void logs_free(struct api *a)
 {
     while (a->kept_indexes != NULL)
-        kept_free(a, a->kept_indexes);
+        cached_indexes_free(a, a->kept_indexes);
 }
 
 /* --------------------------------------------------------------- of this node */
@@ -123,11 +123,11 @@ struct reading {
     uv_work_t work; /* Must be first: its pointer is cast to the reading. */
     struct api *api;
     struct rpc_request *request;
-    char *folder;
+    char *logs_dir;
     struct log_source source;
     const char *node; /* Borrowed from the configuration, which outlives the loop. */
-    struct wish wish;
-    struct elsewhere elsewhere;
+    struct log_query query;
+    struct remote_failure failure;
     const char *dir;    /* The data directory; borrowed, as `node` is. */
     struct secrets set; /* The resource's secrets as they are set: files have not been read. */
     struct bytes text;
@@ -135,7 +135,7 @@ struct reading {
     uint32_t code;
 };
 
-static bool note_secret(const struct secret_place *place, void *data)
+static bool collect_secret(const struct secret_place *place, void *data)
 {
     const struct secret set = {
         .name = place->name, .bytes = place->value, .len = strlen(place->value)};
@@ -146,14 +146,14 @@ static bool note_secret(const struct secret_place *place, void *data)
 
 static void reading_free(struct reading *r)
 {
-    indexes_keep(r->api, &r->source);
+    cache_indexes(r->api, &r->source);
     secrets_release(&r->set);
     bytes_release(&r->text);
-    free(r->folder);
+    free(r->logs_dir);
     free(r);
 }
 
-static void on_work(uv_work_t *work)
+static void read_log_in_thread(uv_work_t *work)
 {
     struct reading *r = (struct reading *)work;
     struct log_source *source = &r->source;
@@ -163,14 +163,14 @@ static void on_work(uv_work_t *work)
         secrets_read(&source->present, s->name, s->bytes);
     if (dir != NULL)
         source->credentials = secret_files_dir(dir, source->id, &source->present.arena);
-    r->code = r->wish.follows ? log_text_after(source, r->wish.after, &r->text, &r->next)
-                              : log_text_tail(source, r->wish.lines, &r->text, &r->next);
+    r->code = r->query.follows ? log_text_after(source, r->query.after, &r->text, &r->next)
+                               : log_text_tail(source, r->query.lines, &r->text, &r->next);
     log_text_clean(&r->text);
     secrets_release(&source->present);
     free(dir);
 }
 
-static void on_work_done(uv_work_t *work, int status)
+static void on_log_read(uv_work_t *work, int status)
 {
     struct reading *r = (struct reading *)work;
     struct message result;
@@ -184,14 +184,14 @@ static void on_work_done(uv_work_t *work, int status)
         sink_str(s, "text");
         s->ops->str(s, r->text.len == 0 ? "" : (const char *)r->text.data, r->text.len);
         sink_kv_uint(s, "next", r->next);
-        write_elsewhere(&r->elsewhere, s);
+        write_remote_failure(&r->failure, s);
         message_reply(r->request, &result);
     }
     reading_free(r);
 }
 
-static void read_here(struct api *a, struct rpc_request *request, const struct wish *w,
-                      const struct elsewhere *elsewhere)
+static void read_local_log(struct api *a, struct rpc_request *request, const struct log_query *w,
+                           const struct remote_failure *failure)
 {
     const struct resource *of =
         cluster_resource_by_name(replica_cluster(a->config.replica), w->name);
@@ -199,35 +199,36 @@ static void read_here(struct api *a, struct rpc_request *request, const struct w
 
     r->api = a;
     r->request = request;
-    r->folder = xasprintf("%s/resources", a->config.file->data_dir);
+    r->logs_dir = xasprintf("%s/resources", a->config.file->data_dir);
     r->node = a->config.file->node;
-    r->wish = *w;
-    r->elsewhere = *elsewhere;
+    r->query = *w;
+    r->failure = *failure;
     r->source = (struct log_source){
-        .folder = r->folder, .service = r->wish.name, .id = of != NULL ? of->id : 0};
-    indexes_take(a, &r->source);
+        .folder = r->logs_dir, .service = r->query.name, .id = of != NULL ? of->id : 0};
+    take_cached_indexes(a, &r->source);
     r->dir = a->config.file->data_dir;
     if (of != NULL)
-        secrets_visit_resource(replica_cluster(a->config.replica), of, note_secret, &r->set);
-    work_queue_add(&a->outputs, a->config.loop, request, &r->work, on_work, on_work_done);
+        secrets_visit_resource(replica_cluster(a->config.replica), of, collect_secret, &r->set);
+    work_queue_add(&a->outputs, a->config.loop, request, &r->work, read_log_in_thread, on_log_read);
 }
 
-void serve_output(const struct request *r)
+void serve_own_resource_log(const struct request *r)
 {
-    struct wish w = wish_read(r->params);
+    struct log_query w = parse_log_query(r->params);
 
-    read_here(r->api, r->rpc, &w, &(struct elsewhere){.node = ""});
+    read_local_log(r->api, r->rpc, &w, &(struct remote_failure){.node = ""});
 }
 
 /* ------------------------------------------------------------ of another node */
 
-struct asked {
+struct forwarded_query {
     struct rpc_request *request;
-    struct elsewhere elsewhere;
+    struct remote_failure failure;
 };
 
 /* Write the other node's answer, with what this node knows of failures elsewhere. */
-static void write_told(const struct asked *asked, const struct value *result, struct sink *s)
+static void write_peer_answer(const struct forwarded_query *forwarded, const struct value *result,
+                              struct sink *s)
 {
     static const char *const keys[] = {"node", "text", "next"};
 
@@ -241,31 +242,32 @@ static void write_told(const struct asked *asked, const struct value *result, st
         else
             sink_nil(s);
     }
-    write_elsewhere(&asked->elsewhere, s);
+    write_remote_failure(&forwarded->failure, s);
     sink_end(s);
 }
 
-static void on_told(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_peer_answer(uint32_t code, const char *message, const struct value *result,
+                           void *data)
 {
-    struct asked *asked = data;
+    struct forwarded_query *forwarded = data;
     struct message answer;
 
     if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 2) */
         message = "the resource's owner has an older version of Holdfast, which cannot send logs";
     if (code != 0) {
-        rpc_reply_error(asked->request, code, message);
+        rpc_reply_error(forwarded->request, code, message);
     } else {
-        write_told(asked, result, message_begin(&answer));
-        message_reply(asked->request, &answer);
+        write_peer_answer(forwarded, result, message_begin(&answer));
+        message_reply(forwarded->request, &answer);
     }
-    free(asked);
+    free(forwarded);
 }
 
-static void ask_there(const struct api *a, struct rpc_request *request, const struct node *n,
-                      const struct wish *w, const struct elsewhere *elsewhere)
+static void forward_query(const struct api *a, struct rpc_request *request, const struct node *n,
+                          const struct log_query *w, const struct remote_failure *failure)
 {
     struct rpc_conn *conn = peers_get(a->config.peers, n->id);
-    struct asked *asked;
+    struct forwarded_query *forwarded;
     struct message params;
     char text[NAME_BYTES_MAX + 80];
 
@@ -281,14 +283,14 @@ static void ask_there(const struct api *a, struct rpc_request *request, const st
     sink_kv_uint(s, "lines", w->lines);
     if (w->follows)
         sink_kv_uint(s, "after", w->after);
-    asked = xcalloc(1, sizeof *asked);
-    *asked = (struct asked){.request = request, .elsewhere = *elsewhere};
-    message_call(conn, "peer.output", &params, PEER_TIMEOUT_MS, on_told, asked);
+    forwarded = xcalloc(1, sizeof *forwarded);
+    *forwarded = (struct forwarded_query){.request = request, .failure = *failure};
+    message_call(conn, "peer.output", &params, PEER_TIMEOUT_MS, on_peer_answer, forwarded);
 }
 
 /* Get the node where the resource runs. If the resource is Offline, search the events for the node
  * where it ran last. */
-static const struct node *host_of(struct cluster *c, const struct resource *r)
+static const struct node *last_host_of(struct cluster *c, const struct resource *r)
 {
     const struct node *n = NULL;
 
@@ -320,12 +322,12 @@ static const struct event *last_failure(struct cluster *c, const struct resource
 
 /* Return whether the resource's last failure was on a node other than `shown`. If so, the output of
  * that failure is in the log of that other node. The log of an evicted node cannot be read. */
-static struct elsewhere find_elsewhere(struct cluster *c, const struct resource *r,
-                                       const struct node *shown)
+static struct remote_failure find_remote_failure(struct cluster *c, const struct resource *r,
+                                                 const struct node *shown)
 {
     const struct event *e = last_failure(c, r);
     const struct node *n = e != NULL ? cluster_node(c, e->node) : NULL;
-    struct elsewhere found = {.node = ""};
+    struct remote_failure found = {.node = ""};
 
     if (n != NULL && n != shown) {
         snprintf(found.node, sizeof found.node, "%s", n->name);
@@ -336,25 +338,25 @@ static struct elsewhere find_elsewhere(struct cluster *c, const struct resource 
 
 /* Answer on a node that was started without a quorum. Its replica does not have the
  * resource yet, but the node can find its own logs by the resource's name. */
-static void serve_unread(const struct request *request, const struct wish *w)
+static void serve_without_state(const struct request *request, const struct log_query *w)
 {
     struct api *a = request->api;
     const char *node = a->config.file->node;
 
     value_get_str(request->params, "node", NAME_BYTES_MAX, &node);
     if (name_equal(node, a->config.file->node))
-        read_here(a, request->rpc, w, &(struct elsewhere){.node = ""});
+        read_local_log(a, request->rpc, w, &(struct remote_failure){.node = ""});
     else
         rpc_reply_error(request->rpc, ERROR_CLUSTER_NODE_NOT_READY,
                         "without quorum this node shows only its own logs: ask the other node");
 }
 
-/* Get the copy whose log stands for `original`; NULL: the node that was named has none. */
-static const struct resource *copy_meant(const struct cluster *c, const struct resource *original,
-                                         const struct value *params)
+/* Get the copy whose log is shown for `original`; NULL: the node that was named has none. */
+static const struct resource *copy_to_show(const struct cluster *c, const struct resource *original,
+                                           const struct value *params)
 {
     const struct group *set = original->group;
-    const struct resource *telling = view_telling_copy(original);
+    const struct resource *most_urgent = view_telling_copy(original);
     const char *name;
 
     if (value_get_str(params, "node", NAME_BYTES_MAX, &name) ||
@@ -363,39 +365,39 @@ static const struct resource *copy_meant(const struct cluster *c, const struct r
 
         return n != NULL ? resource_copy_on(original, n->id) : NULL;
     }
-    if (telling != original)
-        return telling;
+    if (most_urgent != original)
+        return most_urgent;
     return set->member_count > 0 ? resource_copy_in(original, set->members[0]) : NULL;
 }
 
 /* Answer from this node's replica without waiting for a newer one: the caller has just
  * checked the resource. */
-void serve_logs(const struct request *request)
+void serve_resource_logs(const struct request *request)
 {
     struct api *a = request->api;
     const struct value *params = request->params;
     struct cluster *c = replica_cluster(a->config.replica);
-    struct wish w = wish_read(params);
+    struct log_query w = parse_log_query(params);
     const struct resource *r = cluster_resource_by_name(c, w.name);
-    struct elsewhere elsewhere;
+    struct remote_failure failure;
     const struct node *n;
     const char *name = "";
 
     if (r == NULL && !consensus_has_applied(a->consensus)) {
-        serve_unread(request, &w);
+        serve_without_state(request, &w);
         return;
     }
     if (r == NULL) {
         rpc_reply_error(request->rpc, ERROR_RESOURCE_NOT_FOUND, w.name);
         return;
     }
-    if (group_is_set(r->group) && (r = copy_meant(c, r, params)) == NULL) {
+    if (group_is_set(r->group) && (r = copy_to_show(c, r, params)) == NULL) {
         rpc_reply_error(request->rpc, ERROR_RESOURCE_NOT_FOUND, "that node has no copy of it");
         return;
     }
-    snprintf(w.name, sizeof w.name, "%s", r->name); /* As the state has it; case may differ. */
+    snprintf(w.name, sizeof w.name, "%s", r->name); /* The caller's case may differ. */
     n = value_get_str(params, "node", NAME_BYTES_MAX, &name) ? cluster_node_by_name(c, name)
-                                                             : host_of(c, r);
+                                                             : last_host_of(c, r);
     if (n == NULL) {
         rpc_reply_error(request->rpc, ERROR_CLUSTER_NODE_NOT_FOUND, name);
         return;
@@ -403,9 +405,9 @@ void serve_logs(const struct request *request)
     /* If the resource has moved since the last call, `after` belongs to the log of another node. */
     if (value_get_str(params, "after_node", NAME_BYTES_MAX, &name) && !name_equal(name, n->name))
         w.follows = false;
-    elsewhere = find_elsewhere(c, r, n);
+    failure = find_remote_failure(c, r, n);
     if (n->id == a->config.self)
-        read_here(a, request->rpc, &w, &elsewhere);
+        read_local_log(a, request->rpc, &w, &failure);
     else
-        ask_there(a, request->rpc, n, &w, &elsewhere);
+        forward_query(a, request->rpc, n, &w, &failure);
 }

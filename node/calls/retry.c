@@ -10,7 +10,7 @@
 #include "node/relay/relay.h"
 #include "node/server/server.h"
 
-static const struct type_found *found_copy(const struct type_found *found, struct arena *a)
+static const struct type_found *copy_type_found(const struct type_found *found, struct arena *a)
 {
     struct type_found *copy = arena_alloc(a, sizeof *copy);
     size_t len = found->description.len;
@@ -28,14 +28,15 @@ struct retry *retry_new(const struct request *r, const struct type_found *found)
     struct retry *t = xcalloc(1, sizeof *t);
 
     t->call = deferred_new(r);
-    t->found = found != NULL ? found_copy(found, &t->call->arena) : NULL;
+    t->found = found != NULL ? copy_type_found(found, &t->call->arena) : NULL;
     t->deadline_ms = clock_boot_ms() + api_timeout(r->params);
     return t;
 }
 
-uint64_t retry_client(const struct retry *t, uint64_t client)
+uint64_t retry_client_id(const struct retry *t, uint64_t client)
 {
-    /* Far from the caller's id, since some programs number their clients. Never change it. */
+    /* Keep far from the caller's id: some programs number their clients. Never change the
+     * factor. */
     uint64_t id = client + t->refusals * UINT64_C(0x9e3779b97f4a7c15);
 
     if (client == 0) /* This node lends each try an id. */
@@ -50,7 +51,7 @@ unsigned retry_left_ms(const struct retry *t)
     return now_ms < t->deadline_ms ? (unsigned)(t->deadline_ms - now_ms) : 0;
 }
 
-static void forget(struct retry *t)
+static void retry_destroy(struct retry *t)
 {
     deferred_free(t->call);
     free(t);
@@ -63,7 +64,7 @@ static void on_caught_up(uint32_t code, void *data)
     char why[READ_FAILURE_BYTES];
 
     if (code == 0) {
-        change_try(r, t->found, t);
+        change_attempt(r, t->found, t);
         return;
     }
     code = api_read_failure(r->api, code, why, sizeof why);
@@ -71,8 +72,8 @@ static void on_caught_up(uint32_t code, void *data)
     retry_free(t);
 }
 
-/* Give the turn to the first call that has time left. */
-static void begin_turn(struct api *a)
+/* Retry the first queued call that has time left, and fail those before it. */
+static void start_next_retry(struct api *a)
 {
     while (a->retries != NULL) {
         struct retry *t = a->retries;
@@ -87,7 +88,7 @@ static void begin_turn(struct api *a)
             return;
         }
         LL_DELETE(a->retries, t);
-        forget(t);
+        retry_destroy(t);
     }
 }
 
@@ -97,12 +98,13 @@ void retry_after_refusal(struct retry *t)
     uint64_t latest_ms = clock_boot_ms() + CALL_MS_MAX;
 
     if (t->refusals++ == 0) {
-        /* The cluster keeps the sessions of the tries only so long: groupmgr/state/session.h. */
+        /* The cluster keeps the sessions of the tries for only CALL_MS_MAX:
+         * groupmgr/state/session.h. */
         t->deadline_ms = t->deadline_ms < latest_ms ? t->deadline_ms : latest_ms;
         LL_APPEND(a->retries, t);
     }
     if (a->retries == t)
-        begin_turn(a);
+        start_next_retry(a);
 }
 
 void retry_free(struct retry *t)
@@ -110,11 +112,11 @@ void retry_free(struct retry *t)
     if (t == NULL)
         return;
     struct api *a = t->call->request.api;
-    bool had_turn = a->retries == t; /* Other calls in the list are not answered. */
+    bool was_first = a->retries == t; /* Other calls in the list are not answered. */
 
-    if (had_turn)
+    if (was_first)
         LL_DELETE(a->retries, t);
-    forget(t);
-    if (had_turn)
-        begin_turn(a);
+    retry_destroy(t);
+    if (was_first)
+        start_next_retry(a);
 }

@@ -1,5 +1,5 @@
-/* Builds a resource.set again when the resource has changed between the building of its command and
- * the command's place in the log.
+/* Builds a resource.set again when the resource has changed after its command was built and before
+ * the command is applied.
  *
  * Such a command may hold what this node has read of the resource: the secrets that masks stand
  * for, or a TerminateBudget. It then expects the `changed_index` that was read (build_type.c), so
@@ -22,23 +22,23 @@
 struct retry {
     struct deferred *call;
     const struct type_found *found; /* In the arena of `call`; NULL: there was no search. */
-    unsigned refusals;              /* Of the tries so far. */
+    unsigned refusals;              /* Number of tries that were refused. */
     uint64_t deadline_ms;           /* By clock_boot_ms(). */
     struct retry *next;             /* In api->retries, from the first refusal on. */
 };
 
 /* Keep a copy of the call. `found` may be NULL. */
 struct retry *retry_new(const struct request *r, const struct type_found *found);
-/* Note that a try was refused. Takes `t`: the call is answered, or given to change_try(). */
+/* Note that a try was refused. Takes `t`: the call is answered, or given to change_attempt(). */
 void retry_after_refusal(struct retry *t);
-/* Call it when the call has been answered. NULL is fine. */
+/* Free `t`, whose call has been answered, and start the next retry. NULL is fine. */
 void retry_free(struct retry *t);
 /* Get the client id of the present try, for a call that came with `client`. */
-uint64_t retry_client(const struct retry *t, uint64_t client);
+uint64_t retry_client_id(const struct retry *t, uint64_t client);
 unsigned retry_left_ms(const struct retry *t);
 
-/* change.c: build the call's command, and hand it on to the cluster. Takes `t`, which is NULL for a
+/* change.c: build the call's command, and propose it. Takes `t`, which is NULL for a
  * call that is not tried again. */
-void change_try(const struct request *r, const struct type_found *found, struct retry *t);
+void change_attempt(const struct request *r, const struct type_found *found, struct retry *t);
 
 #endif

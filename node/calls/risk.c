@@ -18,10 +18,10 @@
 #include "node/server/state_copy.h"
 
 enum {
-    REST_FACTOR = 9, /* A rest, in multiples of the CPU time of the round before it. */
-    REST_MS_MIN = 100,
+    PAUSE_FACTOR = 9, /* The pause, in multiples of the CPU time of the round before it. */
+    PAUSE_MS_MIN = 100,
     WORTH_WAITING_MS = 1000, /* A caller waits for a round that is expected to finish so soon, */
-    PATIENCE_MS = 3000,      /* and for no longer than this. */
+    WAIT_MS_MAX = 3000,      /* and for no longer than this. */
 };
 
 struct waiter {
@@ -37,7 +37,7 @@ struct round {
     uv_work_t work;
     struct risk *risk;
     bool taken;      /* The state has been copied, */
-    uint64_t digest; /* and had this fingerprint(). */
+    uint64_t digest; /* and had this state_fingerprint(). */
     struct forecasts made;
     /* Only the worker thread uses the fields below, `made.of` and `made.arena` while it works. */
     struct state_copy state;
@@ -52,20 +52,20 @@ struct round {
 struct risk {
     struct api *api;
     struct forecasts last;
-    uint64_t digest;  /* fingerprint() of the state of `last`. */
+    uint64_t digest;  /* state_fingerprint() of the state of `last`. */
     uint64_t cost_ms; /* CPU time of the last round. */
-    uint64_t rested_ms;
+    uint64_t pause_until_ms;
     struct round *round; /* NULL: none is under way. */
-    bool wanted;         /* A caller has found no forecasts, made or begun, of the state it saw. */
+    bool needs_round;    /* A caller needs forecasts of a newer state. */
     struct waiter *waiters; /* The oldest first. */
     uv_timer_t timer;
 };
 
-static void risk_go_on(struct risk *r);
+static void risk_advance(struct risk *r);
 
-/* Get a number that changes with all that a forecast rests on, and not with renewals of leases.
- * 0: so much has just changed that the number would hold up the loop. */
-static uint64_t fingerprint(const struct api *a, struct cluster *c)
+/* Get a number that changes with every input of a forecast, and not with renewals of leases.
+ * 0: so much has just changed that computing it would block the loop. */
+static uint64_t state_fingerprint(const struct api *a, struct cluster *c)
 {
     return cluster_digest_is_near(c)
                ? cluster_objects_digest(c) + standby_lacks(a->config.standby)->digest
@@ -80,7 +80,7 @@ static void waiter_answer(struct waiter *w, bool current)
     struct view v = api_view(a, replica_cluster(a->config.replica));
     struct message answer;
 
-    if (!rights_refuse_now(a, w->rpc, w->method)) {
+    if (!refuse_if_not_permitted(a, w->rpc, w->method)) {
         view_risk(&v, &w->risk->last, current, message_begin(&answer));
         message_reply(w->rpc, &answer);
     }
@@ -150,7 +150,7 @@ static void round_list_nodes(struct round *round, const struct cluster *c)
 }
 
 /* Make the next forecast. Each needs a copy of its own, since a dry run cannot be undone. */
-static void round_step(uv_work_t *work)
+static void round_forecast_next(uv_work_t *work)
 {
     struct round *round = work->data;
     uint64_t began_ms = thread_time_ms();
@@ -171,7 +171,7 @@ static void round_step(uv_work_t *work)
     round->spent_ms += thread_time_ms() - began_ms;
 }
 
-static void round_clear(uv_work_t *work)
+static void round_release_state(uv_work_t *work)
 {
     struct round *round = work->data;
 
@@ -188,7 +188,7 @@ static void round_queue(struct round *round, uv_work_cb run, uv_after_work_cb do
         abort(); /* Fails only if it is given no function. */
 }
 
-static void round_end(uv_work_t *work, int status)
+static void on_round_finished(uv_work_t *work, int status)
 {
     struct round *round = work->data;
     struct risk *r = round->risk;
@@ -196,7 +196,7 @@ static void round_end(uv_work_t *work, int status)
     (void)status;
     r->round = NULL;
     r->cost_ms = round->spent_ms;
-    r->rested_ms = uv_now(r->api->config.loop) + REST_MS_MIN + REST_FACTOR * r->cost_ms;
+    r->pause_until_ms = uv_now(r->api->config.loop) + PAUSE_MS_MIN + PAUSE_FACTOR * r->cost_ms;
     if (round->failed || r->api->closing) {
         arena_release(&round->made.arena);
         waiters_refuse(r, ERROR_NOT_ENOUGH_MEMORY,
@@ -209,21 +209,21 @@ static void round_end(uv_work_t *work, int status)
         r->digest = round->digest;
     }
     free(round);
-    risk_go_on(r);
+    risk_advance(r);
 }
 
-static void round_stepped(uv_work_t *work, int status)
+static void on_forecast_made(uv_work_t *work, int status)
 {
     struct round *round = work->data;
 
     (void)status;
     if (round->needed == 0 || round->failed || round->risk->api->closing)
-        round_queue(round, round_clear, round_end);
+        round_queue(round, round_release_state, on_round_finished);
     else
-        round_queue(round, round_step, round_stepped);
+        round_queue(round, round_forecast_next, on_forecast_made);
 }
 
-static void round_take(uv_work_t *work, int status)
+static void round_copy_state(uv_work_t *work, int status)
 {
     struct round *round = work->data;
     struct api *a = round->risk->api;
@@ -231,40 +231,40 @@ static void round_take(uv_work_t *work, int status)
 
     (void)status;
     if (a->closing) {
-        round_queue(round, round_clear, round_end);
+        round_queue(round, round_release_state, on_round_finished);
         return;
     }
     loop_latency_note(a->config.gap, "forking for failover forecasts");
-    round->risk->wanted = false;
+    round->risk->needs_round = false;
     round->taken = true;
-    round->digest = fingerprint(a, c);
+    round->digest = state_fingerprint(a, c);
     lacks_add_all(&round->lacks, standby_lacks(a->config.standby));
     round->made.index = cluster_index(c);
     round->made.stamp_ms = cluster_now_ms(c);
     state_copy_take(&round->state, a->config.replica);
-    round_queue(round, round_step, round_stepped);
+    round_queue(round, round_forecast_next, on_forecast_made);
 }
 
 static void on_timer(uv_timer_t *timer)
 {
-    risk_go_on(timer->data);
+    risk_advance(timer->data);
 }
 
-/* Do what is due, and set the timer for what is due next. */
-static void risk_go_on(struct risk *r)
+/* Answer callers, start a round if one is due, and set the timer. */
+static void risk_advance(struct risk *r)
 {
     uint64_t now_ms = uv_now(r->api->config.loop), next_ms = UINT64_MAX;
 
     if (r->api->closing)
         return;
     waiters_answer(r);
-    if (r->wanted && r->round == NULL && now_ms >= r->rested_ms) {
+    if (r->needs_round && r->round == NULL && now_ms >= r->pause_until_ms) {
         r->round = xcalloc(1, sizeof *r->round);
         *r->round = (struct round){.work = {.data = r->round}, .risk = r};
-        round_queue(r->round, round_prepare, round_take);
+        round_queue(r->round, round_prepare, round_copy_state);
     }
-    if (r->wanted && r->round == NULL)
-        next_ms = r->rested_ms;
+    if (r->needs_round && r->round == NULL)
+        next_ms = r->pause_until_ms;
     if (r->waiters != NULL && r->waiters->until_ms < next_ms)
         next_ms = r->waiters->until_ms;
     if (next_ms != UINT64_MAX)
@@ -272,30 +272,30 @@ static void risk_go_on(struct risk *r)
 }
 
 /* Let `w` wait for forecasts of the state `c`, if they are expected soon. */
-static void waiter_join(struct waiter *w, const struct cluster *c, uint64_t digest)
+static void wait_for_forecasts(struct waiter *w, const struct cluster *c, uint64_t digest)
 {
     struct risk *r = w->risk;
     uint64_t now_ms = uv_now(r->api->config.loop);
-    uint64_t rest_ms = r->rested_ms > now_ms ? r->rested_ms - now_ms : 0;
+    uint64_t pause_ms = r->pause_until_ms > now_ms ? r->pause_until_ms - now_ms : 0;
 
     w->index = cluster_index(c);
     if (r->round != NULL && r->round->taken && digest != 0 && digest == r->round->digest) {
         w->index = r->round->made.index;
     } else {
-        r->wanted = true;
+        r->needs_round = true;
         if (r->round != NULL && r->round->taken)
-            rest_ms = (1 + REST_FACTOR) * r->cost_ms;
+            pause_ms = (1 + PAUSE_FACTOR) * r->cost_ms;
     }
-    w->until_ms = now_ms + PATIENCE_MS;
-    if (rest_ms + r->cost_ms > WORTH_WAITING_MS)
+    w->until_ms = now_ms + WAIT_MS_MAX;
+    if (pause_ms + r->cost_ms > WORTH_WAITING_MS)
         waiter_answer(w, false);
     else
         DL_APPEND(r->waiters, w);
-    risk_go_on(r);
+    risk_advance(r);
 }
 
 /* Serve a call, now that this node's replica is new enough. */
-static void waiter_read(uint32_t code, void *data)
+static void on_caught_up(uint32_t code, void *data)
 {
     struct waiter *w = data;
     struct api *a = w->risk->api;
@@ -307,11 +307,11 @@ static void waiter_read(uint32_t code, void *data)
         waiter_refuse(w, code, fault);
         return;
     }
-    uint64_t digest = fingerprint(a, c);
+    uint64_t digest = state_fingerprint(a, c);
     if (consensus_leader(a->consensus) == 0 || (digest != 0 && digest == w->risk->digest))
         waiter_answer(w, true);
     else
-        waiter_join(w, c, digest);
+        wait_for_forecasts(w, c, digest);
 }
 
 void serve_risk(const struct request *r)
@@ -320,9 +320,9 @@ void serve_risk(const struct request *r)
 
     *w = (struct waiter){.risk = r->api->risk, .rpc = r->rpc, .method = r->method};
     if (value_is_true(r->params, "stale"))
-        waiter_read(0, w);
+        on_caught_up(0, w);
     else
-        relay_read_quietly(r->api->config.relay, api_timeout(r->params), waiter_read, w);
+        relay_read_quietly(r->api->config.relay, api_timeout(r->params), on_caught_up, w);
 }
 
 struct risk *risk_open(struct api *a)

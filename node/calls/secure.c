@@ -18,11 +18,11 @@
 #include "node/server/ask_all_nodes.h"
 #include "node/server/server.h"
 
-enum { DAY_MS = 24 * 3600 * 1000, CALLERS_MAX = 1000, DISCORD_BYTES_MAX = 600 };
+enum { DAY_MS = 24 * 3600 * 1000, CALLERS_MAX = 1000, CONFLICT_BYTES_MAX = 600 };
 
-/* Find a node whose data is lost and whose vote still counts. The state lists no key for it, and
+/* Find a node that is being replaced and still votes. The state lists no key for it, and
  * does not know whether it has left raft's configuration. */
-static const struct node *vacant_voter(const struct api *a)
+static const struct node *find_voter_being_replaced(const struct api *a)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
 
@@ -35,7 +35,7 @@ static const struct node *vacant_voter(const struct api *a)
 
 uint32_t build_secure(struct building *b)
 {
-    const struct node *vacant = vacant_voter(b->api);
+    const struct node *vacant = find_voter_being_replaced(b->api);
 
     if (value_is_true(b->params, "check")) {
         snprintf(b->fault, sizeof b->fault, "`check` cannot be combined with `off`");
@@ -60,11 +60,12 @@ static bool would_be_refused(const struct cluster *c, const struct sighting *see
            cluster_access_if_secured(c, &seen->who) == ACCESS_NONE;
 }
 
-/* An open cluster refuses no certificate. So its nodes may have different authorities, or only some
- * have one; secured, they would lose their leases, and perhaps the majority to open it again. */
-static void write_own_discord(const struct api *a, const struct cluster *c, struct sink *s)
+/* An open cluster refuses no certificate. So its nodes may have different CAs, or only some have
+ * one; secured, they would lose their leases, and perhaps the quorum needed to turn security off
+ * again. */
+static void write_certificate_conflict(const struct api *a, const struct cluster *c, struct sink *s)
 {
-    char text[DISCORD_BYTES_MAX] = "";
+    char text[CONFLICT_BYTES_MAX] = "";
 
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL && text[0] == '\0';
          n = cluster_next_node(c, n)) {
@@ -79,13 +80,13 @@ static void write_own_discord(const struct api *a, const struct cluster *c, stru
     sink_kv_str(s, "discord", text[0] != '\0' ? text : NULL);
 }
 
-static void write_unlisted(const struct api *a, struct sink *s)
+static void write_unlisted_callers(const struct api *a, struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
     uint64_t now_ms = clock_boot_ms();
 
     sink_map_begin(s);
-    write_own_discord(a, c, s);
+    write_certificate_conflict(a, c, s);
     sink_kv_uint(s, "watched_ms", now_ms - a->seen.complete_ms);
     sink_kv_array_begin(s, "callers");
     for (unsigned i = 0; i < a->seen.count; i++) {
@@ -107,11 +108,11 @@ static void write_unlisted(const struct api *a, struct sink *s)
     sink_end(s);
 }
 
-void serve_unlisted(const struct request *r)
+void serve_unlisted_callers(const struct request *r)
 {
     struct message result;
 
-    write_unlisted(r->api, message_begin(&result));
+    write_unlisted_callers(r->api, message_begin(&result));
     message_reply(r->rpc, &result);
 }
 
@@ -166,32 +167,33 @@ static bool lacks_key(const struct cluster *c, const struct node *n)
     return cluster_node_keys(c, n->id) == NULL && !cluster_is_vacant(c, n->id);
 }
 
-static void write_never_up(const struct api *a, const struct cluster *c, struct sink *s)
+static void write_absent_initial_members(const struct api *a, const struct cluster *c,
+                                         struct sink *s)
 {
     struct consensus_server server;
 
     sink_kv_array_begin(s, "never_up");
     for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
-        if (founder_is_absent(c, server.id))
+        if (initial_member_is_absent(c, server.id))
             sink_str(s, server.address);
     sink_end(s);
 }
 
-static void write_check(const struct api *a, const struct ask_all_answer *answers, unsigned count,
-                        struct sink *s)
+static void write_secure_check(const struct api *a, const struct ask_all_answer *answers,
+                               unsigned count, struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
     uint64_t watched_ms = DAY_MS, ms;
-    const char *discord = NULL;
+    const char *conflict = NULL;
 
-    for (unsigned i = 0; i < count && discord == NULL; i++)
-        value_get_str(answers[i].result, "discord", DISCORD_BYTES_MAX, &discord);
+    for (unsigned i = 0; i < count && conflict == NULL; i++)
+        value_get_str(answers[i].result, "discord", CONFLICT_BYTES_MAX, &conflict);
     for (unsigned i = 0; i < count; i++)
         if (answers[i].result != NULL && value_get_uint(answers[i].result, "watched_ms", &ms) &&
             ms < watched_ms)
             watched_ms = ms;
     sink_map_begin(s);
-    sink_kv_str(s, "discord", discord);
+    sink_kv_str(s, "discord", conflict);
     sink_kv_bool(s, "secured", cluster_is_secured(c));
     write_callers(answers, count, s);
     sink_kv_array_begin(s, "without_key");
@@ -199,7 +201,7 @@ static void write_check(const struct api *a, const struct ask_all_answer *answer
         if (lacks_key(c, n))
             sink_str(s, n->name);
     sink_end(s);
-    write_never_up(a, c, s);
+    write_absent_initial_members(a, c, s);
     sink_kv_uint(s, "watched_ms", watched_ms);
     ask_all_write_unanswered(answers, count, s);
     sink_end(s);
@@ -207,10 +209,11 @@ static void write_check(const struct api *a, const struct ask_all_answer *answer
 
 void serve_secure(const struct request *r)
 {
-    static const struct ask_all_plan plan = {"peer.unlisted", write_unlisted, write_check};
+    static const struct ask_all_plan plan = {"peer.unlisted", write_unlisted_callers,
+                                             write_secure_check};
 
     if (value_is_true(r->params, "check") && !value_is_true(r->params, "off"))
-        canvass(r, &plan);
+        ask_all_nodes(r, &plan);
     else
         serve_change(r);
 }

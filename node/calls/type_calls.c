@@ -20,9 +20,9 @@
 
 enum { CATCH_UP_MS = 2000 };
 
-static const char *text_in(const struct request *r, const char *key)
+static const char *required_text(const struct request *r, const char *key)
 {
-    return value_get(r->params, key)->str; /* The table requires it. */
+    return value_get(r->params, key)->str; /* api/calls.def requires the parameter. */
 }
 
 static const struct cluster *state_of(const struct request *r)
@@ -30,8 +30,8 @@ static const struct cluster *state_of(const struct request *r)
     return replica_cluster(r->api->config.replica);
 }
 
-/* A call has time left for its change, however long the search takes. */
-static unsigned search_ms(const struct request *r)
+/* The search gets half of the call's timeout, which leaves time for the change. */
+static unsigned search_timeout_ms(const struct request *r)
 {
     return api_timeout(r->params) / 2;
 }
@@ -52,11 +52,11 @@ static void reply_no_type(const struct request *r)
     char text[NAME_BYTES_MAX + 100];
 
     snprintf(text, sizeof text, "%s: %s", error_text(ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND),
-             text_in(r, "name"));
+             required_text(r, "name"));
     rpc_reply_error(r->rpc, ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, text);
 }
 
-static void on_found_to_show(const struct type_found *found, void *data)
+static void on_type_found_for_get(const struct type_found *found, void *data)
 {
     struct deferred *h = data;
     const struct type *t =
@@ -74,9 +74,9 @@ static void on_found_to_show(const struct type_found *found, void *data)
 }
 
 /* With `stale`, run no driver: a member that is not in use is then shown as its family. */
-void serve_type(const struct request *r)
+void serve_type_get(const struct request *r)
 {
-    const char *name = text_in(r, "name"), *spelling = type_spelling(state_of(r), name);
+    const char *name = required_text(r, "name"), *spelling = type_spelling(state_of(r), name);
     const struct type *t = type_find(name);
     struct arena a = {0};
     const struct type *kept = spelling != NULL ? member_kept(state_of(r), spelling, &a) : NULL;
@@ -92,43 +92,44 @@ void serve_type(const struct request *r)
             r->rpc, RPC_S_SERVER_TOO_BUSY,
             "too many requests for type metadata are pending on this node: try again later");
     else
-        type_search(r->api, name, search_ms(r), on_found_to_show, deferred_new(r));
+        type_search(r->api, name, search_timeout_ms(r), on_type_found_for_get, deferred_new(r));
     arena_release(&a);
 }
 
 /* ------------------------------------------------ resource.create, resource.set */
 
-/* A caller that gives `expect` wants to hear of a conflict. */
-static void change(const struct request *r, const struct type_found *found)
+/* A caller that gives `expect` wants a conflict to be reported, not retried. */
+static void submit_change(const struct request *r, const struct type_found *found)
 {
     bool retries =
         r->method->command == COMMAND_RESOURCE_SET && !param_is_given(r->params, "expect");
 
-    change_try(r, found, retries ? retry_new(r, found) : NULL);
+    change_attempt(r, found, retries ? retry_new(r, found) : NULL);
 }
 
-static void on_found_to_change(const struct type_found *found, void *data)
+static void on_type_found_for_change(const struct type_found *found, void *data)
 {
     struct deferred *h = data;
 
     if (h->request.api->closing)
         rpc_reply_error(h->request.rpc, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
     else
-        change(&h->request, found);
+        submit_change(&h->request, found);
     deferred_free(h);
 }
 
 /* Fetch the description each time: the agent may have been upgraded since the last resource. */
 void serve_resource_create(const struct request *r)
 {
-    if (type_is_member(text_in(r, "type")) && cluster_level(state_of(r)) >= TYPES_LEVEL)
-        type_search(r->api, text_in(r, "type"), search_ms(r), on_found_to_change, deferred_new(r));
+    if (type_is_member(required_text(r, "type")) && cluster_level(state_of(r)) >= TYPES_LEVEL)
+        type_search(r->api, required_text(r, "type"), search_timeout_ms(r),
+                    on_type_found_for_change, deferred_new(r));
     else
         serve_change(r);
 }
 
-/* Return whether the kept description of `type` knows all properties that the call sets. */
-static bool is_described_enough(struct deferred *h, const char *type)
+/* Return whether the stored description of `type` knows all properties that the call sets. */
+static bool description_covers_properties(struct deferred *h, const char *type)
 {
     const struct type *t = member_kept(state_of(&h->request), type, &h->arena);
     const struct value *map = value_get_map(h->request.params, "properties");
@@ -143,39 +144,40 @@ static bool is_described_enough(struct deferred *h, const char *type)
     return true;
 }
 
-/* Go on even if this copy could not catch up, as long as the command can expect what is read of the
- * resource: the change itself shows the caller what is wrong. But an old copy may lack the secret
- * that a mask stands for. */
+/* Continue even if this replica could not catch up, as long as the command can be made conditional
+ * on the resource being unchanged. But fail if a masked value is given: a stale replica may lack
+ * the secret behind it. */
 static void on_caught_up(uint32_t code, void *data)
 {
     struct deferred *h = data;
     const struct request *r = &h->request;
-    const struct resource *of = cluster_resource_by_name(state_of(r), text_in(r, "name"));
+    const struct resource *of = cluster_resource_by_name(state_of(r), required_text(r, "name"));
     bool can_expect =
         cluster_level(state_of(r)) >= CHANGED_LEVEL && !param_is_given(r->params, "expect");
 
-    if (code != 0 && (!can_expect || secrets_mask_is_in(r->params))) {
+    if (code != 0 && (!can_expect || params_have_secret_mask(r->params))) {
         rpc_reply_error(r->rpc, code, NULL);
         deferred_free(h);
     } else if (code == 0 && !r->api->closing && of != NULL && type_is_member(of->type) &&
-               !is_described_enough(h, of->type)) {
-        type_search(r->api, of->type, search_ms(r), on_found_to_change, h);
+               !description_covers_properties(h, of->type)) {
+        type_search(r->api, of->type, search_timeout_ms(r), on_type_found_for_change, h);
     } else {
-        on_found_to_change(NULL, h);
+        on_type_found_for_change(NULL, h);
     }
 }
 
-/* A command that depends on the present settings is built from a copy that has the changes which
+/* A command that depends on the present settings is built from a replica that has the changes which
  * were made through other nodes. */
 void serve_resource_set(const struct request *r)
 {
-    const struct resource *of = cluster_resource_by_name(state_of(r), text_in(r, "name"));
+    const struct resource *of = cluster_resource_by_name(state_of(r), required_text(r, "name"));
 
     if (build_reads_resource(r->params, of))
-        relay_read(r->api->config.relay, search_ms(r) < CATCH_UP_MS ? search_ms(r) : CATCH_UP_MS,
+        relay_read(r->api->config.relay,
+                   search_timeout_ms(r) < CATCH_UP_MS ? search_timeout_ms(r) : CATCH_UP_MS,
                    on_caught_up, deferred_new(r));
     else
-        change(r, NULL);
+        submit_change(r, NULL);
 }
 
 /* -------------------------------------------------------- resource.predict_guard */

@@ -1,6 +1,6 @@
 /* The search for a type, on the node that asks and on the nodes that answer:
  *
- *   peer.type  {name}            -> {name}: the node has looked for types, and told the cluster;
+ *   peer.type  {name}            -> {name}: the node has scanned for types, and reported them;
  *                                   the name is in its spelling, or nil if it lacks the type
  *   peer.type  {name, describe}  -> {description} */
 #include "node/calls/type_search.h"
@@ -18,12 +18,12 @@
 #include "node/server/server.h"
 #include "node/types/type_names.h"
 
-enum { POLL_MS = 20, DIAL_MS = 1000, LOOK_MS = 4000, DESCRIBE_TRIES = 3 };
+enum { POLL_MS = 20, DIAL_MS = 1000, SCAN_MS = 4000, DESCRIBE_TRIES = 3 };
 
-struct asked {
+struct searched_node {
     struct search *search;
     uint32_t id;
-    enum { TO_LOOK, LOOKS, HAS_IT, DESCRIBES, OUT } state;
+    enum { TO_SCAN, SCANNING, HAS_TYPE, DESCRIBING, EXCLUDED } state;
 };
 
 struct search {
@@ -31,7 +31,7 @@ struct search {
     struct inquiry inquiry;
     bool is_known;
     char name[NAME_BYTES_MAX + 1];
-    struct asked nodes[NODES_MAX + 1]; /* This node is the first. */
+    struct searched_node nodes[NODES_MAX + 1]; /* This node is the first. */
     unsigned node_count, tries, limit_ms;
     struct bytes description;
     char why[NAME_BYTES_MAX + 320];
@@ -48,24 +48,24 @@ static void search_free(void *data)
     free(s);
 }
 
-static void note_look(struct asked *n, const char *spelling)
+static void record_scan_result(struct searched_node *n, const char *spelling)
 {
     struct search *s = n->search;
 
-    n->state = spelling != NULL && name_equal(spelling, s->name) ? HAS_IT : OUT;
-    if (n->state == HAS_IT && !s->is_known)
+    n->state = spelling != NULL && name_equal(spelling, s->name) ? HAS_TYPE : EXCLUDED;
+    if (n->state == HAS_TYPE && !s->is_known)
         snprintf(s->name, sizeof s->name, "%s", spelling);
-    s->is_known |= n->state == HAS_IT;
+    s->is_known |= n->state == HAS_TYPE;
     inquiry_poll_soon(&s->inquiry);
 }
 
-static void note_description(struct asked *n, struct blob description, const char *why)
+static void record_description(struct searched_node *n, struct blob description, const char *why)
 {
     struct search *s = n->search;
     const struct node *node = cluster_node(replica_cluster(s->api->config.replica), n->id);
     struct arena a = {0};
 
-    n->state = OUT;
+    n->state = EXCLUDED;
     if (why == NULL && member_read(s->name, description, &a) != NULL)
         bytes_append(&s->description, description.data, description.len);
     else
@@ -75,31 +75,31 @@ static void note_description(struct asked *n, struct blob description, const cha
     inquiry_poll_soon(&s->inquiry);
 }
 
-static const char *own_spelling(const struct api *a, const char *name)
+static const char *installed_type_name(const struct api *a, const char *name)
 {
     return type_spelling_in(installed_types(type_report_installed(a->config.catalog)), name);
 }
 
-static void on_own_look(void *data)
+static void on_own_scan(void *data)
 {
-    struct asked *n = data;
+    struct searched_node *n = data;
 
-    note_look(n, own_spelling(n->search->api, n->search->name));
+    record_scan_result(n, installed_type_name(n->search->api, n->search->name));
     inquiry_drop(&n->search->inquiry);
 }
 
 static void on_own_description(const struct bytes *output, const char *why, void *data)
 {
-    struct asked *n = data;
+    struct searched_node *n = data;
 
-    note_description(n, why == NULL ? (struct blob){output->data, output->len} : (struct blob){0},
-                     why);
+    record_description(n, why == NULL ? (struct blob){output->data, output->len} : (struct blob){0},
+                       why);
     inquiry_drop(&n->search->inquiry);
 }
 
 static void on_peer_answer(const struct inquiry_answer *answer, void *data)
 {
-    struct asked *n = ((struct search *)data)->nodes;
+    struct searched_node *n = ((struct search *)data)->nodes;
     const char *spelling = NULL, *message = answer->message;
     struct blob description = {0};
 
@@ -107,14 +107,14 @@ static void on_peer_answer(const struct inquiry_answer *answer, void *data)
         n++;
     value_get_str(answer->result, "name", NAME_BYTES_MAX, &spelling);
     value_get_bin(answer->result, "description", &description.data, &description.len);
-    if (n->state == LOOKS)
-        note_look(n, spelling);
+    if (n->state == SCANNING)
+        record_scan_result(n, spelling);
     else if (answer->code == 0)
-        note_description(n, description, NULL);
+        record_description(n, description, NULL);
     else
-        note_description(
-            n, description,
-            message != NULL && message[0] != '\0' ? message : error_text(answer->code));
+        record_description(n, description,
+                           message != NULL && message[0] != '\0' ? message
+                                                                 : error_text(answer->code));
 }
 
 static bool ask_peer(struct search *s, uint32_t id, bool describe)
@@ -125,31 +125,31 @@ static bool ask_peer(struct search *s, uint32_t id, bool describe)
     sink_kv_str(out, "name", s->name);
     sink_kv_bool(out, "describe", describe);
     bool is_sent = inquiry_ask(&s->inquiry, id, "peer.type", message_bytes(&params),
-                               describe ? CALL_TIMEOUT_MS : LOOK_MS);
+                               describe ? CALL_TIMEOUT_MS : SCAN_MS);
     message_release(&params);
     return is_sent;
 }
 
 /* Ask a node to scan, or to describe. Returns false if there is no connection to it yet. */
-static bool ask(struct asked *n, bool describe)
+static bool ask_node(struct searched_node *n, bool describe)
 {
     struct search *s = n->search;
     const struct api_config *config = &s->api->config;
 
     if (n->id != config->self && !ask_peer(s, n->id, describe))
         return false;
-    n->state = describe ? DESCRIBES : LOOKS;
+    n->state = describe ? DESCRIBING : SCANNING;
     if (n->id != config->self)
         return true;
     inquiry_hold(&s->inquiry);
     if (describe)
         installed_describe(type_report_installed(config->catalog), s->name, on_own_description, n);
     else
-        type_report_refresh(config->catalog, on_own_look, n);
+        type_report_refresh(config->catalog, on_own_scan, n);
     return true;
 }
 
-/* Ask what can be asked now. Returns whether there is anything left to wait for. */
+/* Send the questions that are due. Returns whether there is anything left to wait for. */
 static bool advance_search(void *data)
 {
     struct search *s = data;
@@ -158,18 +158,18 @@ static bool advance_search(void *data)
 
     if (s->description.len > 0 || elapsed_ms >= s->limit_ms)
         return false;
-    for (struct asked *n = s->nodes; n < s->nodes + s->node_count; n++) {
-        if (n->state == TO_LOOK && !ask(n, false) && elapsed_ms >= DIAL_MS)
-            n->state = OUT;
-        waits |= n->state == TO_LOOK || n->state == DESCRIBES ||
-                 (n->state == LOOKS && elapsed_ms < LOOK_MS);
+    for (struct searched_node *n = s->nodes; n < s->nodes + s->node_count; n++) {
+        if (n->state == TO_SCAN && !ask_node(n, false) && elapsed_ms >= DIAL_MS)
+            n->state = EXCLUDED;
+        waits |= n->state == TO_SCAN || n->state == DESCRIBING ||
+                 (n->state == SCANNING && elapsed_ms < SCAN_MS);
     }
     if (waits)
         return true;
-    for (struct asked *n = s->nodes; n < s->nodes + s->node_count; n++) {
-        if (n->state != HAS_IT || s->tries == DESCRIBE_TRIES)
+    for (struct searched_node *n = s->nodes; n < s->nodes + s->node_count; n++) {
+        if (n->state != HAS_TYPE || s->tries == DESCRIBE_TRIES)
             continue;
-        if (ask(n, true)) {
+        if (ask_node(n, true)) {
             s->tries++;
             return true;
         }
@@ -195,18 +195,18 @@ static void report_result(void *data)
 static void choose_nodes(struct search *s, const struct cluster *c)
 {
     uint32_t self = s->api->config.self;
-    bool any = own_spelling(s->api, s->name) != NULL && s->is_known;
+    bool any = installed_type_name(s->api, s->name) != NULL && s->is_known;
 
-    s->nodes[s->node_count++] = (struct asked){s, self, any ? HAS_IT : OUT};
+    s->nodes[s->node_count++] = (struct searched_node){s, self, any ? HAS_TYPE : EXCLUDED};
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
         bool has = n->types != NULL && node_has_type(n, s->name);
 
         if (n->id != self && n->state != NODE_DOWN && !n->witness)
-            s->nodes[s->node_count++] = (struct asked){s, n->id, has ? HAS_IT : OUT};
+            s->nodes[s->node_count++] = (struct searched_node){s, n->id, has ? HAS_TYPE : EXCLUDED};
         any |= has && n->id != self && n->state != NODE_DOWN;
     }
     for (unsigned i = 0; !any && i < s->node_count; i++)
-        s->nodes[i].state = TO_LOOK;
+        s->nodes[i].state = TO_SCAN;
 }
 
 void type_search(struct api *a, const char *name, unsigned limit_ms, type_search_done done,
@@ -240,12 +240,12 @@ struct question {
     char name[NAME_BYTES_MAX + 1];
 };
 
-static void reply_look(void *data)
+static void reply_scan_result(void *data)
 {
     struct question *q = data;
     struct message result;
 
-    sink_kv_str(message_begin_map(&result), "name", own_spelling(q->api, q->name));
+    sink_kv_str(message_begin_map(&result), "name", installed_type_name(q->api, q->name));
     message_reply(q->request, &result);
     free(q);
 }
@@ -276,5 +276,5 @@ void serve_peer_type(const struct request *r)
     q->api = r->api;
     q->request = r->rpc;
     snprintf(q->name, sizeof q->name, "%s", name);
-    type_report_refresh(catalog, reply_look, q);
+    type_report_refresh(catalog, reply_scan_result, q);
 }

@@ -8,9 +8,9 @@
 
 struct api;
 
-/* Searches that readers may have under way. The questions of a search outlive a call that has
- * little time, so the limits for calls do not bound them. They share a connection with the renewals
- * of the lease. */
+/* Limits concurrent searches for readers. A search's questions can outlive a call with a short
+ * timeout, so the limits for calls do not bound them. They share a connection with lease
+ * renewals. */
 enum { TYPE_SEARCHES_MAX = 128 };
 
 /* `done` is called exactly once, later, and within `limit_ms`. `found` is borrowed during it. */

@@ -71,14 +71,14 @@ static void played(uv_work_t *work, int status)
 {
     struct whatif *w = work->data;
 
-    w->api->rehearsals--;
+    w->api->dry_runs--;
     if (status != 0)
         w->code = ERROR_OPERATION_ABORTED;
     if (w->code != 0) {
         whatif_refuse(w);
         return;
     }
-    if (!rights_refuse_now(w->api, w->request, w->method))
+    if (!refuse_if_not_permitted(w->api, w->request, w->method))
         rpc_reply(w->request, &w->answer);
     whatif_free(w);
 }
@@ -137,7 +137,7 @@ static uint32_t build_step(struct whatif *w, const struct value *step, char **re
     struct building b = {.api = w->api,
                          .params = step,
                          .found = step_types_found(&w->types, step),
-                         .rehearses = true};
+                         .is_dry_run = true};
     const struct method *m = step_method(step, b.fault);
     uint32_t code = m == NULL ? ERROR_INVALID_PARAMETER : method_check(m, step, "method", b.fault);
 
@@ -230,7 +230,7 @@ static void whatif_begin(uv_work_t *work, int status)
     if (w->code == 0)
         w->code = join_commands(w);
     if (w->code != 0) {
-        a->rehearsals--;
+        a->dry_runs--;
         whatif_refuse(w);
         return;
     }
@@ -245,7 +245,7 @@ static void whatif_begin(uv_work_t *work, int status)
     if (w->down != 0)
         lacks_add_all(&w->lacks, standby_lacks(a->config.standby));
     state_copy_take(&w->state, a->config.replica);
-    if (uv_queue_work(a->config.loop, work, whatif_play, played) != 0)
+    if (uv_queue_work(a->config.loop, work, whatif_simulate, played) != 0)
         abort(); /* Fails only if it is given no function. */
 }
 
@@ -255,18 +255,18 @@ static void whatif_read(void *data)
     struct whatif *w = data;
     struct api *a = w->api;
 
-    if (rights_refuse_now(a, w->request, w->method)) {
+    if (refuse_if_not_permitted(a, w->request, w->method)) {
         whatif_free(w);
         return;
     }
     w->code = api_read_failure(a, w->read_code, w->fault, sizeof w->fault);
-    if (w->code == 0 && a->rehearsals >= REHEARSALS_MAX)
+    if (w->code == 0 && a->dry_runs >= REHEARSALS_MAX)
         w->code = RPC_S_SERVER_TOO_BUSY;
     if (w->code != 0) {
         whatif_refuse(w);
         return;
     }
-    a->rehearsals++;
+    a->dry_runs++;
     w->work.data = w;
     if (uv_queue_work(a->config.loop, &w->work, whatif_prepare, whatif_begin) != 0)
         abort(); /* Fails only if it is given no function. */

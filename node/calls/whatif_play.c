@@ -1,4 +1,5 @@
-/* The part of whatif.run that another thread does: it plays the steps, and writes the answer. */
+/* The part of whatif.run that runs in a worker thread: it simulates the steps, and writes the
+ * answer. */
 #include <stdlib.h>
 
 #include "base/error.h"
@@ -20,13 +21,13 @@ enum {
     DISK_GUARDS_MAX = 100,
 };
 
-/* ------------------------------------------------------------- what is played */
+/* ------------------------------------------------------------- the simulation */
 
 static void on_change(const struct event *e, uint64_t after_ms, void *data)
 {
     struct whatif *w = data;
 
-    /* The nodes' failures stay: callers take an answer without changes for harmless. */
+    /* Without quorum, still report the node failures: callers consider no changes harmless. */
     if (!w->quorum && e->object != OBJECT_NODE)
         return;
     group_traces_note(&w->traces, w->view.cluster, e);
@@ -38,7 +39,7 @@ static void on_change(const struct event *e, uint64_t after_ms, void *data)
     view_whatif_event(&w->view, e, after_ms, &w->to.sink);
 }
 
-static void on_change_alone(const struct event *e, uint64_t after_ms, void *data)
+static void on_baseline_change(const struct event *e, uint64_t after_ms, void *data)
 {
     struct whatif *w = data;
 
@@ -46,15 +47,16 @@ static void on_change_alone(const struct event *e, uint64_t after_ms, void *data
     group_traces_note(&w->traces, w->view.cluster, e);
 }
 
-static uint32_t check_as_called(struct cluster *c, const struct command *cmd, struct reply *ret)
+static uint32_t check_like_real_call(struct cluster *c, const struct command *cmd,
+                                     struct reply *ret)
 {
     uint32_t code = startable_check(c, cmd, ret);
 
     return code != 0 ? code : cluster_early_check(c, cmd, ret);
 }
 
-/* Note this before the fence devices answer, after which no group waits. */
-static void note_fencing_needs(struct whatif *w, const struct node *n)
+/* Record which groups of `n` wait for fencing. Once the fence devices have answered, none does. */
+static void record_fencing_needs(struct whatif *w, const struct node *n)
 {
     const struct cluster *c = w->view.cluster;
     bool is_required = n->fencing_required != 0 || cluster_settings(c)->fencing_required != 0;
@@ -67,23 +69,23 @@ static void note_fencing_needs(struct whatif *w, const struct node *n)
     }
 }
 
-/* Complete the warning of a step, as the call itself would have it after the earlier steps. */
+/* Add the warnings that the real call would give after the earlier steps. */
 static void on_applied(const struct command *cmd, const struct reply *reply, void *data)
 {
     struct whatif *w = data;
     char **warning = &w->built[cmd - w->first_command].warning;
     struct building b = {.warning = *warning};
-    const char *misgiving = NULL;
+    const char *settings_warning = NULL;
     bool succeeds = change_succeeds(reply->code);
 
     if (succeeds && cmd->kind == COMMAND_NODE_DOWN)
-        note_fencing_needs(w, cluster_node(w->view.cluster, cmd->node_down.node));
+        record_fencing_needs(w, cluster_node(w->view.cluster, cmd->node_down.node));
     if (succeeds && (cmd->kind == COMMAND_RESOURCE_CREATE || cmd->kind == COMMAND_RESOURCE_SET))
-        misgiving = settings_warning_of_settings(w->view.cluster, cmd, &b.arena);
+        settings_warning = settings_warning_of_settings(w->view.cluster, cmd, &b.arena);
     if (succeeds && cmd->kind == COMMAND_RESOURCE_RESTART && cmd->name != NULL)
-        misgiving = settings_warning_of_restart(w->view.cluster, cmd->name, &b.arena);
-    if (misgiving != NULL)
-        build_warn(&b, misgiving);
+        settings_warning = settings_warning_of_restart(w->view.cluster, cmd->name, &b.arena);
+    if (settings_warning != NULL)
+        build_warn(&b, settings_warning);
     char *whole = succeeds && b.warning != NULL ? xstrdup(b.warning) : NULL;
     free(*warning);
     *warning = whole;
@@ -92,10 +94,10 @@ static void on_applied(const struct command *cmd, const struct reply *reply, voi
 
 /* ------------------------------------------------------------------ the answer */
 
-/* Note the locks before the steps: they may have expired when the replies are written. */
-static void note_locks(struct whatif *w, struct arena *a)
+/* Record the locks before the steps: they may have expired when the replies are written. */
+static void record_locks(struct whatif *w, struct arena *a)
 {
-    struct noted_lock **end = &w->locks;
+    struct recorded_lock **end = &w->locks;
 
     for (const struct group *g = NULL; (g = cluster_next_group(w->view.cluster, g)) != NULL;) {
         for (unsigned i = 0; i < g->resource_count; i++) {
@@ -104,19 +106,19 @@ static void note_locks(struct whatif *w, struct arena *a)
             if (text == NULL)
                 continue;
             *end = arena_alloc(a, sizeof **end);
-            **end = (struct noted_lock){.resource = arena_printf(a, "%s", g->resources[i]->name),
-                                        .text = text};
+            **end = (struct recorded_lock){.resource = arena_printf(a, "%s", g->resources[i]->name),
+                                           .text = text};
             end = &(*end)->next;
         }
     }
 }
 
-static const char *explanation_of(const struct whatif *w, const struct reply *reply,
-                                  struct arena *a)
+static const char *lock_explanation(const struct whatif *w, const struct reply *reply,
+                                    struct arena *a)
 {
     if (reply->code != ERROR_CLUSTER_RESOURCE_LOCKED_STATUS)
         return NULL;
-    for (const struct noted_lock *l = w->locks; l != NULL; l = l->next)
+    for (const struct recorded_lock *l = w->locks; l != NULL; l = l->next)
         if (strcmp(l->resource, reply->detail) == 0)
             return arena_printf(a, "resource %s", l->text);
     return lock_behind_refusal(w->view.cluster, reply, a);
@@ -132,7 +134,7 @@ static void write_replies(const struct whatif *w, const struct reply *replies, u
     for (unsigned i = 0; i < count; i++) {
         const struct reason reason = reason_of_error(replies[i].code, replies[i].detail);
         const char *blockers = move_blocker_behind_refusal(c, &replies[i], &a);
-        const char *explanation = explanation_of(w, &replies[i], &a);
+        const char *explanation = lock_explanation(w, &replies[i], &a);
 
         sink_map_begin(s);
         if (explanation != NULL)
@@ -151,14 +153,15 @@ static void write_replies(const struct whatif *w, const struct reply *replies, u
 
 /* Get why a drain has left `g` on its node; NULL: it has not. A lock that kept the group there may
  * have expired later in the dry run. */
-static const char *why_stays(const struct whatif *w, const struct group *g, struct arena *a)
+static const char *why_drain_left_group(const struct whatif *w, const struct group *g,
+                                        struct arena *a)
 {
     const struct cluster *c = w->view.cluster;
     const char *blocker = move_blocker_after_drain(c, g, a);
 
     if (blocker == NULL || g->drain_failed || !drain_heeds_locks(cluster_node(c, g->owner)))
         return blocker;
-    for (const struct noted_lock *l = w->locks; l != NULL; l = l->next) {
+    for (const struct recorded_lock *l = w->locks; l != NULL; l = l->next) {
         const struct resource *r = cluster_resource_by_name(c, l->resource);
 
         if (r != NULL && r->group == g)
@@ -190,7 +193,7 @@ static void write_group(const struct whatif *w, const struct group *g, const str
     sink_kv_str(s, "persistent", g->persistent_online ? "Online" : "Offline");
     sink_kv_str(s, "cause", w->quorum ? cause_name(g->why.cause) : "no-quorum");
     sink_kv_str(s, "wait", w->quorum && g->operation.queued ? cause_name(g->operation.wait) : NULL);
-    sink_kv_str(s, "stays", w->quorum ? why_stays(w, g, &a) : NULL);
+    sink_kv_str(s, "stays", w->quorum ? why_drain_left_group(w, g, &a) : NULL);
     sink_kv_bool(s, "anyway", w->quorum && b != NULL && b->changes == b->changes_alone);
     sink_kv_bool(s, "spare", g->spare != CAUSE_NONE);
     sink_kv_bool(s, "ends_maintenance", b != NULL && b->ends_maintenance);
@@ -198,7 +201,7 @@ static void write_group(const struct whatif *w, const struct group *g, const str
 }
 
 /* Without a majority, all groups stop that run or would have been started. */
-static bool is_concerned(const struct whatif *w, const struct group *g)
+static bool group_is_affected(const struct whatif *w, const struct group *g)
 {
     const struct group_trace *b = group_traces_find(&w->traces, g->id);
 
@@ -210,13 +213,13 @@ static void write_groups(const struct whatif *w, struct sink *s)
 {
     sink_kv_array_begin(s, "groups");
     for (const struct group *g = NULL; (g = cluster_next_group(w->view.cluster, g)) != NULL;)
-        if (is_concerned(w, g))
+        if (group_is_affected(w, g))
             write_group(w, g, group_traces_find(&w->traces, g->id), s);
     sink_end(s);
 }
 
-/* Note the guards of the disks that run on `n`, before a step takes it down. */
-static void note_disks_of(struct whatif *w, const struct node *n)
+/* Record the guards of the disks that run on `n`, before a step takes it down. */
+static void record_disk_guards_on(struct whatif *w, const struct node *n)
 {
     const struct cluster *c = w->view.cluster;
     struct msgpack_sink m;
@@ -235,13 +238,13 @@ static void note_disks_of(struct whatif *w, const struct node *n)
     }
 }
 
-static void note_disks(struct whatif *w)
+static void record_disk_guards(struct whatif *w)
 {
     unsigned position = 0;
 
     for (const struct node *n = NULL; (n = cluster_next_node(w->view.cluster, n)) != NULL;)
         if (w->quorum && (w->down >> position++ & 1) != 0)
-            note_disks_of(w, n);
+            record_disk_guards_on(w, n);
 }
 
 static void write_fencing(const struct whatif *w, struct sink *s)
@@ -319,7 +322,7 @@ struct script {
     struct reply *replies;
 };
 
-static bool script_waits(const struct script *s, unsigned i)
+static bool step_is_wait(const struct script *s, unsigned i)
 {
     return s->list->items[i].type == VALUE_NIL;
 }
@@ -333,7 +336,7 @@ static uint32_t script_read(const struct whatif *w, struct arena *a, struct scri
     s->commands = arena_alloc(a, (s->list->len + 1) * sizeof *s->commands);
     s->replies = arena_alloc(a, (s->list->len + 1) * sizeof *s->replies);
     for (unsigned i = 0; code == 0 && i < s->list->len; i++)
-        code = script_waits(s, i) ? 0 : command_read(&s->list->items[i], a, &s->commands[i]);
+        code = step_is_wait(s, i) ? 0 : command_read(&s->list->items[i], a, &s->commands[i]);
     return code;
 }
 
@@ -347,9 +350,10 @@ static struct prediction prediction_of(const struct whatif *w, const struct clus
                                .has_no_quorum = !w->quorum};
 }
 
-/* At each wait, all that is starting or stopping does so. Time passes only after the last step. */
-static struct rehearsal_result script_play(struct whatif *w, struct cluster *copy,
-                                           const struct script *s)
+/* At each wait step, all pending starts and stops complete. Time passes only after the last
+ * step. */
+static struct rehearsal_result script_simulate(struct whatif *w, struct cluster *copy,
+                                               const struct script *s)
 {
     struct prediction *p = &w->prediction;
     unsigned first = 0;
@@ -357,10 +361,10 @@ static struct rehearsal_result script_play(struct whatif *w, struct cluster *cop
     *p = prediction_of(
         w, copy,
         (struct rehearsal){
-            .changed = on_change, .check = check_as_called, .applied = on_applied, .data = w});
+            .changed = on_change, .check = check_like_real_call, .applied = on_applied, .data = w});
     w->first_command = s->commands;
     for (unsigned i = 0; i < s->list->len; i++) {
-        if (!script_waits(s, i))
+        if (!step_is_wait(s, i))
             continue;
         prediction_play(p, copy, s->commands + first, i - first, s->replies + first);
         first = i + 1;
@@ -369,7 +373,7 @@ static struct rehearsal_result script_play(struct whatif *w, struct cluster *cop
     return prediction_play(p, copy, s->commands + first, s->list->len - first, s->replies + first);
 }
 
-static bool is_restless(const struct cluster *c, uint64_t horizon_ms)
+static bool changes_without_steps(const struct cluster *c, uint64_t horizon_ms)
 {
     const struct group *g = NULL;
 
@@ -380,11 +384,11 @@ static bool is_restless(const struct cluster *c, uint64_t horizon_ms)
 }
 
 /* Find what happens to the groups without any step: a restart that is due, for example. */
-static void play_alone(struct whatif *w, struct cluster *copy)
+static void simulate_baseline(struct whatif *w, struct cluster *copy)
 {
     struct prediction p = prediction_of(
         w, copy,
-        (struct rehearsal){.horizon_ms = w->horizon_ms, .changed = on_change_alone, .data = w});
+        (struct rehearsal){.horizon_ms = w->horizon_ms, .changed = on_baseline_change, .data = w});
 
     w->view.cluster = copy;
     prediction_play(&p, copy, NULL, 0, NULL);
@@ -396,7 +400,7 @@ static void play_alone(struct whatif *w, struct cluster *copy)
     }
 }
 
-/* Get the copy for the steps, and begin the traces. */
+/* Get a copy of the state to run the steps on, and start the group traces. */
 static struct cluster *read_state(struct whatif *w)
 {
     struct arena a = {0};
@@ -407,8 +411,8 @@ static struct cluster *read_state(struct whatif *w)
         copy = NULL;
     else
         group_traces_init(&w->traces, copy);
-    if (copy != NULL && is_restless(copy, w->horizon_ms)) {
-        play_alone(w, copy);
+    if (copy != NULL && changes_without_steps(copy, w->horizon_ms)) {
+        simulate_baseline(w, copy);
         cluster_free(copy);
         if (cluster_read(v, &copy) != 0)
             copy = NULL;
@@ -418,7 +422,7 @@ static struct cluster *read_state(struct whatif *w)
     return copy;
 }
 
-void whatif_play(uv_work_t *work)
+void whatif_simulate(uv_work_t *work)
 {
     struct whatif *w = work->data;
     struct arena a = {0};
@@ -431,10 +435,10 @@ void whatif_play(uv_work_t *work)
         uint64_t index = cluster_index(copy), began_ms = cluster_now_ms(copy);
 
         w->view.cluster = copy;
-        note_disks(w);
-        note_locks(w, &a);
+        record_disk_guards(w);
+        record_locks(w, &a);
         msgpack_sink_init(&w->to, &w->changes);
-        struct rehearsal_result result = script_play(w, copy, &script);
+        struct rehearsal_result result = script_simulate(w, copy, &script);
         write_answer(w, &result, script.replies, script.list->len, index, began_ms);
     }
     arena_release(&a);

@@ -1,4 +1,5 @@
-/* A dry run on its way: shared by whatif.c, on the loop, and whatif_play.c, in another thread. */
+/* The state of one dry run: shared by whatif.c, on the loop, and whatif_play.c, in another
+ * thread. */
 #ifndef HOLDFAST_NODE_CALLS_WHATIF_PRIVATE_H
 #define HOLDFAST_NODE_CALLS_WHATIF_PRIVATE_H
 
@@ -18,9 +19,9 @@ struct built {
     char *warning;        /* Owned; NULL: none. */
 };
 
-struct noted_lock {
+struct recorded_lock {
     const char *resource, *text;
-    struct noted_lock *next;
+    struct recorded_lock *next;
 };
 
 struct whatif {
@@ -39,12 +40,12 @@ struct whatif {
     uint64_t down;         /* Nodes taken down by the steps: bits in the order of
                             * cluster_next_node(). */
     bool quorum;           /* A majority of the voters would be left. */
-    bool witness_moves;    /* But only once another node has taken the witness disk. */
+    bool witness_moves;    /* Quorum first needs another node to take the witness disk. */
     bool outdated;         /* This node reaches no majority now. */
     struct lacks lacks;    /* What the nodes lack to start resources; only if `down` has a node. */
     struct bytes changes, answer;
     uint32_t change_count, dropped;
-    uint32_t read_code; /* Of the barrier. */
+    uint32_t read_code; /* Result of the read barrier. */
     uint32_t code;      /* Reason for giving no answer; 0: none. */
     char fault[READ_FAILURE_BYTES];
     /* Used only in the other thread. */
@@ -52,14 +53,14 @@ struct whatif {
     struct bytes disk_guards; /* Encoded, of the disks on the nodes that the steps take down. */
     uint32_t disk_guard_count;
     struct group_traces traces;
-    struct noted_lock *locks; /* The locked resources before the steps. */
+    struct recorded_lock *locks; /* The locked resources before the steps. */
     const struct command *first_command;
     struct prediction prediction;
     struct msgpack_sink to;
 };
 
-/* Play the commands of `work->data`, a struct whatif, on its state. Sets its `answer`, or its
+/* Simulate the commands of `work->data`, a struct whatif, on its state. Sets its `answer`, or its
  * `code`. */
-void whatif_play(uv_work_t *work);
+void whatif_simulate(uv_work_t *work);
 
 #endif

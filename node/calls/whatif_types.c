@@ -8,7 +8,7 @@
 #include "resources/schema/types.h"
 
 /* Get the member of a family that `step` creates; NULL if it does something else. */
-static const char *member_in(const struct value *step)
+static const char *created_member_type(const struct value *step)
 {
     const char *type;
 
@@ -20,7 +20,7 @@ static const char *member_in(const struct value *step)
 
 const struct type_found *step_types_found(const struct step_types *t, const struct value *step)
 {
-    const char *type = member_in(step);
+    const char *type = created_member_type(step);
 
     for (unsigned i = 0; type != NULL && i < t->count; i++)
         if (strcmp(t->of[i].asked, type) == 0)
@@ -28,7 +28,7 @@ const struct type_found *step_types_found(const struct step_types *t, const stru
     return NULL;
 }
 
-static void on_found(const struct type_found *found, void *data)
+static void on_type_found(const struct type_found *found, void *data)
 {
     struct step_types *t = data;
     struct type_found *kept = &t->of[t->count++].found;
@@ -43,10 +43,10 @@ static void on_found(const struct type_found *found, void *data)
 }
 
 /* Get the first member that has no description yet; NULL: there is none. */
-static const char *next_member(const struct step_types *t, const struct cluster *c)
+static const char *next_undescribed_type(const struct step_types *t, const struct cluster *c)
 {
     for (uint32_t i = 0; i < t->steps->len; i++) {
-        const char *type = member_in(&t->steps->items[i]);
+        const char *type = created_member_type(&t->steps->items[i]);
         size_t len;
 
         if (type != NULL && step_types_found(t, &t->steps->items[i]) == NULL &&
@@ -62,12 +62,12 @@ void step_types_search(struct step_types *t)
     uint64_t now_ms = clock_boot_ms();
     bool may_search = t->count < STEP_TYPES_MAX && now_ms < t->until_ms && !t->api->closing &&
                       cluster_level(c) >= TYPES_LEVEL && t->api->type_searches < TYPE_SEARCHES_MAX;
-    const char *type = may_search ? next_member(t, c) : NULL;
+    const char *type = may_search ? next_undescribed_type(t, c) : NULL;
 
     if (type == NULL) {
         t->done(t->data);
         return;
     }
     t->of[t->count].asked = type;
-    type_search(t->api, type, (unsigned)(t->until_ms - now_ms), on_found, t);
+    type_search(t->api, type, (unsigned)(t->until_ms - now_ms), on_type_found, t);
 }

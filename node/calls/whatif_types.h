@@ -1,6 +1,6 @@
-/* Gets the descriptions that the steps of a dry run need, as resource.create does for itself: of
- * each member of a family that a step creates, unless the state describes it. Loop thread. A zeroed
- * struct has none. */
+/* Fetches the metadata of the types, such as OCF agents, that the steps of a dry run create and
+ * that the state does not describe yet. resource.create does the same for itself. Loop thread. A
+ * zeroed struct has none. */
 #ifndef HOLDFAST_NODE_CALLS_WHATIF_TYPES_H
 #define HOLDFAST_NODE_CALLS_WHATIF_TYPES_H
 

@@ -21,7 +21,8 @@ void serve_own_witness_step(const struct request *r)
     witness_host_step(r->api->config.witness_host, r->rpc, r->params);
 }
 
-static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_peer_answer(uint32_t code, const char *message, const struct value *result,
+                           void *data)
 {
     struct message answer;
 
@@ -33,7 +34,7 @@ static void on_answer(uint32_t code, const char *message, const struct value *re
     message_reply(data, &answer);
 }
 
-static void pass_on(const struct request *r, const struct node *n)
+static void forward_witness_step(const struct request *r, const struct node *n)
 {
     enum { ANSWER_MS = 5000 };
     struct rpc_conn *conn = peers_get(r->api->config.peers, n->id);
@@ -45,7 +46,8 @@ static void pass_on(const struct request *r, const struct node *n)
         return;
     }
     sink_value(message_begin(&params), r->params);
-    message_call(conn, "peer.witness", &params, WITNESS_STEP_MS + ANSWER_MS, on_answer, r->rpc);
+    message_call(conn, "peer.witness", &params, WITNESS_STEP_MS + ANSWER_MS, on_peer_answer,
+                 r->rpc);
 }
 
 void serve_witness_step(const struct request *r)
@@ -63,5 +65,5 @@ void serve_witness_step(const struct request *r)
     else if (n->id == r->api->config.self)
         serve_own_witness_step(r);
     else
-        pass_on(r, n);
+        forward_witness_step(r, n);
 }

@@ -84,7 +84,7 @@ static uint32_t join_strings(struct building *b, const struct value *array, stru
     return 0;
 }
 
-struct value build_whole(struct value v)
+struct value build_float_to_integer(struct value v)
 {
     if (v.type != VALUE_REAL || !(v.real >= INT32_MIN && v.real <= UINT32_MAX) ||
         (double)(int64_t)v.real != v.real)
@@ -124,7 +124,7 @@ static bool is_minus_one_with_meaning(const struct building *b, const char *name
 
 static uint32_t take_property(struct building *b, const struct value_pair *pair, struct property *p)
 {
-    const struct value whole = build_whole(pair->value), *v = &pair->value;
+    const struct value whole = build_float_to_integer(pair->value), *v = &pair->value;
     uint32_t code = 0;
 
     if (pair->key.type != VALUE_STR || strlen(pair->key.str) != pair->key.len ||
@@ -250,7 +250,7 @@ uint32_t build_named(struct building *b)
 uint32_t build_resource_delete(struct building *b)
 {
     build_named(b);
-    if (b->rehearses || b->cmd.name == NULL)
+    if (b->is_dry_run || b->cmd.name == NULL)
         return 0;
     const struct resource *r =
         cluster_resource_by_name(replica_cluster(b->api->config.replica), b->cmd.name);
@@ -304,7 +304,7 @@ uint32_t build_resource_set(struct building *b)
     if (code != 0)
         return code;
     build_named(b);
-    return build_by_present_type(b);
+    return build_by_existing_type(b);
 }
 
 uint32_t build_depend(struct building *b)
@@ -418,7 +418,7 @@ static uint32_t absent_founder_id(const struct api *a, const char *name)
 
     if (name == NULL || cluster_level(c) < ACCESS_LEVEL || cluster_node_by_name(c, name) != NULL)
         return 0;
-    return absent_founder_find(c, a->consensus, a->config.file, name);
+    return absent_member_find(c, a->consensus, a->config.file, name);
 }
 
 uint32_t build_evict(struct building *b)
@@ -428,7 +428,7 @@ uint32_t build_evict(struct building *b)
     build_named(b);
     if ((b->cmd.evict.flags & ~(uint32_t)NODE_EVICT_FORCE) == 0)
         b->cmd.evict.founder = absent_founder_id(b->api, b->cmd.name);
-    if (!b->rehearses) /* This warning checks all resources, and is no matter for a reader. */
+    if (!b->is_dry_run) /* This warning checks all resources, and is no matter for a reader. */
         build_warn_of_secrets(b);
     return code;
 }
@@ -510,7 +510,7 @@ static void warn_of_cluster_stop(struct building *b)
     struct cluster_stop stop;
 
     if ((b->cmd.kind == COMMAND_GROUP_ONLINE || b->cmd.kind == COMMAND_RESOURCE_ONLINE) &&
-        (b->cmd.operate.flags & ONLINE_AFTER_CLUSTER_STOP) == 0 && !b->rehearses &&
+        (b->cmd.operate.flags & ONLINE_AFTER_CLUSTER_STOP) == 0 && !b->is_dry_run &&
         cluster_management(replica_cluster(b->api->config.replica)) == MANAGEMENT_MANAGED &&
         cluster_is_stopped(replica_cluster(b->api->config.replica), &stop))
         build_warn(b, "this starts a service although the cluster is stopped; `holdfast cluster "
@@ -572,7 +572,8 @@ uint32_t build_command(struct building *b, const struct method *m, build_fn *bui
     if (code == 0 && m->command == COMMAND_RESOURCE_ONLINE &&
         (b->cmd.operate.flags & RESOURCE_ONLINE_BEST_POSSIBLE_NODE) == 0)
         warn_of_unused(b);
-    if (code == 0 && m->command == COMMAND_RESOURCE_RESTART && b->cmd.name != NULL && !b->rehearses)
+    if (code == 0 && m->command == COMMAND_RESOURCE_RESTART && b->cmd.name != NULL &&
+        !b->is_dry_run)
         warn_of_restart(b);
     if (code == 0 && b->cmd.name != NULL &&
         (m->command == COMMAND_GROUP_OFFLINE || m->command == COMMAND_RESOURCE_OFFLINE ||

@@ -1,4 +1,4 @@
-/* Commands from the parameters of changing calls. */
+/* Builds replicated commands from the parameters of calls that change the cluster. */
 #ifndef HOLDFAST_NODE_COMMANDS_BUILD_H
 #define HOLDFAST_NODE_COMMANDS_BUILD_H
 
@@ -17,7 +17,7 @@ struct building {
     struct api *api;
     const struct value *params; /* Checked by method_check(). */
     const struct type_found *found; /* Result of the search for the type; NULL: no search. */
-    bool rehearses;                 /* The command is for a what-if. */
+    bool is_dry_run;                /* The command is for a what-if. */
     struct arena arena;         /* The caller releases it. */
     struct command cmd;
     enum object_kind object; /* Kind of object whose common properties the call sets; 0: none. */
@@ -32,7 +32,7 @@ typedef uint32_t build_fn(struct building *b);
 uint32_t build_command(struct building *b, const struct method *m, build_fn *build);
 
 /* Get a float such as 3000.0 as an integer, and any other value as it is. */
-struct value build_whole(struct value v);
+struct value build_float_to_integer(struct value v);
 
 /* Add a sentence to b->warning. */
 void build_warn(struct building *b, const char *text);
@@ -51,14 +51,14 @@ bool change_succeeds(uint32_t code);
 /* build_type.c: check and complete the properties in b->cmd by the resource's type. The first is
  * for a new resource of type `name`, the second for a resource that exists. */
 uint32_t build_by_new_type(struct building *b, const char *name);
-uint32_t build_by_present_type(struct building *b);
+uint32_t build_by_existing_type(struct building *b);
 /* Return whether the command of a resource.set with `params` depends on the present settings of
  * `r`. `r` is NULL if this replica lacks the resource. */
 bool build_reads_resource(const struct value *params, const struct resource *r);
 /* Get the property `name` of b->cmd; NULL if the command does not set it. */
-const struct property *build_given(const struct building *b, const char *name);
+const struct property *build_given_property(const struct building *b, const char *name);
 /* Add a property to b->cmd. The command borrows from `p`. */
-void build_add(struct building *b, const struct property *p);
+void build_add_property(struct building *b, const struct property *p);
 
 /* build_budget.c: add the TerminateBudget that follows from the properties in b->cmd, if any. For
  * a new resource, `r` is NULL. `former` is the type as it was described before this command. */
@@ -79,13 +79,13 @@ uint32_t build_check_drain_locks(struct building *b);
 /* ---------------------------------------------------------------- build_secrets.c */
 
 /* Return whether a property in the parameters of a call may be a mask. */
-bool secrets_mask_is_in(const struct value *params);
-/* Let each mask in b->cmd stand for the value that `r` has, and refuse a mask that stands for none.
+bool params_have_secret_mask(const struct value *params);
+/* Let each masked value in b->cmd keep the secret that `r` has, and refuse it if there is none.
  * `r` is NULL for a new resource. */
 uint32_t build_resource_secrets(struct building *b, const struct type *t, const struct resource *r);
 /* Like build_resource_secrets(), for the fence device that b->cmd names. */
 uint32_t build_device_secrets(struct building *b);
-/* Warn of the secrets that the node knows which b->cmd evicts. */
+/* Warn of the secrets that are stored on the node that b->cmd evicts. */
 void build_warn_of_secrets(struct building *b);
 
 #endif

@@ -7,13 +7,13 @@
 #include "node/replica/replica.h"
 #include "node/server/server.h"
 
-static uint32_t invalid(struct building *b, const char *text)
+static uint32_t refuse_parameter(struct building *b, const char *text)
 {
     snprintf(b->fault, sizeof b->fault, "%s", text);
     return ERROR_INVALID_PARAMETER;
 }
 
-static uint32_t take_writer(struct building *b, const struct cluster *c)
+static uint32_t parse_writer(struct building *b, const struct cluster *c)
 {
     const char *name = NULL;
 
@@ -21,15 +21,15 @@ static uint32_t take_writer(struct building *b, const struct cluster *c)
         return 0;
     if (!value_get_str(b->params, "writer", NAME_BYTES_MAX, &name) ||
         !value_get_uint(b->params, "incarnation", &b->cmd.attribute.incarnation))
-        return invalid(b, "give both `writer` and `incarnation`, or neither");
+        return refuse_parameter(b, "give both `writer` and `incarnation`, or neither");
     const struct node *writer = cluster_node_by_name(c, name);
     if (writer == NULL)
-        return invalid(b, "`writer` must be the name of a node");
+        return refuse_parameter(b, "`writer` must be the name of a node");
     b->cmd.attribute.writer = writer->id;
     return 0;
 }
 
-static void warn_if_hidden(struct building *b, const struct cluster *c)
+static void warn_if_overridden(struct building *b, const struct cluster *c)
 {
     const struct command *cmd = &b->cmd;
 
@@ -55,15 +55,15 @@ uint32_t build_attribute(struct building *b)
     value_get_str(b->params, "value", ATTRIBUTE_VALUE_BYTES_MAX, &b->cmd.attribute.value);
     if (param_is_given(b->params, "if_value") &&
         !value_get_str(b->params, "if_value", ATTRIBUTE_VALUE_BYTES_MAX, condition))
-        return invalid(b, "`if_value` is not a possible value of an attribute");
+        return refuse_parameter(b, "`if_value` is not a possible value of an attribute");
     if (b->cmd.attribute.if_value != NULL && cluster_level(c) < CONDITIONAL_SET_LEVEL)
-        return invalid(b,
-                       "`if_value` needs functional level 5: run `holdfast cluster update-level`");
+        return refuse_parameter(
+            b, "`if_value` needs functional level 5: run `holdfast cluster update-level`");
     if (param_is_given(b->params, "lifetime") && !value_is_str(lifetime, "forever")) {
         if (!value_is_str(lifetime, "reboot"))
-            return invalid(b, "`lifetime` must be `forever` or `reboot`");
+            return refuse_parameter(b, "`lifetime` must be `forever` or `reboot`");
         b->cmd.attribute.lifetime = ATTRIBUTE_REBOOT;
     }
-    warn_if_hidden(b, c);
-    return take_writer(b, c);
+    warn_if_overridden(b, c);
+    return parse_writer(b, c);
 }

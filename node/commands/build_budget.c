@@ -1,6 +1,6 @@
-/* Adds a TerminateBudget to a command that sets none, if the resource needs one: what it has in the
- * machine must be gone before its group starts on another node, even if the lease of the old node
- * has expired.
+/* Adds a TerminateBudget to a command that sets none, if the resource needs one: it must be stopped
+ * and cleaned up before its group starts on another node, even if the lease of the old node has
+ * expired.
  *
  * A new resource gets the stop time of its type. As long as its budget equals that time, the
  * budget follows the properties that the time comes from. Any other budget is the administrator's
@@ -28,16 +28,17 @@ static const struct common_property *budget_property(void)
     return common_named(OBJECT_RESOURCE, "TerminateBudget");
 }
 
-static uint32_t capped(uint32_t ms)
+static uint32_t clamp_budget(uint32_t ms)
 {
     return ms < budget_property()->max ? ms : budget_property()->max;
 }
 
 static void add_budget(struct building *b, uint32_t ms)
 {
-    build_add(b, &(struct property){.name = arena_printf(&b->arena, "%s", budget_property()->name),
-                                    .type = PROPERTY_DWORD,
-                                    .dword = capped(ms)});
+    build_add_property(
+        b, &(struct property){.name = arena_printf(&b->arena, "%s", budget_property()->name),
+                              .type = PROPERTY_DWORD,
+                              .dword = clamp_budget(ms)});
 }
 
 static bool has_stop_command(struct building *b, const struct type *type, const struct value *map)
@@ -46,8 +47,8 @@ static bool has_stop_command(struct building *b, const struct type *type, const 
            type_get_text(type, map, "StopCommand", &b->arena)[0] != '\0';
 }
 
-static void warn_too_short(struct building *b, const struct type *type, uint32_t ending_ms,
-                           uint32_t budget_ms)
+static void warn_of_short_budget(struct building *b, const struct type *type, uint32_t stop_time_ms,
+                                 uint32_t budget_ms)
 {
     struct arena *a = &b->arena;
 
@@ -55,21 +56,21 @@ static void warn_too_short(struct building *b, const struct type *type, uint32_t
         a,
         "%s may take %s to stop, but its TerminateBudget is %s: if its node loses the lease, %s; "
         "%s",
-        b->cmd.name, measure_text(a, &in_ms, ending_ms), measure_text(a, &in_ms, budget_ms),
+        b->cmd.name, measure_text(a, &in_ms, stop_time_ms), measure_text(a, &in_ms, budget_ms),
         type_is_member(type->name)
             ? "the resource may still run on that node when its group starts elsewhere"
             : "the resource may be killed before its stop has finished",
-        ending_ms > budget_property()->max
+        stop_time_ms > budget_property()->max
             ? "TerminateBudget cannot be set that high, so give the nodes a fence device"
             : arena_printf(a,
                            "`holdfast resource set %s TerminateBudget=%" PRIu32
                            "` gives the resource that time",
-                           shell_operand(b->cmd.name).text, ending_ms));
+                           shell_operand(b->cmd.name).text, stop_time_ms));
     build_warn(b, text);
 }
 
-/* Get the ending time of a resource of `type` that sets nothing but its StopTimeout. */
-static uint32_t ending_with(struct arena *a, const struct type *type, uint32_t stop_ms)
+/* Get the stop time of a resource of `type` that sets nothing but its StopTimeout. */
+static uint32_t stop_time_with_timeout(struct arena *a, const struct type *type, uint32_t stop_ms)
 {
     struct property p = {
         .name = arena_printf(a, "StopTimeout"), .type = PROPERTY_DWORD, .dword = stop_ms};
@@ -78,12 +79,12 @@ static uint32_t ending_with(struct arena *a, const struct type *type, uint32_t s
     return type_ending_ms(type, &map);
 }
 
-static void warn_long(struct building *b, const struct type *type, uint32_t budget_ms)
+static void warn_of_long_budget(struct building *b, const struct type *type, uint32_t budget_ms)
 {
     struct arena *a = &b->arena;
     const char *shorter = "see the manual page of the resource type";
 
-    if (ending_with(a, type, 1) < ending_with(a, type, budget_ms))
+    if (stop_time_with_timeout(a, type, 1) < stop_time_with_timeout(a, type, budget_ms))
         shorter = arena_printf(a, "run `holdfast resource set %s StopTimeout=TIME`",
                                shell_operand(b->cmd.name).text);
     build_warn(b, arena_printf(a,
@@ -92,8 +93,8 @@ static void warn_long(struct building *b, const struct type *type, uint32_t budg
                                measure_text(a, &in_ms, budget_ms), b->cmd.name, shorter));
 }
 
-/* Warn of a type whose work only its agent or script can undo. */
-static void warn_unfenced(struct building *b, const struct type *type)
+/* Warn if only the resource's agent or script can stop it, so that it needs fencing. */
+static void warn_if_fencing_needed(struct building *b, const struct type *type)
 {
     if (!type_is_member(type->name) && type != type_find("script"))
         return;
@@ -116,33 +117,33 @@ void build_budget(struct building *b, const struct type *former, const struct ty
     uint32_t before_ms = r != NULL ? type_ending_ms(former, &before) : 0;
     uint32_t after_ms = type_ending_ms(type, &after);
     uint32_t budget_ms = r != NULL ? r->terminate_budget_ms : 0;
-    const struct property *given = build_given(b, budget_property()->name);
+    const struct property *given = build_given_property(b, budget_property()->name);
 
     if (cluster_level(replica_cluster(b->api->config.replica)) <
         property_level(OBJECT_RESOURCE, budget_property()->name))
         return;
     if (r == NULL)
-        warn_unfenced(b, type);
+        warn_if_fencing_needed(b, type);
     if (given != NULL && given->type == PROPERTY_SZ && name_equal(given->text, "default")) {
         if (after_ms == 0 && has_stop_command(b, type, &after))
             after_ms = type_get_dword(type, &after, "StopTimeout");
         *(struct property *)given = (struct property){
-            .name = given->name, .type = PROPERTY_DWORD, .dword = capped(after_ms)};
+            .name = given->name, .type = PROPERTY_DWORD, .dword = clamp_budget(after_ms)};
     }
     if (given != NULL) {
         if (given->type == PROPERTY_DWORD && given->dword < after_ms)
-            warn_too_short(b, type, after_ms, given->dword);
+            warn_of_short_budget(b, type, after_ms, given->dword);
         return;
     }
-    if (after_ms != before_ms && budget_ms == capped(before_ms)) {
+    if (after_ms != before_ms && budget_ms == clamp_budget(before_ms)) {
         add_budget(b, after_ms);
-        budget_ms = capped(after_ms);
+        budget_ms = clamp_budget(after_ms);
     } else if (budget_ms == 0 && has_stop_command(b, type, &after) &&
                !has_stop_command(b, type, &before)) {
         add_budget(b, type_get_dword(type, &after, "StopTimeout"));
     }
     if (after_ms > before_ms && after_ms > budget_ms)
-        warn_too_short(b, type, after_ms, budget_ms);
+        warn_of_short_budget(b, type, after_ms, budget_ms);
     if (r == NULL && budget_ms >= LONG_BUDGET_MS)
-        warn_long(b, type, budget_ms);
+        warn_of_long_budget(b, type, budget_ms);
 }

@@ -14,8 +14,8 @@
 
 enum { SHOWN_MAX = 3 }; /* Instructions that one warning names. */
 
-/* The groups that a call's instructions reach. */
-struct reach {
+/* The groups that get a call's instructions. */
+struct affected_groups {
     const struct group *named;
     const struct group **dependents; /* Owned. */
     unsigned dependent_count;
@@ -55,8 +55,9 @@ static bool has_type(const struct group *g, const struct type *t)
     return false;
 }
 
-/* Get why no resource in reach takes the instruction `name`; NULL if one does. */
-static const char *why_not_taken(const struct reach *reach, const char *name, struct arena *a)
+/* Get why no affected resource accepts the instruction `name`; NULL if one does. */
+static const char *why_instruction_is_ignored(const struct affected_groups *affected,
+                                              const char *name, struct arena *a)
 {
     const struct type *named = type_find(name);
 
@@ -66,16 +67,16 @@ static const char *why_not_taken(const struct reach *reach, const char *name, st
         return "that type takes no instructions";
     if (!name_equal(name, named->name) && !name_equal(name, named->alias))
         return arena_printf(a, "instructions for that type are called \"%s\"", named->name);
-    bool is_there = has_type(reach->named, named);
-    for (unsigned i = 0; i < reach->dependent_count; i++)
-        is_there |= has_type(reach->dependents[i], named);
+    bool is_there = has_type(affected->named, named);
+    for (unsigned i = 0; i < affected->dependent_count; i++)
+        is_there |= has_type(affected->dependents[i], named);
     if (!is_there)
-        return arena_printf(a, "%s has no resource of that type", reach->named->name);
+        return arena_printf(a, "%s has no resource of that type", affected->named->name);
     return type_takes_instruction(named) ? NULL : "that type takes no instructions";
 }
 
-/* The call goes on, as on Windows, where resources skip what is not meant for them. */
-static void warn_not_taken(struct building *b, const struct reach *reach)
+/* Only warn: as on Windows, resources skip the instructions that are not meant for them. */
+static void warn_of_ignored_instructions(struct building *b, const struct affected_groups *affected)
 {
     const struct instructions *list = &b->cmd.operate.instructions;
     struct proplist_property one;
@@ -92,7 +93,7 @@ static void warn_not_taken(struct building *b, const struct reach *reach)
         if (!name_is_valid(name))
             name = "?";
         why = forced ? "a forced offline terminates the resource"
-                     : why_not_taken(reach, name, &b->arena);
+                     : why_instruction_is_ignored(affected, name, &b->arena);
         if (why != NULL && count++ < SHOWN_MAX)
             build_warn(b,
                        arena_printf(&b->arena, "the instruction \"%s\" is ignored: %s", name, why));
@@ -100,11 +101,11 @@ static void warn_not_taken(struct building *b, const struct reach *reach)
     if (count > SHOWN_MAX)
         build_warn(b, arena_printf(&b->arena, "%u more are also ignored", count - SHOWN_MAX));
     if (count > 0)
-        log_warn("api", "group %s: %s", reach->named->name, b->warning);
+        log_warn("api", "group %s: %s", affected->named->name, b->warning);
 }
 
 /* Stopping a resource with an instruction that it cannot read would make it fail. */
-static uint32_t check_group(struct building *b, const struct group *g)
+static uint32_t check_instructions_for_group(struct building *b, const struct group *g)
 {
     const struct instructions *list = &b->cmd.operate.instructions;
     uint32_t code = 0;
@@ -120,17 +121,17 @@ static uint32_t check_group(struct building *b, const struct group *g)
 uint32_t build_check_instructions(struct building *b)
 {
     const struct cluster *c = replica_cluster(b->api->config.replica);
-    struct reach reach = {.named = group_to_stop(c, &b->cmd)};
+    struct affected_groups affected = {.named = group_to_stop(c, &b->cmd)};
 
-    if (reach.named == NULL || b->cmd.operate.instructions.data == NULL)
+    if (affected.named == NULL || b->cmd.operate.instructions.data == NULL)
         return 0;
     if (cluster_level(c) >= PROVED_STOPS_LEVEL)
-        reach.dependents = groups_stopped_with(reach.named, &reach.dependent_count);
-    uint32_t code = check_group(b, reach.named);
-    for (unsigned i = 0; i < reach.dependent_count && code == 0; i++)
-        code = check_group(b, reach.dependents[i]);
+        affected.dependents = groups_stopped_with(affected.named, &affected.dependent_count);
+    uint32_t code = check_instructions_for_group(b, affected.named);
+    for (unsigned i = 0; i < affected.dependent_count && code == 0; i++)
+        code = check_instructions_for_group(b, affected.dependents[i]);
     if (code == 0)
-        warn_not_taken(b, &reach);
-    free((void *)reach.dependents);
+        warn_of_ignored_instructions(b, &affected);
+    free((void *)affected.dependents);
     return code;
 }

@@ -8,7 +8,7 @@
 #include "node/server/server.h"
 #include "node/views/locks.h"
 
-static uint32_t refuse(struct building *b, const char *why)
+static uint32_t refuse_parameter(struct building *b, const char *why)
 {
     snprintf(b->fault, sizeof b->fault, "%s", why);
     return ERROR_INVALID_PARAMETER;
@@ -19,8 +19,9 @@ uint32_t build_unlock(struct building *b)
     /* In the command, 0 would mean all locks. A view shows it as the id of a driver's lock. */
     if (param_is_given(b->params, "lock") &&
         (!value_get_uint(b->params, "lock", &b->cmd.lock.id) || b->cmd.lock.id == 0))
-        return refuse(b, "`lock` must be the id of an operator's or a service's lock, 1 or more; "
-                         "only a driver can release its own lock");
+        return refuse_parameter(
+            b, "`lock` must be the id of an operator's or a service's lock, 1 or more; "
+               "only a driver can release its own lock");
     return build_named(b);
 }
 

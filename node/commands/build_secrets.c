@@ -1,4 +1,5 @@
-/* Fills in masks that a call writes back, and warns of secrets at an eviction: see secrets.h. */
+/* Restores the secrets that a call writes back as masks, and warns of secrets at an eviction: see
+ * secrets.h. */
 #include <stdio.h>
 
 #include "base/bytes.h"
@@ -25,7 +26,7 @@ static bool ends_in_mask(const struct value *v)
     return v->type == VALUE_STR && v->len >= len && strcmp(v->str + v->len - len, SECRET_MASK) == 0;
 }
 
-bool secrets_mask_is_in(const struct value *params)
+bool params_have_secret_mask(const struct value *params)
 {
     const struct value *map = value_get_map(params, "properties");
 
@@ -75,7 +76,8 @@ static const char *item_value(const struct property *p, const char *name, size_t
 }
 
 /* Put the values of `present` in the place of masks in the list `p`, which has been checked. */
-static uint32_t fill_items(struct building *b, struct property *p, const struct property *present)
+static uint32_t replace_masks_in_list(struct building *b, struct property *p,
+                                      const struct property *present)
 {
     struct bytes text = BYTES_INIT;
     uint32_t code = 0;
@@ -91,7 +93,7 @@ static uint32_t fill_items(struct building *b, struct property *p, const struct 
             code = refuse_mask(b, item, len - 1);
             break;
         }
-        if (b->rehearses) /* A reader must not measure a secret against the limit of a value. */
+        if (b->is_dry_run) /* A reader must not measure a secret against the limit of a value. */
             value = item + len;
         bytes_append(&text, item, len);
         bytes_append(&text, value, strlen(value) + 1);
@@ -108,9 +110,9 @@ static uint32_t fill_items(struct building *b, struct property *p, const struct 
     return ERROR_INVALID_PARAMETER;
 }
 
-/* Name the items of `present` that the list `p` lacks: nobody can read their values back. */
-static void warn_of_removed(struct building *b, const struct property *p,
-                            const struct property *present)
+/* Warn of the items of `present` that the list `p` drops: nobody can read their values back. */
+static void warn_of_removed_secrets(struct building *b, const struct property *p,
+                                    const struct property *present)
 {
     const char *names = NULL;
 
@@ -127,10 +129,11 @@ static void warn_of_removed(struct building *b, const struct property *p,
         build_warn(b, arena_printf(&b->arena, "removed from %s: %s", present->name, names));
 }
 
-static uint32_t take_list(struct building *b, struct property *p, const struct resource *r)
+static uint32_t resolve_secret_list(struct building *b, struct property *p,
+                                    const struct resource *r)
 {
-    warn_of_removed(b, p, property_of(r, p->name));
-    return fill_items(b, p, property_of(r, p->name));
+    warn_of_removed_secrets(b, p, property_of(r, p->name));
+    return replace_masks_in_list(b, p, property_of(r, p->name));
 }
 
 uint32_t build_resource_secrets(struct building *b, const struct type *t, const struct resource *r)
@@ -158,7 +161,7 @@ uint32_t build_resource_secrets(struct building *b, const struct type *t, const 
         if (secret && is_mask(p))
             code = refuse_mask(b, p->name, strlen(p->name));
         else if (secret && known != NULL && known->assignments)
-            code = take_list(b, p, r);
+            code = resolve_secret_list(b, p, r);
         items[kept++] = *p;
     }
     list->count = kept;
@@ -167,7 +170,7 @@ uint32_t build_resource_secrets(struct building *b, const struct type *t, const 
 
 /* ------------------------------------------------------------- fence devices */
 
-static bool device_has(const struct fence_device *d, const char *name)
+static bool device_has_parameter(const struct fence_device *d, const char *name)
 {
     for (unsigned i = 0; d != NULL && i < d->value_count; i++)
         if (name_equal(d->values[i].name, name))
@@ -185,7 +188,7 @@ uint32_t build_device_secrets(struct building *b)
     for (unsigned i = 0; i < list->count; i++) {
         if (!is_mask(&items[i]) || !fence_value_is_secret(items[i].name))
             items[kept++] = items[i];
-        else if (!device_has(d, items[i].name))
+        else if (!device_has_parameter(d, items[i].name))
             return refuse_mask(b, items[i].name, strlen(items[i].name));
     }
     list->count = kept;

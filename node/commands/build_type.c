@@ -14,12 +14,12 @@
 #include "node/types/type_names.h"
 #include "resources/schema/types.h"
 
-const struct property *build_given(const struct building *b, const char *name)
+const struct property *build_given_property(const struct building *b, const char *name)
 {
     return settings_property(&b->cmd, name);
 }
 
-void build_add(struct building *b, const struct property *p)
+void build_add_property(struct building *b, const struct property *p)
 {
     unsigned count = b->cmd.settings.properties.count;
     struct property *list = arena_alloc(&b->arena, (count + 1) * sizeof *list);
@@ -35,9 +35,10 @@ static const struct cluster *state_of(const struct building *b)
     return replica_cluster(b->api->config.replica);
 }
 
-/* Check the name of a property of a family's member. Names compare without case here, but the
- * member's own do not: so take its spelling, and refuse a name that would set another property. */
-static uint32_t spell_for_member(struct building *b, const struct type *type, struct property *p)
+/* Normalize the name of an agent's parameter. Holdfast ignores case and the agent does not, so use
+ * the agent's spelling, and refuse a name that would set another property. */
+static uint32_t normalize_property_name(struct building *b, const struct type *type,
+                                        struct property *p)
 {
     const struct common_property *common = common_named(OBJECT_RESOURCE, p->name);
     const struct type_property *first = type_find_property(type, p->name);
@@ -67,7 +68,7 @@ static bool is_removal(const struct property *p, const struct resource *r)
 
 /* Refuse `what`, a type or a property, unless all nodes know it. The level never goes down, so an
  * old replica errs on the safe side. */
-static uint32_t need_level(struct building *b, const char *what, uint32_t level)
+static uint32_t require_level(struct building *b, const char *what, uint32_t level)
 {
     if (cluster_level(state_of(b)) >= level)
         return 0;
@@ -85,17 +86,18 @@ static uint32_t check_level(struct building *b, const struct type *type, const s
 
     if (known == NULL || (p->type != PROPERTY_DWORD && p->text_len == 0))
         return 0;
-    return need_level(b, known->name, known->level);
+    return require_level(b, known->name, known->level);
 }
 
 /* A list of one item may be stored as a text, and is shown as a list. A caller that writes that
  * list back changes nothing, so the resource must not need a restart for it. */
-static void keep_form(struct building *b, const struct type *type, const struct property *stored)
+static void keep_stored_form(struct building *b, const struct type *type,
+                             const struct property *stored)
 {
-    struct property *p = (struct property *)build_given(b, stored->name);
+    struct property *p = (struct property *)build_given_property(b, stored->name);
 
     /* A reader may do a dry run, and must not learn whether a guess of a secret is right. */
-    if (p == NULL || (b->rehearses && property_is_secret(type, p->name)))
+    if (p == NULL || (b->is_dry_run && property_is_secret(type, p->name)))
         return;
     if (p->type == PROPERTY_MULTI_SZ && stored->type == PROPERTY_SZ &&
         p->text_len == stored->text_len + 1 && strcmp(p->text, stored->text) == 0) {
@@ -105,7 +107,8 @@ static void keep_form(struct building *b, const struct type *type, const struct 
 }
 
 /* Check private properties by the type's table; groupmgr checks the common ones. */
-static uint32_t check_private(struct building *b, const struct type *type, const struct resource *r)
+static uint32_t check_private_properties(struct building *b, const struct type *type,
+                                         const struct resource *r)
 {
     const struct value *map = value_get_map(b->params, "properties");
     uint32_t code = 0;
@@ -116,9 +119,9 @@ static uint32_t check_private(struct building *b, const struct type *type, const
         struct value given = map->pairs[i].value;
 
         if (known != NULL && known->kind == TYPE_DWORD)
-            given = build_whole(given);
+            given = build_float_to_integer(given);
         if (type_is_member(type->name))
-            code = spell_for_member(b, type, p);
+            code = normalize_property_name(b, type, p);
         if (code == 0 && !property_is_common(p->name) && !is_removal(p, r))
             code = type_check_property(type, p->name, &given, b->fault, sizeof b->fault);
         if (code == 0)
@@ -127,19 +130,19 @@ static uint32_t check_private(struct building *b, const struct type *type, const
     if (code == 0)
         code = build_resource_secrets(b, type, r);
     for (unsigned i = 0; code == 0 && r != NULL && i < r->property_count; i++)
-        keep_form(b, type, &r->properties[i]);
+        keep_stored_form(b, type, &r->properties[i]);
     return code;
 }
 
 /* Get the type `name` as the state describes it. A member without a description is its family. */
-static const struct type *kept_type(struct building *b, const char *name)
+static const struct type *stored_type(struct building *b, const char *name)
 {
     const struct type *kept = member_kept(state_of(b), name, &b->arena);
 
     return kept != NULL ? kept : type_find(name);
 }
 
-/* Get the newest description of type `name`, and have the state keep it if it is news. */
+/* Get the newest description of type `name`, and store it in the state if it has changed. */
 static const struct type *newest_type(struct building *b, const char *name, const struct type *kept)
 {
     const struct type *found =
@@ -162,14 +165,14 @@ static const struct type *newest_type(struct building *b, const char *name, cons
 }
 
 /* Set the property that a shorthand such as "systemd:nginx" stands for. */
-static uint32_t take_shorthand(struct building *b, const struct type *type, const char *name)
+static uint32_t expand_shorthand(struct building *b, const struct type *type, const char *name)
 {
     const char *value = type_name_after(type->shorthand, name);
     const struct property *given;
 
     if (value == NULL || name_equal(name, type->name) || name_equal(name, type->alias))
         return 0;
-    given = build_given(b, type->shorthand_property);
+    given = build_given_property(b, type->shorthand_property);
     if (value[0] == '\0') {
         snprintf(b->fault, sizeof b->fault, "the value of %s must follow \"%s\"",
                  type->shorthand_property, type->shorthand);
@@ -181,7 +184,7 @@ static uint32_t take_shorthand(struct building *b, const struct type *type, cons
         return ERROR_INVALID_PARAMETER;
     }
     if (given == NULL)
-        build_add(
+        build_add_property(
             b, &(struct property){.name = arena_printf(&b->arena, "%s", type->shorthand_property),
                                   .type = PROPERTY_SZ,
                                   .text = arena_printf(&b->arena, "%s", value),
@@ -190,7 +193,8 @@ static uint32_t take_shorthand(struct building *b, const struct type *type, cons
 }
 
 /* Put the type's canonical name into the command. A member of a family keeps its own. */
-static uint32_t take_name(struct building *b, const struct type *type, const char *name)
+static uint32_t set_canonical_type_name(struct building *b, const struct type *type,
+                                        const char *name)
 {
     if (type->family == NULL)
         b->cmd.settings.type = type->name;
@@ -209,25 +213,25 @@ static uint32_t take_name(struct building *b, const struct type *type, const cha
     return ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
 }
 
-/* Add the budget. The call's own properties may have left no space for what was added. */
-static uint32_t finish(struct building *b, const struct type *former, const struct type *type,
-                       const struct resource *r)
+/* Run the last checks, and add the TerminateBudget. That may exceed the limit of properties. */
+static uint32_t complete_command(struct building *b, const struct type *former,
+                                 const struct type *type, const struct resource *r)
 {
     const struct property *unit =
-        type == type_find("systemd") ? build_given(b, "ServiceName") : NULL;
+        type == type_find("systemd") ? build_given_property(b, "ServiceName") : NULL;
     uint32_t code = build_check_address(b, r);
 
     if (code == 0 && unit != NULL && unit->type == PROPERTY_SZ && unit->text_len > 0 &&
         unit_is_timer(unit->text))
-        code = need_level(b, "a timer", TIMER_UNIT_LEVEL);
+        code = require_level(b, "a timer", TIMER_UNIT_LEVEL);
     if (code != 0)
         return code;
     build_budget(b, former, type, r);
-    /* A dry run asks its replica, which has the earlier steps. */
-    const char *misgiving =
-        b->rehearses ? NULL : settings_warning_of_settings(state_of(b), &b->cmd, &b->arena);
-    if (misgiving != NULL)
-        build_warn(b, misgiving);
+    /* A dry run adds this warning later, from a state that has the earlier steps. */
+    const char *warning =
+        b->is_dry_run ? NULL : settings_warning_of_settings(state_of(b), &b->cmd, &b->arena);
+    if (warning != NULL)
+        build_warn(b, warning);
     if (b->cmd.settings.properties.count <= PROPERTIES_PER_RESOURCE_MAX)
         return 0;
     snprintf(b->fault, sizeof b->fault, "more than %d properties with those that the type adds",
@@ -244,16 +248,16 @@ uint32_t build_by_new_type(struct building *b, const char *name)
         snprintf(b->fault, sizeof b->fault, FORMAT_UNKNOWN_TYPE, name);
         return ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
     }
-    code = need_level(b, arena_printf(&b->arena, "type %s", type->name), type->level);
+    code = require_level(b, arena_printf(&b->arena, "type %s", type->name), type->level);
     if (code == 0)
-        code = take_name(b, type, name);
+        code = set_canonical_type_name(b, type, name);
     if (code != 0)
         return code;
-    type = newest_type(b, b->cmd.settings.type, kept_type(b, b->cmd.settings.type));
-    code = check_private(b, type, NULL);
+    type = newest_type(b, b->cmd.settings.type, stored_type(b, b->cmd.settings.type));
+    code = check_private_properties(b, type, NULL);
     if (code == 0)
-        code = take_shorthand(b, type, name);
-    return code != 0 ? code : finish(b, type, type, NULL);
+        code = expand_shorthand(b, type, name);
+    return code != 0 ? code : complete_command(b, type, type, NULL);
 }
 
 bool build_reads_resource(const struct value *params, const struct resource *r)
@@ -274,17 +278,17 @@ bool build_reads_resource(const struct value *params, const struct resource *r)
             (!property_is_common(name) && (t == NULL || t->driver != NULL)))
             return true;
     }
-    return secrets_mask_is_in(params);
+    return params_have_secret_mask(params);
 }
 
-/* Have the cluster refuse the command unless the resource is still as this copy has it; retry.h
- * then builds it again. If this copy lacks the resource, nothing can be checked, so the command
+/* Have the cluster refuse the command unless the resource is still as this replica has it; retry.h
+ * then builds it again. If this replica lacks the resource, nothing can be checked, so the command
  * must not find one either. */
-static uint32_t expect_as_read(struct building *b, const struct resource *r)
+static uint32_t require_unchanged_resource(struct building *b, const struct resource *r)
 {
-    if (b->rehearses ? !secrets_mask_is_in(b->params) : !build_reads_resource(b->params, r))
+    if (b->is_dry_run ? !params_have_secret_mask(b->params) : !build_reads_resource(b->params, r))
         return 0;
-    if (!b->rehearses && b->cmd.expect == 0 && cluster_level(state_of(b)) >= CHANGED_LEVEL) {
+    if (!b->is_dry_run && b->cmd.expect == 0 && cluster_level(state_of(b)) >= CHANGED_LEVEL) {
         b->cmd.expect = r != NULL ? r->changed_index : UINT64_MAX;
         return 0;
     }
@@ -295,17 +299,17 @@ static uint32_t expect_as_read(struct building *b, const struct resource *r)
 }
 
 /* However old this replica is, the type is right, since it never changes. */
-uint32_t build_by_present_type(struct building *b)
+uint32_t build_by_existing_type(struct building *b)
 {
     const struct resource *r = cluster_resource_by_name(state_of(b), b->cmd.name);
-    const struct type *former = r != NULL ? kept_type(b, r->type) : NULL, *type;
-    uint32_t code = expect_as_read(b, r);
+    const struct type *former = r != NULL ? stored_type(b, r->type) : NULL, *type;
+    uint32_t code = require_unchanged_resource(b, r);
 
     if (code != 0)
         return code;
     if (former == NULL)
         return 0;
     type = newest_type(b, r->type, former);
-    code = check_private(b, type, r);
-    return code != 0 ? code : finish(b, former, type, r);
+    code = check_private_properties(b, type, r);
+    return code != 0 ? code : complete_command(b, former, type, r);
 }

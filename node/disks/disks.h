@@ -13,7 +13,7 @@ void disk_step_serve(const struct request *r);
 
 struct disk_job;
 
-/* Note the reserved disk of the resource that `cmd` is about to delete; NULL: there is none. */
+/* Make a job to release the disk of the resource that `cmd` deletes; NULL: it reserves none. */
 struct disk_job *disk_deletion_new(const struct request *r, const struct command *cmd);
 /* Release that disk after the deletion, unless another resource needs it. Takes `j`. `done` may be
  * called from inside; its `warning` is NULL unless the release has failed. */

@@ -53,8 +53,8 @@ void disk_job_fail(struct disk_job *j, uint32_t code, const char *format, ...)
     j->error = text[0] != '\0' ? text_clean(j->arena, text, strlen(text)) : error_text(code);
 }
 
-/* Leave time to tell the caller which node hangs. */
-static unsigned limit_ms(const struct disk_job *j)
+/* A step gets half of the call's timeout, which leaves time to report which node hangs. */
+static unsigned step_timeout_ms(const struct disk_job *j)
 {
     unsigned ms = api_timeout(j->call->request.params) / 2 + 1;
 
@@ -63,8 +63,8 @@ static unsigned limit_ms(const struct disk_job *j)
 
 /* ------------------------------------------------------------------ beginning */
 
-static void add_user(struct disk_job *j, const struct resource *r, const struct disk_user *former,
-                     unsigned former_count)
+static void add_disk_user(struct disk_job *j, const struct resource *r,
+                          const struct disk_user *former, unsigned former_count)
 {
     const char *device =
         r->disk.reserved != NULL ? r->disk.reserved : resource_private_text(r, "Device");
@@ -78,7 +78,7 @@ static void add_user(struct disk_job *j, const struct resource *r, const struct 
             *u = former[i];
 }
 
-static void list_users(struct disk_job *j, const struct cluster *c)
+static void list_disk_users(struct disk_job *j, const struct cluster *c)
 {
     const struct disk_user *former = j->users;
     unsigned former_count = j->user_count;
@@ -91,7 +91,7 @@ static void list_users(struct disk_job *j, const struct cluster *c)
     j->named = NULL;
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         for (unsigned i = 0; g->disk_tag != 0 && i < g->resource_count; i++)
-            add_user(j, g->resources[i], former, former_count);
+            add_disk_user(j, g->resources[i], former, former_count);
 }
 
 static void on_caught_up(uint32_t code, void *data)
@@ -103,7 +103,7 @@ static void on_caught_up(uint32_t code, void *data)
     struct reply refusal = {0};
 
     if (code == 0)
-        code = rights_check_access(r->api, &r->caller->author, ACCESS_FULL, why);
+        code = permission_check_access(r->api, &r->caller->author, ACCESS_FULL, why);
     else if (!r->api->closing)
         code = api_read_failure(r->api, code, why, sizeof why);
     if (code == 0)
@@ -113,7 +113,7 @@ static void on_caught_up(uint32_t code, void *data)
         disk_job_finish(j);
         return;
     }
-    list_users(j, disk_job_cluster(j));
+    list_disk_users(j, disk_job_cluster(j));
     j->next(j);
 }
 
@@ -123,7 +123,7 @@ void disk_job_catch_up(struct disk_job *j, disk_job_fn *next)
     if (j->call->request.api->closing)
         on_caught_up(ERROR_CLUSTER_NODE_SHUTTING_DOWN, j);
     else
-        relay_read(j->call->request.api->config.relay, limit_ms(j), on_caught_up, j);
+        relay_read(j->call->request.api->config.relay, step_timeout_ms(j), on_caught_up, j);
 }
 
 void disk_job_add_site(struct disk_job *j, const struct node *n)
@@ -132,7 +132,7 @@ void disk_job_add_site(struct disk_job *j, const struct node *n)
         (struct disk_site){.node = n->id, .name = arena_printf(j->arena, "%s", n->name)};
 }
 
-void disk_job_name(struct disk_job *j, const struct resource *r)
+void disk_job_set_resource(struct disk_job *j, const struct resource *r)
 {
     for (unsigned i = 0; i < j->user_count; i++)
         if (j->users[i].id == r->id)
@@ -145,12 +145,12 @@ void disk_job_name(struct disk_job *j, const struct resource *r)
     j->device = j->named->device;
     j->tag = resource_disk_tag(r);
     j->named->place = DISK_PLACE_HERE;
-    disk_job_need_idle(j, j->named);
+    disk_job_require_idle(j, j->named);
 }
 
 /* ---------------------------------------------------------------------- locks */
 
-void disk_job_need_idle(struct disk_job *j, struct disk_user *u)
+void disk_job_require_idle(struct disk_job *j, struct disk_user *u)
 {
     const struct resource *r = cluster_resource(disk_job_cluster(j), u->id);
     struct reply why = {0};
@@ -162,7 +162,7 @@ void disk_job_need_idle(struct disk_job *j, struct disk_user *u)
         disk_job_fail(j, ERROR_BUSY, "%s", why.detail);
 }
 
-static void lock_next(struct disk_job *j);
+static void process_next_lock(struct disk_job *j);
 
 static void on_locked(uint32_t code, const struct reply *reply, void *data)
 {
@@ -174,10 +174,10 @@ static void on_locked(uint32_t code, const struct reply *reply, void *data)
         u->lock = index_in_epoch(reply->index, cluster_epoch(disk_job_cluster(j)));
     else
         disk_job_fail(j, code != 0 ? code : ERROR_BUSY, "%s", reply != NULL ? reply->detail : "");
-    j->cursor += is_done || u->flags == 0; /* If a result is refused, still give the lock back. */
+    j->cursor += is_done || u->flags == 0; /* If a result is refused, still release the lock. */
     u->flags = 0;
     if (is_done || j->is_finishing)
-        lock_next(j);
+        process_next_lock(j);
     else
         disk_job_finish(j);
 }
@@ -189,20 +189,20 @@ static bool send_lock(struct disk_job *j, const struct disk_user *u)
     const struct command cmd = {
         .kind = COMMAND_DISK_LOCK,
         .name = r != NULL ? r->name : NULL,
-        .by = rights_author(call),
+        .by = request_author(call),
         .client = j->client,
         .seq = ++j->seq,
         .disk_lock = {u->flags | (j->is_finishing ? DISK_LOCK_END : 0U), u->lock}};
 
     if (r != NULL && !call->api->closing &&
-        relay_change(call->api->config.relay, &cmd, limit_ms(j), on_locked, j))
+        relay_change(call->api->config.relay, &cmd, step_timeout_ms(j), on_locked, j))
         return true;
     disk_job_fail(j, ERROR_OPERATION_ABORTED, "%s. Try again",
                   r == NULL ? "a resource on the disk was deleted" : "the called node is stopping");
     return false;
 }
 
-static void lock_next(struct disk_job *j)
+static void process_next_lock(struct disk_job *j)
 {
     while (!j->keeps_locks && j->cursor < j->user_count) {
         const struct disk_user *u = &j->users[j->cursor];
@@ -230,24 +230,24 @@ void disk_job_lock(struct disk_job *j, disk_job_fn *next)
 {
     j->next = next;
     j->cursor = 0;
-    lock_next(j);
+    process_next_lock(j);
 }
 
 void disk_job_finish(struct disk_job *j)
 {
     j->is_finishing = true;
     j->cursor = 0;
-    lock_next(j);
+    process_next_lock(j);
 }
 
 /* ---------------------------------------------------------------------- steps */
 
-static bool inspects(const struct disk_job *j)
+static bool step_is_inspection(const struct disk_job *j)
 {
     return j->action == DISK_STEP_INSPECT || j->action == DISK_STEP_INSPECT_FOR_TAKE;
 }
 
-static void note_inspection(struct disk_job *j)
+static void record_inspection(struct disk_job *j)
 {
     const struct value *places = value_get_array(j->answer, "places");
 
@@ -257,7 +257,7 @@ static void note_inspection(struct disk_job *j)
             j->users[i].place = (enum disk_place)places->items[i].uint;
 }
 
-static void on_stepped(const struct bytes *answer, void *data)
+static void on_step_done(const struct bytes *answer, void *data)
 {
     struct disk_job *j = data;
 
@@ -265,12 +265,12 @@ static void on_stepped(const struct bytes *answer, void *data)
         j->answer = NULL;
     j->result = (enum disk_step_result)value_number(j->answer, "result");
     if (j->result != DISK_STEP_UNANSWERED) {
-        if (inspects(j))
-            note_inspection(j);
+        if (step_is_inspection(j))
+            record_inspection(j);
         j->next(j);
         return;
     }
-    j->keeps_locks = !inspects(j);
+    j->keeps_locks = !step_is_inspection(j);
     disk_job_fail(j, ERROR_IO_DEVICE,
                   "%s gave no answer about %s. Check that node and its connection to the storage%s",
                   j->site->name, j->device,
@@ -294,17 +294,18 @@ void disk_job_step(struct disk_job *j, struct disk_site *site, enum disk_step_ac
     struct sink *s = message_begin_map(&order);
     sink_kv_uint(s, "action", action);
     /* After each write, udev removes the disk's partitions and labels for a moment. */
-    sink_kv_str(s, "device", inspects(j) ? j->device : value_text(site->found, "path"));
+    sink_kv_str(s, "device", step_is_inspection(j) ? j->device : value_text(site->found, "path"));
     sink_kv_str(s, "id", value_text(site->found, "id"));
     sink_kv_uint(s, "holder", j->holder);
     sink_kv_uint(s, "key", j->key);
-    sink_kv_uint(s, "limit_ms", limit_ms(j));
+    sink_kv_uint(s, "limit_ms", step_timeout_ms(j));
     sink_kv_uint(s, "resource", locked.id);
     sink_kv_uint(s, "lock", locked.lock);
-    sink_kv_array(s, "others", inspects(j) ? j->user_count : 0);
-    for (unsigned i = 0; inspects(j) && i < j->user_count; i++)
+    sink_kv_array(s, "others", step_is_inspection(j) ? j->user_count : 0);
+    for (unsigned i = 0; step_is_inspection(j) && i < j->user_count; i++)
         sink_str(s, j->users[i].device);
-    disk_step_run(j->call->request.api, site->node, message_bytes(&order), limit_ms(j), on_stepped, j);
+    disk_step_run(j->call->request.api, site->node, message_bytes(&order), step_timeout_ms(j),
+                  on_step_done, j);
     message_release(&order);
 }
 

@@ -1,8 +1,10 @@
-/* What a test and a release share: locks in the replicated state, steps on nodes, and the answer.
+/* Code that disk.test and disk.release share: locks in the replicated state, steps on nodes, and
+ * the answer.
  *
  * Invariant: no resource starts on the disk while a step may change it. Such a step runs under
- * fresh locks (groupmgr/commands/groups/disk_lock.c), which are not given back if it stays unanswered.
- * They expire long after its node has killed the step, and not at all while that node is lost.
+ * fresh locks (groupmgr/commands/groups/disk_lock.c), which are not released if it stays
+ * unanswered. They expire long after its node has killed the step, and not at all while that node
+ * is lost.
  *
  * One thing is under way at a time. A function that takes `next` calls it on success, and else
  * finishes and frees the job. No pointer into the state is kept. */
@@ -29,7 +31,7 @@ struct disk_job {
     struct deferred *call;
     struct arena *arena;
     disk_job_fn *next, *report; /* `report` answers the caller. */
-    uint32_t code;              /* Of the first failure. */
+    uint32_t code;              /* Error code of the first failure. */
     const char *error;
 
     const char *device;
@@ -64,24 +66,24 @@ struct disk_job {
 
 struct disk_job *disk_job_new(const struct request *r, disk_job_fn *report);
 const struct cluster *disk_job_cluster(const struct disk_job *j);
-/* Bring the replica up to date, and list the users. Only before the first lock. */
+/* Bring the replica up to date, and list the disk resources. Only before the first lock. */
 void disk_job_catch_up(struct disk_job *j, disk_job_fn *next);
 void disk_job_add_site(struct disk_job *j, const struct node *n);
-/* Make `r` the job's resource, or note why it cannot be. */
-void disk_job_name(struct disk_job *j, const struct resource *r);
-/* Have `u` locked, or note that its resource may be using the disk. */
-void disk_job_need_idle(struct disk_job *j, struct disk_user *u);
+/* Make `r` the job's resource, or fail the job. */
+void disk_job_set_resource(struct disk_job *j, const struct resource *r);
+/* Schedule `u` to be locked. Fail the job if its resource may be using the disk. */
+void disk_job_require_idle(struct disk_job *j, struct disk_user *u);
 /* Take or renew the locks. */
 void disk_job_lock(struct disk_job *j, disk_job_fn *next);
 /* Run a step. `next` is also called if the node reports a failure. */
 void disk_job_step(struct disk_job *j, struct disk_site *site, enum disk_step_action action,
                    disk_job_fn *next);
-/* Note a failure unless the last step has succeeded, and has found the disk unused. */
+/* Fail the job unless the last step has succeeded and has found the disk unused. */
 void disk_job_check_step(struct disk_job *j);
-/* Note a failure, unless there is one already. */
+/* Record that the job has failed. The first failure counts. */
 void disk_job_fail(struct disk_job *j, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Give the locks back, report, and free the job. */
+/* Release the locks, answer the caller, and free the job. */
 void disk_job_finish(struct disk_job *j);
 /* Answer the call with the failure, or else with what `write_result` writes. */
 void disk_job_reply(struct disk_job *j, void (*write_result)(struct disk_job *j, struct sink *s));

@@ -19,7 +19,7 @@ static const struct value *keys_of(const struct disk_job *j)
     return value_get(j->sites[0].found, "keys");
 }
 
-static bool has_tag(const struct disk_job *j, uint16_t tag)
+static bool disk_has_key_with_tag(const struct disk_job *j, uint16_t tag)
 {
     VALUE_EACH (key, keys_of(j))
         if (disk_key_tag(key->uint) == tag)
@@ -34,16 +34,16 @@ static bool may_have_key(const struct disk_job *j, const struct resource *r)
                          r->disk.fencing != DISK_FENCING_NONE;
 
     return (r->disk.reserved != NULL || r->disk.lost_count > 0 || may_be_taking) &&
-           has_tag(j, r->disk.tag);
+           disk_has_key_with_tag(j, r->disk.tag);
 }
 
 /* The disks of a group share a key. Only the owner knows which of them a running resource has. */
-static void check_user(struct disk_job *j, struct disk_user *u, const struct resource *r)
+static void check_disk_user(struct disk_job *j, struct disk_user *u, const struct resource *r)
 {
     if (u->place != DISK_PLACE_HERE && !may_have_key(j, r))
         return;
     if (u->place != DISK_PLACE_ELSEWHERE || r->disk.lost_count > 0 || !resource_uses_disk(r))
-        disk_job_need_idle(j, u);
+        disk_job_require_idle(j, u);
     else if (r->group->owner != j->site->node)
         disk_job_fail(j, ERROR_BUSY,
                       "%s is online with the key that this disk has. Take it offline, or release "
@@ -90,7 +90,7 @@ static void check_keys(struct disk_job *j)
     }
 }
 
-static void forget_reservations(struct disk_job *j)
+static void record_release(struct disk_job *j)
 {
     for (struct disk_user *u = j->users; j->code == 0 && u < j->users + j->user_count; u++) {
         const struct resource *r = cluster_resource(disk_job_cluster(j), u->id);
@@ -106,16 +106,16 @@ static void forget_reservations(struct disk_job *j)
 static void on_released(struct disk_job *j)
 {
     disk_job_check_step(j);
-    forget_reservations(j);
+    record_release(j);
 }
 
 /* This also runs for a disk without keys: a resource may have run since the inspection. */
-static void release(struct disk_job *j)
+static void run_release_step(struct disk_job *j)
 {
     disk_job_step(j, j->sites, DISK_STEP_RELEASE, on_released);
 }
 
-static void check_users(struct disk_job *j)
+static void check_users_and_lock(struct disk_job *j)
 {
     bool takes_reservations = j->result != DISK_STEP_UNSUPPORTED, is_relied_on = false;
 
@@ -124,7 +124,7 @@ static void check_users(struct disk_job *j)
 
         if (r == NULL)
             continue;
-        check_user(j, u, r);
+        check_disk_user(j, u, r);
         is_relied_on |= u->place == DISK_PLACE_HERE && r->disk.reserved != NULL;
     }
     if (is_relied_on && j->deletion.done != NULL) { /* The disk's last resource releases it. */
@@ -140,7 +140,7 @@ static void check_users(struct disk_job *j)
     if (j->code != 0)
         disk_job_finish(j);
     else
-        disk_job_lock(j, takes_reservations ? release : forget_reservations);
+        disk_job_lock(j, takes_reservations ? run_release_step : record_release);
 }
 
 static void on_inspected(struct disk_job *j)
@@ -152,10 +152,10 @@ static void on_inspected(struct disk_job *j)
         return;
     }
     /* A resource may have been created and started before the keys were read. */
-    disk_job_catch_up(j, check_users);
+    disk_job_catch_up(j, check_users_and_lock);
 }
 
-static void inspect(struct disk_job *j)
+static void run_inspect_step(struct disk_job *j)
 {
     if (j->site_count == 0)
         disk_job_fail(j, ERROR_HOST_NODE_NOT_AVAILABLE, "no possible owner is up. Start one");
@@ -190,12 +190,12 @@ static void write_result(struct disk_job *j, struct sink *s)
     sink_end(s);
 }
 
-static void report(struct disk_job *j)
+static void reply_to_caller(struct disk_job *j)
 {
     disk_job_reply(j, write_result);
 }
 
-static void begin(struct disk_job *j)
+static void start_release(struct disk_job *j)
 {
     const struct request *call = &j->call->request;
     const struct cluster *c = disk_job_cluster(j);
@@ -211,7 +211,7 @@ static void begin(struct disk_job *j)
     else if (device[0] != '\0')
         j->device = device;
     else if (r != NULL)
-        disk_job_name(j, r);
+        disk_job_set_resource(j, r);
     else
         disk_job_fail(j, ERROR_RESOURCE_NOT_FOUND, "%s", name);
 
@@ -223,12 +223,12 @@ static void begin(struct disk_job *j)
         disk_job_fail(j, ERROR_HOST_NODE_NOT_AVAILABLE, "%s is down. Name another node", n->name);
     else
         disk_job_add_site(j, n);
-    inspect(j);
+    run_inspect_step(j);
 }
 
 void disk_release_serve(const struct request *r)
 {
-    disk_job_catch_up(disk_job_new(r, report), begin);
+    disk_job_catch_up(disk_job_new(r, reply_to_caller), start_release);
 }
 
 /* ------------------------------------------------------------ resource.delete */
@@ -270,5 +270,5 @@ void disk_deletion_release(struct disk_job *j, disk_deletion_done done, void *da
 {
     j->deletion.done = done;
     j->deletion.data = data;
-    disk_job_catch_up(j, inspect);
+    disk_job_catch_up(j, run_inspect_step);
 }

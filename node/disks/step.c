@@ -37,13 +37,13 @@ static void step_free(void *data)
     free(s);
 }
 
-static void finish_here(struct step *s)
+static void finish_local_step(struct step *s)
 {
     s->is_over = true;
     inquiry_drop(&s->inquiry);
 }
 
-static void refuse(struct step *s, const char *why)
+static void fail_step(struct step *s, const char *why)
 {
     struct msgpack_sink m;
 
@@ -51,7 +51,7 @@ static void refuse(struct step *s, const char *why)
     sink_map(&m.sink, 2);
     sink_kv_uint(&m.sink, "result", DISK_STEP_FAILED);
     sink_kv_str(&m.sink, "error", why);
-    finish_here(s);
+    finish_local_step(s);
 }
 
 static void on_printed(bool is_error, const char *text, size_t len, void *data)
@@ -69,10 +69,10 @@ static void on_exited(int end, void *data)
     s->process = NULL;
     if (end != 0)
         s->answer.len = 0;
-    finish_here(s);
+    finish_local_step(s);
 }
 
-static bool lock_stands(const struct step *s, struct arena *a)
+static bool lock_is_still_held(const struct step *s, struct arena *a)
 {
     const struct value *order = NULL;
 
@@ -89,10 +89,10 @@ static void on_caught_up(uint32_t code, void *data)
     struct arena a = {0};
     const char *driver = driver_program("disk", &a);
 
-    if (code != 0 || s->is_over || !lock_stands(s, &a)) {
-        refuse(s, "the node could not confirm that the disk is still idle. Try again");
+    if (code != 0 || s->is_over || !lock_is_still_held(s, &a)) {
+        fail_step(s, "the node could not confirm that the disk is still idle. Try again");
     } else if (driver == NULL) {
-        refuse(s, "the driver of the type `disk` is missing. Reinstall Holdfast there");
+        fail_step(s, "the driver of the type `disk` is missing. Reinstall Holdfast there");
     } else {
         const struct subprocess_plan plan = {
             .args = (char *[]){arena_printf(&a, "%s", driver), (char[]){"step"}, NULL},

@@ -26,14 +26,14 @@ static void write_result(struct disk_job *j, struct sink *s)
     }
 }
 
-static void report(struct disk_job *j)
+static void reply_to_caller(struct disk_job *j)
 {
     disk_job_reply(j, write_result);
 }
 
 /* ----------------------------------------------------------------- concluding */
 
-/* A test that was only disturbed leaves the last verdict. */
+/* A test that was interrupted keeps the previous verdict. */
 static void store_verdict(struct disk_job *j)
 {
     if (j->code == 0)
@@ -51,12 +51,12 @@ static void on_released(struct disk_job *j)
     store_verdict(j);
 }
 
-static void release(struct disk_job *j)
+static void run_release_step(struct disk_job *j)
 {
     disk_job_step(j, j->test.owner, DISK_STEP_RELEASE, on_released);
 }
 
-static void conclude(struct disk_job *j)
+static void finish_test(struct disk_job *j)
 {
     if (j->result == DISK_STEP_UNSAFE)
         j->error = arena_printf(j->arena,
@@ -64,14 +64,14 @@ static void conclude(struct disk_job *j)
                                 "owner is known to be off",
                                 j->error);
     if (j->test.was_free)
-        disk_job_lock(j, release);
+        disk_job_lock(j, run_release_step);
     else
         store_verdict(j);
 }
 
 /* ---------------------------------------------------------------------- turns */
 
-static void on_proved(struct disk_job *j);
+static void advance_test(struct disk_job *j);
 
 static void on_taken(struct disk_job *j)
 {
@@ -83,41 +83,40 @@ static void on_taken(struct disk_job *j)
     j->test.forgets |= !value_is_true(j->answer, "persists");
     j->test.cannot_abort |= value_is_true(j->answer, "cannot_abort");
     j->test.former = j->test.turn == j->site_count ? j->site_count - 1 : 0;
-    on_proved(j);
+    advance_test(j);
 }
 
-static void take(struct disk_job *j)
+static void run_take_step(struct disk_job *j)
 {
     j->key = disk_key(j->tag, j->named->lock);
     disk_job_step(j, &j->sites[j->test.turn % j->site_count], DISK_STEP_TAKE, on_taken);
 }
 
-static void try_former(struct disk_job *j)
+static void check_former_owner_locked_out(struct disk_job *j)
 {
-    disk_job_step(j, &j->sites[j->test.former++], DISK_STEP_LOCKED_OUT, on_proved);
+    disk_job_step(j, &j->sites[j->test.former++], DISK_STEP_LOCKED_OUT, advance_test);
 }
 
-static void on_proved(struct disk_job *j)
+static void advance_test(struct disk_job *j)
 {
     disk_job_check_step(j);
     if (j->code == 0 && j->test.former < j->test.turn)
-        disk_job_lock(j, try_former);
+        disk_job_lock(j, check_former_owner_locked_out);
     else if (j->code == 0 && j->test.turn++ < j->site_count)
-        disk_job_lock(j, take);
+        disk_job_lock(j, run_take_step);
     else
-        conclude(j);
+        finish_test(j);
 }
 
 /* ------------------------------------------------------------------ preparing */
 
 static void check_inspection(struct disk_job *j)
 {
-    const char *first = value_text(j->sites[0].found, "id"),
-               *id = value_text(j->answer, "id");
+    const char *first = value_text(j->sites[0].found, "id"), *id = value_text(j->answer, "id");
 
     for (unsigned i = 0; i < j->user_count; i++)
         if (j->users[i].place == DISK_PLACE_HERE)
-            disk_job_need_idle(j, &j->users[i]);
+            disk_job_require_idle(j, &j->users[i]);
     disk_job_check_step(j);
     if (strcmp(first, id) != 0)
         disk_job_fail(j, ERROR_NOT_SUPPORTED,
@@ -134,7 +133,7 @@ static void check_inspection(struct disk_job *j)
                           shell_word(j->site->name).text);
 }
 
-static void inspect(struct disk_job *j);
+static void inspect_on_next_node(struct disk_job *j);
 
 static void on_inspected(struct disk_job *j)
 {
@@ -146,23 +145,23 @@ static void on_inspected(struct disk_job *j)
     if (r == NULL || j->code != 0) {
         store_verdict(j);
     } else if (j->site + 1 < j->sites + j->site_count) {
-        disk_job_lock(j, inspect);
+        disk_job_lock(j, inspect_on_next_node);
     } else {
         j->holder = value_number(j->sites[0].found, "holder");
         j->test.was_free = j->holder == 0 && r->disk.reserved == NULL;
         j->test.owner = j->sites;
         j->named->flags = DISK_LOCK_RESERVED;
-        disk_job_lock(j, take);
+        disk_job_lock(j, run_take_step);
     }
 }
 
-static void inspect(struct disk_job *j)
+static void inspect_on_next_node(struct disk_job *j)
 {
     disk_job_step(j, j->site != NULL ? j->site + 1 : j->sites, DISK_STEP_INSPECT_FOR_TAKE,
                   on_inspected);
 }
 
-static void choose_sites(struct disk_job *j, const struct resource *r)
+static void choose_test_nodes(struct disk_job *j, const struct resource *r)
 {
     struct disk_hosts hosts;
 
@@ -181,7 +180,7 @@ static void choose_sites(struct disk_job *j, const struct resource *r)
                       "the test needs two possible owners of %s. Add a node or an owner", r->name);
 }
 
-static void begin(struct disk_job *j)
+static void start_test(struct disk_job *j)
 {
     const char *name = value_text(j->call->request.params, "name");
     const struct resource *r = cluster_resource_by_name(disk_job_cluster(j), name);
@@ -189,17 +188,17 @@ static void begin(struct disk_job *j)
     if (r == NULL) {
         disk_job_fail(j, ERROR_RESOURCE_NOT_FOUND, "%s", name);
     } else {
-        disk_job_name(j, r);
-        choose_sites(j, r);
+        disk_job_set_resource(j, r);
+        choose_test_nodes(j, r);
         j->device = arena_printf(j->arena, "%s", resource_private_text(r, "Device"));
     }
     if (j->code == 0)
-        disk_job_lock(j, inspect);
+        disk_job_lock(j, inspect_on_next_node);
     else
         disk_job_finish(j);
 }
 
 void disk_test_serve(const struct request *r)
 {
-    disk_job_catch_up(disk_job_new(r, report), begin);
+    disk_job_catch_up(disk_job_new(r, reply_to_caller), start_test);
 }

@@ -2,8 +2,8 @@
 
 #include <stdbool.h>
 
-void follower_progress_note(struct follower_progress *f, uint32_t id, uint64_t index,
-                            uint64_t committed, uint64_t now_ms)
+void follower_progress_record(struct follower_progress *f, uint32_t id, uint64_t index,
+                              uint64_t committed, uint64_t now_ms)
 {
     struct follower *place = &f->all[0];
 

@@ -24,8 +24,8 @@ struct follower_progress {
 
 /* Note that server `id` has the log up to `index`, of which the leader has `committed` entries. If
  * there is no space, forget the server that has been silent longest. */
-void follower_progress_note(struct follower_progress *f, uint32_t id, uint64_t index,
-                            uint64_t committed, uint64_t now_ms);
+void follower_progress_record(struct follower_progress *f, uint32_t id, uint64_t index,
+                              uint64_t committed, uint64_t now_ms);
 /* Get the last answer of server `id`; all zero if it never answered. */
 struct follower follower_progress_get(const struct follower_progress *f, uint32_t id);
 

@@ -24,26 +24,26 @@ static const char magic[8] = {'H', 'F', 'M', 'A', 'R', 'K', 'S', '1'};
  * the page back in the middle of a change, can damage only the new slot, and its digest shows
  * that. */
 struct slot {
-    uint64_t seq; /* The slot with the higher one counts. */
+    uint64_t seq; /* The slot with the higher number is current. */
     uint64_t disk;
-    struct mark mark;
+    struct generation generation;
     uint64_t check; /* Digest of all members above, and the record's id. */
 };
 
 struct record {
     uint64_t id; /* 0: this record is free. */
     struct slot slots[2];
-    struct reach reach;
+    struct log_position position;
     uint64_t rest[3];
 };
 _Static_assert(sizeof(struct record) == 128, "records lie within a sector");
 
 struct page {
     char magic[8];
-    uint64_t born_ns; /* When the file was made, by the file system; 0: not noted yet. */
+    uint64_t created_ns; /* When the file was made, by the file system; 0: not noted yet. */
     uint64_t origin;
     uint64_t rest[13];
-    struct record records[MARK_RECORDS_MAX];
+    struct record records[GENERATION_RECORDS_MAX];
 };
 
 enum { FILE_BYTES = 20480 };
@@ -52,74 +52,74 @@ _Static_assert(sizeof(struct page) % sizeof(struct record) == 0, "the head is as
 
 struct mark_store {
     char *dir;
-    struct page *page;           /* Content, except `born_ns`. Loop thread writes, with `lock`. */
+    struct page *page;           /* All but `created_ns`. Loop thread writes, with `lock`. */
     bool is_copy;                /* Written like `page`. */
     pthread_mutex_t lock;        /* Never held while waiting for the disk. */
     int fd;                      /* Fields `fd` to `written`: use only with `writing` locked. */
-    uint64_t born_ns;            /* When this file was made; 0: the file system does not say. */
+    uint64_t created_ns;         /* When this file was made; 0: the file system does not say. */
     uint64_t renewed_ms;         /* When this process last made the file again; 0: never. */
-    bool is_unnamed;             /* The name of the new file may not be durable yet. */
+    bool needs_dir_sync;         /* The name of the new file may not be durable yet. */
     struct page *copy, *written; /* `copy`: content to write. `written`: what the file has. */
     pthread_mutex_t writing;
     struct background_task *writer;
     atomic_bool must_renew;
     uint64_t seq; /* Highest so far. */
     uint32_t self;
-    /* For each record: the value of `hearings` when its node was last heard of; 0: never. */
-    uint64_t heard[MARK_RECORDS_MAX], hearings;
+    /* For each record: `use_counter` at the last report of its node; 0: never. */
+    uint64_t last_use[GENERATION_RECORDS_MAX], use_counter;
 };
 
 /* ------------------------------------------------------------------ records */
 
-static uint64_t slot_check(uint64_t id, const struct slot *s)
+static uint64_t slot_checksum(uint64_t id, const struct slot *s)
 {
-    uint64_t words[] = {id, s->seq, s->disk, s->mark.count, s->mark.token};
+    uint64_t words[] = {id, s->seq, s->disk, s->generation.count, s->generation.token};
 
     return digest_bytes(words, sizeof words);
 }
 
-/* Get the slot that counts; NULL: neither is valid. */
-static const struct slot *newest(const struct record *r)
+/* Get the current slot; NULL: neither is valid. */
+static const struct slot *newest_valid_slot(const struct record *r)
 {
     const struct slot *found = NULL;
 
     for (unsigned i = 0; r->id != 0 && i < 2; i++)
-        if (r->slots[i].seq != 0 && r->slots[i].check == slot_check(r->id, &r->slots[i]) &&
+        if (r->slots[i].seq != 0 && r->slots[i].check == slot_checksum(r->id, &r->slots[i]) &&
             (found == NULL || r->slots[i].seq > found->seq))
             found = &r->slots[i];
     return found;
 }
 
-static struct record *find(const struct mark_store *s, uint32_t id)
+static struct record *find_record(const struct mark_store *s, uint32_t id)
 {
-    for (unsigned i = 0; i < MARK_RECORDS_MAX; i++)
+    for (unsigned i = 0; i < GENERATION_RECORDS_MAX; i++)
         if (s->page->records[i].id == id)
             return &s->page->records[i];
     return NULL;
 }
 
-static void note_hearing(struct mark_store *s, const struct record *r)
+static void touch_record(struct mark_store *s, const struct record *r)
 {
-    s->heard[r - s->page->records] = ++s->hearings;
+    s->last_use[r - s->page->records] = ++s->use_counter;
 }
 
-/* Make a free record for node `id`. Reuse the record of a node that this process has never heard
- * of, or else of the node that it heard of least recently. Never reuse this node's own record:
- * without its mark the other nodes would take its directory for an old one. */
-static struct record *make_room(const struct mark_store *s, uint32_t id)
+/* Make a free record for node `id`. Reuse the least recently used record; first one that this
+ * process has never used. Never reuse this node's own record: without its generation the other
+ * nodes would take its directory for an old one. */
+static struct record *allocate_record(const struct mark_store *s, uint32_t id)
 {
     struct record *oldest = NULL;
-    uint64_t oldest_seq = UINT64_MAX, oldest_heard = UINT64_MAX;
+    uint64_t oldest_seq = UINT64_MAX, oldest_use = UINT64_MAX;
 
-    for (unsigned i = 0; i < MARK_RECORDS_MAX; i++) {
+    for (unsigned i = 0; i < GENERATION_RECORDS_MAX; i++) {
         struct record *r = &s->page->records[i];
-        const struct slot *slot = newest(r);
-        uint64_t seq = slot != NULL ? slot->seq : 0, heard = slot != NULL ? s->heard[i] : 0;
+        const struct slot *slot = newest_valid_slot(r);
+        uint64_t seq = slot != NULL ? slot->seq : 0, last_use = slot != NULL ? s->last_use[i] : 0;
 
-        if ((slot != NULL && r->id == s->self) || heard > oldest_heard ||
-            (heard == oldest_heard && seq >= oldest_seq))
+        if ((slot != NULL && r->id == s->self) || last_use > oldest_use ||
+            (last_use == oldest_use && seq >= oldest_seq))
             continue;
-        oldest_heard = heard;
+        oldest_use = last_use;
         oldest_seq = seq;
         oldest = r;
     }
@@ -130,52 +130,55 @@ static struct record *make_room(const struct mark_store *s, uint32_t id)
 
 bool mark_store_get(const struct mark_store *s, uint32_t id, struct mark_record *ret)
 {
-    const struct record *r = find(s, id);
-    const struct slot *slot = r != NULL ? newest(r) : NULL;
+    const struct record *r = find_record(s, id);
+    const struct slot *slot = r != NULL ? newest_valid_slot(r) : NULL;
 
     if (slot == NULL)
         return false;
-    *ret = (struct mark_record){.disk = slot->disk, .mark = slot->mark, .reach = r->reach};
+    *ret = (struct mark_record){
+        .disk = slot->disk, .generation = slot->generation, .position = r->position};
     return true;
 }
 
-void mark_store_put(struct mark_store *s, uint32_t id, uint64_t disk, const struct mark *mark)
+void generation_store_put(struct mark_store *s, uint32_t id, uint64_t disk,
+                          const struct generation *generation)
 {
-    struct record *r = find(s, id);
+    struct record *r = find_record(s, id);
 
     pthread_mutex_lock(&s->lock);
     if (r == NULL)
-        r = make_room(s, id);
-    const struct slot *old = newest(r);
+        r = allocate_record(s, id);
+    const struct slot *old = newest_valid_slot(r);
     struct slot *slot = old == &r->slots[0] ? &r->slots[1] : &r->slots[0];
-    *slot = (struct slot){.seq = ++s->seq, .disk = disk, .mark = *mark};
-    slot->check = slot_check(id, slot);
+    *slot = (struct slot){.seq = ++s->seq, .disk = disk, .generation = *generation};
+    slot->check = slot_checksum(id, slot);
     pthread_mutex_unlock(&s->lock);
-    note_hearing(s, r);
+    touch_record(s, r);
     background_task_ask(s->writer);
 }
 
-void mark_store_reach(struct mark_store *s, uint32_t id, const struct reach *reach)
+void generation_store_set_position(struct mark_store *s, uint32_t id,
+                                   const struct log_position *position)
 {
-    struct record *r = find(s, id);
+    struct record *r = find_record(s, id);
 
     if (r != NULL)
-        note_hearing(s, r);
-    if (r == NULL || reach->term < r->reach.term ||
-        (reach->term == r->reach.term && reach->index <= r->reach.index))
+        touch_record(s, r);
+    if (r == NULL || position->term < r->position.term ||
+        (position->term == r->position.term && position->index <= r->position.index))
         return;
     pthread_mutex_lock(&s->lock);
-    r->reach = *reach;
+    r->position = *position;
     pthread_mutex_unlock(&s->lock);
     background_task_ask(s->writer);
 }
 
-uint64_t mark_store_origin(const struct mark_store *s)
+uint64_t generation_store_origin(const struct mark_store *s)
 {
     return s->page->origin;
 }
 
-void mark_store_set_origin(struct mark_store *s, uint64_t origin)
+void generation_store_set_origin(struct mark_store *s, uint64_t origin)
 {
     pthread_mutex_lock(&s->lock);
     s->page->origin = origin;
@@ -187,7 +190,7 @@ void mark_store_set_origin(struct mark_store *s, uint64_t origin)
 
 /* Get when the file was made. No program can set this time, so a copy of the file has another
  * one. */
-static uint64_t birth_ns(int fd)
+static uint64_t creation_time_ns(int fd)
 {
     struct statx st;
 
@@ -196,12 +199,12 @@ static uint64_t birth_ns(int fd)
     return (uint64_t)st.stx_btime.tv_sec * 1000000000 + st.stx_btime.tv_nsec;
 }
 
-static void take_page(struct mark_store *s, uint64_t born_ns)
+static void snapshot_page(struct mark_store *s, uint64_t created_ns)
 {
     pthread_mutex_lock(&s->lock);
     memcpy(s->copy, s->page, sizeof *s->copy);
     if (!s->is_copy)
-        s->copy->born_ns = born_ns;
+        s->copy->created_ns = created_ns;
     pthread_mutex_unlock(&s->lock);
 }
 
@@ -234,9 +237,10 @@ static int recreate_file(struct mark_store *s)
 
     unlink(tmp);
     int fd = open(tmp, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    uint64_t born_ns = fd >= 0 ? birth_ns(fd) : 0;
-    take_page(s, born_ns);
-    if (fd < 0 || (born_ns == 0 && s->born_ns != 0) || posix_fallocate(fd, 0, FILE_BYTES) != 0 ||
+    uint64_t created_ns = fd >= 0 ? creation_time_ns(fd) : 0;
+    snapshot_page(s, created_ns);
+    if (fd < 0 || (created_ns == 0 && s->created_ns != 0) ||
+        posix_fallocate(fd, 0, FILE_BYTES) != 0 ||
         pwrite(fd, s->copy, sizeof *s->copy, 0) != sizeof *s->copy || fsync(fd) != 0 ||
         rename(tmp, path) != 0) {
         if (fd >= 0)
@@ -249,7 +253,7 @@ static int recreate_file(struct mark_store *s)
     return fd;
 }
 
-/* Go on with a new file. Returns false if it could not be made. */
+/* Switch to a new file. Returns false if it could not be made. */
 static bool switch_file(struct mark_store *s)
 {
     int fd = recreate_file(s);
@@ -258,22 +262,22 @@ static bool switch_file(struct mark_store *s)
         return false;
     close(s->fd);
     s->fd = fd;
-    s->is_unnamed = true;
-    s->born_ns = birth_ns(fd);
+    s->needs_dir_sync = true;
+    s->created_ns = creation_time_ns(fd);
     memcpy(s->written, s->copy, sizeof *s->written);
     return true;
 }
 
-/* Replace the file from time to time, so that its time of birth soon differs from that in any
- * backup. If old content is then copied into this very file, the time of birth noted in the content
- * differs from that of the file. */
-static void renew(struct mark_store *s)
+/* Replace the file from time to time, so that its creation time soon differs from that in any
+ * backup. If old content is then copied into this very file, the creation time stored in the
+ * content differs from that of the file. */
+static void renew_file_if_due(struct mark_store *s)
 {
     uint64_t now = clock_boot_ms();
 
     if (atomic_exchange(&s->must_renew, false))
         s->renewed_ms = 0;
-    if (s->born_ns == 0 || (s->renewed_ms != 0 && now - s->renewed_ms < MARK_RENEW_MS))
+    if (s->created_ns == 0 || (s->renewed_ms != 0 && now - s->renewed_ms < STORE_RENEW_MS))
         return;
     s->renewed_ms = now;
     (void)switch_file(s);
@@ -284,19 +288,19 @@ static void renew(struct mark_store *s)
 static uint32_t write_file(struct mark_store *s, int *ret_fd)
 {
     pthread_mutex_lock(&s->writing);
-    renew(s);
-    take_page(s, s->born_ns);
+    renew_file_if_due(s);
+    snapshot_page(s, s->created_ns);
     uint32_t code = write_changes(s);
-    if (code == 0 && s->is_unnamed)
+    if (code == 0 && s->needs_dir_sync)
         code = small_file_sync(s->dir);
-    s->is_unnamed = s->is_unnamed && code != 0;
+    s->needs_dir_sync = s->needs_dir_sync && code != 0;
     if (ret_fd != NULL)
         *ret_fd = fcntl(s->fd, F_DUPFD_CLOEXEC, 0);
     pthread_mutex_unlock(&s->writing);
     return code;
 }
 
-static void write_aside(void *store)
+static void write_in_background(void *store)
 {
     write_file(store, NULL);
 }
@@ -312,10 +316,10 @@ uint32_t mark_store_restore(struct mark_store *s)
     pthread_mutex_lock(&s->writing);
     bool made = switch_file(s);
     pthread_mutex_unlock(&s->writing);
-    return made ? mark_store_sync(s) : ERROR_IO_DEVICE;
+    return made ? generation_store_sync(s) : ERROR_IO_DEVICE;
 }
 
-uint32_t mark_store_sync(struct mark_store *s)
+uint32_t generation_store_sync(struct mark_store *s)
 {
     int fd;
     uint32_t code = write_file(s, &fd);
@@ -329,12 +333,12 @@ uint32_t mark_store_sync(struct mark_store *s)
 
 /* --------------------------------------------------------------------- file */
 
-bool mark_store_is_copy(const struct mark_store *s)
+bool generation_store_is_copy(const struct mark_store *s)
 {
     return s->is_copy;
 }
 
-void mark_store_clear_copy(struct mark_store *s)
+void generation_store_clear_copy(struct mark_store *s)
 {
     pthread_mutex_lock(&s->lock);
     s->is_copy = false;
@@ -365,7 +369,7 @@ static uint32_t read_file(int fd, struct page *ret)
                : ERROR_FILE_CORRUPT;
 }
 
-static void mark_store_release(struct mark_store *s)
+static void generation_store_release(struct mark_store *s)
 {
     if (s->fd >= 0)
         close(s->fd);
@@ -391,28 +395,28 @@ uint32_t mark_store_open(const char *data_dir, uint32_t self, struct mark_store 
     uint32_t code = s->fd >= 0 ? read_file(s->fd, s->written) : error_from_errno(errno);
 
     if (code == 0) {
-        s->born_ns = birth_ns(s->fd);
-        s->is_copy =
-            s->written->born_ns != 0 && s->born_ns != 0 && s->written->born_ns != s->born_ns;
+        s->created_ns = creation_time_ns(s->fd);
+        s->is_copy = s->written->created_ns != 0 && s->created_ns != 0 &&
+                     s->written->created_ns != s->created_ns;
         code = small_file_sync(data_dir); /* Makes the file's name durable: the file may be new. */
     }
     if (code != 0) {
         *ret_why = xasprintf("%s: %s", path, error_text(code));
-        mark_store_release(s);
+        generation_store_release(s);
         free(path);
         return code;
     }
     free(path);
     memcpy(s->page, s->written, sizeof *s->page);
     memcpy(s->page->magic, magic, sizeof magic);
-    for (unsigned i = 0; i < MARK_RECORDS_MAX; i++) {
-        const struct slot *slot = newest(&s->page->records[i]);
+    for (unsigned i = 0; i < GENERATION_RECORDS_MAX; i++) {
+        const struct slot *slot = newest_valid_slot(&s->page->records[i]);
         if (slot != NULL && slot->seq > s->seq)
             s->seq = slot->seq;
     }
     pthread_mutex_init(&s->lock, NULL);
     pthread_mutex_init(&s->writing, NULL);
-    s->writer = background_task_open(write_aside, s);
+    s->writer = background_task_open(write_in_background, s);
     if (s->writer == NULL)
         abort(); /* No memory: see base/memory.h. */
     *ret = s;
@@ -424,5 +428,5 @@ void mark_store_close(struct mark_store *s)
     if (s == NULL)
         return;
     background_task_close(s->writer);
-    mark_store_release(s);
+    generation_store_release(s);
 }

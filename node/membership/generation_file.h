@@ -1,20 +1,21 @@
-/* DATA/marks: the file in which a node keeps the generations ("marks") of rollback.h, its own and
+/* DATA/marks: the file in which a node keeps the generations of rollback.h, its own and
  * those of other nodes.
  *
- * A mark names one start of a data directory. `count` rises with each start that the others agreed
- * to. `token` is random, so that the marks of two copies differ once both were started. With each
- * mark the file stores a reach: how far that node's log reached when the node last reported it to
- * another node.
+ * A generation identifies one start of a data directory. `count` rises with each start that the
+ * others agreed to. `token` is random, so that the generations of two copies differ once both were
+ * started. With each generation the file stores a log position: how far that node's log reached
+ * when the node last reported it to another node.
  *
- * Marks are durable once mark_store_sync() has returned 0. A reach is written by a thread, as in
- * consensus/storage/acked.h: if the process dies, only the last moment is lost. After a power cut a
- * reach may be older than what was reported, never newer. The file has its full size from the
- * beginning, so it can be written on a full disk. A disk that hangs does not hold up the loop.
+ * Generations are durable once generation_store_sync() has returned 0. A log position is written by
+ * a thread, as in consensus/storage/acked.h: if the process dies, only the last moment is lost.
+ * After a power cut a position may be older than what was reported, never newer. The file has its
+ * full size from the beginning, so it can be written on a full disk. A disk that hangs does not
+ * block the loop.
  *
  * The simulation has no files: tests/sim/mark_store.c implements this header on the simulated
  * machine, and says there how a directory is set back to a backup.
  *
- * Loop thread, except mark_store_sync() and mark_store_restore(). */
+ * Loop thread, except generation_store_sync() and mark_store_restore(). */
 #ifndef HOLDFAST_NODE_MEMBERSHIP_GENERATION_FILE_H
 #define HOLDFAST_NODE_MEMBERSHIP_GENERATION_FILE_H
 
@@ -23,7 +24,7 @@
 
 struct mark_store;
 
-struct mark {
+struct generation {
     uint64_t count; /* 0: none. */
     uint64_t token;
 };
@@ -31,19 +32,19 @@ struct mark {
 /* How far a node's log reaches: in `term` the node had the leader's entries up to `index` on its
  * disk, and reported that to a peer. As long as the node is in that term its log does not become
  * shorter, since a leader takes back only entries of former leaders. */
-struct reach {
+struct log_position {
     uint64_t term, index;
 };
 
 struct mark_record {
     uint64_t disk; /* Digest of the directory's identity (data_dir.h). */
-    struct mark mark;
-    struct reach reach;
+    struct generation generation;
+    struct log_position position;
 };
 
 /* Number of nodes whose records are kept. If all are in use, a new record replaces the record of
- * the node that was heard of least recently, but never the record of `self`. */
-enum { MARK_RECORDS_MAX = 128 };
+ * the node that was in contact least recently, but never the record of `self`. */
+enum { GENERATION_RECORDS_MAX = 128 };
 
 /* Open the store. Returns 0, or a code with *ret_why (to free): ERROR_FILE_CORRUPT if the file is
  * damaged, or of another program. */
@@ -53,31 +54,33 @@ void mark_store_close(struct mark_store *s); /* NULL is fine. */
 
 /* Get what is known of node `id`; false: nothing. */
 bool mark_store_get(const struct mark_store *s, uint32_t id, struct mark_record *ret);
-/* Set a node's directory and mark. Its reach stays as it is. */
-void mark_store_put(struct mark_store *s, uint32_t id, uint64_t disk, const struct mark *mark);
+/* Set a node's directory and generation. Its log position stays as it is. */
+void generation_store_put(struct mark_store *s, uint32_t id, uint64_t disk,
+                          const struct generation *generation);
 /* Set how far a node's log reaches. No effect if nothing is known of the node, or if its log was
  * known to reach as far. */
-void mark_store_reach(struct mark_store *s, uint32_t id, const struct reach *reach);
+void generation_store_set_position(struct mark_store *s, uint32_t id,
+                                   const struct log_position *position);
 
 /* Get the cluster's origin: consensus/storage/bootstrap_id.h. 0: not known. */
-uint64_t mark_store_origin(const struct mark_store *s);
-void mark_store_set_origin(struct mark_store *s, uint64_t origin);
+uint64_t generation_store_origin(const struct mark_store *s);
+void generation_store_set_origin(struct mark_store *s, uint64_t origin);
 
 /* Wait until all that was put is on the disk. From any thread; returns 0 or a code. */
-uint32_t mark_store_sync(struct mark_store *s);
+uint32_t generation_store_sync(struct mark_store *s);
 
 /* Write the file again after it has vanished. From any thread; returns 0 or a code. */
 uint32_t mark_store_restore(struct mark_store *s);
 
 /* Return whether the content of the file comes from another file. If so, the directory was copied,
  * or restored file by file, perhaps by overwriting the existing files. To notice this, the store
- * replaces its file when it begins to write, and every MARK_RENEW_MS. The store does not notice a
+ * replaces its file when it begins to write, and every STORE_RENEW_MS. The store does not notice a
  * restore into the present file if the backup was made after that file. */
-enum { MARK_RENEW_MS = 10000 };
-/* Replace the file soon. Call this when the log begins to rest, since no write will do it. */
+enum { STORE_RENEW_MS = 10000 };
+/* Replace the file soon. Call this when the Raft log becomes idle, since no write will do it. */
 void mark_store_renew(struct mark_store *s);
-bool mark_store_is_copy(const struct mark_store *s);
-void mark_store_clear_copy(
-    struct mark_store *s); /* No longer a copy. Durable with the next sync. */
+bool generation_store_is_copy(const struct mark_store *s);
+/* Stop treating the directory as a copy. Durable with the next sync. */
+void generation_store_clear_copy(struct mark_store *s);
 
 #endif

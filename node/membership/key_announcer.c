@@ -16,7 +16,7 @@
 #include "node/replica/replica.h"
 
 enum {
-    LOOK_MS = 250,
+    POLL_MS = 250,
     CALL_MS = 5000,
     REFUSED_MS = 1000, /* Pause after a refusal. */
     AHEAD_MS = 1000,   /* A keyring that is ahead for this long is compared with a current state. */
@@ -34,8 +34,8 @@ struct key_announcer {
     uint64_t paused_until_ms; /* All times are boot times. */
     uint64_t two_keys_ms;     /* Since when the state lists the old key second; 0: it does not. */
     uint64_t ahead_ms;        /* Since when the keyring is ahead; 0: it is not. */
-    struct key_version read_version;     /* Of the keyring, when the read under way began. */
-    uint64_t seen_changes, sent_changes; /* The keyring's count at the last look, and last sent. */
+    struct key_version read_version;     /* The keyring's, when the current read began. */
+    uint64_t seen_changes, sent_changes; /* The keyring's count at the last poll, and last sent. */
     bool reading;
     bool refusal_logged, loss_logged;
     bool closing;
@@ -43,7 +43,7 @@ struct key_announcer {
 
 /* ------------------------------------------------------------------ proposing */
 
-static void answered(uint32_t code, const struct reply *reply, void *data)
+static void on_proposal_done(uint32_t code, const struct reply *reply, void *data)
 {
     struct key_announcer *a = data;
 
@@ -59,7 +59,7 @@ static void answered(uint32_t code, const struct reply *reply, void *data)
 static void propose(struct key_announcer *a, const struct command *cmd)
 {
     a->proposed++;
-    relay_change(a->relay, cmd, CALL_MS, answered, a);
+    relay_change(a->relay, cmd, CALL_MS, on_proposal_done, a);
 }
 
 static void propose_keys(struct key_announcer *a, uint32_t node, const struct key_id *first,
@@ -76,7 +76,7 @@ static void propose_keys(struct key_announcer *a, uint32_t node, const struct ke
     propose(a, &cmd);
 }
 
-static void announce_own(struct key_announcer *a, const struct cluster *c, uint64_t now)
+static void announce_own_key(struct key_announcer *a, const struct cluster *c, uint64_t now)
 {
     const struct node_keys *listed = cluster_node_keys(c, a->self);
     const struct key_id *own = tls_key_id(keyring_own(a->keyring));
@@ -97,7 +97,7 @@ static void announce_own(struct key_announcer *a, const struct cluster *c, uint6
 
 /* Many nodes know the same keys, and the leader knows most. So only the leader proposes all at
  * once. Another node proposes one at a time, and with each answer sees which are still missing. */
-static void announce_founders(struct key_announcer *a, const struct cluster *c)
+static void announce_initial_member_keys(struct key_announcer *a, const struct cluster *c)
 {
     const struct key_list *l = keyring_status(a->keyring).list;
     bool leads = consensus_is_leader(a->consensus);
@@ -121,7 +121,7 @@ static bool is_removed(const struct key_announcer *a, const struct cluster *c, u
                        !consensus_role_of(a->consensus, id, &role));
 }
 
-static void dismiss_removed(struct key_announcer *a, const struct cluster *c)
+static void drop_keys_of_removed_nodes(struct key_announcer *a, const struct cluster *c)
 {
     const struct key_list *l = keyring_status(a->keyring).list;
 
@@ -148,7 +148,7 @@ static void secure_again(struct key_announcer *a, const struct cluster *c)
 }
 
 /* The state now has all that was committed when the keyring had `read_version`. */
-static void state_is_current(uint32_t code, void *data)
+static void on_caught_up(uint32_t code, void *data)
 {
     struct key_announcer *a = data;
     const struct key_list *l = keyring_status(a->keyring).list;
@@ -172,7 +172,7 @@ static void state_is_current(uint32_t code, void *data)
     keyring_yield(a->keyring, c);
 }
 
-static void look_whether_ahead(struct key_announcer *a, const struct cluster *c, uint64_t now)
+static void check_keyring_ahead(struct key_announcer *a, const struct cluster *c, uint64_t now)
 {
     if (!keyring_is_ahead(a->keyring, c))
         a->ahead_ms = 0;
@@ -182,7 +182,7 @@ static void look_whether_ahead(struct key_announcer *a, const struct cluster *c,
         return;
     a->reading = true;
     a->read_version = keyring_status(a->keyring).list->version;
-    relay_read(a->relay, CALL_MS, state_is_current, a);
+    relay_read(a->relay, CALL_MS, on_caught_up, a);
 }
 
 /* ------------------------------------------------------------------ lifecycle */
@@ -193,20 +193,20 @@ void key_announcer_on_applied(struct key_announcer *a)
 
     if (a->consensus == NULL || a->closing)
         return;
-    dismiss_removed(a, c);
+    drop_keys_of_removed_nodes(a, c);
     if (cluster_level(c) < ACCESS_LEVEL || a->proposed > 0 || consensus_leader(a->consensus) == 0 ||
         consensus_is_catching_up(a->consensus))
         return;
     uint64_t now = clock_boot_ms();
     if (now < a->paused_until_ms)
         return;
-    announce_own(a, c, now);
-    announce_founders(a, c);
+    announce_own_key(a, c, now);
+    announce_initial_member_keys(a, c);
 }
 
 /* A node whose log waits for its disk must refuse an evicted node, too. So the leader sends its
  * list, one poll after it has changed: by then the other nodes have it from their logs. */
-static void notify_laggards(struct key_announcer *a)
+static void send_keys_to_lagging_nodes(struct key_announcer *a)
 {
     if (a->seen_changes != a->sent_changes && consensus_is_leader(a->consensus)) {
         peers_tell_keys(a->peers);
@@ -219,12 +219,12 @@ static void on_timer(uv_timer_t *timer)
 {
     struct key_announcer *a = timer->data;
 
-    housekeeping_schedule(timer, on_timer, LOOK_MS);
+    housekeeping_schedule(timer, on_timer, POLL_MS);
     keyring_flush(a->keyring);
     key_announcer_on_applied(a);
-    notify_laggards(a);
+    send_keys_to_lagging_nodes(a);
     if (consensus_leader(a->consensus) != 0)
-        look_whether_ahead(a, replica_cluster(a->replica), clock_boot_ms());
+        check_keyring_ahead(a, replica_cluster(a->replica), clock_boot_ms());
 }
 
 struct key_announcer *key_announcer_open(uv_loop_t *loop, struct keyring *keyring,
@@ -245,7 +245,7 @@ void key_announcer_start(struct key_announcer *a, struct consensus *consensus, s
 {
     a->consensus = consensus;
     a->peers = peers;
-    housekeeping_schedule(&a->timer, on_timer, LOOK_MS);
+    housekeeping_schedule(&a->timer, on_timer, POLL_MS);
 }
 
 void key_announcer_close(struct key_announcer *a)

@@ -1,9 +1,9 @@
-/* Brings the state and the keyring into agreement, in the direction that keyring_follow() does not.
+/* Updates the replicated state from this node's keyring, the reverse of keyring_follow().
  *
  * - The state is to list this node's key. After a change of key it lists the new key first and the
  *   old one second, so that the other nodes replace their connections; a lease later the old one
  *   goes.
- * - The state is to list the initial members that have proved themselves here.
+ * - The state is to list the initial members that have authenticated to this node.
  * - The keyring is to forget an evicted node once raft's configuration has dropped it.
  * - A keyring that is ahead of a current state has its list from a log that was lost. It takes the
  *   list of the state; but if that would open the cluster, the cluster is secured again.

@@ -80,7 +80,7 @@ void members_on_follow(struct members *m, uint32_t id, uint64_t index)
     struct consensus_end end;
 
     consensus_log_end(m->consensus, &end);
-    follower_progress_note(&m->followers, id, index, end.committed, clock_boot_ms());
+    follower_progress_record(&m->followers, id, index, end.committed, clock_boot_ms());
     /* Go on from the timer: raft must not be called from its own callbacks. */
     if (!had_answered && has_answered_roll_call(m, id) && !m->closing)
         uv_timer_start(&m->timer, on_timer, 0, m->config->timing.pulse_ms);
@@ -116,7 +116,7 @@ static bool is_displaced(const struct members *m, uint32_t id)
     const char *address = consensus_address(m->consensus, id);
 
     return address != NULL && id != m->self && cluster_node(c, id) == NULL &&
-           founder_address_is_taken(c, m->consensus, address);
+           initial_address_is_taken(c, m->consensus, address);
 }
 
 /* A node whose data is lost comes back with another id. Its old id departs at once, without waiting
@@ -303,7 +303,7 @@ static void evict_superseded(struct members *m)
     if (m->removed_under_way || cluster_level(c) < ACCESS_LEVEL)
         return;
     struct command cmd = {.kind = COMMAND_NODE_EVICT,
-                          .evict.founder = absent_founder_superseded(c, m->consensus, m->config)};
+                          .evict.founder = absent_member_superseded(c, m->consensus, m->config)};
     if (cmd.evict.founder == 0)
         return;
     m->removed_under_way = true;

@@ -1,12 +1,12 @@
-/* Keeps out voters that have forgotten something: nodes whose data directory was restored from a
+/* Keeps out voters whose data was rolled back: nodes whose data directory was restored from a
  * backup, emptied, copied, or started on another machine while its node runs.
  *
  * Raft is safe only while each voter remembers its term, its vote and what it acknowledged. A
- * directory that was set back looks sound to the node that starts on it, so the other nodes must
- * detect it. Each start of a directory has a *mark* (generation_file.h). The nodes keep each
- * other's newest mark, and how far each other's log reached. Until enough nodes keep a starting
- * node's new mark, its raft is held (consensus_config.held): it takes no part in elections and
- * acknowledges nothing.
+ * directory that was rolled back looks sound to the node that starts on it, so the other nodes must
+ * detect it. Each start of a directory has a *generation* (generation_file.h), called "mark" on the
+ * wire. The nodes keep each other's newest generation, and how far each other's log reached. Until
+ * enough nodes keep a starting node's new generation, its raft is held (consensus_config.held): it
+ * takes no part in elections and acknowledges nothing.
  *
  *   peer.mark {stage: "ask", disk, count, token, term, index, conf, process}
  *   peer.mark {stage: "keep", disk, count, token, conf, address, your_disk, your_count, your_token}
@@ -19,13 +19,15 @@
  * `log_...` is where the answering node's log ends; `your_...` is what the sender knows of the
  * other node.
  *
- * 1. The starting node asks all servers of the newest configuration, and sends them its old mark
- *    and where its log ends. The newest configuration is that of the newest log that it hears of,
- *    at first its own. A node refuses if it knows a newer mark, another mark of the same count, or
- *    a longer log in that term. If a node already has a connection to a node with this id, it asks
- *    at the other end which process is there, and refuses if it is another one.
+ * 1. The starting node asks all servers of the newest configuration, and sends them its old
+ *    generation and where its log ends. The newest configuration is that of the newest log that it
+ *    learns of, at first its own. A node refuses if it knows a newer generation, another generation
+ *    of the same count, or a longer log in that term. If a node already has a connection to a node
+ *    with this id, it asks at the other end which process is there, and refuses if it is another
+ *    one.
  * 2. When enough voters have agreed, and every node that was reached has answered, the starting
- *    node writes the new mark to its own directory, and has the others keep it on their disks.
+ *    node writes the new generation to its own directory, and has the others keep it on their
+ *    disks.
  * 3. When enough of them do, its raft is released. For ten seconds the starting node lets the
  *    connected voter with the longest log lead (consensus/guard/longest_log_first.h).
  *
@@ -35,34 +37,35 @@
  * the starting node in common, and that is the node that has forgotten.
  *
  * So a node does not count itself if its directory shows that its files were copied
- * (mark_store_is_copy()). It needs all other voters, one of which kept the last mark. If there are
- * only two voters it also needs the standbys, since one of them may have become a voter meanwhile.
- * One of these nodes also has what this node acknowledged. So the directory counts as a copy until
- * its log is as long as the longest of theirs; until then the node elects no leader with a shorter
- * log.
+ * (generation_store_is_copy()). It needs all other voters, one of which kept the last generation.
+ * If there are only two voters it also needs the standbys, since one of them may have become a
+ * voter meanwhile. One of these nodes also has what this node acknowledged. So the directory counts
+ * as a copy until its log is as long as the longest of theirs; until then the node elects no leader
+ * with a shorter log.
  *
  * A directory may be a copy and not show it, for example in an image of a whole file system. Then
- * its node is refused if one of the nodes that answer knows a newer mark. So a node sends its mark
- * to every node that it reaches, even after its release. It sends its reach at once to the leader,
- * and four times a second to all nodes. But a non-voter notifies only one other non-voter each
- * time, in turn: the voters that must agree to its start know, and 64 nodes would send 4,032
- * reports for one entry. What a leader acknowledged last shows in the others' logs, which are then
- * longer than its own.
+ * its node is refused if one of the nodes that answer knows a newer generation. So a node sends its
+ * generation to every node that it reaches, even after its release. It sends its log position at
+ * once to the leader, and four times a second to all nodes. But a non-voter notifies only one other
+ * non-voter each time, in turn: the voters that must agree to its start know, and 64 nodes would
+ * send 4,032 reports for one entry. What a leader acknowledged last shows in the others' logs,
+ * which are then longer than its own.
  *
- * A running node exits if it meets a node that keeps a newer mark of its directory: it was cut off,
- * and its disk was started elsewhere meanwhile. It also exits if its log is shorter than it
- * reported to another node: its machine was set back, including its memory. Connections of raft
- * carry the mark, too.
+ * A running node exits if it meets a node that keeps a newer generation of its directory: it was
+ * cut off, and its disk was started elsewhere meanwhile. It also exits if its log is shorter than
+ * it reported to another node: its machine was rolled back, including its memory. Connections of
+ * raft carry the generation, too.
  *
  * A node needs no other node's agreement if its directory is from a time when it was the only
- * voter, even if voters were added since. So each node that sends its own mark also says which
- * mark of the other node it knows, and a node on a copy of such a directory waits a while for that
- * (ALONE_MS). One gap is left: a node on an image of such a directory runs until the other nodes
- * connect to it. The same holds for a node on a copy, if the other nodes cannot be reached.
+ * voter, even if voters were added since. So each node that sends its own generation also says
+ * which generation of the other node it knows, and a node on a copy of such a directory waits a
+ * while for that (ALONE_MS). One gap is left: a node on an image of such a directory runs until the
+ * other nodes connect to it. The same holds for a node on a copy, if the other nodes cannot be
+ * reached.
  *
- * A node with a version from before there were marks does not know peer.mark: it counts as
- * agreeing, and keeps nothing. A directory from that time has no mark, and no other node knows a
- * mark for it. Loop thread. */
+ * A node with a version from before there were generations does not know peer.mark: it counts as
+ * agreeing, and keeps nothing. A directory from that time has no generation, and no other node
+ * knows a generation for it. Loop thread. */
 #ifndef HOLDFAST_NODE_MEMBERSHIP_ROLLBACK_H
 #define HOLDFAST_NODE_MEMBERSHIP_ROLLBACK_H
 
@@ -86,17 +89,17 @@ struct rollback_config {
     const char *disk;
     const char *address;
     unsigned election_ms;
-    /* The log was cut off on purpose (salvage.h), so it is shorter than the marks say. Unless this
-     * start `recovers` the cluster, the node asks nobody and is never released. */
+    /* The log was cut off on purpose (salvage.h), so it is shorter than the generations say. Unless
+     * this start `recovers` the cluster, the node asks nobody and is never released. */
     bool salvaged, recovers;
     /* The directory is on a reserved disk, and moves between machines with the reservation. A
      * former process may still answer, but cannot write. So "ask" and "keep" carry `moves`, and the
      * peers do not look for such a process. Only "keep" gives them the address, since they refuse
-     * a former process's mark. */
+     * a former process's generation. */
     bool moves;
     /* See peers_config.label_of. */
     const char *(*label_of)(uint32_t id, void *data);
-    /* This node's mark is in place: raft may take part. Called once. */
+    /* Enough nodes keep this node's generation: raft may take part. Called once. */
     void (*released)(void *data);
     /* This node must not take part, or not any more: `message` says why, and the fix. */
     void (*forgotten)(const char *message, void *data);
@@ -114,7 +117,7 @@ void rollback_free(struct rollback *m); /* Once the loop has run. NULL is fine. 
 void rollback_on_connected(struct rollback *m, uint32_t id);
 void rollback_on_hello(struct rollback *m, uint32_t id);
 /* See consensus_callbacks.reached. */
-void rollback_on_reach(struct rollback *m, uint32_t id, const struct reach *reach);
+void rollback_on_reach(struct rollback *m, uint32_t id, const struct log_position *position);
 
 /* Serve peer.mark and peer.reached of node `id`. */
 void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
@@ -128,7 +131,7 @@ void rollback_learn_origin(struct rollback *m, uint64_t origin);
 
 /* For consensus_callbacks.mark and .refuse_mark. */
 const char *rollback_text(const struct rollback *m);
-const char *rollback_refuse(struct rollback *m, uint32_t id, const char *mark);
+const char *rollback_refuse(struct rollback *m, uint32_t id, const char *generation);
 /* Get the reason for refusing node `id` if a data directory other than `disk` is known under this
  * id. Otherwise return NULL. */
 const char *rollback_refuse_disk(struct rollback *m, uint32_t id, const char *disk);
@@ -147,22 +150,22 @@ const char *rollback_refusal(const struct rollback *m, uint32_t id, uint64_t dow
 /* ---------------------------------------------------------------- the decision */
 
 /* Claim of a node about its directory. */
-struct mark_claim {
+struct generation_claim {
     uint64_t disk;
-    struct mark mark;   /* The newest in the directory. */
-    struct reach reach; /* Raft's term there, and the last entry. */
+    struct generation generation; /* The newest in the directory. */
+    struct log_position position; /* Raft's term there, and the last entry. */
 };
 
 /* Get the reason why the directory of `claim` is not the newest of its node, or NULL. `known` is
  * what was kept of the newest directory. The caller frees the result. */
-char *mark_fault(const struct mark_record *known, const struct mark_claim *claim);
+char *rollback_reason(const struct mark_record *known, const struct generation_claim *claim);
 
-struct mark_votes {
+struct rollback_votes {
     unsigned voters; /* Number of voters in the configuration. */
     bool self;       /* This node is one of them. */
-    bool is_copy;    /* This node's directory is a copy, so it cannot vouch for itself. */
+    bool is_copy;    /* This node's directory is a copy, so its own vote is not counted. */
 };
 /* Get how many other voters have to agree. */
-unsigned mark_others_needed(const struct mark_votes *v);
+unsigned rollback_agreements_needed(const struct rollback_votes *v);
 
 #endif

@@ -17,13 +17,13 @@
 #include "node/peers/raft_address.h"
 
 enum {
-    MEET_CALL_MS = 2000,
+    WHO_CALL_MS = 2000,
     REFUSAL_MS = 600000, /* `cluster status` shows a refusal for at least this long. */
 };
 
 /* An "ask" or "keep" of another node that is not answered yet. */
 struct question {
-    struct rollback *marks;
+    struct rollback *rollback;
     struct rpc_request *request;
     uint32_t id;
     uint64_t process;   /* Process that asks. */
@@ -63,7 +63,7 @@ static void remember_refusal(struct rollback *m, uint32_t id, const char *text)
 
     if (r == NULL) {
         r = &m->refusals[0];
-        for (unsigned i = 1; i < OTHERS_MAX; i++) /* Take a free place, or that of the oldest. */
+        for (unsigned i = 1; i < OTHERS_MAX; i++) /* Take a free slot, or the oldest. */
             if (m->refusals[i].at_ms < r->at_ms)
                 r = &m->refusals[i];
     }
@@ -71,7 +71,7 @@ static void remember_refusal(struct rollback *m, uint32_t id, const char *text)
     *r = (struct refusal){id, xstrdup(text), clock_boot_ms()};
 }
 
-static void sink_servers(const struct rollback *m, struct sink *s)
+static void write_servers(const struct rollback *m, struct sink *s)
 {
     struct consensus_server server;
 
@@ -90,8 +90,8 @@ static void sink_servers(const struct rollback *m, struct sink *s)
  * if that directory is the newest that is known here. `known` is what was kept of that node.
  * `known` is NULL in an answer to "ask", because for "ask" this node has already checked how far
  * the other node's log reaches. */
-static void answer(const struct rollback *m, struct rpc_request *r, bool with_servers,
-                   const struct mark_record *known, const char *refused)
+static void reply_to_claim(const struct rollback *m, struct rpc_request *r, bool with_servers,
+                           const struct mark_record *known, const char *refused)
 {
     bool has_log = refused == NULL && m->consensus != NULL;
     struct consensus_end end;
@@ -108,53 +108,54 @@ static void answer(const struct rollback *m, struct rpc_request *r, bool with_se
         sink_kv_uint(s, "committed_index", end.committed);
     }
     if (known != NULL) {
-        sink_kv_uint(s, "your_term", known->reach.term);
-        sink_kv_uint(s, "your_index", known->reach.index);
+        sink_kv_uint(s, "your_term", known->position.term);
+        sink_kv_uint(s, "your_index", known->position.index);
     }
     if (has_log && with_servers)
-        sink_servers(m, s);
+        write_servers(m, s);
     message_reply(r, &result);
 }
 
-static void refuse(struct rollback *m, struct rpc_request *r, uint32_t id, const char *why)
+static void refuse_claim(struct rollback *m, struct rpc_request *r, uint32_t id, const char *why)
 {
     log_warn("marks", "node %s is refused: %s", m->config.label_of(id, m->config.data), why);
     remember_refusal(m, id, why);
-    answer(m, r, false, NULL, why);
+    reply_to_claim(m, r, false, NULL, why);
 }
 
-static void question_end(struct question *q)
+static void finish_ask(struct question *q)
 {
-    struct rollback *m = q->marks;
+    struct rollback *m = q->rollback;
 
     if (q->fault != NULL)
-        refuse(m, q->request, q->id, q->fault);
+        refuse_claim(m, q->request, q->id, q->fault);
     else
-        answer(m, q->request, q->wants_servers, NULL, NULL);
+        reply_to_claim(m, q->request, q->wants_servers, NULL, NULL);
     free(q->fault);
     free(q);
 }
 
-/* Take the answer to "who" from the other end of the connection that this node already had under
+/* Handle the answer to "who" from the other end of the connection that this node already had under
  * the asking node's id. If another process runs there, the asking node is a copy. Give this as the
  * reason even if its directory also has another fault: the advice for that fault is to replace the
  * node, which would be wrong here. */
-static void met(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_who_answer(uint32_t code, const char *message, const struct value *result,
+                          void *data)
 {
     struct question *q = data;
-    struct rollback *m = q->marks;
+    struct rollback *m = q->rollback;
     uint64_t process = 0;
 
     (void)message;
-    /* A node whose version has no marks answers, too. */
-    bool lives = code == ERROR_INVALID_FUNCTION ||
-                 (code == 0 && value_get_uint(result, "process", &process));
+    /* A node whose version has no generations answers, too. */
+    bool is_alive = code == ERROR_INVALID_FUNCTION ||
+                    (code == 0 && value_get_uint(result, "process", &process));
     if (code == ERROR_TIMEOUT && q->fault == NULL) { /* Maybe frozen: that node may go on later. */
         rpc_reply_error(q->request, ERROR_NOT_READY, "another node of this name does not answer");
         free(q);
         return;
     }
-    if (lives && process != q->process) {
+    if (is_alive && process != q->process) {
         const char *address = peers_address(m->config.peers, q->id);
         char *why = xasprintf(
             "this is a copy of the data directory of a node that is running%s%s. For another node, "
@@ -163,15 +164,15 @@ static void met(uint32_t code, const char *message, const struct value *result, 
         free(q->fault);
         q->fault = why;
     }
-    question_end(q);
+    finish_ask(q);
 }
 
-static void meet(struct question *q, struct rpc_conn *conn)
+static void check_for_duplicate_process(struct question *q, struct rpc_conn *conn)
 {
     struct message params;
 
     sink_kv_str(message_begin_map(&params), "stage", "who");
-    message_call(conn, "peer.mark", &params, MEET_CALL_MS, met, q);
+    message_call(conn, "peer.mark", &params, WHO_CALL_MS, on_who_answer, q);
 }
 
 /* Answer "ask". Takes `fault`. */
@@ -181,31 +182,32 @@ static void serve_ask(struct rollback *m, struct rpc_request *r, uint32_t id, ch
     struct rpc_conn *conn = peers_get(m->config.peers, id);
     struct question *q = xcalloc(1, sizeof *q);
 
-    *q = (struct question){.marks = m, .request = r, .id = id, .fault = fault};
+    *q = (struct question){.rollback = m, .request = r, .id = id, .fault = fault};
     value_get_uint(params, "process", &q->process);
     q->wants_servers = value_get(params, "conf") != NULL;
     if (conn != NULL && !value_is_true(params, "moves"))
-        meet(q, conn);
+        check_for_duplicate_process(q, conn);
     else
-        question_end(q);
+        finish_ask(q);
 }
 
-static void write_kept(uv_work_t *work)
+static void sync_peer_generation(uv_work_t *work)
 {
     struct question *q = work->data;
 
-    q->code = mark_store_sync(q->marks->config.store);
+    q->code = generation_store_sync(q->rollback->config.store);
 }
 
-static void kept(uv_work_t *work, int status)
+static void on_peer_generation_synced(uv_work_t *work, int status)
 {
     struct question *q = work->data;
     struct mark_record known;
 
     (void)status;
     if (q->code == 0)
-        answer(q->marks, q->request, q->wants_servers,
-               mark_store_get(q->marks->config.store, q->id, &known) ? &known : NULL, NULL);
+        reply_to_claim(q->rollback, q->request, q->wants_servers,
+                       mark_store_get(q->rollback->config.store, q->id, &known) ? &known : NULL,
+                       NULL);
     else
         rpc_reply_error(
             q->request, q->code,
@@ -213,19 +215,19 @@ static void kept(uv_work_t *work, int status)
     free(q);
 }
 
-/* Compare this node's own mark with what the other node knows of it. */
-static void hear_of_own(struct rollback *m, const struct value *params)
+/* Compare this node's own generation with what the other node knows of it. */
+static void check_own_generation(struct rollback *m, const struct value *params)
 {
-    struct mark_claim claim = {m->disk, m->mark, {UINT64_MAX, UINT64_MAX}};
+    struct generation_claim claim = {m->disk, m->generation, {UINT64_MAX, UINT64_MAX}};
     struct mark_record known = {0};
 
     if (!value_get_uint(params, "your_disk", &known.disk) ||
-        !value_get_uint(params, "your_count", &known.mark.count) ||
-        !value_get_uint(params, "your_token", &known.mark.token))
+        !value_get_uint(params, "your_count", &known.generation.count) ||
+        !value_get_uint(params, "your_token", &known.generation.token))
         return;
-    char *why = mark_fault(&known, &claim);
+    char *why = rollback_reason(&known, &claim);
     if (why != NULL)
-        marks_forget(m, why);
+        rollback_exclude_self(m, why);
     free(why);
 }
 
@@ -243,7 +245,7 @@ static void learn_address(struct rollback *m, uint32_t id, const char *address, 
 }
 
 static void serve_keep(struct rollback *m, struct rpc_request *r, uint32_t id,
-                       const struct mark_claim *claim, const struct value *params)
+                       const struct generation_claim *claim, const struct value *params)
 {
     struct mark_record known;
     const char *address;
@@ -251,13 +253,15 @@ static void serve_keep(struct rollback *m, struct rpc_request *r, uint32_t id,
     forget_refusal(refusal_of(m, id));
     if (value_get_str(params, "address", TEXT_BYTES_MAX, &address))
         learn_address(m, id, address, value_is_true(params, "moves"));
-    if (!mark_store_get(m->config.store, id, &known) || known.mark.count != claim->mark.count)
-        mark_store_put(m->config.store, id, claim->disk, &claim->mark);
+    if (!mark_store_get(m->config.store, id, &known) ||
+        known.generation.count != claim->generation.count)
+        generation_store_put(m->config.store, id, claim->disk, &claim->generation);
     struct question *q = xcalloc(1, sizeof *q);
-    *q = (struct question){.marks = m, .request = r, .id = id};
+    *q = (struct question){.rollback = m, .request = r, .id = id};
     q->wants_servers = value_get(params, "conf") != NULL;
     q->work.data = q;
-    if (uv_queue_work(m->config.loop, &q->work, write_kept, kept) != 0)
+    if (uv_queue_work(m->config.loop, &q->work, sync_peer_generation, on_peer_generation_synced) !=
+        0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
@@ -274,7 +278,8 @@ void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
 {
     const struct value *stage = value_get(params, "stage");
     bool asks = value_is_str(stage, "ask");
-    struct mark_claim claim = {.reach = {UINT64_MAX, UINT64_MAX}}; /* "keep" reports no reach. */
+    /* "keep" reports no log position. */
+    struct generation_claim claim = {.position = {UINT64_MAX, UINT64_MAX}};
     struct mark_record known;
 
     if (value_is_str(stage, "who")) {
@@ -282,21 +287,22 @@ void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
         return;
     }
     if ((!asks && !value_is_str(stage, "keep")) || !value_get_uint(params, "disk", &claim.disk) ||
-        !value_get_uint(params, "count", &claim.mark.count) ||
-        !value_get_uint(params, "token", &claim.mark.token) ||
-        (asks && (!value_get_uint(params, "term", &claim.reach.term) ||
-                  !value_get_uint(params, "index", &claim.reach.index)))) {
+        !value_get_uint(params, "count", &claim.generation.count) ||
+        !value_get_uint(params, "token", &claim.generation.token) ||
+        (asks && (!value_get_uint(params, "term", &claim.position.term) ||
+                  !value_get_uint(params, "index", &claim.position.index)))) {
         rpc_reply_error(r, ERROR_INVALID_PARAMETER, "malformed peer.mark");
         return;
     }
-    hear_of_own(m, params);
-    char *why = mark_store_get(m->config.store, id, &known) ? mark_fault(&known, &claim) : NULL;
+    check_own_generation(m, params);
+    char *why =
+        mark_store_get(m->config.store, id, &known) ? rollback_reason(&known, &claim) : NULL;
     if (asks) {
         serve_ask(m, r, id, why, params);
         return;
     }
     if (why != NULL)
-        refuse(m, r, id, why);
+        refuse_claim(m, r, id, why);
     else
         serve_keep(m, r, id, &claim, params);
     free(why);
@@ -304,40 +310,41 @@ void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
 
 /* ----------------------------------------------------------------- connections */
 
-const char *rollback_refuse(struct rollback *m, uint32_t id, const char *mark)
+const char *rollback_refuse(struct rollback *m, uint32_t id, const char *generation)
 {
     static const char old_copy[] =
         "the node's data directory is an old copy: the node has since run from a newer copy";
     struct mark_record known;
-    struct mark said;
+    struct generation claimed;
 
     if (!mark_store_get(m->config.store, id, &known))
         return NULL;
-    if (!scan_u64(&mark, &said.count) || !scan_text(&mark, "-") || !scan_hex(&mark, &said.token))
+    if (!scan_u64(&generation, &claimed.count) || !scan_text(&generation, "-") ||
+        !scan_hex(&generation, &claimed.token))
         return "the node's data directory generation (start count) is malformed";
-    if (said.count > known.mark.count ||
-        (said.count == known.mark.count && said.token == known.mark.token)) {
+    if (claimed.count > known.generation.count ||
+        (claimed.count == known.generation.count && claimed.token == known.generation.token)) {
         struct refusal *r = refusal_of(m, id);
 
-        /* A starting node answers handshakes with its previous mark, and its "keep" can overtake
-         * such an answer. The next handshake shows that the directory is no old copy. */
+        /* A starting node answers handshakes with its previous generation, and its "keep" can
+         * overtake such an answer. The next handshake shows that the directory is no old copy. */
         if (r != NULL && strcmp(r->text, old_copy) == 0)
             forget_refusal(r);
         return NULL;
     }
-    if (rollback_refusal(m, id, 0) == NULL) /* The answer to its question says more. */
+    if (rollback_refusal(m, id, 0) == NULL) /* Keep a more detailed reason from "ask". */
         remember_refusal(m, id, old_copy);
     return old_copy;
 }
 
 const char *rollback_refuse_disk(struct rollback *m, uint32_t id, const char *disk)
 {
-    struct mark_claim claim = {.disk = digest_bytes(disk, strlen(disk))};
+    struct generation_claim claim = {.disk = digest_bytes(disk, strlen(disk))};
     struct mark_record known;
 
     if (!mark_store_get(m->config.store, id, &known) || known.disk == claim.disk)
         return NULL;
-    char *why = mark_fault(&known, &claim);
+    char *why = rollback_reason(&known, &claim);
     remember_refusal(m, id, why);
     free(why);
     return rollback_refusal(m, id, 0);

@@ -9,22 +9,23 @@
     "The other nodes have the data: reset and rejoin this node with `holdfast node join " \
     "--replace`"
 
-char *mark_fault(const struct mark_record *known, const struct mark_claim *claim)
+char *rollback_reason(const struct mark_record *known, const struct generation_claim *claim)
 {
-    const struct reach *k = &known->reach, *c = &claim->reach;
+    const struct log_position *k = &known->position, *c = &claim->position;
 
     if (known->disk != claim->disk)
         return xasprintf("this node's data directory was emptied or replaced: a node must not "
                          "rejoin under its old name with an emptied disk. " REPLACE);
-    if (claim->mark.count < known->mark.count)
+    if (claim->generation.count < known->generation.count)
         return xasprintf("this node's data directory was restored from a backup, or is an old "
                          "copy: it is from start %" PRIu64 ", but the others know start %" PRIu64
                          ". So the node has forgotten votes and acknowledged changes. " REPLACE,
-                         claim->mark.count, known->mark.count);
-    if (claim->mark.count == known->mark.count && claim->mark.token != known->mark.token)
+                         claim->generation.count, known->generation.count);
+    if (claim->generation.count == known->generation.count &&
+        claim->generation.token != known->generation.token)
         return xasprintf("this node's data directory is a copy, or was copied, and the other copy "
                          "has been started since (start %" PRIu64 "). " REPLACE,
-                         known->mark.count);
+                         known->generation.count);
     if (c->term < k->term && k->index == 0)
         return xasprintf(
             "this node's data directory was restored from a backup: it is from term %" PRIu64
@@ -44,7 +45,7 @@ char *mark_fault(const struct mark_record *known, const struct mark_claim *claim
  * this node included. But voters may have been removed since a copy of the directory was made.
  * Example: the voters were N, A, B and C. Then A was removed, and N went on with B, but A and C
  * know nothing of that. So if N starts on a copy of its directory, all other voters must agree. */
-unsigned mark_others_needed(const struct mark_votes *v)
+unsigned rollback_agreements_needed(const struct rollback_votes *v)
 {
     unsigned majority = v->voters / 2 + 1;
 

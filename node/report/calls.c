@@ -14,7 +14,8 @@ void serve_own_report(const struct request *r)
     report_job_serve(r);
 }
 
-static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_peer_answer(uint32_t code, const char *message, const struct value *result,
+                           void *data)
 {
     struct message answer;
 
@@ -30,7 +31,7 @@ static void on_answer(uint32_t code, const char *message, const struct value *re
 }
 
 /* Returns 0 if neither the replica nor, before that is read, the file has the node. */
-static uint32_t id_of(const struct api *a, const char *name)
+static uint32_t node_id_by_name(const struct api *a, const char *name)
 {
     const struct node *n = cluster_node_by_name(replica_cluster(a->config.replica), name);
     const struct config *file = a->config.file;
@@ -43,7 +44,7 @@ static uint32_t id_of(const struct api *a, const char *name)
     return 0;
 }
 
-static void forward(const struct request *r, struct rpc_conn *conn)
+static void forward_report_call(const struct request *r, struct rpc_conn *conn)
 {
     static const char *const keys[] = {"id",       "offset",         "since_ms",
                                        "until_ms", "with_arguments", "with_output"};
@@ -59,7 +60,7 @@ static void forward(const struct request *r, struct rpc_conn *conn)
         sink_str(s, keys[i]);
         sink_value(s, v);
     }
-    message_call(conn, "peer.report", &params, PEER_TIMEOUT_MS, on_answer, r->rpc);
+    message_call(conn, "peer.report", &params, PEER_TIMEOUT_MS, on_peer_answer, r->rpc);
 }
 
 void serve_report(const struct request *r)
@@ -71,10 +72,10 @@ void serve_report(const struct request *r)
         report_job_serve(r);
         return;
     }
-    uint32_t id = id_of(r->api, name);
+    uint32_t id = node_id_by_name(r->api, name);
     struct rpc_conn *conn = id != 0 ? peers_get(r->api->config.peers, id) : NULL;
     if (conn != NULL)
-        forward(r, conn);
+        forward_report_call(r, conn);
     else if (id != 0)
         rpc_reply_error(r->rpc, ERROR_HOST_NODE_NOT_AVAILABLE, "the node is not connected");
     else

@@ -20,8 +20,8 @@
 
 enum { NICENESS = 5 };
 
-void collector_keep(struct collector *c, struct collected **list, const char *name,
-                    const struct value *tree)
+void collector_add(struct collector *c, struct collected **list, const char *name,
+                   const struct value *tree)
 {
     for (; *list != NULL; list = &(*list)->next)
         if (strcmp((*list)->name, name) == 0)
@@ -30,7 +30,7 @@ void collector_keep(struct collector *c, struct collected **list, const char *na
     **list = (struct collected){.name = name, .tree = tree};
 }
 
-glob_t collector_find(struct collector *c, const char *literal, const char *pattern)
+glob_t collector_glob(struct collector *c, const char *literal, const char *pattern)
 {
     char *escaped = arena_alloc(&c->arena, 2 * strlen(literal) + 1), *to = escaped;
     glob_t found = {0};
@@ -41,7 +41,7 @@ glob_t collector_find(struct collector *c, const char *literal, const char *patt
     if (glob(arena_printf(&c->arena, "%s%s", escaped, pattern), GLOB_ERR, NULL, &found) ==
             GLOB_ABORTED &&
         errno != ENOENT)
-        part_unreadable(c, literal, errno);
+        part_note_unreadable(c, literal, errno);
     return found;
 }
 
@@ -63,11 +63,11 @@ static void describe_machine(struct collector *c)
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++)
         if (file_read_start(files[i], content, sizeof content) > 0)
             bytes_printf(&text, "\n%s\n%s", files[i], content);
-    part_text(c, "machine.txt", &text);
+    part_write_text(c, "machine.txt", &text);
 }
 
-/* The daemon and the services come first, for the CPU and for memory. */
-static void step_back(void)
+/* The daemon and the services have priority for CPU and memory. */
+static void lower_priority(void)
 {
     sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0});
     setpriority(PRIO_PROCESS, 0, NICENESS);
@@ -99,7 +99,7 @@ static bool has_full_access(const struct collector *c)
            (c->data != NULL && stat(c->data, &data) == 0 && data.st_uid == geteuid());
 }
 
-static int collect(struct collector *c, const char *config_path)
+static int collect_all(struct collector *c, const char *config_path)
 {
     int error = collect_config(c, config_path);
 
@@ -114,12 +114,12 @@ static int collect(struct collector *c, const char *config_path)
     collect_state(c);
     collect_secrets(c);
     if (error != 0)
-        part_unreadable(c, config_path, error);
+        part_note_unreadable(c, config_path, error);
     else
-        part_text(c, "holdfast.conf", &c->config);
-    part_definition(c);
+        part_write_text(c, "holdfast.conf", &c->config);
+    part_write_definition(c);
     for (const struct collected *a = c->answers; a != NULL; a = a->next)
-        part_tree(c, arena_printf(&c->arena, "state/%s.json", a->name), a->tree);
+        part_write_tree(c, arena_printf(&c->arena, "state/%s.json", a->name), a->tree);
     describe_machine(c);
     collect_logs(c);
     part_end(c);
@@ -131,12 +131,12 @@ int collector_run(const char *config_path)
     struct collector c = {.until_ms = UINT64_MAX,
                           .node = "local",
                           .socket = "/run/holdfast/api.sock",
-                          .alert_folder = "/etc/holdfast/alert.d"};
+                          .alert_dir = "/etc/holdfast/alert.d"};
     int status = EX_USAGE;
 
-    step_back();
+    lower_priority();
     if (read_request(&c))
-        status = collect(&c, config_path);
+        status = collect_all(&c, config_path);
     else
         fputs("holdfastd: --report is internal; run `holdfast report`\n", stderr);
     redactor_release(&c.redactor);

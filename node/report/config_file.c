@@ -18,16 +18,16 @@ static const char web_keys[] = " listen hosts url certificate plain anonymous re
                                "login_socket metrics client_certificates alert_folder "
                                "alert_severity alert_delay_ms alert_timeout_ms ";
 
-static void take_peers(struct collector *c, const char *list)
+static void parse_peers(struct collector *c, const char *list)
 {
     for (const char *at = list; *at != '\0'; at += strspn(at, " \t,")) {
         if (config_text_is_peer(at))
-            collector_keep(c, &c->peers, arena_strndup(&c->arena, at, strcspn(at, "=")), NULL);
+            collector_add(c, &c->peers, arena_strndup(&c->arena, at, strcspn(at, "=")), NULL);
         at += strcspn(at, " \t,");
     }
 }
 
-static void take_value(struct collector *c, const char *name, const char *value)
+static void store_known_setting(struct collector *c, const char *name, const char *value)
 {
     const struct {
         const char *name, **field;
@@ -35,16 +35,17 @@ static void take_value(struct collector *c, const char *name, const char *value)
                   {"node.data", &c->data},
                   {"node.log", &c->log},
                   {"node.socket", &c->socket},
-                  {"web.alert_folder", &c->alert_folder}};
+                  {"web.alert_folder", &c->alert_dir}};
 
     for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++)
         if (strcmp(name, fields[i].name) == 0 && value[0] != '\0')
             *fields[i].field = value;
     if (strcmp(name, "cluster.peers") == 0)
-        take_peers(c, value);
+        parse_peers(c, value);
 }
 
-static void take_key(struct collector *c, const char *section, const char *key, const char *value)
+static void add_redacted_key(struct collector *c, const char *section, const char *key,
+                             const char *value)
 {
     bool is_shown = strcmp(section, "web") == 0
                         ? strstr(web_keys, arena_printf(&c->arena, " %s ", key)) != NULL
@@ -56,11 +57,11 @@ static void take_key(struct collector *c, const char *section, const char *key, 
                    secrets_read(&c->redactor.added, key, arena_printf(&c->arena, "file:%s", value));
     if (!is_shown) /* The daemon's log may quote the value in an error. */
         redactor_add_possible(&c->redactor, value, strlen(value));
-    take_value(c, arena_printf(&c->arena, "%s.%s", section, key), value);
+    store_known_setting(c, arena_printf(&c->arena, "%s.%s", section, key), value);
     bytes_printf(&c->config, "%s = %s", key, is_shown ? value : SECRET_MASK);
 }
 
-static void take_line(struct collector *c, char *line, const char **section)
+static void add_redacted_line(struct collector *c, char *line, const char **section)
 {
     char *at = line + strspn(line, " \t\r");
     size_t len = strspn(at + (*at == '['), KEY_CHARS);
@@ -75,10 +76,11 @@ static void take_line(struct collector *c, char *line, const char **section)
                config_text_is_peer(at)) {
         const char *value = config_text_value(at);
 
-        take_peers(c, value);
+        parse_peers(c, value);
         bytes_printf(&c->config, "    %s", value);
     } else if (len > 0 && len <= KEY_CHARS_MAX && (*equals == '=' || *equals == ':')) {
-        take_key(c, *section, arena_strndup(&c->arena, at, len), config_text_value(equals + 1));
+        add_redacted_key(c, *section, arena_strndup(&c->arena, at, len),
+                         config_text_value(equals + 1));
     } else if (*at != '\0') {
         redactor_add_possible(&c->redactor, at, strlen(at));
         bytes_printf(&c->config, SECRET_MASK);
@@ -97,6 +99,6 @@ int collect_config(struct collector *c, const char *path)
     if (strncmp(rest, "\uFEFF", 3) == 0)
         rest += 3;
     while (rest != NULL && *rest != '\0')
-        take_line(c, strsep(&rest, "\n"), &section);
+        add_redacted_line(c, strsep(&rest, "\n"), &section);
     return error;
 }

@@ -12,7 +12,7 @@
 enum { LINE_BYTES_MAX = 32 << 10, SCANNED_BYTES_MAX = 256 << 20, STAMP_BYTES = 40 };
 
 /* Read the time at the beginning of a line of text or JSON (base/log/log.h). */
-static bool stamp_of(const char *line, uint64_t *ret_ms)
+static bool parse_timestamp(const char *line, uint64_t *ret_ms)
 {
     static const char json[] = "{\"time\":\"";
     char stamp[STAMP_BYTES] = "";
@@ -26,7 +26,7 @@ static bool stamp_of(const char *line, uint64_t *ret_ms)
     return iso_time_parse_full(stamp, ret_ms);
 }
 
-static void drop_oldest(struct excerpt *e)
+static void drop_oldest_lines(struct excerpt *e)
 {
     if (e->text.len <= e->bytes_max)
         return;
@@ -36,12 +36,12 @@ static void drop_oldest(struct excerpt *e)
     e->is_cut = true;
 }
 
-/* Take `line`, which has no newline, and empty it. Zeros are a hole that a rotation or a power cut
- * has left, so the line is broken there. */
-static void take_line(struct excerpt *e, struct bytes *line, bool is_broken)
+/* Add `line`, which has no newline, and empty it. NUL bytes are a hole that a rotation or a power
+ * cut has left, so the line is broken there. */
+static void add_line(struct excerpt *e, struct bytes *line, bool is_broken)
 {
     *bytes_reserve(line, 1) = '\0';
-    bool is_stamped = stamp_of((const char *)line->data, &e->line_ms);
+    bool is_stamped = parse_timestamp((const char *)line->data, &e->line_ms);
     bool is_early = e->line_ms < e->since_ms;
 
     if (is_stamped) {
@@ -60,7 +60,7 @@ static void take_line(struct excerpt *e, struct bytes *line, bool is_broken)
         e->undecided += is_early ? e->text.len - before : 0;
     }
     if (e->text.len > 2 * e->bytes_max)
-        drop_oldest(e);
+        drop_oldest_lines(e);
     bytes_clear(line);
 }
 
@@ -78,14 +78,14 @@ static void read_lines(struct excerpt *e, gzFile file, bool is_broken)
                 bytes_append(&line, at, (size_t)((newline != NULL ? newline : end) - at));
             if (newline == NULL)
                 break;
-            take_line(e, &line, is_broken);
+            add_line(e, &line, is_broken);
             is_broken = false;
             at = newline + 1;
         }
     }
     gzerror(file, &error); /* gzread() does not fail for a truncated file. */
     if (line.len > 0)
-        take_line(e, &line, is_broken || e->ends_cut || error != Z_OK);
+        add_line(e, &line, is_broken || e->ends_cut || error != Z_OK);
     bytes_release(&line);
 }
 
@@ -104,7 +104,7 @@ int excerpt_read(struct excerpt *e, int fd)
         gzseek(file, st.st_size - SCANNED_BYTES_MAX, SEEK_SET);
     e->is_cut |= skips;
     read_lines(e, file, e->begins_cut || skips);
-    drop_oldest(e);
+    drop_oldest_lines(e);
     gzerror(file, &error);
     gzclose(file);
     return error == Z_OK ? 0 : EIO;
@@ -112,7 +112,7 @@ int excerpt_read(struct excerpt *e, int fd)
 
 /* ---------------------------------------------------------------- the journal */
 
-static void take_entry(struct excerpt *e, const uint8_t *at, const uint8_t *end)
+static void add_journal_entry(struct excerpt *e, const uint8_t *at, const uint8_t *end)
 {
     struct bytes line = BYTES_INIT;
 
@@ -120,7 +120,7 @@ static void take_entry(struct excerpt *e, const uint8_t *at, const uint8_t *end)
         const uint8_t *newline = memchr(at, '\n', (size_t)(end - at));
 
         bytes_append(&line, at, (size_t)((newline != NULL ? newline : end) - at));
-        take_line(e, &line, newline == NULL);
+        add_line(e, &line, newline == NULL);
         at = newline != NULL ? newline + 1 : end;
     }
     bytes_release(&line);
@@ -144,11 +144,11 @@ bool excerpt_read_reversed(struct excerpt *e, int fd)
     close(fd);
     for (size_t end = text.len, at = end; at-- > 0;) {
         if (begins_entry(&text, at)) {
-            take_entry(e, text.data + at, text.data + end);
+            add_journal_entry(e, text.data + at, text.data + end);
             end = at;
         }
     }
-    drop_oldest(e);
+    drop_oldest_lines(e);
     bool is_full = text.len >= enough;
     e->is_cut |= is_full;
     bytes_release(&text);

@@ -56,7 +56,7 @@ static bool list_secret(const struct secret_place *place, void *data)
     return list_has_space(l);
 }
 
-/* The key `own` has Holdfast's notes about alerts and the witness, which logs rightly repeat. */
+/* The registry key `own` has Holdfast's notes about alerts and the witness, which logs may show. */
 static bool list_registry(struct list *l, const struct registry_key *key,
                           const struct registry_key *own)
 {
@@ -69,7 +69,7 @@ static bool list_registry(struct list *l, const struct registry_key *key,
     return list_has_space(l);
 }
 
-static void write_input(const struct request *r, struct bytes *out)
+static void write_collector_input(const struct request *r, struct bytes *out)
 {
     static const char *const passed[] = {"since_ms", "until_ms", "definition", "with_arguments",
                                          "with_output"};
@@ -132,7 +132,7 @@ static void on_expiry(uv_timer_t *timer)
     report_job_close(j->api);
 }
 
-static void on_printed(bool is_error, const char *text, size_t len, void *data)
+static void on_collector_output(bool is_error, const char *text, size_t len, void *data)
 {
     struct report_job *j = data;
 
@@ -141,7 +141,7 @@ static void on_printed(bool is_error, const char *text, size_t len, void *data)
 }
 
 /* The output itself shows whether it is complete. */
-static void on_done(int end, void *data)
+static void on_collector_exited(int end, void *data)
 {
     struct report_job *j = data;
 
@@ -159,16 +159,17 @@ static struct report_job *job_start(const struct request *r)
     const struct subprocess_plan plan = {.args = args,
                                          .input = &j->input,
                                          .timeout_ms = REPORT_COLLECT_MS,
-                                         .printed = on_printed,
-                                         .done = on_done,
+                                         .printed = on_collector_output,
+                                         .done = on_collector_exited,
                                          .data = j};
 
     j->api = r->api;
     j->id = value_number(r->params, "id");
     uv_timer_init(r->api->config.loop, &j->expiry);
     j->expiry.data = j;
-    write_input(r, &j->input);
-    (void)subprocess_start(r->api->config.loop, &plan, &j->collector); /* on_done() follows. */
+    write_collector_input(r, &j->input);
+    /* on_collector_exited() follows. */
+    (void)subprocess_start(r->api->config.loop, &plan, &j->collector);
     return j;
 }
 

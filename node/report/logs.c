@@ -24,7 +24,7 @@ enum {
     NOT_INSTALLED = 127,
 };
 
-static struct excerpt excerpt_of(const struct collector *c, size_t bytes_max)
+static struct excerpt excerpt_new(const struct collector *c, size_t bytes_max)
 {
     return (struct excerpt){
         .since_ms = c->since_ms, .until_ms = c->until_ms, .bytes_max = bytes_max};
@@ -33,13 +33,14 @@ static struct excerpt excerpt_of(const struct collector *c, size_t bytes_max)
 static void write_excerpt(struct collector *c, const char *file, struct excerpt *e)
 {
     if (e->is_cut)
-        part_note(c, "size-limit", file,
-                  arena_printf(&c->arena,
-                               "The log is cut to its last %zu KiB in the span, without overlong "
-                               "lines. An earlier --until gets earlier lines with time stamps.",
-                               e->bytes_max >> 10));
+        part_write_note(
+            c, "size-limit", file,
+            arena_printf(&c->arena,
+                         "The log is cut to its last %zu KiB in the span, without overlong "
+                         "lines. An earlier --until gets earlier lines with time stamps.",
+                         e->bytes_max >> 10));
     if (e->text.len > 0)
-        part_text(c, file, &e->text);
+        part_write_text(c, file, &e->text);
     bytes_release(&e->text);
 }
 
@@ -58,10 +59,10 @@ static void read_file(struct collector *c, const char *path, int flags, struct e
         error = fd < 0 ? errno : excerpt_read(e, fd);
     }
     if (error != 0)
-        part_unreadable(c, path, error);
+        part_note_unreadable(c, path, error);
 }
 
-static int oldest_first(const void *a, const void *b)
+static int compare_by_mtime(const void *a, const void *b)
 {
     struct stat left = {0}, right = {0};
 
@@ -73,12 +74,12 @@ static int oldest_first(const void *a, const void *b)
 /* logrotate appends a number or a date, and may compress. Returns whether the log exists. */
 static bool add_own_log(struct collector *c, const char *path, const char *file)
 {
-    glob_t rotated = collector_find(c, path, "[.-][0-9]*");
-    struct excerpt e = excerpt_of(c, OWN_LOG_BYTES);
+    glob_t rotated = collector_glob(c, path, "[.-][0-9]*");
+    struct excerpt e = excerpt_new(c, OWN_LOG_BYTES);
     bool exists = access(path, F_OK) == 0;
 
     if (rotated.gl_pathc > 0)
-        qsort(rotated.gl_pathv, rotated.gl_pathc, sizeof(char *), oldest_first);
+        qsort(rotated.gl_pathv, rotated.gl_pathc, sizeof(char *), compare_by_mtime);
     for (size_t i = 0; i < rotated.gl_pathc; i++) {
         const char *suffix = rotated.gl_pathv[i] + strlen(path);
 
@@ -86,7 +87,7 @@ static bool add_own_log(struct collector *c, const char *path, const char *file)
         if (*suffix == '\0' || strcmp(suffix, "gz") == 0)
             read_file(c, rotated.gl_pathv[i], O_NOFOLLOW, &e);
         else /* The redactor would not see through another compression. */
-            part_unreadable(c, rotated.gl_pathv[i], ENOTSUP);
+            part_note_unreadable(c, rotated.gl_pathv[i], ENOTSUP);
     }
     if (exists)
         read_file(c, path, 0, &e);
@@ -98,7 +99,7 @@ static bool add_own_log(struct collector *c, const char *path, const char *file)
 static void add_service_log(struct collector *c, const char *path, size_t bytes_max)
 {
     const char *rotated = arena_printf(&c->arena, "%s" LOG_ROTATED, path);
-    struct excerpt e = excerpt_of(c, bytes_max);
+    struct excerpt e = excerpt_new(c, bytes_max);
     bool was_rotated = access(rotated, F_OK) == 0;
 
     e.begins_cut = was_rotated || log_has_beside(path, LOG_CUT);
@@ -110,7 +111,7 @@ static void add_service_log(struct collector *c, const char *path, size_t bytes_
     /* The service may have been restarted with a new secret since the secrets were gathered. */
     int error = e.text.len > 0 ? redactor_add_fingerprints(&c->redactor, path) : 0;
     if (error != 0) {
-        part_unreadable(c, path, error);
+        part_note_unreadable(c, path, error);
         bytes_clear(&e.text);
     }
     write_excerpt(c, arena_printf(&c->arena, "services%s", strrchr(path, '/')), &e);
@@ -174,7 +175,7 @@ static void drop_alert_output(const struct collector *c, struct bytes *text)
         line[len] = '\0';
         const char *program = strstr(line, " begins: ");
         program = program != NULL ? program : strstr(line, " ends: ");
-        program = program != NULL ? strchr(program, ':') + 1 : strstr(line, c->alert_folder);
+        program = program != NULL ? strchr(program, ':') + 1 : strstr(line, c->alert_dir);
         const char *output = program != NULL ? strstr(program, ": ") : NULL;
         if (output != NULL)
             bytes_printf(&kept, "%.*s: " SECRET_MASK "\n", (int)(output - line), line);
@@ -188,11 +189,12 @@ static void drop_alert_output(const struct collector *c, struct bytes *text)
 static struct excerpt read_journal(struct collector *c, const char *file,
                                    const char *const matches[], size_t bytes_max)
 {
-    struct excerpt e = excerpt_of(c, bytes_max);
+    struct excerpt e = excerpt_new(c, bytes_max);
     int status = run_journalctl(c, matches, &e);
 
     if (status != 0 && status != NOT_INSTALLED)
-        part_note(c, "unreadable", file, "journalctl has failed or timed out. Try it on the node.");
+        part_write_note(c, "unreadable", file,
+                        "journalctl has failed or timed out. Try it on the node.");
     return e;
 }
 
@@ -217,14 +219,16 @@ static void add_own_journals(struct collector *c, bool has_log_file)
     struct excerpt e = read_journal(c, "daemon-journal.log", daemon, OWN_LOG_BYTES);
 
     if (!has_log_file && e.text.len == 0)
-        part_note(c, "no-log", "daemon.log",
-                  "The daemon has no log file, and the journal has no line in the span. If its "
-                  "standard error goes elsewhere, as in a container, get the log there.");
+        part_write_note(
+            c, "no-log", "daemon.log",
+            "The daemon has no log file, and the journal has no line in the span. If its "
+            "standard error goes elsewhere, as in a container, get the log there.");
     else if (!has_log_file && c->since_ms + clock_slewed_ms() < clock_wall_ms() &&
              access("/var/log/journal", F_OK) != 0)
-        part_note(c, "not-retained", "daemon-journal.log",
-                  "The journal from before the last boot is lost. Create /var/log/journal to keep "
-                  "it in future.");
+        part_write_note(
+            c, "not-retained", "daemon-journal.log",
+            "The journal from before the last boot is lost. Create /var/log/journal to keep "
+            "it in future.");
     write_excerpt(c, "daemon-journal.log", &e);
     e = read_journal(c, "web-journal.log", web, SERVICE_LOG_BYTES);
     drop_alert_output(c, &e.text);
@@ -243,15 +247,15 @@ static size_t find_units(struct collector *c, struct collected **units)
         for (uint32_t i = 0; strcmp(a->name, "resource.list") == 0 && i < a->tree->len; i++)
             if (value_get_str(value_get(&a->tree->items[i], "properties"), "ServiceName", SIZE_MAX,
                               &unit)) {
-                collector_keep(c, units, unit, NULL);
+                collector_add(c, units, unit, NULL);
                 count++;
             }
     return count;
 }
 
-static void add_services(struct collector *c)
+static void add_service_logs(struct collector *c)
 {
-    glob_t logs = collector_find(c, c->data, "/resources/*.log");
+    glob_t logs = collector_glob(c, c->data, "/resources/*.log");
     struct collected *units = NULL;
     size_t share = SERVICE_LOGS_BYTES / (logs.gl_pathc + find_units(c, &units) + 1);
 
@@ -278,10 +282,10 @@ void collect_logs(struct collector *c)
         log = arena_printf(&c->arena, "%s/log", c->data);
     add_own_journals(c, log != NULL && add_own_log(c, log, "daemon.log"));
     if (c->data == NULL) {
-        part_note(c, "no-log", "services", "The configuration file names no data directory.");
+        part_write_note(c, "no-log", "services", "The configuration file names no data directory.");
         return;
     }
     add_own_log(c, arena_printf(&c->arena, "%s/monitor.log", c->data), "monitor.log");
     if (!c->withholds_services)
-        add_services(c);
+        add_service_logs(c);
 }

@@ -34,7 +34,7 @@ void part_begin(struct collector *c)
     record_write(c, &r);
 }
 
-void part_note(struct collector *c, const char *reason, const char *subject, const char *text)
+void part_write_note(struct collector *c, const char *reason, const char *subject, const char *text)
 {
     struct message r;
     struct sink *s = message_begin_map(&r);
@@ -45,10 +45,10 @@ void part_note(struct collector *c, const char *reason, const char *subject, con
     record_write(c, &r);
 }
 
-void part_unreadable(struct collector *c, const char *path, int error)
+void part_note_unreadable(struct collector *c, const char *path, int error)
 {
-    part_note(c, "unreadable", path,
-              arena_printf(&c->arena, "The file cannot be read: %s.", strerror(error)));
+    part_write_note(c, "unreadable", path,
+                    arena_printf(&c->arena, "The file cannot be read: %s.", strerror(error)));
 }
 
 static void write_file(struct collector *c, const char *file, struct bytes *clean)
@@ -59,8 +59,9 @@ static void write_file(struct collector *c, const char *file, struct bytes *clea
     packed_write(clean, &packed);
     if (clean->len > REPORT_FILE_BYTES_MAX ||
         c->written + packed.len > REPORT_PART_BYTES_MAX - NOTES_BYTES) {
-        part_note(c, "size-limit", file,
-                  "The file is left out, because the node's part is full. Choose a shorter span.");
+        part_write_note(
+            c, "size-limit", file,
+            "The file is left out, because the node's part is full. Choose a shorter span.");
     } else {
         struct sink *s = message_begin_map(&r);
 
@@ -72,25 +73,25 @@ static void write_file(struct collector *c, const char *file, struct bytes *clea
     bytes_release(clean);
 }
 
-void part_text(struct collector *c, const char *file, struct bytes *text)
+void part_write_text(struct collector *c, const char *file, struct bytes *text)
 {
-    redactor_text(&c->redactor, text);
+    redact_text(&c->redactor, text);
     write_file(c, file, text);
 }
 
-void part_tree(struct collector *c, const char *file, const struct value *tree)
+void part_write_tree(struct collector *c, const char *file, const struct value *tree)
 {
     struct bytes text = BYTES_INIT;
     struct json_sink j;
 
     json_sink_init(&j, &text);
     j.style = JSON_STYLE_INDENTED;
-    redactor_tree(&c->redactor, tree, false, &j.sink);
+    redact_tree(&c->redactor, tree, false, &j.sink);
     bytes_append(&text, "\n", 1);
     write_file(c, file, &text);
 }
 
-void part_definition(struct collector *c)
+void part_write_definition(struct collector *c)
 {
     struct bytes plain = BYTES_INIT, packed = BYTES_INIT;
     const struct value *tree;
@@ -104,7 +105,7 @@ void part_definition(struct collector *c)
         msgpack_read(plain.data, plain.len, &c->arena, &tree) == 0) {
         bytes_clear(&plain);
         msgpack_sink_init(&m, &plain);
-        redactor_tree(&c->redactor, tree, true, &m.sink);
+        redact_tree(&c->redactor, tree, true, &m.sink);
         packed_write(&plain, &packed);
         sink_kv_bin(message_begin_map(&r), "definition", packed.data, packed.len);
         record_write(c, &r);

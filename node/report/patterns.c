@@ -1,5 +1,5 @@
-#include "base/array.h"
 #include "node/report/patterns.h"
+#include "base/array.h"
 
 #include <ctype.h>
 #include <strings.h>
@@ -22,19 +22,19 @@ enum {
 /* Each rule examines the text at `at`, and returns how many bytes it need not examine again. */
 typedef size_t rule_fn(struct secret_marks *m, const char *at);
 
-static void mark(struct secret_marks *m, const char *at, size_t len)
+static void flag_as_secret(struct secret_marks *m, const char *at, size_t len)
 {
     memset(m->marked + (at - m->text), true, len);
 }
 
-static bool begins(const char *at, const char *prefix)
+static bool starts_with(const char *at, const char *prefix)
 {
     return tolower((unsigned char)*at) == *prefix && strncasecmp(at, prefix, strlen(prefix)) == 0;
 }
 
-static bool follows(const struct secret_marks *m, const char *at, const char *word)
+static bool is_preceded_by(const struct secret_marks *m, const char *at, const char *word)
 {
-    return (size_t)(at - m->text) >= strlen(word) && begins(at - strlen(word), word);
+    return (size_t)(at - m->text) >= strlen(word) && starts_with(at - strlen(word), word);
 }
 
 bool patterns_name_is_secret(const char *name, size_t len)
@@ -49,7 +49,7 @@ bool patterns_name_is_secret(const char *name, size_t len)
     for (size_t i = 0; i < len; i++)
         word[i + 1] = (char)(name[i] == '-' ? '_' : tolower((unsigned char)name[i]));
     word[len + 1] = '_';
-    if (strcmp(word, "_key_") == 0 || strcmp(word, "_joinsecret_") == 0) /* Holdfast's own. */
+    if (strcmp(word, "_key_") == 0 || strcmp(word, "_joinsecret_") == 0) /* Not secret. */
         return false;
     for (size_t i = 0; i < COUNT(parts); i++)
         if (strstr(word, parts[i]) != NULL)
@@ -92,14 +92,16 @@ static size_t assigned_len(const char *at)
 }
 
 /* NAME=VALUE, "NAME": "VALUE", --NAME VALUE, NAME 'VALUE', and curl's --user NAME:PASSWORD. */
-static size_t named_value(struct secret_marks *m, const char *at)
+static size_t match_named_value(struct secret_marks *m, const char *at)
 {
     size_t name = name_len(at);
 
-    if (begins(at, "token:") && isalnum((unsigned char)at[name + 1])) /* An API token's name. */
+    /* The name of an API token is no secret. */
+    if (starts_with(at, "token:") && isalnum((unsigned char)at[name + 1]))
         return name;
-    bool is_login = begins(at, "-u ") || begins(at, "--user ") || begins(at, "--user=");
-    bool is_bearer = begins(at, "bearer ");
+    bool is_login =
+        starts_with(at, "-u ") || starts_with(at, "--user ") || starts_with(at, "--user=");
+    bool is_bearer = starts_with(at, "bearer ");
     if (!is_login && !is_bearer && !patterns_name_is_secret(at, name))
         return name;
     const char *value = at + name + strspn(at + name, "\\\"'");
@@ -109,88 +111,90 @@ static size_t named_value(struct secret_marks *m, const char *at)
         value += 1 + strspn(value + 1, " \t>\\");
     bool quoted = *value == '"' || *value == '\'';
     /* Redis quotes lines of its configuration. These names are no words of a sentence. */
-    bool is_directive = begins(at, "requirepass ") || begins(at, "masterauth ");
+    bool is_directive = starts_with(at, "requirepass ") || starts_with(at, "masterauth ");
     if (!assigned && !quoted && !is_bearer && !is_directive && *at != '-')
         return name;
-    bool is_header = follows(m, at + name, "authorization") || follows(m, at + name, "cookie");
+    bool is_header =
+        is_preceded_by(m, at + name, "authorization") || is_preceded_by(m, at + name, "cookie");
     size_t len = quoted ? quoted_len(value++) : strcspn(value, is_header ? "\n" : " \t\r\n");
     if (assigned && !quoted && !is_header && !is_login && secret_path(value) == NULL)
         len = assigned_len(value);
     if (secret_path(value) == NULL && (!is_login || memchr(value, ':', len) != NULL))
-        mark(m, value, len);
+        flag_as_secret(m, value, len);
     return (size_t)(value - at) + len;
 }
 
 /* XML's name="NAME" value="VALUE", and Erlang's {NAME, <<"VALUE">>}. */
-static size_t paired_value(struct secret_marks *m, const char *at)
+static size_t match_paired_value(struct secret_marks *m, const char *at)
 {
     static const char *const links[] = {"\" value=\"", ", <<\"", ",<<\""};
     size_t name = name_len(at);
 
     for (size_t i = 0; i < COUNT(links); i++) {
-        if (!begins(at + name, links[i]) || !patterns_name_is_secret(at, name))
+        if (!starts_with(at + name, links[i]) || !patterns_name_is_secret(at, name))
             continue;
         const char *value = at + name + strlen(links[i]);
-        mark(m, value, quoted_len(value - 1));
+        flag_as_secret(m, value, quoted_len(value - 1));
     }
     return name;
 }
 
 /* The path of a webhook's URL is its password. */
-static size_t url(struct secret_marks *m, const char *at)
+static size_t match_url(struct secret_marks *m, const char *at)
 {
-    if (!begins(at, "://"))
+    if (!starts_with(at, "://"))
         return 0;
     const char *host = at + 3, *end = host + strcspn(host, VALUE_ENDS);
     const char *login_end = memrchr(host, '@', (size_t)(end - host));
-    bool is_web = follows(m, at, "http") || follows(m, at, "https");
+    bool is_web = is_preceded_by(m, at, "http") || is_preceded_by(m, at, "https");
     const char *rest = host + strcspn(host, is_web ? "/?" VALUE_ENDS : "?," VALUE_ENDS);
 
     if (login_end != NULL)
-        mark(m, host, (size_t)(login_end - host));
+        flag_as_secret(m, host, (size_t)(login_end - host));
     if (rest < end)
-        mark(m, rest + 1, (size_t)(end - rest) - 1);
+        flag_as_secret(m, rest + 1, (size_t)(end - rest) - 1);
     return (size_t)(end - at);
 }
 
 /* net/auth/api_token.h and net/auth/join_token.h. */
-static size_t token(struct secret_marks *m, const char *at)
+static size_t match_token(struct secret_marks *m, const char *at)
 {
-    size_t len = begins(at, "hft_") || begins(at, "hf1-") ? strspn(at + 4, ALNUM) : 0;
+    size_t len = starts_with(at, "hft_") || starts_with(at, "hf1-") ? strspn(at + 4, ALNUM) : 0;
 
     if (len >= TOKEN_CHARS_MIN)
-        mark(m, at + 4, len);
+        flag_as_secret(m, at + 4, len);
     return len;
 }
 
 /* The forms of crypt(5), such as $6$SALT$HASH, and that of PostgreSQL. */
-static size_t password_hash(struct secret_marks *m, const char *at)
+static size_t match_password_hash(struct secret_marks *m, const char *at)
 {
-    if (*at != '$' || !(at[1 + strspn(at + 1, LOWER DIGITS "-")] == '$' || follows(m, at, "-256")))
+    if (*at != '$' ||
+        !(at[1 + strspn(at + 1, LOWER DIGITS "-")] == '$' || is_preceded_by(m, at, "-256")))
         return 0;
     size_t len = strspn(at, ALNUM "$./+=,:-");
     if (len >= HASH_CHARS_MIN)
-        mark(m, at, len);
+        flag_as_secret(m, at, len);
     return len;
 }
 
-/* A key without its last line is left to encoded_key(), so that the rest of the log stays. */
-static size_t pem_key(struct secret_marks *m, const char *at)
+/* A key without its last line is left to match_encoded_key(), so that the rest of the log stays. */
+static size_t match_pem_key(struct secret_marks *m, const char *at)
 {
     enum { PEM_BYTES_MAX = 16384 };
     static const char label[] = "private key-----";
 
-    if (!begins(at, label))
+    if (!starts_with(at, label))
         return 0;
     const char *body = at + strlen(label);
     const char *end = memmem(body, strnlen(body, PEM_BYTES_MAX), "-----", 5);
-    if (end != NULL && begins(end, "-----end"))
-        mark(m, body, (size_t)(end - body));
+    if (end != NULL && starts_with(end, "-----end"))
+        flag_as_secret(m, body, (size_t)(end - body));
     return strlen(label);
 }
 
 /* A long run of base64. Paths have the same characters, but few capitals. */
-static size_t encoded_key(struct secret_marks *m, const char *at)
+static size_t match_encoded_key(struct secret_marks *m, const char *at)
 {
     size_t len = 0, upper = 0, lower = 0;
 
@@ -201,28 +205,29 @@ static size_t encoded_key(struct secret_marks *m, const char *at)
     if (len < KEY_LINE_CHARS_MIN || upper < len / 6 || lower == 0)
         return len;
     size_t last = at[len] == '\n' ? 1 + strspn(at + len + 1, ALNUM "+/=") : 0;
-    mark(m, at, len + (at[len + last] == '\n' || at[len + last] == '\0' ? last : 0));
+    flag_as_secret(m, at, len + (at[len + last] == '\n' || at[len + last] == '\0' ? last : 0));
     return len;
 }
 
-static size_t digest(struct secret_marks *m, const char *at)
+static size_t match_digest(struct secret_marks *m, const char *at)
 {
     size_t len = 0;
 
     while (isxdigit((unsigned char)at[len]))
         len++;
     if (len >= DIGEST_CHARS_MIN) {
-        size_t shown = follows(m, at, "sha256:") ? DIGEST_CHARS_SHOWN : 0;
+        size_t shown = is_preceded_by(m, at, "sha256:") ? DIGEST_CHARS_SHOWN : 0;
 
-        mark(m, at + shown, len - shown);
+        flag_as_secret(m, at + shown, len - shown);
     }
     return len;
 }
 
-void patterns_mark(struct secret_marks *m)
+void patterns_find_secrets(struct secret_marks *m)
 {
-    static rule_fn *const rules[] = {named_value,   paired_value, url,         token,
-                                     password_hash, pem_key,      encoded_key, digest};
+    static rule_fn *const rules[] = {match_named_value, match_paired_value,  match_url,
+                                     match_token,       match_password_hash, match_pem_key,
+                                     match_encoded_key, match_digest};
 
     for (size_t i = 0; i < COUNT(rules); i++)
         for (size_t at = 0, len; at<m->len; at += len> 0 ? len : 1)

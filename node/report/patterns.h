@@ -7,8 +7,8 @@
 
 /* Return whether a variable, option or attribute of this name is likely to hold a secret. */
 bool patterns_name_is_secret(const char *name, size_t len);
-/* Mark tokens, PEM keys, password hashes, long digests, the logins and paths of URLs, and values
+/* Flag tokens, PEM keys, password hashes, long digests, the logins and paths of URLs, and values
  * after a secret name. A NUL must follow the text. No match reaches across a NUL. */
-void patterns_mark(struct secret_marks *m);
+void patterns_find_secrets(struct secret_marks *m);
 
 #endif

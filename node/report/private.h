@@ -16,11 +16,11 @@ struct collector {
     struct arena arena;
     const struct value *request;
     uint64_t since_ms, until_ms;
-    const char *node, *data, *socket, *alert_folder;
+    const char *node, *data, *socket, *alert_dir;
     const char *log;           /* NULL: the daemon writes to standard error. */
     struct bytes config;       /* The file as it is reported. */
     struct collected *peers;   /* The names in that file. */
-    struct collected *answers; /* Of the daemon. */
+    struct collected *answers; /* The daemon's answers to calls. */
     struct redactor redactor;
     bool lacks_properties;   /* `answers` may lack resources, and so their variables. */
     bool withholds_services; /* Their logs are not asked for, or cannot be redacted. */
@@ -29,19 +29,22 @@ struct collector {
 };
 
 /* collector.c */
-void collector_keep(struct collector *c, struct collected **list, const char *name,
-                    const struct value *tree);
+void collector_add(struct collector *c, struct collected **list, const char *name,
+                   const struct value *tree);
 /* Find the files whose path is `literal` followed by `pattern`. The caller calls globfree(). */
-glob_t collector_find(struct collector *c, const char *literal, const char *pattern);
+glob_t collector_glob(struct collector *c, const char *literal, const char *pattern);
 
 /* part.c */
 void part_begin(struct collector *c);
-void part_text(struct collector *c, const char *file, struct bytes *text); /* Releases `text`. */
-void part_tree(struct collector *c, const char *file, const struct value *tree);
-void part_definition(struct collector *c);
-/* Note what is missing or cut. `subject` and `text` must not quote the contents of a file. */
-void part_note(struct collector *c, const char *reason, const char *subject, const char *text);
-void part_unreadable(struct collector *c, const char *path, int error);
+/* Releases `text`. */
+void part_write_text(struct collector *c, const char *file, struct bytes *text);
+void part_write_tree(struct collector *c, const char *file, const struct value *tree);
+void part_write_definition(struct collector *c);
+/* Report what is missing or truncated. `subject` and `text` must not quote the contents of a
+ * file. */
+void part_write_note(struct collector *c, const char *reason, const char *subject,
+                     const char *text);
+void part_note_unreadable(struct collector *c, const char *path, int error);
 void part_end(struct collector *c);
 
 /* config_file.c. Returns 0 or an errno. */

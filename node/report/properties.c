@@ -38,7 +38,7 @@ static bool is_listed(const char *list, const char *name)
 }
 
 /* A definition writes numbers as text, such as "30s" or "high". */
-static bool is_number(const char *name)
+static bool is_numeric_property(const char *name)
 {
     for (unsigned i = 0; i < type_count(); i++) {
         const struct type_property *p = type_find_property(type_at(i), name);
@@ -52,7 +52,7 @@ static bool is_number(const char *name)
     return false;
 }
 
-static bool is_common(const char *name)
+static bool is_common_property(const char *name)
 {
     static const enum object_kind objects[] = {OBJECT_CLUSTER, OBJECT_NODE, OBJECT_GROUP,
                                                OBJECT_RESOURCE, OBJECT_NETWORK};
@@ -64,7 +64,7 @@ static bool is_common(const char *name)
 }
 
 /* Only a plain first word is certain to be a program, unlike PASSWORD=x. */
-static size_t program_len(const char *command)
+static size_t shown_program_len(const char *command)
 {
     const char *program = command + (strncmp(command, "exec ", 5) == 0 ? 5 : 0);
     const char *end = program + strspn(program, PROGRAM_CHARS);
@@ -76,7 +76,7 @@ static size_t program_len(const char *command)
 
 /* patterns.c finds a login only in a URL, which for it ends at a space or quotation mark. The
  * source of a FUSE mount may be USER:PASSWORD@HOST, and an image NAME:TAG@sha256:DIGEST. */
-static size_t address_len(const char *value)
+static size_t shown_address_len(const char *value)
 {
     const char *url = strstr(value, "://"), *colon = strchr(value, ':'), *at = strrchr(value, '@');
 
@@ -95,12 +95,12 @@ size_t property_shown_len(const char *name, const char *value)
     if (is_harmless && strcasestr(name, "user") != NULL && strpbrk(value, "%/") != NULL)
         return strcspn(value, "%/:") + 1;
     if (is_harmless)
-        return address_len(value);
+        return shown_address_len(value);
     /* A sentence or an SQLite URI may begin like the name of a secret's file. */
-    if (is_common(name) || is_number(name) ||
+    if (is_common_property(name) || is_numeric_property(name) ||
         (secret_path(value) != NULL && strpbrk(value, " \t\n?;") == NULL))
         return strlen(value);
     if (name_equal(name, "Environment") && strchr(value, '=') != NULL)
         return strcspn(value, "=") + 1;
-    return is_listed(commands, name) ? program_len(value) : 0;
+    return is_listed(commands, name) ? shown_program_len(value) : 0;
 }

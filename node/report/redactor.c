@@ -21,7 +21,7 @@ static struct secret_marks marks_of_bytes(struct bytes *text)
     return marks_of((const char *)text->data, text->len);
 }
 
-static struct log_secrets *new_set(struct redactor *r)
+static struct log_secrets *add_secret_set(struct redactor *r)
 {
     r->sets = xrealloc(r->sets, (r->set_count + 1) * sizeof *r->sets);
     r->sets[r->set_count] = (struct log_secrets){0};
@@ -47,11 +47,11 @@ void redactor_add_possible(struct redactor *r, const char *value, size_t len)
         redactor_add(r, value, len);
 }
 
-void redactor_add_found(struct redactor *r, const char *text)
+void redactor_add_pattern_matches(struct redactor *r, const char *text)
 {
     struct secret_marks m = marks_of(text, strlen(text));
 
-    patterns_mark(&m);
+    patterns_find_secrets(&m);
     for (size_t at = 0, end; at < m.len; at = end + 1) {
         for (end = at; m.marked[end];)
             end++;
@@ -67,13 +67,13 @@ void redactor_add_found(struct redactor *r, const char *text)
 
 int redactor_add_fingerprints(struct redactor *r, const char *path)
 {
-    return log_secrets_load(new_set(r), path);
+    return log_secrets_load(add_secret_set(r), path);
 }
 
-static void mark_plain(const struct redactor *r, struct secret_marks *m)
+static void find_plain_secrets(const struct redactor *r, struct secret_marks *m)
 {
     log_secrets_mark_all(r->sets, r->set_count, m);
-    patterns_mark(m);
+    patterns_find_secrets(m);
 }
 
 /* ------------------------------------------------------------------ encodings */
@@ -109,7 +109,7 @@ static int base64_digit(unsigned char c)
 }
 
 /* Read the run that begins at `text` into `digits`, and return its length in the text. */
-static size_t read_run(const struct encoding *e, const char *text, struct bytes *digits)
+static size_t read_encoded_run(const struct encoding *e, const char *text, struct bytes *digits)
 {
     size_t len = 0, in_line = 0;
 
@@ -130,7 +130,7 @@ static size_t read_run(const struct encoding *e, const char *text, struct bytes 
 }
 
 /* Stretches that are too short for a piece of a secret are dropped, which saves searching them. */
-static void decode(const struct encoding *e, const struct bytes *digits, struct bytes *out)
+static void decode_run(const struct encoding *e, const struct bytes *digits, struct bytes *out)
 {
     for (size_t phase = 0; phase < e->phases; phase++) {
         unsigned held = 0, bits = 0;
@@ -151,13 +151,13 @@ static void decode(const struct encoding *e, const struct bytes *digits, struct 
     }
 }
 
-static void mark_runs(const struct redactor *r, struct bytes *runs, struct bytes *decoded,
-                      struct secret_marks *m)
+static void find_secrets_in_runs(const struct redactor *r, struct bytes *runs,
+                                 struct bytes *decoded, struct secret_marks *m)
 {
     const struct run *run = (const void *)runs->data;
     struct secret_marks found = marks_of_bytes(decoded);
 
-    mark_plain(r, &found);
+    find_plain_secrets(r, &found);
     for (size_t i = 0, at = 0; i < runs->len / sizeof *run; at = run[i++].decoded_end)
         if (memchr(found.marked + at, true, run[i].decoded_end - at) != NULL)
             memset(m->marked + run[i].begin, true, run[i].end - run[i].begin);
@@ -166,38 +166,39 @@ static void mark_runs(const struct redactor *r, struct bytes *runs, struct bytes
     bytes_release(decoded);
 }
 
-static void mark_encoded(const struct redactor *r, const struct encoding *e, struct secret_marks *m)
+static void find_encoded_secrets(const struct redactor *r, const struct encoding *e,
+                                 struct secret_marks *m)
 {
     struct bytes digits = BYTES_INIT, decoded = BYTES_INIT, runs = BYTES_INIT;
 
     for (size_t at = 0, len; at < m->len; at += len + 1) {
-        len = read_run(e, m->text + at, &digits);
+        len = read_encoded_run(e, m->text + at, &digits);
         if (digits.len * e->bits / 8 < SECRET_STRUCK_BYTES_MIN)
             continue;
-        decode(e, &digits, &decoded);
+        decode_run(e, &digits, &decoded);
         bytes_append(&runs, &(struct run){at, at + len, decoded.len}, sizeof(struct run));
         if (decoded.len >= BATCH_BYTES)
-            mark_runs(r, &runs, &decoded, m);
+            find_secrets_in_runs(r, &runs, &decoded, m);
     }
-    mark_runs(r, &runs, &decoded, m);
+    find_secrets_in_runs(r, &runs, &decoded, m);
     bytes_release(&digits);
 }
 
 /* ------------------------------------------------------------ texts and trees */
 
-void redactor_text(struct redactor *r, struct bytes *text)
+void redact_text(struct redactor *r, struct bytes *text)
 {
     struct secret_marks m = marks_of_bytes(text);
     struct bytes clean = BYTES_INIT;
 
     if (r->added.first != NULL) {
-        log_secrets_add(new_set(r), &r->added);
+        log_secrets_add(add_secret_set(r), &r->added);
         secrets_release(&r->added);
     }
-    mark_plain(r, &m);
-    mark_encoded(r, &(struct encoding){hex_digit, 4, 2, true}, &m);
-    mark_encoded(r, &(struct encoding){base64_digit, 6, 4, false}, &m);
-    for (size_t i = 0; i < m.len; i++) /* redactor_tree() relies on each NUL. */
+    find_plain_secrets(r, &m);
+    find_encoded_secrets(r, &(struct encoding){hex_digit, 4, 2, true}, &m);
+    find_encoded_secrets(r, &(struct encoding){base64_digit, 6, 4, false}, &m);
+    for (size_t i = 0; i < m.len; i++) /* redact_tree() relies on each NUL. */
         m.marked[i] = m.marked[i] && m.text[i] != '\0';
     secret_strike_marked(&m, 0, m.len, &clean);
     free(m.marked);
@@ -222,7 +223,8 @@ static size_t shown_len(const struct gathering *g, const char *key, const char *
 }
 
 /* Append the strings of `v`, each with a NUL: one search of all is much faster than one of each. */
-static void gather(struct gathering *g, const char *key, const struct value *v, bool is_property)
+static void gather_strings(struct gathering *g, const char *key, const struct value *v,
+                           bool is_property)
 {
     is_property |= strcmp(key, "properties") == 0 || strcmp(key, "pending_properties") == 0 ||
                    name_equal(key, "Description");
@@ -233,14 +235,14 @@ static void gather(struct gathering *g, const char *key, const struct value *v, 
         bytes_append(&g->all, "", 1);
     }
     for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
-        gather(g, key, &v->items[i], is_property);
+        gather_strings(g, key, &v->items[i], is_property);
     for (uint32_t i = 0; v->type == VALUE_MAP && i < v->len; i++)
-        gather(g, v->pairs[i].key.type == VALUE_STR ? v->pairs[i].key.str : "", &v->pairs[i].value,
-               is_property);
+        gather_strings(g, v->pairs[i].key.type == VALUE_STR ? v->pairs[i].key.str : "",
+                       &v->pairs[i].value, is_property);
 }
 
 /* Write `v` with the strings at `next` in place of its own. Returns the first unused string. */
-static const char *rewrite(const struct value *v, const char *next, struct sink *out)
+static const char *write_redacted_tree(const struct value *v, const char *next, struct sink *out)
 {
     if (v->type == VALUE_STR) {
         sink_str(out, next);
@@ -250,12 +252,12 @@ static const char *rewrite(const struct value *v, const char *next, struct sink 
     } else if (v->type == VALUE_ARRAY) {
         sink_array(out, v->len);
         for (uint32_t i = 0; i < v->len; i++)
-            next = rewrite(&v->items[i], next, out);
+            next = write_redacted_tree(&v->items[i], next, out);
     } else if (v->type == VALUE_MAP) {
         sink_map(out, v->len);
         for (uint32_t i = 0; i < v->len; i++) {
             sink_value(out, &v->pairs[i].key);
-            next = rewrite(&v->pairs[i].value, next, out);
+            next = write_redacted_tree(&v->pairs[i].value, next, out);
         }
     } else {
         sink_value(out, v);
@@ -263,14 +265,13 @@ static const char *rewrite(const struct value *v, const char *next, struct sink 
     return next;
 }
 
-void redactor_tree(struct redactor *r, const struct value *tree, bool is_definition,
-                   struct sink *out)
+void redact_tree(struct redactor *r, const struct value *tree, bool is_definition, struct sink *out)
 {
     struct gathering g = {.all = BYTES_INIT, .shows_arguments = r->shows_arguments};
 
-    gather(&g, "", tree, is_definition);
-    redactor_text(r, &g.all);
+    gather_strings(&g, "", tree, is_definition);
+    redact_text(r, &g.all);
     bytes_append(&g.all, "", 1);
-    rewrite(tree, (const char *)g.all.data, out);
+    write_redacted_tree(tree, (const char *)g.all.data, out);
     bytes_release(&g.all);
 }

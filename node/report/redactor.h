@@ -19,15 +19,15 @@ void redactor_add(struct redactor *r, const char *secret, size_t len);
 /* Add a value that may be a secret, unless it is so short that it is likely to be a common word. */
 void redactor_add_possible(struct redactor *r, const char *value, size_t len);
 /* Add what patterns.h finds in `text`, since a log may repeat it without its context. */
-void redactor_add_found(struct redactor *r, const char *text);
+void redactor_add_pattern_matches(struct redactor *r, const char *text);
 /* Add the fingerprints of the service log at `path`. Returns 0 or an errno. */
 int redactor_add_fingerprints(struct redactor *r, const char *path);
 
-void redactor_text(struct redactor *r, struct bytes *text);
+void redact_text(struct redactor *r, struct bytes *text);
 /* Write `tree` with its strings redacted. Binary data, the values of Environment and values under a
  * secret name are masked whole. Properties, which are all that a definition has, show only
  * what properties.h allows. The keys of maps are names, and stay. */
-void redactor_tree(struct redactor *r, const struct value *tree, bool is_definition,
-                   struct sink *out);
+void redact_tree(struct redactor *r, const struct value *tree, bool is_definition,
+                 struct sink *out);
 
 #endif

@@ -9,20 +9,21 @@
 #include "node/report/properties.h"
 #include "resources/os/environment_text.h"
 
-static void withhold_services(struct collector *c, const char *path, int error)
+static void withhold_service_logs(struct collector *c, const char *path, int error)
 {
     if (!value_is_true(c->request, "with_output"))
         return;
     c->withholds_services = true;
-    part_note(c, "withheld", path,
-              arena_printf(&c->arena,
-                           "The services' logs are left out, because the secrets of this file "
-                           "cannot be read to redact them: %s.",
-                           strerror(error)));
+    part_write_note(
+        c, "withheld", path,
+        arena_printf(&c->arena,
+                     "The services' logs are left out, because the secrets of this file "
+                     "cannot be read to redact them: %s.",
+                     strerror(error)));
 }
 
 /* Get the text of a file; "" if it cannot be read. */
-static const char *text_of(struct collector *c, const char *path)
+static const char *read_text_file(struct collector *c, const char *path)
 {
     struct secrets file = {0};
     const char *text = secrets_read(&file, "", arena_printf(&c->arena, "file:%s", path))
@@ -48,10 +49,10 @@ static void on_variable(const char *name, const char *value, void *data)
         redactor_add(&c->redactor, value, strlen(value));
     else if (!is_path_or_address(value))
         redactor_add_possible(&c->redactor, value, strlen(value));
-    redactor_add_found(&c->redactor, value);
+    redactor_add_pattern_matches(&c->redactor, value);
 }
 
-static void on_problem(unsigned line, const char *text, bool is_error, void *data)
+static void ignore_parse_problem(unsigned line, const char *text, bool is_error, void *data)
 {
     (void)line;
     (void)text;
@@ -60,7 +61,7 @@ static void on_problem(unsigned line, const char *text, bool is_error, void *dat
 }
 
 /* Plain words, such as `resource` or `--no-daemon`, would be masked in Holdfast's own messages. */
-static void take_argument(struct collector *c, const char *at, size_t len)
+static void gather_from_argument(struct collector *c, const char *at, size_t len)
 {
     const char *word = arena_strndup(&c->arena, at, len);
 
@@ -71,7 +72,7 @@ static void take_argument(struct collector *c, const char *at, size_t len)
 
 /* A program may quote any part of its arguments: all, a quoted string, a word, the value of
  * -pVALUE, or a field of user:VALUE@host. */
-static void take_arguments(struct collector *c, const char *text)
+static void gather_from_arguments(struct collector *c, const char *text)
 {
     static const char *const separators[] = {"", "\"'", " \t\n\"'", " \t\n\"'=,;",
                                              " \t\n\"'=,;:/@%()"};
@@ -82,33 +83,34 @@ static void take_arguments(struct collector *c, const char *text)
             bool is_in_path = at > text && at[-1] == '/' && at[len] != '@';
 
             if (!is_in_path)
-                take_argument(c, at, len);
+                gather_from_argument(c, at, len);
             if (len > 2 && at[0] == '-' && at[1] != '-')
-                take_argument(c, at + 2, len - 2);
+                gather_from_argument(c, at + 2, len - 2);
             at += len;
         }
     }
 }
 
-static void take_property(struct collector *c, const char *name, const char *value)
+static void gather_from_property(struct collector *c, const char *name, const char *value)
 {
     const char *equals = strchr(value, '=');
 
     if (name_equal(name, "Environment") && equals != NULL) {
         on_variable(arena_strndup(&c->arena, value, (size_t)(equals - value)), equals + 1, c);
     } else if (name_equal(name, "EnvironmentFiles")) {
-        const char *text = text_of(c, value + (value[0] == '-'));
+        const char *text = read_text_file(c, value + (value[0] == '-'));
 
-        environment_text_parse(text, strlen(text),
-                               &(struct environment_listener){on_variable, on_problem, c});
+        environment_text_parse(
+            text, strlen(text),
+            &(struct environment_listener){on_variable, ignore_parse_problem, c});
     } else {
-        redactor_add_found(&c->redactor, value);
+        redactor_add_pattern_matches(&c->redactor, value);
         if (!c->redactor.shows_arguments && !name_equal(name, "Description"))
-            take_arguments(c, value + property_shown_len(name, value));
+            gather_from_arguments(c, value + property_shown_len(name, value));
     }
 }
 
-static void take_properties(struct collector *c, const struct value *map)
+static void gather_from_properties(struct collector *c, const struct value *map)
 {
     for (uint32_t i = 0; map != NULL && i < map->len; i++) {
         const struct value *v = &map->pairs[i].value;
@@ -116,40 +118,40 @@ static void take_properties(struct collector *c, const struct value *map)
 
         for (uint32_t k = 0; k < (v->type == VALUE_ARRAY ? v->len : 1); k++)
             if (items[k].type == VALUE_STR)
-                take_property(c, map->pairs[i].key.str, items[k].str);
+                gather_from_property(c, map->pairs[i].key.str, items[k].str);
     }
 }
 
-static void take_names(struct collector *c, const struct value *v)
+static void gather_object_names(struct collector *c, const struct value *v)
 {
     const char *name;
 
     if (value_get_str(v, "name", SIZE_MAX, &name))
         bytes_append(&c->names, name, strlen(name) + 1);
     VALUE_EACH (item, v)
-        take_names(c, item);
+        gather_object_names(c, item);
     if (value_get_array(v, "nodes") != NULL)
-        take_names(c, value_get_array(v, "nodes"));
+        gather_object_names(c, value_get_array(v, "nodes"));
 }
 
 /* Find passwords that were not declared as secrets, in properties and attributes. */
-static void take_answer(struct collector *c, const struct value *v)
+static void gather_from_answer(struct collector *c, const struct value *v)
 {
     const char *name, *value;
 
-    take_properties(c, value_get_map(v, "properties"));
-    take_properties(c, value_get_map(v, "pending_properties"));
+    gather_from_properties(c, value_get_map(v, "properties"));
+    gather_from_properties(c, value_get_map(v, "pending_properties"));
     if (value_get_str(v, "name", SIZE_MAX, &name) && value_get_str(v, "value", SIZE_MAX, &value) &&
         patterns_name_is_secret(name, strlen(name)))
         redactor_add(&c->redactor, value, strlen(value));
     VALUE_EACH (item, v)
-        take_answer(c, item);
+        gather_from_answer(c, item);
     for (uint32_t i = 0; v->type == VALUE_MAP && i < v->len; i++)
-        take_answer(c, &v->pairs[i].value);
+        gather_from_answer(c, &v->pairs[i].value);
 }
 
 /* The registry does not interpret its data. Strings are mostly UTF-16. */
-static void take_registry_data(struct collector *c, const uint8_t *data, size_t size)
+static void gather_from_registry_data(struct collector *c, const uint8_t *data, size_t size)
 {
     /* A large blob would give so many short pieces that the search took minutes. */
     if (size <= SECRET_ESCAPED_BYTES_MAX || utf8_is_valid((const char *)data, size))
@@ -162,7 +164,7 @@ static void take_registry_data(struct collector *c, const uint8_t *data, size_t 
     }
 }
 
-static void take_request(struct collector *c)
+static void gather_from_request(struct collector *c)
 {
     /* A file that cannot be read is no risk: a service that once got it has left fingerprints. */
     VALUE_EACH (secret, value_get(c->request, "secrets"))
@@ -170,30 +172,31 @@ static void take_request(struct collector *c)
             secrets_read(&c->redactor.added, "", secret->str);
     VALUE_EACH (data, value_get(c->request, "registry"))
         if (data->type == VALUE_BIN)
-            take_registry_data(c, data->bin, data->len);
+            gather_from_registry_data(c, data->bin, data->len);
     if (c->withholds_services ||
         (value_is_true(c->request, "knows_secrets") && !c->lacks_properties))
         return;
     c->withholds_services = true;
-    part_note(c, "withheld", "services",
-              "The services' logs are left out, because this node does not know the secrets to "
-              "mask: its daemon is down, is of an older release, or has had no quorum since its "
-              "start. Repeat the report "
-              "once the node is Up.");
+    part_write_note(
+        c, "withheld", "services",
+        "The services' logs are left out, because this node does not know the secrets to "
+        "mask: its daemon is down, is of an older release, or has had no quorum since its "
+        "start. Repeat the report "
+        "once the node is Up.");
 }
 
-static void take_data_directory(struct collector *c)
+static void gather_from_data_directory(struct collector *c)
 {
-    glob_t keys = collector_find(c, c->data, "/keys/*.pem");
-    glob_t logs = collector_find(c, c->data, "/resources/*.log");
+    glob_t keys = collector_glob(c, c->data, "/keys/*.pem");
+    glob_t logs = collector_glob(c, c->data, "/resources/*.log");
 
     for (size_t i = 0; i < keys.gl_pathc; i++)
-        redactor_add_found(&c->redactor, text_of(c, keys.gl_pathv[i]));
+        redactor_add_pattern_matches(&c->redactor, read_text_file(c, keys.gl_pathv[i]));
     for (size_t i = 0; i < logs.gl_pathc; i++) {
         int error = redactor_add_fingerprints(&c->redactor, logs.gl_pathv[i]);
 
         if (error != 0)
-            withhold_services(c, logs.gl_pathv[i], error);
+            withhold_service_logs(c, logs.gl_pathv[i], error);
     }
     globfree(&keys);
     globfree(&logs);
@@ -201,18 +204,18 @@ static void take_data_directory(struct collector *c)
 
 void collect_secrets(struct collector *c)
 {
-    glob_t programs = collector_find(c, c->alert_folder, "/*");
+    glob_t programs = collector_glob(c, c->alert_dir, "/*");
 
     for (size_t i = 0; i < programs.gl_pathc; i++)
-        redactor_add_found(&c->redactor, text_of(c, programs.gl_pathv[i]));
+        redactor_add_pattern_matches(&c->redactor, read_text_file(c, programs.gl_pathv[i]));
     globfree(&programs);
-    take_request(c);
+    gather_from_request(c);
     bytes_append(&c->names, "", 1);
     for (const struct collected *a = c->answers; a != NULL; a = a->next)
-        take_names(c, a->tree);
+        gather_object_names(c, a->tree);
     for (const struct collected *a = c->answers; a != NULL; a = a->next)
-        take_answer(c, a->tree);
+        gather_from_answer(c, a->tree);
     bytes_release(&c->names);
     if (c->data != NULL)
-        take_data_directory(c);
+        gather_from_data_directory(c);
 }

@@ -13,18 +13,19 @@ struct session {
     struct client *client; /* NULL: the connection has failed. */
 };
 
-static void give_up(struct session *s)
+static void report_daemon_down(struct session *s)
 {
-    part_note(s->c, "daemon-down", "state",
-              "The daemon does not answer, so state and events are missing.");
+    part_write_note(s->c, "daemon-down", "state",
+                    "The daemon does not answer, so state and events are missing.");
     s->c->lacks_properties = true;
     client_close(s->client);
     s->client = NULL;
 }
 
 /* Call `method` with `count` further parameters. Returns NULL after noting a failure. */
-static const struct value *ask(struct session *s, const char *method, const char *const keys[],
-                               const struct value values[], uint32_t count)
+static const struct value *call_daemon(struct session *s, const char *method,
+                                       const char *const keys[], const struct value values[],
+                                       uint32_t count)
 {
     const struct value *answer = NULL;
     struct message params;
@@ -38,19 +39,19 @@ static const struct value *ask(struct session *s, const char *method, const char
         sink_str(out, keys[i]);
         sink_value(out, &values[i]);
     }
-    uint32_t code =
-        client_call(s->client, method, message_bytes(&params), ANSWER_MS, &s->c->arena, &answer, &message);
+    uint32_t code = client_call(s->client, method, message_bytes(&params), ANSWER_MS, &s->c->arena,
+                                &answer, &message);
     message_release(&params);
     if (code == ERROR_TIMEOUT || code == RPC_S_CALL_FAILED)
-        give_up(s);
+        report_daemon_down(s);
     else if (code != 0 && code != ERROR_CLUSTER_INCOMPATIBLE_VERSIONS)
-        part_note(s->c, "no-state", method,
-                  arena_printf(&s->c->arena, "The call has failed: %s.", error_text(code)));
+        part_write_note(s->c, "no-state", method,
+                        arena_printf(&s->c->arena, "The call has failed: %s.", error_text(code)));
     return code == 0 ? answer : NULL;
 }
 
-/* Keep the values in `items` as one array, and release `items`. */
-static void keep_items(struct collector *c, const char *method, struct bytes *items)
+/* Store the values in `items` as one array, and release `items`. */
+static void store_items(struct collector *c, const char *method, struct bytes *items)
 {
     struct value *list = arena_alloc(&c->arena, sizeof *list + items->len);
 
@@ -58,7 +59,7 @@ static void keep_items(struct collector *c, const char *method, struct bytes *it
         .type = VALUE_ARRAY, .len = (uint32_t)(items->len / sizeof *list), .items = list + 1};
     if (items->len > 0)
         memcpy(list + 1, items->data, items->len);
-    collector_keep(c, &c->answers, method, list);
+    collector_add(c, &c->answers, method, list);
     bytes_release(items);
 }
 
@@ -72,7 +73,7 @@ static void read_list(struct session *s, const char *method)
     struct bytes items = BYTES_INIT;
 
     do {
-        const struct value *page = ask(s, method, keys, values, count);
+        const struct value *page = call_daemon(s, method, keys, values, count);
         const struct value *list = value_get_array(page, "items"), *next = value_get(page, "next");
 
         if (list == NULL || next == NULL) {
@@ -83,10 +84,10 @@ static void read_list(struct session *s, const char *method)
         bytes_append(&items, list->items, list->len * sizeof *list);
         values[1] = *next;
     } while (values[1].type == VALUE_STR);
-    keep_items(s->c, method, &items);
+    store_items(s->c, method, &items);
 }
 
-static void reverse(struct bytes *items)
+static void reverse_items(struct bytes *items)
 {
     struct value *v = (void *)items->data;
 
@@ -98,7 +99,7 @@ static void reverse(struct bytes *items)
     }
 }
 
-/* Go back page by page to the beginning of the span. */
+/* Read the events page by page, back to the beginning of the time span. */
 static void read_events(struct session *s)
 {
     static const char *const keys[] = {"limit", "candidates", "before"};
@@ -109,7 +110,7 @@ static void read_events(struct session *s)
     const struct value *page;
 
     do {
-        page = ask(s, "events.list", keys, values, *oldest == 0 ? 2 : 3);
+        page = call_daemon(s, "events.list", keys, values, *oldest == 0 ? 2 : 3);
         if (page == NULL || page->type != VALUE_ARRAY)
             break;
         for (uint32_t i = page->len; i-- > 0;) {
@@ -120,11 +121,11 @@ static void read_events(struct session *s)
         }
     } while (page->len == PAGE_ITEMS && *oldest > 1 && stamp_ms >= s->c->since_ms);
     if (*oldest > 1 && stamp_ms >= s->c->since_ms)
-        part_note(s->c, "not-retained", "events.list",
-                  "The node no longer has the events from the beginning of the span.");
-    reverse(&items);
+        part_write_note(s->c, "not-retained", "events.list",
+                        "The node no longer has the events from the beginning of the span.");
+    reverse_items(&items);
     if (page != NULL || items.len > 0)
-        keep_items(s->c, "events.list", &items);
+        store_items(s->c, "events.list", &items);
 }
 
 void collect_state(struct collector *c)
@@ -137,14 +138,14 @@ void collect_state(struct collector *c)
 
     strncpy(address.host, c->socket, sizeof address.host - 1);
     if (client_open(&address, ANSWER_MS, &s.client, NULL) != 0) {
-        give_up(&s);
+        report_daemon_down(&s);
         return;
     }
     for (size_t i = 0; i < COUNT(methods); i++) {
-        const struct value *answer = ask(&s, methods[i], NULL, NULL, 0);
+        const struct value *answer = call_daemon(&s, methods[i], NULL, NULL, 0);
 
         if (answer != NULL)
-            collector_keep(c, &c->answers, methods[i], answer);
+            collector_add(c, &c->answers, methods[i], answer);
     }
     read_list(&s, "group.list");
     read_list(&s, "resource.list");

@@ -15,20 +15,20 @@
 
 enum { DIAL_MS = 900, POLL_MS = 10, ANSWER_MS = 1000 };
 
-/* A call of a client. */
-struct asker {
+/* A client's call that waits for a poll. */
+struct waiting_call {
     struct api *api;
     const struct ask_all_plan *plan;
     const struct method *method;
     struct rpc_request *request;
-    struct node_poll *canvass;
-    struct asker *prev, *next;
+    struct node_poll *node_poll;
+    struct waiting_call *prev, *next;
 };
 
 struct node_poll {
     struct api *api;
     const struct ask_all_plan *plan;
-    struct asker *askers; /* Askers without an answer yet. The last one frees the poll. */
+    struct waiting_call *calls; /* Not answered yet. The last one frees the poll. */
     struct node_poll *next;
     struct inquiry inquiry;
     unsigned count;
@@ -37,9 +37,9 @@ struct node_poll {
     struct arena arena;
 };
 
-static void begin(struct node_poll *c);
+static void start_poll(struct node_poll *c);
 
-static struct node_poll *find(struct node_poll *c, const struct ask_all_plan *plan)
+static struct node_poll *find_poll(struct node_poll *c, const struct ask_all_plan *plan)
 {
     while (c != NULL && c->plan != plan)
         c = c->next;
@@ -48,17 +48,17 @@ static struct node_poll *find(struct node_poll *c, const struct ask_all_plan *pl
 
 static void answer_caller(void *data)
 {
-    struct asker *k = data;
-    struct node_poll *c = k->canvass;
+    struct waiting_call *k = data;
+    struct node_poll *c = k->node_poll;
     struct message result;
 
-    if (!rights_refuse_now(c->api, k->request, k->method)) {
+    if (!refuse_if_not_permitted(c->api, k->request, k->method)) {
         c->plan->write_answer(c->api, c->answers, c->count, message_begin(&result));
         message_reply(k->request, &result);
     }
-    DL_DELETE(c->askers, k);
+    DL_DELETE(c->calls, k);
     free(k);
-    if (c->askers != NULL)
+    if (c->calls != NULL)
         return;
     arena_release(&c->arena);
     free(c);
@@ -67,15 +67,15 @@ static void answer_caller(void *data)
 static void on_inquiry_done(void *data)
 {
     struct node_poll *c = data;
-    struct node_poll *following = find(c->next, c->plan);
+    struct node_poll *following = find_poll(c->next, c->plan);
 
-    LL_DELETE(c->api->canvasses, c);
-    for (struct asker *k = c->askers, *next; k != NULL; k = next) {
+    LL_DELETE(c->api->node_polls, c);
+    for (struct waiting_call *k = c->calls, *next; k != NULL; k = next) {
         next = k->next;
         limits_defer(k->request, answer_caller, k);
     }
     if (following != NULL)
-        begin(following);
+        start_poll(following);
 }
 
 static void on_answer(const struct inquiry_answer *answer, void *data)
@@ -99,7 +99,7 @@ static bool ask_connected_nodes(void *data)
     return dialling && inquiry_elapsed_ms(&c->inquiry) < DIAL_MS;
 }
 
-static void begin(struct node_poll *c)
+static void start_poll(struct node_poll *c)
 {
     static const struct inquiry_plan inquiry = {.poll_ms = POLL_MS,
                                                 .poll = ask_connected_nodes,
@@ -123,30 +123,30 @@ static void begin(struct node_poll *c)
 }
 
 /* Let `k` take part in the next poll that begins. */
-static void join(struct asker *k)
+static void join_next_poll(struct waiting_call *k)
 {
-    struct node_poll *running = find(k->api->canvasses, k->plan);
-    struct node_poll *c = running != NULL ? find(running->next, k->plan) : NULL;
+    struct node_poll *running = find_poll(k->api->node_polls, k->plan);
+    struct node_poll *c = running != NULL ? find_poll(running->next, k->plan) : NULL;
 
     if (c == NULL) {
         c = xcalloc(1, sizeof *c);
         c->api = k->api;
         c->plan = k->plan;
-        LL_APPEND(k->api->canvasses, c);
+        LL_APPEND(k->api->node_polls, c);
     }
-    k->canvass = c;
-    DL_APPEND(c->askers, k);
+    k->node_poll = c;
+    DL_APPEND(c->calls, k);
     if (running == NULL)
-        begin(c);
+        start_poll(c);
 }
 
 static void on_caught_up(uint32_t code, void *data)
 {
-    struct asker *k = data;
+    struct waiting_call *k = data;
     char message[READ_FAILURE_BYTES];
 
     if (code == 0 && !k->api->closing) {
-        join(k);
+        join_next_poll(k);
         return;
     }
     code = api_read_failure(k->api, code != 0 ? code : ERROR_CLUSTER_NODE_SHUTTING_DOWN, message,
@@ -155,13 +155,13 @@ static void on_caught_up(uint32_t code, void *data)
     free(k);
 }
 
-void canvass(const struct request *r, const struct ask_all_plan *plan)
+void ask_all_nodes(const struct request *r, const struct ask_all_plan *plan)
 {
-    struct asker *k = xmalloc(sizeof *k);
+    struct waiting_call *k = xmalloc(sizeof *k);
 
-    *k = (struct asker){.api = r->api, .plan = plan, .method = r->method, .request = r->rpc};
+    *k = (struct waiting_call){.api = r->api, .plan = plan, .method = r->method, .request = r->rpc};
     if (value_is_true(r->params, "stale"))
-        join(k);
+        join_next_poll(k);
     else
         relay_read(r->api->config.relay, api_timeout(r->params), on_caught_up, k);
 }

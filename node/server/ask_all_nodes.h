@@ -1,8 +1,8 @@
-/* Serves a read whose answer needs a word from every node.
+/* Serves a read that combines the answers of all nodes.
  *
- * Invariant: at most one poll of a plan is under way, and the calls that come meanwhile share
- * the next one. A node answers its peers before all else, so callers must not decide how many
- * questions it gets. Loop thread. */
+ * Invariant: at most one poll of a plan is under way, and the calls that come meanwhile share the
+ * next one. Nodes answer their peers with priority, so clients must not control how many questions
+ * a node gets. Loop thread. */
 #ifndef HOLDFAST_NODE_SERVER_ASK_ALL_NODES_H
 #define HOLDFAST_NODE_SERVER_ASK_ALL_NODES_H
 
@@ -18,15 +18,15 @@ struct ask_all_answer {
 
 struct ask_all_plan {
     const char *method; /* Called on each other node, without parameters. */
-    void (*write_own)(const struct api *a, struct sink *s); /* This node's answer to it. */
-    /* Write the answer to the client. The results may be anything. */
+    void (*write_own)(const struct api *a, struct sink *s); /* Answer `method` on this node. */
+    /* Write the answer to the client. The nodes' results are not validated. */
     void (*write_answer)(const struct api *a, const struct ask_all_answer *answers, unsigned count,
                          struct sink *s);
 };
 
 /* Wait for a barrier as any read does, and for the poll under way. Then ask the nodes for at
  * most two seconds, and answer `r`. `plan` is borrowed permanently. */
-void canvass(const struct request *r, const struct ask_all_plan *plan);
+void ask_all_nodes(const struct request *r, const struct ask_all_plan *plan);
 /* Write the pair `unanswered`, with the names of the nodes that have no result. */
 void ask_all_write_unanswered(const struct ask_all_answer *answers, unsigned count, struct sink *s);
 

@@ -12,9 +12,9 @@
 #include "net/loop_timer.h"
 
 enum {
-    TOPICS_MAX = 256, /* Of one kind. */
+    TOPICS_MAX = 256, /* Topics for each kind of entry. */
     TOPIC_BYTES = 240,
-    TOPIC_KEPT_MS = 60000, /* After its last entry, at least. */
+    TOPIC_KEPT_MS = 60000, /* Minimum time after a topic's last entry. */
     WHO_BYTES = 100,
     FROM_BYTES = 64,
     WHAT_BYTES = 64,
@@ -26,13 +26,13 @@ enum {
 struct topic {
     char text[TOPIC_BYTES]; /* "ops from 10.0.0.7: group.move". */
     uint64_t count;         /* Entries that have not been logged yet. */
-    uint64_t last_ms;       /* Of the last entry. */
+    uint64_t last_ms;       /* Time of the last entry. */
     uint64_t due_ms;        /* The count is not written before this time. */
     unsigned interval_ms;
 };
 
 /* The entries of one kind. */
-struct section {
+struct kind_log {
     uint64_t digests[TOPICS_MAX]; /* Of the topics' texts; 0: never used. */
     struct topic topics[TOPICS_MAX];
     struct topic others; /* Entries for which there was no line or no topic left. */
@@ -41,9 +41,9 @@ struct section {
 };
 
 struct audit_log {
-    struct loop_timer timer; /* Runs while a count waits. */
+    struct loop_timer timer; /* Runs while a count is not logged yet. */
     bool closed;
-    struct section sections[AUDIT_LOG_KIND_END];
+    struct kind_log sections[AUDIT_LOG_KIND_END];
 };
 
 static const struct {
@@ -55,7 +55,7 @@ static const struct {
     [AUDIT_LOG_TOKEN] = {"token shown", LOG_INFO_},
 };
 
-static void clean(char *out, size_t size, const char *text)
+static void sanitize_text(char *out, size_t size, const char *text)
 {
     size_t len = strnlen(text, size - 1);
 
@@ -65,7 +65,7 @@ static void clean(char *out, size_t size, const char *text)
 }
 
 /* Return whether one more line may be written now, and count it if so. */
-static bool take_line(struct section *s, uint64_t now_ms)
+static bool try_spend_line(struct kind_log *s, uint64_t now_ms)
 {
     uint64_t earned = (now_ms - s->refilled_ms) / LINE_EVERY_MS;
 
@@ -94,12 +94,12 @@ static void write_count(enum audit_log_kind kind, struct topic *t, uint64_t now_
 /* Write the counts that are due, or all of them. Returns whether a count still waits. */
 static bool write_counts(struct audit_log *j, enum audit_log_kind kind, bool all)
 {
-    struct section *s = &j->sections[kind];
+    struct kind_log *s = &j->sections[kind];
     uint64_t now_ms = uv_now(j->timer.handle.loop);
     bool waits = false;
 
     for (struct topic *t = s->topics; t < s->topics + TOPICS_MAX; t++) {
-        if (t->count > 0 && (all || (now_ms >= t->due_ms && take_line(s, now_ms))))
+        if (t->count > 0 && (all || (now_ms >= t->due_ms && try_spend_line(s, now_ms))))
             write_count(kind, t, now_ms);
         waits = waits || t->count > 0;
     }
@@ -122,19 +122,19 @@ static void on_timer(void *data)
 /* ---------------------------------------------------------------------- topics */
 
 /* Return whether the topic has been quiet for so long that its next entry gets a line again. */
-static bool is_over(const struct topic *t, uint64_t now_ms)
+static bool topic_has_expired(const struct topic *t, uint64_t now_ms)
 {
     return t->count == 0 && now_ms >= t->last_ms + TOPIC_KEPT_MS;
 }
 
-static void begin(struct topic *t, uint64_t now_ms)
+static void topic_start(struct topic *t, uint64_t now_ms)
 {
     t->last_ms = now_ms;
     t->interval_ms = AUDIT_LOG_COUNT_FIRST_MS;
     t->due_ms = now_ms + AUDIT_LOG_COUNT_FIRST_MS;
 }
 
-static struct topic *find(struct section *s, uint64_t digest, const char *text)
+static struct topic *find_topic(struct kind_log *s, uint64_t digest, const char *text)
 {
     for (unsigned i = 0; i < TOPICS_MAX; i++)
         if (s->digests[i] == digest && strcmp(s->topics[i].text, text) == 0)
@@ -143,7 +143,7 @@ static struct topic *find(struct section *s, uint64_t digest, const char *text)
 }
 
 /* Get an unused topic, or else the one that has been quiet longest. NULL: each has a count. */
-static struct topic *find_spare(struct section *s)
+static struct topic *find_spare_topic(struct kind_log *s)
 {
     struct topic *spare = NULL;
 
@@ -159,28 +159,28 @@ static struct topic *find_spare(struct section *s)
 }
 
 /* Get the topic that counts an entry with this `text`; NULL: the entry gets a line. */
-static struct topic *file_under(struct section *s, const char *text, uint64_t now_ms)
+static struct topic *topic_for_entry(struct kind_log *s, const char *text, uint64_t now_ms)
 {
     uint64_t digest = digest_bytes(text, strlen(text)) | 1;
-    struct topic *t = find(s, digest, text);
+    struct topic *t = find_topic(s, digest, text);
 
-    if (t != NULL && !is_over(t, now_ms))
+    if (t != NULL && !topic_has_expired(t, now_ms))
         return t;
-    if (take_line(s, now_ms)) {
-        t = t != NULL ? t : find_spare(s);
+    if (try_spend_line(s, now_ms)) {
+        t = t != NULL ? t : find_spare_topic(s);
         if (t != NULL) {
             s->digests[t - s->topics] = digest;
             snprintf(t->text, sizeof t->text, "%s", text);
-            begin(t, now_ms);
+            topic_start(t, now_ms);
         }
         return NULL;
     }
-    if (s->others.interval_ms == 0 || is_over(&s->others, now_ms))
-        begin(&s->others, now_ms);
+    if (s->others.interval_ms == 0 || topic_has_expired(&s->others, now_ms))
+        topic_start(&s->others, now_ms);
     return &s->others;
 }
 
-void audit_log_note(struct audit_log *j, const struct audit_log_entry *e)
+void audit_log_add(struct audit_log *j, const struct audit_log_entry *e)
 {
     char who[WHO_BYTES], from[FROM_BYTES], what[WHAT_BYTES], outcome[OUTCOME_BYTES];
     char text[TOPIC_BYTES];
@@ -188,16 +188,16 @@ void audit_log_note(struct audit_log *j, const struct audit_log_entry *e)
 
     if (j->closed)
         return;
-    clean(who, sizeof who, e->who);
-    clean(from, sizeof from, e->from != NULL ? e->from : "the Unix socket");
-    clean(what, sizeof what, e->what);
+    sanitize_text(who, sizeof who, e->who);
+    sanitize_text(from, sizeof from, e->from != NULL ? e->from : "the Unix socket");
+    sanitize_text(what, sizeof what, e->what);
     const char *port = strrchr(from, ':'); /* The port differs with each connection. */
     int host_len = (int)(port != NULL ? (size_t)(port - from) : strlen(from));
     snprintf(text, sizeof text, "%s from %.*s: %s", who, host_len, from, what);
 
-    struct topic *t = file_under(&j->sections[e->kind], text, now_ms);
+    struct topic *t = topic_for_entry(&j->sections[e->kind], text, now_ms);
     if (t == NULL) {
-        clean(outcome, sizeof outcome, e->outcome);
+        sanitize_text(outcome, sizeof outcome, e->outcome);
         log_write(KINDS[e->kind].level, "access", "%s: %s from %s: %s: %s", KINDS[e->kind].word,
                   who, from, what, outcome);
         return;
@@ -215,7 +215,7 @@ struct audit_log *audit_log_open(uv_loop_t *loop)
     struct audit_log *j = xcalloc(1, sizeof *j);
 
     loop_timer_init(&j->timer, loop, j);
-    for (struct section *s = j->sections; s < j->sections + AUDIT_LOG_KIND_END; s++) {
+    for (struct kind_log *s = j->sections; s < j->sections + AUDIT_LOG_KIND_END; s++) {
         s->lines_left = AUDIT_LOG_LINES_AT_ONCE;
         s->refilled_ms = uv_now(loop);
         snprintf(s->others.text, sizeof s->others.text, "too many different entries to list");

@@ -1,15 +1,15 @@
-/* The journal: logins, refusals and uses of tokens, as lines of this node's own log.
+/* The audit log: logins, refusals and uses of tokens, as lines of this node's own log.
  *
  *   WARN n1 access: refused: ops from 10.0.0.7:51234: group.move: ops may read, not change. ...
  *   WARN n1 access: refused 41 more times: ops from 10.0.0.7: group.move
  *
- * Unauthenticated clients decide how much there is to write. So the journal is never replicated,
+ * Unauthenticated clients decide how much there is to write. So the audit log is never replicated,
  * takes a fixed amount of memory, and limits its lines. Entries with equal kind, `who`, host and
  * `what` are counted, and the count is written at growing intervals. Each kind has its own limits,
  * so a flood of refusals hides no login.
  *
  * Invariant: each entry is written as a line, or is part of exactly one count that is written by
- * the time of audit_log_close(). Loop thread. Handlers of calls use api_journal() (private.h). */
+ * the time of audit_log_close(). Loop thread. Handlers of calls use audit_request() (server.h). */
 #ifndef HOLDFAST_NODE_SERVER_AUDIT_LOG_H
 #define HOLDFAST_NODE_SERVER_AUDIT_LOG_H
 
@@ -31,7 +31,7 @@ struct audit_log_entry {
     const char *who;     /* "ops", "uid:1000". */
     const char *from;    /* "10.0.0.7:51234"; NULL: the Unix socket. */
     const char *what;    /* Usually the method. */
-    const char *outcome; /* A sentence. */
+    const char *outcome; /* The result, as a sentence. */
 };
 
 struct audit_log;
@@ -40,6 +40,6 @@ struct audit_log *audit_log_open(uv_loop_t *loop);
 void audit_log_close(struct audit_log *j); /* Writes all counts. Later entries are dropped. */
 void audit_log_free(struct audit_log *j);  /* Once the loop has run. */
 
-void audit_log_note(struct audit_log *j, const struct audit_log_entry *e);
+void audit_log_add(struct audit_log *j, const struct audit_log_entry *e);
 
 #endif

@@ -1,4 +1,5 @@
-/* Identifies the caller on a connection, writes its tries to the journal, and dismisses it. */
+/* Identifies the caller on a connection, writes its logins and refusals to the audit log, and
+ * disconnects it when it loses access. */
 #include <unistd.h>
 
 #include "api/calls.h"
@@ -12,7 +13,7 @@
 #include "node/server/rights.h"
 #include "node/server/server.h"
 
-enum { DISMISS_MS = 1000, DISMISS_LOOK_MS = 10 };
+enum { DISMISS_MS = 1000, DISMISS_POLL_MS = 10 };
 
 void connection_identify(struct connection *c)
 {
@@ -37,31 +38,31 @@ void connection_identify(struct connection *c)
     }
 }
 
-/* --------------------------------------------------------------------- journal */
+/* --------------------------------------------------------------------- audit log */
 
-void caller_journal(struct api *a, const struct author *who, enum audit_log_kind kind,
-                    const char *what, const char *outcome)
+void audit_caller(struct api *a, const struct author *who, enum audit_log_kind kind,
+                  const char *what, const char *outcome)
 {
     struct author_text name = author_name(replica_cluster(a->config.replica), who);
 
-    audit_log_note(a->journal,
-                   &(struct audit_log_entry){kind, name.text, who->address, what, outcome});
+    audit_log_add(a->audit_log,
+                  &(struct audit_log_entry){kind, name.text, who->address, what, outcome});
 }
 
-void api_journal(const struct request *r, enum audit_log_kind kind, const char *outcome)
+void audit_request(const struct request *r, enum audit_log_kind kind, const char *outcome)
 {
-    caller_journal(r->api, &r->caller->author, kind, r->method->name, outcome);
+    audit_caller(r->api, &r->caller->author, kind, r->method->name, outcome);
 }
 
 void api_refuse(const struct request *r, uint32_t code, const char *why)
 {
     if (code == ERROR_ACCESS_DENIED)
-        api_journal(r, AUDIT_LOG_REFUSAL, why);
+        audit_request(r, AUDIT_LOG_REFUSAL, why);
     if (r->rpc != NULL)
         rpc_reply_error(r->rpc, code, why);
 }
 
-static void journal_login(struct api *a, const struct author *who)
+static void audit_login(struct api *a, const struct author *who)
 {
     static const char *const levels[] = {[ACCESS_NONE] = "no access",
                                          [ACCESS_READ] = "read access",
@@ -70,32 +71,32 @@ static void journal_login(struct api *a, const struct author *who)
     const char *level = levels[cluster_access(replica_cluster(a->config.replica), who)];
 
     if (author_is_visitor(who))
-        caller_journal(a, who, AUDIT_LOG_LOGIN, level, "through holdfast-web");
+        audit_caller(a, who, AUDIT_LOG_LOGIN, level, "through holdfast-web");
     else if (!key_id_is_none(&who->key))
-        caller_journal(a, who, AUDIT_LOG_LOGIN, level, key_id_brief(&who->key).text);
-    else if (rights_are_secured(a))
-        caller_journal(a, who, AUDIT_LOG_LOGIN, level, "by uid and groups");
+        audit_caller(a, who, AUDIT_LOG_LOGIN, level, key_id_brief(&who->key).text);
+    else if (api_is_secured(a))
+        audit_caller(a, who, AUDIT_LOG_LOGIN, level, "by uid and groups");
 }
 
-void connection_admit(struct connection *c)
+void connection_record_access(struct connection *c)
 {
     struct api *a = c->api;
     const struct author *who = &c->caller.author;
 
     if (who->kind == AUTHOR_ROOT || who->kind == AUTHOR_WEB)
         return;
-    recent_callers_note(&a->seen, who, &c->sighting, clock_boot_ms());
+    recent_callers_record(&a->seen, who, &c->sighting, clock_boot_ms());
     if (!c->admitted)
-        journal_login(a, who);
+        audit_login(a, who);
     c->admitted = true;
 }
 
 /* ------------------------------------------------------------------- dismissal */
 
-/* Close the connection if its calls are answered, or their time is over. Returns whether it is
- * still open. A change that is under way may have been applied before the caller lost its right:
- * the caller is to learn that, and must not take the dismissal for its answer. */
-static bool close_if_quiet(struct connection *c)
+/* Close the connection if its calls are answered, or DISMISS_MS have passed. Returns whether it is
+ * still open. A change that is under way may have been applied before the caller lost its
+ * permission. The caller must get that result, and not mistake the disconnect for it. */
+static bool close_unless_calls_pending(struct connection *c)
 {
     struct message params;
 
@@ -117,7 +118,7 @@ static void on_dismiss_timer(void *data)
     bool waits = false;
 
     for (struct connection *c = a->connections; c != NULL; c = c->next)
-        waits = (c->dismissal.until_ms != 0 && close_if_quiet(c)) || waits;
+        waits = (c->dismissal.until_ms != 0 && close_unless_calls_pending(c)) || waits;
     if (!waits)
         loop_timer_stop(&a->dismiss_timer);
 }
@@ -128,9 +129,9 @@ void connection_dismiss(struct connection *c, uint32_t code, const char *why)
 
     if (c->dismissal.why != NULL)
         return;
-    follow_end(c);
+    stop_following_events(c);
     c->dismissal = (struct dismissal){code, xstrdup(why), clock_boot_ms() + DISMISS_MS};
-    caller_journal(a, &c->caller.author, AUDIT_LOG_REFUSAL, "its open connection", why);
-    if (close_if_quiet(c) && !loop_timer_is_pending(&a->dismiss_timer))
-        loop_timer_start(&a->dismiss_timer, on_dismiss_timer, DISMISS_LOOK_MS, DISMISS_LOOK_MS);
+    audit_caller(a, &c->caller.author, AUDIT_LOG_REFUSAL, "its open connection", why);
+    if (close_unless_calls_pending(c) && !loop_timer_is_pending(&a->dismiss_timer))
+        loop_timer_start(&a->dismiss_timer, on_dismiss_timer, DISMISS_POLL_MS, DISMISS_POLL_MS);
 }

@@ -24,14 +24,14 @@ struct connection {
     bool with_candidates; /* Placement events are sent with their candidates. */
     uint64_t last_event;  /* Events up to this number are not sent, or not again. */
     bool with_registry;   /* The follower gets the changes of the registry, */
-    uint64_t last_change; /* and has been notified of those up to this number. */
+    uint64_t last_change; /* and has been sent those up to this number. */
     bool admitted;        /* A call that needs access has been served. */
     uint64_t calls;       /* Requests that have arrived. */
-    struct arena visitor; /* Texts and groups of caller.author, after identity.assume. */
+    struct arena web_user; /* Texts and groups of caller.author, after identity.assume. */
     struct recent_callers_hint sighting;
     struct dismissal dismissal;
     enum rpc_rank rank;  /* The rank that limits.c has asked the gate for. */
-    bool is_crowded_out; /* The gate had no capacity for that rank. */
+    bool is_over_limit;  /* The gate had no capacity for that rank. */
     struct connection *next, **at;
     struct connection *prev_follower, *next_follower;
 };
@@ -42,13 +42,13 @@ struct connection *connection_of(const struct request *r);
 /* caller.c: fill in c->caller, once the first message has arrived. */
 void connection_identify(struct connection *c);
 /* Note that a call which needs read or full access is served. The first one is a login. */
-void connection_admit(struct connection *c);
+void connection_record_access(struct connection *c);
 /* Send no more events. Once the calls under way are answered, or after a second, send the caller
  * `why`, and close the connection. */
 void connection_dismiss(struct connection *c, uint32_t code, const char *why);
 
 /* server.c: send no more events to `c`, if it follows them. */
-void follow_end(struct connection *c);
+void stop_following_events(struct connection *c);
 
 /* dispatch.c: the handlers of all connections; `data` is the struct api. */
 void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char *method,

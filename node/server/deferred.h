@@ -10,7 +10,7 @@ struct deferred {
     struct request request;
     struct caller caller;
     struct arena arena;    /* Free for other use until deferred_free(). */
-    struct deferred *next; /* For its holder. */
+    struct deferred *next; /* For a list of the owner. */
 };
 
 struct deferred *deferred_new(const struct request *r);

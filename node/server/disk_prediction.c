@@ -33,7 +33,7 @@ struct prediction {
     void *data;
 };
 
-bool disk_prediction_is_due(const struct cluster *c, const struct command *cmd)
+bool disk_prediction_is_needed(const struct cluster *c, const struct command *cmd)
 {
     bool matters = cmd->kind == COMMAND_RESOURCE_DEPEND || cmd->kind == COMMAND_RESOURCE_UNDEPEND;
 

@@ -10,7 +10,7 @@
 #include "node/server/deferred.h"
 
 /* Return whether `cmd` may change what guards the resource that it names. */
-bool disk_prediction_is_due(const struct cluster *c, const struct command *cmd);
+bool disk_prediction_is_needed(const struct cluster *c, const struct command *cmd);
 
 /* `view` is an encoded DiskGuard, borrowed during the call; NULL: there is none. */
 typedef void (*disk_prediction_done)(uint32_t code, const struct bytes *view, void *data);

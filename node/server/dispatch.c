@@ -1,11 +1,12 @@
-/* Passes each call to its handler. No handler is reached before the caller's right (rights.h) and
- * the parameters have been checked against the call's row in the table (calls.h), in this order.
+/* Passes each call to its handler. No handler is reached before the caller's permission (rights.h)
+ * and the parameters have been checked against the call's row in the table (calls.h), in this
+ * order.
  *
  * Permissions are checked four times, so that a revocation also stops work in progress:
- * - A call arrives: rights_check().
- * - A read passes its barrier, or a list continues: rights_refuse_now().
+ * - A call arrives: permission_check_call().
+ * - A read passes its barrier, or a list continues: refuse_if_not_permitted().
  * - Each replica applies a command, which carries its author: cluster_apply().
- * - Permissions change while a connection is open: rights_review(). */
+ * - Permissions change while a connection is open: dismiss_revoked_callers(). */
 #include "api/calls.h"
 #include "api/positional.h"
 #include "base/error.h"
@@ -30,23 +31,23 @@ static uint32_t check_params(const struct request *r, char fault[PARAMS_FAULT_BY
 
 /* Return whether a newer state could change the outcome of a call that was checked with `code`. The
  * answer to identity.get is itself about the caller's access. */
-static bool needs_second_look(const struct request *r, uint32_t code)
+static bool needs_recheck(const struct request *r, uint32_t code)
 {
     const struct author *who = &r->caller->author;
     char fault[PARAMS_FAULT_BYTES];
 
     if (r->method->describes_caller)
-        return !value_is_true(r->params, "stale") && rights_may_be_newer(r->api, who) &&
-               rights_check_access(r->api, who, ACCESS_FULL, fault) != 0;
-    return code != 0 && is_for_clients(r->method) && rights_may_be_newer(r->api, who);
+        return !value_is_true(r->params, "stale") && permissions_may_be_stale(r->api, who) &&
+               permission_check_access(r->api, who, ACCESS_FULL, fault) != 0;
+    return code != 0 && is_for_clients(r->method) && permissions_may_be_stale(r->api, who);
 }
 
 static void check_and_serve(struct connection *c, const struct request *r, bool may_wait)
 {
     char fault[PARAMS_FAULT_BYTES];
-    uint32_t code = rights_check(r, fault);
+    uint32_t code = permission_check_call(r, fault);
 
-    if (may_wait && needs_second_look(r, code) && rights_recheck_take(r))
+    if (may_wait && needs_recheck(r, code) && permission_recheck_enqueue(r))
         return;
     if (code == 0)
         code = check_params(r, fault);
@@ -57,7 +58,7 @@ static void check_and_serve(struct connection *c, const struct request *r, bool 
     if (limits_refuse_call(r) || service_caller_refuse_flood(r))
         return;
     if (is_for_clients(r->method) && service_caller_resource(r) == NULL)
-        connection_admit(c);
+        connection_record_access(c);
     r->api->config.calls->serve(r);
 }
 
@@ -66,11 +67,12 @@ static void check_and_serve(struct connection *c, const struct request *r, bool 
 static void refuse_unknown(struct connection *c, struct rpc_request *rpc, const char *method)
 {
     char fault[PARAMS_FAULT_BYTES];
-    uint32_t code =
-        c->caller.is_node ? 0 : rights_check_access(c->api, &c->caller.author, ACCESS_READ, fault);
+    uint32_t code = c->caller.is_node
+                        ? 0
+                        : permission_check_access(c->api, &c->caller.author, ACCESS_READ, fault);
 
     if (code == ERROR_ACCESS_DENIED)
-        caller_journal(c->api, &c->caller.author, AUDIT_LOG_REFUSAL, method, fault);
+        audit_caller(c->api, &c->caller.author, AUDIT_LOG_REFUSAL, method, fault);
     if (rpc != NULL && code != 0)
         rpc_reply_error(rpc, code, fault);
     else if (rpc != NULL)
@@ -87,7 +89,7 @@ static bool refuse_if_not_ready(const struct api *a, struct rpc_request *rpc)
 }
 
 /* Only the first message shows whether a connection is plain. */
-static struct connection *identified(struct rpc_conn *conn)
+static struct connection *identified_connection(struct rpc_conn *conn)
 {
     struct connection *c = rpc_conn_user(conn);
 
@@ -99,11 +101,11 @@ static struct connection *identified(struct rpc_conn *conn)
 void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char *method,
                       const struct value *params, void *data)
 {
-    struct connection *c = identified(conn);
+    struct connection *c = identified_connection(conn);
     struct request r = {data, method_find(method, false), &c->caller, params, rpc};
     struct arena arena = {0};
 
-    /* The caller's own word for an unknown method would let it make any number of counts. */
+    /* Count all unknown methods under one name, or a caller could create any number of metrics. */
     metrics_on_request(r.api->config.metrics, r.method != NULL ? r.method->name : "unknown", rpc);
     if (refuse_if_not_ready(r.api, rpc))
         return;
@@ -112,10 +114,10 @@ void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char
         refuse_unknown(c, rpc, method);
         return;
     }
-    /* An array that has no map form stays as it is. check_params() refuses it, once the caller has
-     * been found to have the right to hear why. */
+    /* An array that has no map form stays as it is. check_params() refuses it, after the caller's
+     * permission has been checked. */
     r.params = positional_to_map(r.method, params, &arena);
-    if (!service_caller_examine(&r))
+    if (!service_caller_verify(&r))
         check_and_serve(c, &r, true);
     arena_release(&arena);
 }
@@ -128,9 +130,9 @@ void dispatch_again(const struct request *held, bool may_wait)
 
     if (refuse_if_not_ready(r.api, r.rpc))
         return;
-    if (c == NULL) { /* The try goes into the journal, although nobody reads the answer. */
+    if (c == NULL) { /* The caller is gone, but a refusal still goes to the audit log. */
         char fault[PARAMS_FAULT_BYTES];
-        uint32_t code = rights_check(&r, fault);
+        uint32_t code = permission_check_call(&r, fault);
 
         api_refuse(&r, code != 0 ? code : ERROR_CONNECTION_ABORTED, code != 0 ? fault : NULL);
         return;
@@ -139,11 +141,11 @@ void dispatch_again(const struct request *held, bool may_wait)
     check_and_serve(c, &r, may_wait);
 }
 
-/* Handle a notification. Drop it if it has a fault, since a notification is not answered. */
+/* Handle a notification. Drop it if it is invalid, since a notification is not answered. */
 void dispatch_notification(struct rpc_conn *conn, const char *method, const struct value *params,
                            void *data)
 {
-    struct connection *c = identified(conn);
+    struct connection *c = identified_connection(conn);
     char fault[PARAMS_FAULT_BYTES];
 
     if (c == NULL)
@@ -153,7 +155,7 @@ void dispatch_notification(struct rpc_conn *conn, const char *method, const stru
         refuse_unknown(c, NULL, method);
         return;
     }
-    uint32_t code = rights_check(&r, fault);
+    uint32_t code = permission_check_call(&r, fault);
     if (code != 0)
         api_refuse(&r, code, fault);
     else if (check_params(&r, fault) == 0)

@@ -23,13 +23,13 @@
 
 enum {
     /* Descriptors for the node's own files and programs, and four connections to each node. */
-    FILES_KEPT = 128 + 4 * NODES_MAX,
+    FILES_RESERVED = 128 + 4 * NODES_MAX,
     CONNECTIONS_MIN = 64,
     FOLLOWERS_MAX = 512,
     IDENTITY_FOLLOWERS_MAX = 128,
 };
 
-static const struct rpc_gate_limits usual_limits = {
+static const struct rpc_gate_limits default_limits = {
     .share_requests_max = 2048,
     .share_request_bytes_max = 4 << 20,
     .share_unread_bytes_max = 16 << 20,
@@ -51,9 +51,10 @@ static unsigned connections_max(void)
 
     getrlimit(RLIMIT_NOFILE, &files);
     if (files.rlim_cur >= LIMITS_OPEN_FILES)
-        return LIMITS_OPEN_FILES - FILES_KEPT;
-    return files.rlim_cur > FILES_KEPT + CONNECTIONS_MIN ? (unsigned)files.rlim_cur - FILES_KEPT
-                                                         : CONNECTIONS_MIN;
+        return LIMITS_OPEN_FILES - FILES_RESERVED;
+    return files.rlim_cur > FILES_RESERVED + CONNECTIONS_MIN
+               ? (unsigned)files.rlim_cur - FILES_RESERVED
+               : CONNECTIONS_MIN;
 }
 
 /* ------------------------------------------------------------------- ranks */
@@ -70,17 +71,17 @@ static enum rpc_rank rank_of(const struct connection *c)
         return RPC_RANK_LOCAL;
     if (c->caller.service_of != 0) /* A service stays connected while it renews a lock. */
         return RPC_RANK_CLIENT;
-    code = rights_check_access(c->api, who, ACCESS_READ, fault);
-    /* The node's doubt must not cost a client its connection. A web user does not keep the rank of
-     * root, whose connection it may have been. */
+    code = permission_check_access(c->api, who, ACCESS_READ, fault);
+    /* A client keeps its rank while this node cannot check permissions. A web user does not keep
+     * the rank of root, whose connection it may have been. */
     if (code == ERROR_NOT_READY)
         return c->rank == RPC_RANK_LOCAL ? RPC_RANK_CLIENT : c->rank;
     return code == 0 ? RPC_RANK_CLIENT : RPC_RANK_STRANGER;
 }
 
-/* Get the name of a client's share. Anybody can make keys without limit, so a key that is not
- * listed counts by its host, as a caller without a key does. */
-static struct author_text share_of(const struct connection *c)
+/* Get the name under which a client's usage is counted. Anybody can make keys without limit, so a
+ * key that is not listed counts by its host, as a caller without a key does. */
+static struct author_text quota_name_of(const struct connection *c)
 {
     const struct author *who = &c->caller.author;
     struct author_text name = author_name(replica_cluster(c->api->config.replica), who);
@@ -93,13 +94,13 @@ static struct author_text share_of(const struct connection *c)
     return name;
 }
 
-void limits_rank(struct connection *c)
+void limits_update_rank(struct connection *c)
 {
     c->rank = rank_of(c);
-    c->is_crowded_out = !rpc_gate_rank(c->rpc, c->rank, share_of(c).text);
+    c->is_over_limit = !rpc_gate_rank(c->rpc, c->rank, quota_name_of(c).text);
 }
 
-static void on_judge(struct rpc_conn *conn, void *data)
+static void on_rank_check(struct rpc_conn *conn, void *data)
 {
     struct connection *c = rpc_conn_user(conn);
 
@@ -108,13 +109,14 @@ static void on_judge(struct rpc_conn *conn, void *data)
         return;
     if (c->caller.author.kind == AUTHOR_CLUSTER)
         connection_identify(c);
-    if (c->is_crowded_out || rank_of(c) != c->rank)
-        limits_rank(c);
+    if (c->is_over_limit || rank_of(c) != c->rank)
+        limits_update_rank(c);
 }
 
 /* ---------------------------------------------------------------- refusals */
 
-static void on_dropped(struct rpc_conn *conn, const char *topic, const char *reason, void *data)
+static void on_connection_dropped(struct rpc_conn *conn, const char *topic, const char *reason,
+                                  void *data)
 {
     const struct api *a = data;
     const struct connection *c = rpc_conn_user(conn); /* NULL: it is raft's. */
@@ -126,15 +128,15 @@ static void on_dropped(struct rpc_conn *conn, const char *topic, const char *rea
     else if (c != NULL)
         who = author_name(replica_cluster(a->config.replica), &c->caller.author);
     snprintf(outcome, sizeof outcome, "%s; connection closed", reason);
-    audit_log_note(a->journal,
-                   &(struct audit_log_entry){AUDIT_LOG_REFUSAL, who.text,
-                                             rpc_conn_is_local(conn) ? NULL : rpc_conn_peer(conn),
-                                             topic, outcome});
+    audit_log_add(a->audit_log,
+                  &(struct audit_log_entry){AUDIT_LOG_REFUSAL, who.text,
+                                            rpc_conn_is_local(conn) ? NULL : rpc_conn_peer(conn),
+                                            topic, outcome});
 }
 
-static bool refuse(const struct request *r, const char *why)
+static bool refuse_as_busy(const struct request *r, const char *why)
 {
-    api_journal(r, AUDIT_LOG_REFUSAL, why);
+    audit_request(r, AUDIT_LOG_REFUSAL, why);
     rpc_reply_error(r->rpc, RPC_S_SERVER_TOO_BUSY, why);
     return true;
 }
@@ -142,10 +144,11 @@ static bool refuse(const struct request *r, const char *why)
 bool limits_refuse_call(const struct request *r)
 {
     /* In an open cluster, a node looks like any client until its first call is accepted. */
-    if (!connection_of(r)->is_crowded_out || method_is_internal(r->method))
+    if (!connection_of(r)->is_over_limit || method_is_internal(r->method))
         return false;
-    return refuse(r, "you have reached this node's connection limit: close some connections, or "
-                     "ask another node");
+    return refuse_as_busy(
+        r, "you have reached this node's connection limit: close some connections, or "
+           "ask another node");
 }
 
 bool limits_refuse_follower(const struct request *r)
@@ -156,8 +159,9 @@ bool limits_refuse_follower(const struct request *r)
     if (c->follows || ((is_root || r->api->follower_count < FOLLOWERS_MAX) &&
                        rpc_gate_keep(c->rpc, is_root ? FOLLOWERS_MAX : IDENTITY_FOLLOWERS_MAX)))
         return false;
-    return refuse(r, "too many connections follow events on this node: close some, or ask another "
-                     "node");
+    return refuse_as_busy(
+        r, "too many connections follow events on this node: close some, or ask another "
+           "node");
 }
 
 void limits_defer(struct rpc_request *r, void (*work)(void *data), void *data)
@@ -167,8 +171,8 @@ void limits_defer(struct rpc_request *r, void (*work)(void *data), void *data)
 
 /* --------------------------------------------------------------- lifecycle */
 
-/* free() gives back only the end of the heap, and a flood leaves its holes everywhere. */
-static void on_relieved(void *data)
+/* Return memory after a flood of calls. free() returns only the end of the heap, not its holes. */
+static void trim_heap(void *data)
 {
     const struct api *a = data;
 
@@ -179,15 +183,15 @@ static void on_relieved(void *data)
 void limits_open(struct api *a)
 {
     struct rpc_gate_config config = {.loop = a->config.loop,
-                                     .limits = usual_limits,
+                                     .limits = default_limits,
                                      .peer_methods = peer_methods,
-                                     .judge = on_judge,
-                                     .dropped = on_dropped,
-                                     .relieved = on_relieved,
+                                     .judge = on_rank_check,
+                                     .dropped = on_connection_dropped,
+                                     .relieved = trim_heap,
                                      .data = a};
 
     config.limits.connections_max = connections_max();
-    if (config.limits.connections_max < LIMITS_OPEN_FILES - FILES_KEPT)
+    if (config.limits.connections_max < LIMITS_OPEN_FILES - FILES_RESERVED)
         log_info("api", "the open file limit allows only %u client connections",
                  config.limits.connections_max);
     a->gate = rpc_gate_open(&config);

@@ -1,6 +1,6 @@
-/* A node's limits for callers, so that none of them can make it lose its lease: the numbers of
- * docs/reference/security.md, and which rank and share each connection has. net/rpc/gate.h enforces
- * them. Loop thread. */
+/* Limits callers, so that none can make this node lose its lease. This file has the numbers of
+ * docs/reference/security.md, and gives each connection its priority ("rank") and quota ("share").
+ * net/rpc/gate.h enforces them. Loop thread. */
 #ifndef HOLDFAST_NODE_SERVER_LIMITS_H
 #define HOLDFAST_NODE_SERVER_LIMITS_H
 
@@ -26,10 +26,10 @@ bool limits_refuse_call(const struct request *r);
  * one, until its connection closes. */
 bool limits_refuse_follower(const struct request *r);
 
-/* Call `work`, which makes the answer to `r`, in the time of its caller: rpc_gate_defer(). */
+/* Call `work`, which answers `r`, in the time slice of its caller: see rpc_gate_defer(). */
 void limits_defer(struct rpc_request *r, void (*work)(void *data), void *data);
 
-/* Give `c` the rank and the share of its caller, also if only the caller's name has changed. */
-void limits_rank(struct connection *c);
+/* Update the priority and quota of `c`. Also needed if only the caller's name has changed. */
+void limits_update_rank(struct connection *c);
 
 #endif

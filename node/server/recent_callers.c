@@ -12,7 +12,7 @@ static size_t host_len(const char *address)
     return port != NULL ? (size_t)(port - address) : strlen(address);
 }
 
-static bool is_same(const struct sighting *s, const struct author *who)
+static bool is_same_caller(const struct sighting *s, const struct author *who)
 {
     if (s->who.kind != who->kind || s->who.uid != who->uid || !key_id_equal(&s->who.key, &who->key))
         return false;
@@ -43,13 +43,13 @@ static struct sighting *sighting_new(const struct author *who)
     return s;
 }
 
-/* Get the place for `who`: its own, an empty one, or the one that was seen longest ago. */
-static unsigned place_for(const struct recent_callers *s, const struct author *who)
+/* Get the slot for `who`: its own, an empty one, or the one that was seen longest ago. */
+static unsigned slot_for_caller(const struct recent_callers *s, const struct author *who)
 {
     unsigned oldest = 0;
 
     for (unsigned i = 0; i < s->count; i++) {
-        if (is_same(s->all[i], who))
+        if (is_same_caller(s->all[i], who))
             return i;
         if (s->all[i]->last_ms < s->all[oldest]->last_ms)
             oldest = i;
@@ -57,13 +57,13 @@ static unsigned place_for(const struct recent_callers *s, const struct author *w
     return s->count < SIGHTINGS_MAX ? s->count : oldest;
 }
 
-/* Put `who` into its place. A known caller is copied again, since its groups may have changed. */
-static struct recent_callers_hint enter(struct recent_callers *s, const struct author *who)
+/* Store `who` in its slot. A known caller is copied again, since its groups may have changed. */
+static struct recent_callers_hint store_caller(struct recent_callers *s, const struct author *who)
 {
-    unsigned place = place_for(s, who);
-    struct sighting *former = s->all[place], *now = sighting_new(who);
+    unsigned slot = slot_for_caller(s, who);
+    struct sighting *former = s->all[slot], *now = sighting_new(who);
 
-    if (former != NULL && is_same(former, who)) {
+    if (former != NULL && is_same_caller(former, who)) {
         now->calls = former->calls;
         now->serial = former->serial;
     } else {
@@ -72,18 +72,18 @@ static struct recent_callers_hint enter(struct recent_callers *s, const struct a
             s->complete_ms = former->last_ms;
     }
     s->count += former == NULL;
-    s->all[place] = now;
+    s->all[slot] = now;
     free(former);
-    return (struct recent_callers_hint){place, now->serial};
+    return (struct recent_callers_hint){slot, now->serial};
 }
 
-void recent_callers_note(struct recent_callers *s, const struct author *who,
-                         struct recent_callers_hint *hint, uint64_t now_ms)
+void recent_callers_record(struct recent_callers *s, const struct author *who,
+                           struct recent_callers_hint *hint, uint64_t now_ms)
 {
-    if (hint->serial == 0 || s->all[hint->place]->serial != hint->serial)
-        *hint = enter(s, who);
-    s->all[hint->place]->calls++;
-    s->all[hint->place]->last_ms = now_ms;
+    if (hint->serial == 0 || s->all[hint->slot]->serial != hint->serial)
+        *hint = store_caller(s, who);
+    s->all[hint->slot]->calls++;
+    s->all[hint->slot]->last_ms = now_ms;
 }
 
 void recent_callers_release(struct recent_callers *s)

@@ -8,16 +8,16 @@
 
 #include "groupmgr/access.h"
 
-enum { SIGHTINGS_MAX = 1024 }; /* A further one replaces the one that was seen longest ago. */
+enum { SIGHTINGS_MAX = 1024 }; /* When full, the least recently seen is replaced. */
 
 struct sighting {
     struct author who; /* The pointers are owned. `address` has no port. */
     uint64_t calls;
     uint64_t last_ms;
-    uint64_t serial; /* Differs for each caller that has had this place. */
+    uint64_t serial; /* Differs for each caller that has had this slot. */
 };
 
-/* All zero, but for `complete_ms`, it is empty. */
+/* A zeroed struct is empty. The owner sets `complete_ms`. */
 struct recent_callers {
     struct sighting *all[SIGHTINGS_MAX];
     unsigned count;
@@ -25,15 +25,15 @@ struct recent_callers {
     uint64_t complete_ms; /* Each caller since this time has a sighting. */
 };
 
-/* Where the sighting of a connection was, which saves the search. All zero: nowhere yet. */
+/* Caches the slot of a connection's sighting, to save the search. All zero: not known yet. */
 struct recent_callers_hint {
-    unsigned place;
+    unsigned slot;
     uint64_t serial;
 };
 
 /* Count a call. `hint` must always be used with the same `who`. */
-void recent_callers_note(struct recent_callers *s, const struct author *who,
-                         struct recent_callers_hint *hint, uint64_t now_ms);
+void recent_callers_record(struct recent_callers *s, const struct author *who,
+                           struct recent_callers_hint *hint, uint64_t now_ms);
 void recent_callers_release(struct recent_callers *s);
 
 #endif

@@ -2,8 +2,8 @@
 
 #include "groupmgr/sets.h"
 
-void recent_unlocks_note(struct recent_unlocks *u, const struct cluster *c,
-                         const struct command *cmd, const struct reply *reply)
+void recent_unlocks_record(struct recent_unlocks *u, const struct cluster *c,
+                           const struct command *cmd, const struct reply *reply)
 {
     if (cmd->kind != COMMAND_RESOURCE_UNLOCK || reply->code != 0)
         return;
@@ -19,7 +19,7 @@ void recent_unlocks_note(struct recent_unlocks *u, const struct cluster *c,
 }
 
 /* Return whether resource `id` is `r`, its original, or a copy of it. */
-static bool overlaps(const struct resource *r, uint64_t id)
+static bool is_same_or_copy(const struct resource *r, uint64_t id)
 {
     for (unsigned i = 0; i < r->group->member_count; i++)
         if (resource_copy_in(r, r->group->members[i])->id == id)
@@ -33,7 +33,7 @@ bool recent_unlocks_cover(const struct recent_unlocks *u, const struct resource 
     /* The id of a lock is the index of the command that took it. */
     for (const struct recent_unlock *one = u->all; one < u->all + RECENT_UNLOCKS_MAX; one++)
         if (one->index > lock && (one->lock == 0 || one->lock == lock) &&
-            (of_service || !one->by_service) && overlaps(r, one->resource))
+            (of_service || !one->by_service) && is_same_or_copy(r, one->resource))
             return true;
     return false;
 }

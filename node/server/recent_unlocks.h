@@ -1,12 +1,12 @@
 /* The latest unlocks that this node has applied. A holder takes a lost lock again after a failover,
- * but must not after an unlock, and the state does not keep why a lock has ended. Kept in memory
+ * but must not after an unlock, and the state does not keep why a lock is gone. Kept in memory
  * only. Pure. */
 #ifndef HOLDFAST_NODE_SERVER_RECENT_UNLOCKS_H
 #define HOLDFAST_NODE_SERVER_RECENT_UNLOCKS_H
 
 #include "groupmgr/groupmgr.h"
 
-enum { RECENT_UNLOCKS_MAX = 1024 }; /* A further one replaces the oldest. */
+enum { RECENT_UNLOCKS_MAX = 1024 }; /* When full, the oldest is replaced. */
 
 struct recent_unlock {
     uint64_t index, resource;
@@ -20,8 +20,8 @@ struct recent_unlocks { /* A zeroed struct is valid. */
 };
 
 /* Note `cmd`, which was just applied to `c`, if it is an unlock that has succeeded. */
-void recent_unlocks_note(struct recent_unlocks *u, const struct cluster *c,
-                         const struct command *cmd, const struct reply *reply);
+void recent_unlocks_record(struct recent_unlocks *u, const struct cluster *c,
+                           const struct command *cmd, const struct reply *reply);
 /* Return whether an unlock has covered the lock `lock` of `r`, which its service holds if
  * `of_service`. */
 bool recent_unlocks_cover(const struct recent_unlocks *u, const struct resource *r, uint64_t lock,

@@ -11,7 +11,7 @@
 
 struct api;
 
-/* The caller. There is one for each connection. */
+/* The identity of a connection's client or peer. */
 struct caller {
     /* The caller, as the connection proves it. Its pointers are borrowed from the connection. */
     struct author author;

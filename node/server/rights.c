@@ -17,24 +17,24 @@ static const struct cluster *state_of(const struct api *a)
     return replica_cluster(a->config.replica);
 }
 
-bool rights_are_secured(const struct api *a)
+bool api_is_secured(const struct api *a)
 {
     return keyring_is_secured(a->config.keyring) ||
            (cluster_is_secured(state_of(a)) && !keyring_is_ahead(a->config.keyring, state_of(a)));
 }
 
 /* Return whether the permissions in this node's state may be out of date by more than the usual
- * moment. An open cluster is served from any state that is open, too: nothing is kept from
- * anybody. */
-static bool is_in_doubt(const struct api *a)
+ * replication lag. In an open cluster any open state will do, since all callers may read
+ * everything. */
+static bool permissions_are_uncertain(const struct api *a)
 {
-    if (!rights_are_secured(a))
+    if (!api_is_secured(a))
         return cluster_is_secured(state_of(a));
     return !cluster_is_secured(state_of(a)) || !relay_has_caught_up(a->config.relay) ||
            keyring_is_ahead(a->config.keyring, state_of(a));
 }
 
-/* Return whether an entry could name `who`. */
+/* Return whether an entry of the access list could match `who`. */
 static bool has_identity(const struct author *who)
 {
     return who->address == NULL || !key_id_is_none(&who->key) || author_is_visitor(who);
@@ -42,53 +42,57 @@ static bool has_identity(const struct author *who)
 
 /* Return whether this node cannot know what `who` may do. An open cluster's state may be empty
  * after a start without a majority, and must not call a good token unknown. */
-static bool cannot_know(const struct api *a, const struct author *who)
+static bool access_is_unknown(const struct api *a, const struct author *who)
 {
     if (author_is_above_list(who))
         return false;
-    return is_in_doubt(a) || (who->kind == AUTHOR_TOKEN && consensus_leader(a->consensus) == 0 &&
-                              !relay_has_caught_up(a->config.relay) &&
-                              cluster_access(state_of(a), who) == ACCESS_NONE);
+    return permissions_are_uncertain(a) ||
+           (who->kind == AUTHOR_TOKEN && consensus_leader(a->consensus) == 0 &&
+            !relay_has_caught_up(a->config.relay) &&
+            cluster_access(state_of(a), who) == ACCESS_NONE);
 }
 
-static uint32_t refuse(uint32_t code, const char *why, char fault[PARAMS_FAULT_BYTES])
+static uint32_t refuse_with(uint32_t code, const char *why, char fault[PARAMS_FAULT_BYTES])
 {
     snprintf(fault, PARAMS_FAULT_BYTES, "%s", why);
     return code;
 }
 
-uint32_t rights_check_access(const struct api *a, const struct author *who, enum access needed,
-                             char fault[PARAMS_FAULT_BYTES])
+uint32_t permission_check_access(const struct api *a, const struct author *who, enum access needed,
+                                 char fault[PARAMS_FAULT_BYTES])
 {
     if (who->kind == AUTHOR_ROOT)
         return 0;
-    if (!cannot_know(a, who)) {
+    if (!access_is_unknown(a, who)) {
         if (cluster_access(state_of(a), who) >= needed)
             return 0;
-        return refuse(ERROR_ACCESS_DENIED, author_refusal(state_of(a), who, needed).text, fault);
+        return refuse_with(ERROR_ACCESS_DENIED, author_refusal(state_of(a), who, needed).text,
+                           fault);
     }
-    if (!has_identity(who) && rights_are_secured(a))
-        return refuse(ERROR_ACCESS_DENIED, author_refusal(state_of(a), who, needed).text, fault);
-    return refuse(ERROR_NOT_READY,
-                  "this node has not caught up with the cluster, so it cannot check permissions: "
-                  "ask another node, or this one as root on its own machine",
-                  fault);
+    if (!has_identity(who) && api_is_secured(a))
+        return refuse_with(ERROR_ACCESS_DENIED, author_refusal(state_of(a), who, needed).text,
+                           fault);
+    return refuse_with(
+        ERROR_NOT_READY,
+        "this node has not caught up with the cluster, so it cannot check permissions: "
+        "ask another node, or this one as root on its own machine",
+        fault);
 }
 
-bool rights_may_be_newer(const struct api *a, const struct author *who)
+bool permissions_may_be_stale(const struct api *a, const struct author *who)
 {
     if (author_is_above_list(who) || !has_identity(who) || consensus_leader(a->consensus) == 0)
         return false;
-    if (is_in_doubt(a))
+    if (permissions_are_uncertain(a))
         return true;
     return !consensus_is_leader(a->consensus) && cluster_level(state_of(a)) >= ACCESS_LEVEL;
 }
 
-struct author rights_author(const struct request *r)
+struct author request_author(const struct request *r)
 {
     const struct api *a = r->api;
     /* Only a committed entry of ACCESS_LEVEL can have put the keyring ahead. */
-    bool has_authors = cluster_level(state_of(a)) >= ACCESS_LEVEL || rights_are_secured(a) ||
+    bool has_authors = cluster_level(state_of(a)) >= ACCESS_LEVEL || api_is_secured(a) ||
                        keyring_is_ahead(a->config.keyring, state_of(a));
     struct author who = has_authors ? r->caller->author : (struct author){0};
 
@@ -96,9 +100,9 @@ struct author rights_author(const struct request *r)
     return who;
 }
 
-/* Authorize a call that needs more than reading. Scripts and people know the sentence for local
- * users of an open cluster, where the remedy is mostly sudo. */
-static uint32_t check_full(const struct request *r, char fault[PARAMS_FAULT_BYTES])
+/* Authorize a call that needs more than reading. Keep the message for local users of an open
+ * cluster, who mostly need sudo: scripts and people know it. */
+static uint32_t check_write_access(const struct request *r, char fault[PARAMS_FAULT_BYTES])
 {
     const struct author *who = &r->caller->author;
     enum access needed = r->method->right == RIGHT_OPERATE ? ACCESS_OPERATE : ACCESS_FULL;
@@ -108,14 +112,14 @@ static uint32_t check_full(const struct request *r, char fault[PARAMS_FAULT_BYTE
     bool is_denied = service_may_call(r->method) && author_is_denied(state_of(r->api), who);
     if (service_caller_resource(r) != NULL && !is_denied)
         return 0;
-    uint32_t code = rights_check_access(r->api, who, needed, fault);
+    uint32_t code = permission_check_access(r->api, who, needed, fault);
     if (code == ERROR_ACCESS_DENIED && who->kind == AUTHOR_UNIX && service_may_call(r->method) &&
         !is_denied)
         snprintf(fault, PARAMS_FAULT_BYTES,
                  "%s needs full access, unless a running service calls it for its own resource",
                  r->method->name);
-    else if (code == ERROR_ACCESS_DENIED && who->kind == AUTHOR_UNIX &&
-             !rights_are_secured(r->api) && cluster_access(state_of(r->api), who) == ACCESS_READ)
+    else if (code == ERROR_ACCESS_DENIED && who->kind == AUTHOR_UNIX && !api_is_secured(r->api) &&
+             cluster_access(state_of(r->api), who) == ACCESS_READ)
         snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: be root or the daemon's user",
                  r->method->does == CHANGES ? "changing the cluster" : r->method->name);
     else if (code == ERROR_ACCESS_DENIED && r->method->does != CHANGES && !author_is_visitor(who))
@@ -124,30 +128,33 @@ static uint32_t check_full(const struct request *r, char fault[PARAMS_FAULT_BYTE
     return code;
 }
 
-/* Authorize a caller that says which node it is, or wants to be. */
-static uint32_t check_stranger(const struct request *r, char fault[PARAMS_FAULT_BYTES])
+/* Authorize a caller that claims to be a node, or wants to join as one. */
+static uint32_t check_unauthenticated_node(const struct request *r, char fault[PARAMS_FAULT_BYTES])
 {
     const struct author *who = &r->caller->author;
 
-    if (!rights_are_secured(r->api))
-        return who->kind == AUTHOR_UNIX || who->kind == AUTHOR_WEB ? check_full(r, fault) : 0;
+    if (!api_is_secured(r->api))
+        return who->kind == AUTHOR_UNIX || who->kind == AUTHOR_WEB ? check_write_access(r, fault)
+                                                                   : 0;
     if (key_id_is_none(&who->key))
-        return refuse(
+        return refuse_with(
             ERROR_ACCESS_DENIED,
             FORMAT_KEY_REQUIRED
             "accepts calls between nodes only over TLS with a node's key: initial members need the "
             "same `[cluster] secret`; to add a node, run `holdfast node invite`",
             fault);
     if (cluster_user_with_key(state_of(r->api), &who->key) != NULL)
-        return refuse(ERROR_ACCESS_DENIED,
-                      "this is a user's key, and calls between nodes need a node's key: to add a "
-                      "node, run `holdfast node invite`",
-                      fault);
+        return refuse_with(
+            ERROR_ACCESS_DENIED,
+            "this is a user's key, and calls between nodes need a node's key: to add a "
+            "node, run `holdfast node invite`",
+            fault);
     return 0;
 }
 
-/* The state knows a caller whose certificate has lapsed only as a key that is not listed. */
-static uint32_t tell_lapse(const struct request *r, uint32_t code, char fault[PARAMS_FAULT_BYTES])
+/* Explain a refusal that is due to an expired certificate. The state sees only an unlisted key. */
+static uint32_t explain_expired_certificate(const struct request *r, uint32_t code,
+                                            char fault[PARAMS_FAULT_BYTES])
 {
     const struct tls_peer *peer = r->caller->tls;
 
@@ -160,33 +167,33 @@ static uint32_t tell_lapse(const struct request *r, uint32_t code, char fault[PA
     return code;
 }
 
-/* The calls that a web user may make at all are named, so that a new right is closed to web
- * users. */
-static bool is_for_visitors(const struct method *m)
+/* This is an allowlist, so that a new permission is closed to web users. */
+static bool is_for_web_users(const struct method *m)
 {
     return m->right == RIGHT_READ || m->right == RIGHT_OPERATE || m->right == RIGHT_FULL ||
            m->describes_caller;
 }
 
-uint32_t rights_check(const struct request *r, char fault[PARAMS_FAULT_BYTES])
+uint32_t permission_check_call(const struct request *r, char fault[PARAMS_FAULT_BYTES])
 {
     const struct caller *c = r->caller;
     const char *why = NULL;
 
-    if (author_is_visitor(&c->author) && !is_for_visitors(r->method))
-        return refuse(ERROR_ACCESS_DENIED,
-                      "this call is not available through holdfast-web, for any role: use the "
-                      "command `holdfast` on a node",
-                      fault);
+    if (author_is_visitor(&c->author) && !is_for_web_users(r->method))
+        return refuse_with(ERROR_ACCESS_DENIED,
+                           "this call is not available through holdfast-web, for any role: use the "
+                           "command `holdfast` on a node",
+                           fault);
     switch (r->method->right) {
     case RIGHT_NONE:
         break;
     case RIGHT_READ:
-        return tell_lapse(r, rights_check_access(r->api, &c->author, ACCESS_READ, fault), fault);
+        return explain_expired_certificate(
+            r, permission_check_access(r->api, &c->author, ACCESS_READ, fault), fault);
     case RIGHT_OPERATE:
     case RIGHT_FULL:
     case RIGHT_DIRECT:
-        return tell_lapse(r, check_full(r, fault), fault);
+        return explain_expired_certificate(r, check_write_access(r, fault), fault);
     case RIGHT_WEB:
         if (c->author.kind != AUTHOR_ROOT && c->author.kind != AUTHOR_WEB)
             why = "only root, the daemon's user and `[node] web_user` may act for a web user, and "
@@ -198,18 +205,18 @@ uint32_t rights_check(const struct request *r, char fault[PARAMS_FAULT_BYTES])
                   "only through the Unix socket";
         break;
     case RIGHT_STRANGER:
-        return check_stranger(r, fault);
+        return check_unauthenticated_node(r, fault);
     case RIGHT_KNOWN:
         why = c->is_node ? NULL : "peer.hello must be called first";
         break;
     case RIGHT_MEMBER:
-        why = c->is_node ? node_fault(r->api, c) : "peer.hello must be called first";
+        why = c->is_node ? peer_incompatibility(r->api, c) : "peer.hello must be called first";
         break;
     }
-    return why != NULL ? refuse(ERROR_ACCESS_DENIED, why, fault) : 0;
+    return why != NULL ? refuse_with(ERROR_ACCESS_DENIED, why, fault) : 0;
 }
 
-bool rights_refuse_now(struct api *a, struct rpc_request *rpc, const struct method *m)
+bool refuse_if_not_permitted(struct api *a, struct rpc_request *rpc, const struct method *m)
 {
     struct rpc_conn *conn = rpc_request_conn(rpc);
     char fault[PARAMS_FAULT_BYTES];
@@ -220,13 +227,13 @@ bool rights_refuse_now(struct api *a, struct rpc_request *rpc, const struct meth
     }
     struct connection *c = rpc_conn_user(conn);
     struct request r = {.api = a, .method = m, .caller = &c->caller, .rpc = rpc};
-    uint32_t code = rights_check(&r, fault);
+    uint32_t code = permission_check_call(&r, fault);
     if (code != 0)
         api_refuse(&r, code, fault);
     return code != 0;
 }
 
-void rights_review(struct api *a)
+void dismiss_revoked_callers(struct api *a)
 {
     uint64_t index = cluster_access_index(state_of(a));
     char fault[PARAMS_FAULT_BYTES];
@@ -237,16 +244,16 @@ void rights_review(struct api *a)
     for (struct connection *c = a->connections; c != NULL; c = c->next) {
         if (!c->admitted || cluster_access(state_of(a), &c->caller.author) != ACCESS_NONE)
             continue;
-        uint32_t code = rights_check_access(a, &c->caller.author, ACCESS_READ, fault);
+        uint32_t code = permission_check_access(a, &c->caller.author, ACCESS_READ, fault);
         connection_dismiss(c, code, fault);
     }
 }
 
-/* Return the reason why this node accepts only marks (rollback.h) from the caller, or NULL. Marks
- * must always be accepted, because without them there is no leader. Also, a node whose build or
- * settings do not fit needs the log to learn what is in force. So serve_hello() accepts such a
- * caller, and each later call checks node_fault(). */
-const char *node_fault(const struct api *a, const struct caller *caller)
+/* Return the reason why this node accepts only peer.mark (rollback.h) from the caller, or NULL.
+ * That call must always be accepted, because without it no leader is elected. Also, a node whose
+ * build or settings do not fit needs the log to learn what is in force. So serve_hello() accepts
+ * such a caller, and each later call checks peer_incompatibility(). */
+const char *peer_incompatibility(const struct api *a, const struct caller *caller)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
 

@@ -7,26 +7,26 @@
 
 enum {
     PAUSE_MS = 100,
-    LOOK_MS = 800, /* Clients give the first answer of a node one second. */
+    RECHECK_MS = 800, /* Clients give the first answer of a node one second. */
     WAITING_BYTES_MAX = 2 << 20,
     CALL_BYTES = 8 << 10, /* Memory of a call without its parameters. */
 };
 
 /* Estimate the memory that a copy of `v` takes. Frames are at most 32 levels deep. */
-static size_t bytes_of(const struct value *v) // NOLINT(misc-no-recursion)
+static size_t estimate_tree_bytes(const struct value *v) // NOLINT(misc-no-recursion)
 {
     size_t bytes = sizeof *v;
 
     if (v->type == VALUE_STR || v->type == VALUE_BIN)
         return bytes + v->len;
     for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
-        bytes += bytes_of(&v->items[i]);
+        bytes += estimate_tree_bytes(&v->items[i]);
     for (uint32_t i = 0; v->type == VALUE_MAP && i < v->len; i++)
-        bytes += bytes_of(&v->pairs[i].key) + bytes_of(&v->pairs[i].value);
+        bytes += estimate_tree_bytes(&v->pairs[i].key) + estimate_tree_bytes(&v->pairs[i].value);
     return bytes;
 }
 
-static void pass_on(struct deferred *h)
+static void dispatch_all(struct deferred *h)
 {
     while (h != NULL) {
         struct deferred *next = h->next;
@@ -37,7 +37,7 @@ static void pass_on(struct deferred *h)
     }
 }
 
-static struct deferred *take_waiting(struct rights_recheck *s)
+static struct deferred *take_waiting(struct permission_recheck *s)
 {
     struct deferred *first = s->waiting;
 
@@ -52,59 +52,59 @@ static void on_pause_over(void *data);
 static void on_caught_up(uint32_t code, void *data)
 {
     struct api *a = data;
-    struct rights_recheck *s = &a->second_look;
+    struct permission_recheck *s = &a->recheck;
 
-    (void)code; /* Without a leader, the state that this node has is all that there is. */
-    pass_on(s->passing);
+    (void)code; /* Without a leader, check against this node's state as it is. */
+    dispatch_all(s->passing);
     s->passing = NULL;
     if (!a->closing)
         loop_timer_start(&s->pause, on_pause_over, PAUSE_MS, 0);
 }
 
-static void begin_look(struct api *a)
+static void start_recheck(struct api *a)
 {
-    struct rights_recheck *s = &a->second_look;
+    struct permission_recheck *s = &a->recheck;
 
     if (s->waiting == NULL || s->passing != NULL || loop_timer_is_pending(&s->pause))
         return;
     s->passing = take_waiting(s);
     if (relay_has_caught_up(a->config.relay))
-        relay_glance(a->config.relay, LOOK_MS, on_caught_up, a);
+        relay_glance(a->config.relay, RECHECK_MS, on_caught_up, a);
     else
-        relay_read(a->config.relay, LOOK_MS, on_caught_up, a);
+        relay_read(a->config.relay, RECHECK_MS, on_caught_up, a);
 }
 
 static void on_pause_over(void *data)
 {
-    begin_look(data);
+    start_recheck(data);
 }
 
-bool rights_recheck_take(const struct request *r)
+bool permission_recheck_enqueue(const struct request *r)
 {
-    struct rights_recheck *s = &r->api->second_look;
+    struct permission_recheck *s = &r->api->recheck;
 
     if (s->waiting_bytes + CALL_BYTES > WAITING_BYTES_MAX)
         return false;
-    size_t bytes = CALL_BYTES + bytes_of(r->params);
+    size_t bytes = CALL_BYTES + estimate_tree_bytes(r->params);
     if (s->waiting_bytes + bytes > WAITING_BYTES_MAX)
         return false;
     s->waiting_bytes += bytes;
     *s->tail = deferred_new(r);
     s->tail = &(*s->tail)->next;
-    begin_look(r->api);
+    start_recheck(r->api);
     return true;
 }
 
-void rights_recheck_open(struct api *a)
+void permission_recheck_open(struct api *a)
 {
-    struct rights_recheck *s = &a->second_look;
+    struct permission_recheck *s = &a->recheck;
 
     s->tail = &s->waiting;
     loop_timer_init(&s->pause, a->config.loop, a);
 }
 
-void rights_recheck_close(struct api *a)
+void permission_recheck_close(struct api *a)
 {
-    pass_on(take_waiting(&a->second_look));
-    uv_close((uv_handle_t *)&a->second_look.pause.handle, NULL);
+    dispatch_all(take_waiting(&a->recheck));
+    uv_close((uv_handle_t *)&a->recheck.pause.handle, NULL);
 }

@@ -1,5 +1,5 @@
 /* Keeps calls that this node's state would refuse, until the state is as new as the leader's. A
- * right that was granted through another node a moment ago then counts here, too.
+ * permission that was granted through another node a moment ago then counts here, too.
  *
  * Anybody with any key can make a call that is refused. So a recheck adds nothing to the log, once
  * this daemon has passed one barrier. Rechecks have a pause between them, and the calls that wait
@@ -17,17 +17,17 @@ struct api;
 struct deferred;
 struct request;
 
-struct rights_recheck {
+struct permission_recheck {
     struct loop_timer pause;          /* Runs after each recheck. */
     struct deferred *waiting, **tail; /* For the next recheck, oldest first. */
     struct deferred *passing;         /* For the recheck under way. */
     size_t waiting_bytes;
 };
 
-void rights_recheck_open(struct api *a);
-void rights_recheck_close(struct api *a);
+void permission_recheck_open(struct api *a);
+void permission_recheck_close(struct api *a);
 /* Keep `r`, and pass it to dispatch_again() later, whether or not the recheck succeeds. Returns
  * false if there is no space for it. */
-bool rights_recheck_take(const struct request *r);
+bool permission_recheck_enqueue(const struct request *r);
 
 #endif

@@ -22,7 +22,7 @@
 
 enum { SOCKET_MODE = 0666 }; /* The socket is open to all: dispatch.c checks each call. */
 
-bool api_tell_refusal(const struct api *a, char *message, size_t size)
+bool api_describe_refusal(const struct api *a, char *message, size_t size)
 {
     struct consensus_server server;
 
@@ -43,7 +43,7 @@ uint32_t api_read_failure(const struct api *a, uint32_t code, char *message, siz
 {
     message[0] = '\0';
     if (code == ERROR_CLUSTER_NO_QUORUM)
-        (void)api_tell_refusal(a, message, size);
+        (void)api_describe_refusal(a, message, size);
     if (code != ERROR_DISK_FULL)
         return code;
     snprintf(message, size,
@@ -81,7 +81,7 @@ static void on_accepted(struct rpc_conn *conn, void *data)
     rpc_conn_set_user(conn, c);
 }
 
-void follow_end(struct connection *c)
+void stop_following_events(struct connection *c)
 {
     if (!c->follows)
         return;
@@ -96,8 +96,8 @@ static void connection_end(struct connection *c)
     *c->at = c->next;
     if (c->next != NULL)
         c->next->at = c->at;
-    follow_end(c);
-    arena_release(&c->visitor);
+    stop_following_events(c);
+    arena_release(&c->web_user);
     free(c->dismissal.why);
     free(c);
 }
@@ -128,7 +128,7 @@ void serve_raft(const struct request *r)
     }
     const char *refusal = consensus_accept(r->api->consensus, conn, r->rpc, r->params);
     if (refusal != NULL)
-        api_journal(r, AUDIT_LOG_REFUSAL, refusal);
+        audit_request(r, AUDIT_LOG_REFUSAL, refusal);
     connection_end(c);
     rpc_conn_set_user(conn, NULL);
 }
@@ -179,9 +179,9 @@ uint32_t api_open(const struct api_config *config, struct api **ret, char **ret_
     if (code != 0)
         goto failed;
     config->calls->open(a);
-    a->journal = audit_log_open(config->loop);
+    a->audit_log = audit_log_open(config->loop);
     a->seen.complete_ms = clock_boot_ms();
-    rights_recheck_open(a);
+    permission_recheck_open(a);
     loop_timer_init(&a->dismiss_timer, config->loop, a);
     *ret = a;
     return 0;
@@ -200,9 +200,9 @@ void api_close(struct api *a)
 {
     a->closing = true;
     a->config.calls->close(a);
-    rights_recheck_close(a);
+    permission_recheck_close(a);
     uv_close((uv_handle_t *)&a->dismiss_timer.handle, NULL);
-    audit_log_close(a->journal);
+    audit_log_close(a->audit_log);
     rpc_server_close(a->unix_server);
     tcp_listeners_close(a);
     limits_close(a);
@@ -212,7 +212,7 @@ void api_free(struct api *a)
 {
     assert(a->connections == NULL);
     recent_callers_release(&a->seen);
-    audit_log_free(a->journal);
+    audit_log_free(a->audit_log);
     a->config.calls->release(a);
     bytes_release(&a->overview.answer);
     free(a);

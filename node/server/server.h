@@ -63,20 +63,20 @@ struct api {
     struct work_queue histories, outputs; /* Calls of past.c and of resource_logs.c. */
     struct kept_indexes *kept_indexes;    /* resource_logs.c; the oldest first. */
     struct retry *retries;                /* retry.h; the first one has its turn. */
-    struct node_poll *canvasses; /* Under way, or waiting for one that is (ask_all_nodes.c). */
-    struct audit_log *journal;
+    struct node_poll *node_polls; /* Under way, or waiting for one that is (ask_all_nodes.c). */
+    struct audit_log *audit_log;
     struct risk *risk;
     struct validator *validator;
     struct report_job *report; /* node/report/job.h; NULL: none. */
     struct recent_callers seen;
     struct recent_unlocks unlocks;
-    struct rights_recheck second_look;
+    struct permission_recheck recheck;
     struct service_callers services;
     struct loop_timer dismiss_timer;  /* Runs while a dismissed connection waits for its answers. */
-    uint64_t reviewed_index;          /* cluster_access_index() at the last rights_review(). */
+    uint64_t reviewed_index;          /* cluster_access_index() when callers were last reviewed. */
     bool digesting;                   /* A digest is being made (digest.c). */
     struct digest_query *digest_next; /* For calls that came meanwhile; NULL: none. */
-    unsigned rehearsals;              /* Dry runs under way in other threads (whatif.c). */
+    unsigned dry_runs;                /* Dry runs under way in other threads (whatif.c). */
     unsigned controls;                /* Calls under way in control.c. */
     unsigned type_searches;   /* Searches that run, or have questions under way (type_search.c). */
     uint64_t resets_until_ms; /* A watchdog test may reset this node until then (watchdog.c). */
@@ -105,9 +105,9 @@ static inline struct view api_view(const struct api *a, struct cluster *cluster)
 }
 
 /* caller.c: write to the audit log what the caller of `r` has tried, and how it finished. */
-void api_journal(const struct request *r, enum audit_log_kind kind, const char *outcome);
-void caller_journal(struct api *a, const struct author *who, enum audit_log_kind kind,
-                    const char *what, const char *outcome);
+void audit_request(const struct request *r, enum audit_log_kind kind, const char *outcome);
+void audit_caller(struct api *a, const struct author *who, enum audit_log_kind kind,
+                  const char *what, const char *outcome);
 /* Answer `r` with an error. ERROR_ACCESS_DENIED also goes into the journal. */
 void api_refuse(const struct request *r, uint32_t code, const char *why);
 const char *api_access_name(enum access access); /* access.c: "none", "read", "operate", ... */
@@ -125,14 +125,14 @@ enum { READ_FAILURE_BYTES = 1280 };
 uint32_t api_read_failure(const struct api *a, uint32_t code, char *message, size_t size);
 /* Write to `message` which member refuses this node, and why. The refusal may explain a missing
  * quorum. If no member refuses this node, write nothing and return false. */
-bool api_tell_refusal(const struct api *a, char *message, size_t size);
+bool api_describe_refusal(const struct api *a, char *message, size_t size);
 
 /* rights.c: get why peer `c` is incompatible, or NULL. Such a peer may send only marks
  * (node/membership/rollback.h). */
-const char *node_fault(const struct api *a, const struct caller *c);
+const char *peer_incompatibility(const struct api *a, const struct caller *c);
 /* peer_keys.c: return 0 if the key of the caller of peer.hello is that of node `id`. Otherwise
  * return the code to refuse it with; *ret_fault is borrowed until the next call. */
-uint32_t key_fault(const struct request *r, uint32_t id, const char **ret_fault);
+uint32_t check_peer_key(const struct request *r, uint32_t id, const char **ret_fault);
 /* peer.c: return the reason to refuse a node whose configuration file has the cluster name `name`,
  * or NULL if `name` is this cluster's name. The text is borrowed until the next call. */
 const char *api_other_cluster(struct api *a, const char *name);

@@ -23,7 +23,7 @@ enum {
     BURST_CALLS = 60,
 };
 
-struct examination {
+struct process_check {
     uv_work_t work;
     struct deferred *held;
     struct service_question question;
@@ -37,7 +37,7 @@ bool service_may_call(const struct method *m)
 }
 
 /* Get the resource of this node that a local process wants to lock or unlock; NULL: none. */
-static const struct resource *local_target(const struct request *r)
+static const struct resource *local_lock_target(const struct request *r)
 {
     const struct cluster *c = replica_cluster(r->api->config.replica);
     enum author_kind kind = r->caller->author.kind;
@@ -54,38 +54,38 @@ static const struct resource *local_target(const struct request *r)
 
 const struct resource *service_caller_resource(const struct request *r)
 {
-    const struct resource *target = r->caller->service_of != 0 ? local_target(r) : NULL;
+    const struct resource *target = r->caller->service_of != 0 ? local_lock_target(r) : NULL;
 
     return target != NULL && target->id == r->caller->service_of ? target : NULL;
 }
 
 /* ---------------------------------------------------------------- the proof */
 
-static void on_examine(uv_work_t *work)
+static void check_process(uv_work_t *work)
 {
-    struct examination *e = work->data;
+    struct process_check *e = work->data;
 
     e->is_proved = service_has_process(&e->question);
 }
 
-static void on_examined(uv_work_t *work, int status)
+static void on_process_checked(uv_work_t *work, int status)
 {
-    struct examination *e = work->data;
+    struct process_check *e = work->data;
     const struct request *r = &e->held->request;
 
     (void)status; /* A call whose connection has closed is not proved. */
     r->api->services.waiting--;
     if (e->is_proved && !r->api->closing && rpc_request_conn(r->rpc) != NULL) {
         connection_of(r)->caller.service_of = e->question.resource;
-        limits_rank(connection_of(r));
+        limits_update_rank(connection_of(r));
     }
     dispatch_again(r, true);
     deferred_free(e->held);
     free(e);
 }
 
-/* Refuse `r` if its caller cannot be examined now. Root does not depend on the proof. */
-static bool refuse_for_now(const struct request *r, const struct resource *target)
+/* Refuse `r` if the caller's process cannot be checked now. Root does not depend on the proof. */
+static bool refuse_if_unverifiable(const struct request *r, const struct resource *target)
 {
     const struct executor *x = r->api->config.executor;
 
@@ -102,9 +102,9 @@ static bool refuse_for_now(const struct request *r, const struct resource *targe
     return true;
 }
 
-bool service_caller_examine(const struct request *r)
+bool service_caller_verify(const struct request *r)
 {
-    const struct resource *target = local_target(r);
+    const struct resource *target = local_lock_target(r);
     const struct connection *c = connection_of(r);
     char fault[PARAMS_FAULT_BYTES];
     struct api *a = r->api;
@@ -112,9 +112,9 @@ bool service_caller_examine(const struct request *r)
     if (target == NULL || target->id == r->caller->service_of ||
         method_check(r->method, r->params, NULL, fault) != 0)
         return false;
-    if (refuse_for_now(r, target))
+    if (refuse_if_unverifiable(r, target))
         return true;
-    struct examination *e = xcalloc(1, sizeof *e);
+    struct process_check *e = xcalloc(1, sizeof *e);
     e->work.data = e;
     e->held = deferred_new(r);
     e->question = (struct service_question){
@@ -124,7 +124,8 @@ bool service_caller_examine(const struct request *r)
         .resource = target->id,
         .ancestor = executor_service_ancestor(a->config.executor, target->id)};
     a->services.waiting++;
-    work_queue_add(&a->services.queue, a->config.loop, r->rpc, &e->work, on_examine, on_examined);
+    work_queue_add(&a->services.queue, a->config.loop, r->rpc, &e->work, check_process,
+                   on_process_checked);
     return true;
 }
 
@@ -146,7 +147,7 @@ bool service_caller_refuse_flood(const struct request *r)
         return false;
     }
     const char *why = "a service may lock and unlock twice a second: hold one lock for longer";
-    api_journal(r, AUDIT_LOG_REFUSAL, why);
+    audit_request(r, AUDIT_LOG_REFUSAL, why);
     rpc_reply_error(r->rpc, RPC_S_SERVER_TOO_BUSY, why);
     return true;
 }

@@ -13,15 +13,16 @@ enum { SERVICE_BUDGETS = 1024 };
 struct service_callers { /* A zeroed struct is valid. */
     struct work_queue queue;
     unsigned waiting; /* Calls in `queue`. */
-    /* Until when the calls so far use up a resource's budget; by its id modulo the size. */
+    /* Rate limit: the time up to which a resource has spent its calls. Indexed by id modulo
+     * size. */
     uint64_t spent_ms[SERVICE_BUDGETS];
 };
 
 /* Return whether `m` is a call that a service may make for its own resource. */
 bool service_may_call(const struct method *m);
 /* If `r` may be a service's call for its own resource, take it and return true. It is then refused,
- * or passed to dispatch_again() once its caller has been examined. */
-bool service_caller_examine(const struct request *r);
+ * or passed to dispatch_again() once its process has been checked. */
+bool service_caller_verify(const struct request *r);
 /* Get the resource that `r` locks or unlocks, if the caller is proved to be a process of it; else
  * NULL. For the name of an original, that is the copy on this node. */
 const struct resource *service_caller_resource(const struct request *r);

@@ -12,7 +12,7 @@
 #include "node/peers/datagrams_serve.h"
 #include "node/server/server.h"
 
-enum { AGAIN_MS = 250 };
+enum { RETRY_MS = 250 };
 
 struct tcp_listener {
     struct address address;
@@ -74,7 +74,7 @@ static uint32_t listener_open(struct api *a, struct tcp_listener *l)
     return 0;
 }
 
-static void open_missing(uv_timer_t *timer)
+static void open_missing_listeners(uv_timer_t *timer)
 {
     struct api *a = timer->data;
     char text[300];
@@ -88,11 +88,11 @@ static void open_missing(uv_timer_t *timer)
             log_warn("api", "cannot listen on %s yet: %s",
                      address_format(&l->address, text, sizeof text), error_text(code));
         l->logged_code = code;
-        uv_timer_start(timer, open_missing, AGAIN_MS, 0);
+        uv_timer_start(timer, open_missing_listeners, RETRY_MS, 0);
     }
 }
 
-static bool is_covered(const struct tcp_listeners *all, const struct address *wanted)
+static bool has_listener_for(const struct tcp_listeners *all, const struct address *wanted)
 {
     for (const struct tcp_listener *l = all->list; l != NULL; l = l->next) {
         const char *host = l->address.host;
@@ -105,7 +105,7 @@ static bool is_covered(const struct tcp_listeners *all, const struct address *wa
     return false;
 }
 
-static bool is_wanted(const struct tcp_listener *l, const struct node_addresses *own)
+static bool is_still_needed(const struct tcp_listener *l, const struct node_addresses *own)
 {
     for (unsigned i = 1; i < own->count; i++)
         if (strcmp(l->address.host, own->hosts[i]) == 0)
@@ -116,7 +116,7 @@ static bool is_wanted(const struct tcp_listener *l, const struct node_addresses 
 void tcp_listeners_follow(struct api *a, const struct node_addresses *own)
 {
     for (struct tcp_listener **at = &a->listeners->list; *at != NULL;) {
-        if (is_wanted(*at, own)) {
+        if (is_still_needed(*at, own)) {
             at = &(*at)->next;
             continue;
         }
@@ -127,13 +127,14 @@ void tcp_listeners_follow(struct api *a, const struct node_addresses *own)
         struct address address = {.port = own->port};
 
         memcpy(address.host, own->hosts[i], sizeof own->hosts[i]);
-        if (!is_covered(a->listeners, &address))
+        if (!has_listener_for(a->listeners, &address))
             listener_add(a->listeners, &address);
     }
-    open_missing(&a->listeners->timer);
+    open_missing_listeners(&a->listeners->timer);
 }
 
-static uint32_t open_configured(struct api *a, const struct address *address, char **ret_why)
+static uint32_t open_configured_listener(struct api *a, const struct address *address,
+                                         char **ret_why)
 {
     struct tcp_listener *l = listener_add(a->listeners, address);
     char text[300];
@@ -160,9 +161,9 @@ uint32_t tcp_listeners_open(struct api *a, const struct rpc_handlers *handlers,
     *a->listeners = (struct tcp_listeners){.handlers = handlers, .accepted = accepted};
     uv_timer_init(a->config.loop, &a->listeners->timer);
     a->listeners->timer.data = a;
-    uint32_t code = open_configured(a, a->config.listen, ret_why);
+    uint32_t code = open_configured_listener(a, a->config.listen, ret_why);
     if (code == 0 && a->config.reached->host[0] != '\0')
-        code = open_configured(a, a->config.reached, ret_why);
+        code = open_configured_listener(a, a->config.reached, ret_why);
     return code;
 }
 

@@ -15,7 +15,7 @@ struct work_queue {
 };
 
 /* Do what uv_queue_work() does. If the connection of `request` (may be NULL) closes before the work
- * begins, `run` is left out, and `done` gets UV_ECANCELED. */
+ * begins, `run` is skipped, and `done` gets UV_ECANCELED. */
 void work_queue_add(struct work_queue *q, uv_loop_t *loop, const struct rpc_request *request,
                     uv_work_t *work, uv_work_cb run, uv_after_work_cb done);
 

@@ -19,8 +19,8 @@ enum { TEXT_BYTES_MAX = 16384, AUTHORITY_BYTES_MAX = 1 << 20 };
 
 /* ------------------------------------------------------------------ one node */
 
-/* Line endings do not count. */
-static void print_authority(const char *path, struct bytes *out)
+/* The checksum ignores whitespace, such as line endings. */
+static void print_ca_checksum(const char *path, struct bytes *out)
 {
     struct bytes file = BYTES_INIT;
     size_t len = 0;
@@ -38,7 +38,7 @@ static void print_authority(const char *path, struct bytes *out)
 }
 
 /* Two bytes of the secret's public id are too few to test guesses against. */
-static void print_secret(const char *path, struct bytes *out)
+static void print_secret_checksum(const char *path, struct bytes *out)
 {
     struct proof_keys keys;
     char *why = NULL;
@@ -89,8 +89,8 @@ void agreement_write(const struct config *file, struct sink *s)
         bytes_printf(&settings, "\n[timing] direct_lease_ms=the same as lease_ms");
     else
         bytes_printf(&settings, "\n[timing] direct_lease_ms=%u", t->direct_lease_ms);
-    print_authority(file->tls.authority, &settings);
-    print_secret(file->secret, &settings);
+    print_ca_checksum(file->tls.authority, &settings);
+    print_secret_checksum(file->secret, &settings);
     write_text(s, "settings", &settings);
     print_alert_programs(file, &alerts);
     write_text(s, "alerts", &alerts);
@@ -119,7 +119,7 @@ static const char *setting_of(const struct node_result *n, const char *key, stru
     return arena_strndup(a, at, strcspn(at, "\n"));
 }
 
-static void judge_setting(struct validation *all, const char *key)
+static void compare_setting(struct validation *all, const char *key)
 {
     struct arena *a = &all->findings.arena;
     const char *values[NODES_MAX];
@@ -153,7 +153,7 @@ static void judge_setting(struct validation *all, const char *key)
 }
 
 /* Any node may have to send an alert, so each needs every program that another has. */
-static void judge_alerts(struct validation *all, const struct node_result *n)
+static void compare_alert_programs(struct validation *all, const struct node_result *n)
 {
     struct arena *a = &all->findings.arena;
     const char *seen = n->agreement.alerts;
@@ -182,7 +182,7 @@ static void judge_alerts(struct validation *all, const struct node_result *n)
     }
 }
 
-void agreement_judge(struct validation *all)
+void agreement_compare(struct validation *all)
 {
     static const char *const keys[] = {
         "[timing] lease_ms",    "[timing] direct_lease_ms", "[timing] pulse_ms",
@@ -190,8 +190,8 @@ void agreement_judge(struct validation *all)
         "[cluster] voters",     "[tls] authority",          SECRET_KEY};
 
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
-        judge_setting(all, keys[i]);
+        compare_setting(all, keys[i]);
     for (unsigned i = 0; i < all->count; i++)
         if (all->nodes[i].agreement.alerts != NULL)
-            judge_alerts(all, &all->nodes[i]);
+            compare_alert_programs(all, &all->nodes[i]);
 }

@@ -7,7 +7,7 @@
 struct config;
 struct validation;
 
-/* What one node has. Both are NULL if it has not said, as a node of an older release. */
+/* One node's values. Both are NULL if it has not reported them, as with an older release. */
 struct agreement {
     const char *settings; /* "\nKEY=VALUE" for each key. */
     const char *alerts;   /* "/NAME" for each program, and a last "/". */
@@ -18,6 +18,6 @@ void agreement_write(const struct config *file, struct sink *s);
 /* Copy those pairs of `map` into `a`, if it has them. */
 void agreement_read(struct agreement *to, const struct value *map, struct arena *a);
 /* Add a finding for each node that differs from the others. Pure. */
-void agreement_judge(struct validation *all);
+void agreement_compare(struct validation *all);
 
 #endif

@@ -11,9 +11,9 @@
 #include "node/validate/inspection.h"
 #include "resources/os/subprocess.h"
 
-enum { QUESTION_MS = 20000, OUTPUT_BYTES_MAX = 1 << 20 };
+enum { CHILD_MS = 20000, OUTPUT_BYTES_MAX = 1 << 20 };
 
-struct question {
+struct child_check {
     struct inspection *in;
     struct subprocess *process; /* NULL: it has exited, or was not needed. */
     int status;
@@ -21,21 +21,21 @@ struct question {
 };
 
 struct boot {
-    struct question file, unit;
+    struct child_check file, unit;
 };
 
 /* Errors are not kept, since they may quote a secret from the file. */
 static void on_printed(bool is_error, const char *text, size_t len, void *data)
 {
-    struct question *q = data;
+    struct child_check *q = data;
 
     if (!is_error && q->output.len < OUTPUT_BYTES_MAX)
         bytes_append(&q->output, text, len);
 }
 
-static void on_done(int status, void *data)
+static void on_child_exited(int status, void *data)
 {
-    struct question *q = data;
+    struct child_check *q = data;
 
     q->process = NULL;
     q->status = status;
@@ -43,37 +43,38 @@ static void on_done(int status, void *data)
     inspection_drop(q->in);
 }
 
-static void ask(struct inspection *in, struct question *q, char **args)
+static void start_child(struct inspection *in, struct child_check *q, char **args)
 {
     const struct subprocess_plan plan = {.args = args,
                                          .input = &q->input,
-                                         .timeout_ms = QUESTION_MS,
+                                         .timeout_ms = CHILD_MS,
                                          .printed = on_printed,
-                                         .done = on_done,
+                                         .done = on_child_exited,
                                          .data = q};
 
     q->in = in;
     q->status = SUBPROCESS_TIMED_OUT;
     in->holds++;
-    (void)subprocess_start(in->config->loop, &plan, &q->process); /* on_done() follows. */
+    (void)subprocess_start(in->config->loop, &plan, &q->process); /* on_child_exited() follows. */
 }
 
-static void *begin(struct inspection *in)
+static void *boot_check_start(struct inspection *in)
 {
     struct boot *b = arena_alloc(in->a, sizeof *b);
 
-    fitness_write_question(in->config->file, inspection_state(in), &b->file.input);
-    ask(in, &b->file,
+    fitness_write_request(in->config->file, inspection_state(in), &b->file.input);
+    start_child(
+        in, &b->file,
         (char *[]){"/proc/self/exe", "--validate", "--config", in->config->file->path, NULL});
     /* Unlike the daemon, systemctl must not report its status to systemd. */
     if (notify_is_supervised())
-        ask(in, &b->unit,
-            (char *[]){"/usr/bin/env", "-u", "NOTIFY_SOCKET", "systemctl", "is-enabled",
-                       "holdfastd.service", NULL});
+        start_child(in, &b->unit,
+                    (char *[]){"/usr/bin/env", "-u", "NOTIFY_SOCKET", "systemctl", "is-enabled",
+                               "holdfastd.service", NULL});
     return b;
 }
 
-static bool step(void *state, uint64_t elapsed_ms)
+static bool boot_check_poll(void *state, uint64_t elapsed_ms)
 {
     const struct boot *b = state;
 
@@ -88,7 +89,7 @@ static bool is_disabled(const char *state)
 }
 
 /* Returns false if the answer is malformed. */
-static bool take_answer(struct inspection *in, const struct bytes *output)
+static bool read_config_findings(struct inspection *in, const struct bytes *output)
 {
     const struct value *answer, *list;
 
@@ -105,7 +106,7 @@ static bool take_answer(struct inspection *in, const struct bytes *output)
     return true;
 }
 
-static void end(void *state)
+static void boot_check_finish(void *state)
 {
     struct boot *b = state;
     struct inspection *in = b->file.in;
@@ -119,7 +120,8 @@ static void end(void *state)
                              shell_operand(path).text, in->node);
         findings_add(&in->findings, f, "Node %s may not start again, because %s has errors.",
                      in->node, path);
-    } else if (b->file.status != 0 || !take_answer(in, &b->file.output) || b->unit.status < 0) {
+    } else if (b->file.status != 0 || !read_config_findings(in, &b->file.output) ||
+               b->unit.status < 0) {
         findings_add(&in->findings, finding_not_checked(in->node, "node", in->node),
                      "Node %s could not check whether it would start again.", in->node);
     }
@@ -141,4 +143,4 @@ static void end(void *state)
     bytes_release(&b->unit.output);
 }
 
-const struct check check_boot = {begin, step, end};
+const struct check check_boot = {boot_check_start, boot_check_poll, boot_check_finish};

@@ -1,9 +1,9 @@
 /* Asks the fence devices of all other nodes for their status.
  *
  * Many devices allow only one session. So nodes that share a device are tested one after the other,
- * validations take turns (fence_turn.h), and all tests give way as soon as a node is being fenced.
- * A node without quorum would not learn of that, so it tests nothing. It waits for one lease, which
- * outlasts an election. */
+ * validations take turns (fence_turn.h), and all tests are cancelled as soon as a node is being
+ * fenced. A node without quorum would not learn of that, so it tests nothing. It waits for one
+ * lease, which outlasts an election. */
 #include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "node/config/config.h"
@@ -35,7 +35,7 @@ struct target {
     uint32_t id;
     const char *node, *devices[DEVICES_MAX];
     unsigned count, answered;
-    unsigned repeats;           /* Coming answers that were counted before an interruption. */
+    unsigned repeats;           /* Answers to skip: they were counted before a restart. */
     struct fence_devices *work; /* NULL: it has not begun, or is done. */
     bool is_done;
 };
@@ -50,8 +50,8 @@ struct fencing_check {
     const struct obstacle *obstacle;
 };
 
-static void on_told(unsigned level, const struct fence_item *item, enum fence_outcome outcome,
-                    const char *text, void *data)
+static void on_device_status(unsigned level, const struct fence_item *item,
+                             enum fence_outcome outcome, const char *text, void *data)
 {
     struct target *t = data;
     struct inspection *in = t->in;
@@ -89,12 +89,12 @@ static void on_told(unsigned level, const struct fence_item *item, enum fence_ou
     }
 }
 
-static void on_done(bool ok, const char *words, void *data)
+static void on_target_tested(bool ok, const char *message, void *data)
 {
     struct target *t = data;
 
     (void)ok;
-    (void)words;
+    (void)message;
     t->work = NULL;
     t->is_done = true;
 }
@@ -112,7 +112,7 @@ static void add_target(struct fencing_check *k, const struct node *n)
                 t->devices[t->count++] = arena_printf(k->in->a, "%s", items[i].device);
 }
 
-static void *begin(struct inspection *in)
+static void *fencing_check_start(struct inspection *in)
 {
     struct fencing_check *k = arena_alloc(in->a, sizeof *k);
 
@@ -134,7 +134,7 @@ static bool share_device(const struct target *a, const struct target *b)
     return false;
 }
 
-static bool may_start(const struct fencing_check *k, const struct target *t)
+static bool may_start_test(const struct fencing_check *k, const struct target *t)
 {
     unsigned running = 0;
 
@@ -144,7 +144,7 @@ static bool may_start(const struct fencing_check *k, const struct target *t)
     return true;
 }
 
-static void start(struct target *t)
+static void start_target_test(struct target *t)
 {
     const struct api_config *config = t->in->config;
     const struct node *n = cluster_node(inspection_state(t->in), t->id);
@@ -152,8 +152,8 @@ static void start(struct target *t)
                                             .replica = config->replica,
                                             .agents = fence_agents_of(config->fence),
                                             .kind = FENCE_DEVICES_TEST,
-                                            .told = on_told,
-                                            .done = on_done,
+                                            .told = on_device_status,
+                                            .done = on_target_tested,
                                             .data = t};
 
     t->is_done = n == NULL;
@@ -162,7 +162,7 @@ static void start(struct target *t)
         t->work = fence_devices_start(&plan, n);
 }
 
-static void cancel_all(struct fencing_check *k)
+static void cancel_tests(struct fencing_check *k)
 {
     for (struct target *t = k->targets; t < k->targets + k->count; t++) {
         if (t->work != NULL)
@@ -185,7 +185,7 @@ static const struct obstacle *find_obstacle(const struct fencing_check *k)
     return fence_turn_claim(k->turn) ? NULL : &no_turn;
 }
 
-static bool step(void *state, uint64_t elapsed_ms)
+static bool fencing_check_poll(void *state, uint64_t elapsed_ms)
 {
     struct fencing_check *k = state;
     bool is_done = true;
@@ -194,25 +194,25 @@ static bool step(void *state, uint64_t elapsed_ms)
     if (k->obstacle != &no_quorum)
         k->quorate_ms = elapsed_ms;
     if (k->obstacle != NULL) {
-        cancel_all(k);
+        cancel_tests(k);
         k->waited_ms = elapsed_ms;
         return k->obstacle == &fencing ||
                elapsed_ms - k->quorate_ms > k->in->config->file->timing.lease_ms;
     }
     k->obstacle = k->waited_ms >= LONG_WAIT_MS ? &no_turn : &slow_device;
     for (struct target *t = k->targets; t < k->targets + k->count; t++) {
-        if (!t->is_done && t->work == NULL && may_start(k, t))
-            start(t);
+        if (!t->is_done && t->work == NULL && may_start_test(k, t))
+            start_target_test(t);
         is_done &= t->is_done;
     }
     return is_done;
 }
 
-static void end(void *state)
+static void fencing_check_finish(void *state)
 {
     struct fencing_check *k = state;
 
-    cancel_all(k);
+    cancel_tests(k);
     fence_turn_end(k->turn);
     for (const struct target *t = k->targets; t < k->targets + k->count; t++) {
         for (unsigned i = t->answered; !t->is_done && i < t->count; i++) {
@@ -225,4 +225,4 @@ static void end(void *state)
     }
 }
 
-const struct check check_fencing = {begin, step, end};
+const struct check check_fencing = {fencing_check_start, fencing_check_poll, fencing_check_finish};

@@ -36,7 +36,7 @@ static bool has_watchdog_guard(const struct cluster *c)
     return false;
 }
 
-static void *begin(struct inspection *in)
+static void *machine_check_start(struct inspection *in)
 {
     const struct config *file = in->config->file;
     struct machine *m = arena_alloc(in->a, sizeof *m);
@@ -58,7 +58,7 @@ static void *begin(struct inspection *in)
     return m;
 }
 
-static bool step(void *state, uint64_t elapsed_ms)
+static bool machine_check_poll(void *state, uint64_t elapsed_ms)
 {
     struct machine *m = state;
 
@@ -68,7 +68,7 @@ static bool step(void *state, uint64_t elapsed_ms)
            elapsed_ms > 2 * (uint64_t)m->in->config->file->timing.lease_ms;
 }
 
-static void judge_disk(const struct machine *m)
+static void report_disk_speed(const struct machine *m)
 {
     struct inspection *in = m->in;
     const char *dir = in->config->file->data_dir;
@@ -101,7 +101,7 @@ static void judge_disk(const struct machine *m)
     }
 }
 
-static void judge_watchdog(struct inspection *in, const struct probe *p)
+static void report_watchdog(struct inspection *in, const struct probe *p)
 {
     if (!probe_is_done(p)) {
         findings_add(&in->findings, finding_not_checked(in->node, "node", in->node),
@@ -121,7 +121,7 @@ static void judge_watchdog(struct inspection *in, const struct probe *p)
     }
 }
 
-static void judge_sleep(struct inspection *in, const struct probe *p)
+static void report_sleep_risk(struct inspection *in, const struct probe *p)
 {
     const struct validation_finding f = {
         "risky-setup", SEVERITY_NOTICE, in->node,
@@ -134,17 +134,17 @@ static void judge_sleep(struct inspection *in, const struct probe *p)
                      in->node, p->fault);
 }
 
-static void end(void *state)
+static void machine_check_finish(void *state)
 {
     const struct machine *m = state;
 
-    judge_disk(m);
+    report_disk_speed(m);
     if (m->has_watchdog)
-        judge_watchdog(m->in, m->watchdog);
-    judge_sleep(m->in, m->sleep);
+        report_watchdog(m->in, m->watchdog);
+    report_sleep_risk(m->in, m->sleep);
     probe_abandon(m->sleep);
     probe_abandon(m->sync);
     probe_abandon(m->watchdog);
 }
 
-const struct check check_machine = {begin, step, end};
+const struct check check_machine = {machine_check_start, machine_check_poll, machine_check_finish};

@@ -10,7 +10,7 @@
 
 enum {
     CONNECT_MS = 2500,  /* A lost SYN is repeated after a second. */
-    PATIENCE_MS = 8000, /* A resolver waits 5 s for a dead name server. */
+    WAIT_MS_MAX = 8000, /* A resolver waits 5 s for a dead name server. */
     DATAGRAM_MS = 100,
     UDP_LEVEL = 4,
 };
@@ -52,7 +52,7 @@ static void add_path(struct paths_check *k, const struct node *n, const struct a
     in->paths += dials;
 }
 
-static void add_node(struct paths_check *k, const struct cluster *c, const struct node *n)
+static void add_paths_to_node(struct paths_check *k, const struct cluster *c, const struct node *n)
 {
     const struct node *self = cluster_node(c, k->in->config->self);
     struct address to;
@@ -71,14 +71,14 @@ static void add_node(struct paths_check *k, const struct cluster *c, const struc
     }
 }
 
-static void *begin(struct inspection *in)
+static void *paths_check_start(struct inspection *in)
 {
     const struct cluster *c = inspection_state(in);
     struct paths_check *k = arena_alloc(in->a, sizeof *k);
 
     *k = (struct paths_check){.in = in, .begun_ms = uv_now(in->config->loop)};
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
-        add_node(k, c, n);
+        add_paths_to_node(k, c, n);
     return k;
 }
 
@@ -97,7 +97,7 @@ static bool udp_has_answered(const struct paths_check *k, const struct path *p)
     return any;
 }
 
-static bool step(void *state, uint64_t elapsed_ms)
+static bool paths_check_poll(void *state, uint64_t elapsed_ms)
 {
     struct paths_check *k = state;
     bool is_done = true, sends = elapsed_ms >= k->send_at_ms;
@@ -114,11 +114,11 @@ static bool step(void *state, uint64_t elapsed_ms)
             datagrams_send(peers_datagrams(k->in->config->peers), p->id, DATAGRAM_PROBE, NULL, 0);
         is_done &= is_probed && (!p->awaits_udp || elapsed_ms >= CONNECT_MS);
     }
-    return is_done || elapsed_ms >= PATIENCE_MS;
+    return is_done || elapsed_ms >= WAIT_MS_MAX;
 }
 
 /* `fault` is "" if the probe has succeeded. */
-static void judge(struct inspection *in, const struct path *p, const char *fault)
+static void report_path(struct inspection *in, const struct path *p, const char *fault)
 {
     const struct address *to = &p->probe->address;
     struct validation_finding f = {
@@ -168,7 +168,7 @@ static void judge(struct inspection *in, const struct path *p, const char *fault
     }
 }
 
-static void end(void *state)
+static void paths_check_finish(void *state)
 {
     const struct paths_check *k = state;
     struct inspection *in = k->in;
@@ -180,9 +180,9 @@ static void end(void *state)
             findings_add(&in->findings, finding_not_checked(in->node, "node", p->node),
                          "The check of a path from %s to %s did not finish.", in->node, p->node);
         else
-            judge(in, p, is_probed ? p->probe->fault : "there was no answer in time");
+            report_path(in, p, is_probed ? p->probe->fault : "there was no answer in time");
         probe_abandon(p->probe);
     }
 }
 
-const struct check check_paths = {begin, step, end};
+const struct check check_paths = {paths_check_start, paths_check_poll, paths_check_finish};

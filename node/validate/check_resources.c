@@ -43,7 +43,7 @@ static bool skip_prefix(const char **text, const char *prefix)
     return true;
 }
 
-static void add_lack(struct inspection *in, const struct resource *r, const char *lack)
+static void add_start_finding(struct inspection *in, const struct resource *r, const char *lack)
 {
     struct validation_finding f = {"cannot-start", SEVERITY_WARNING, in->node,
                                    "resource",     r->name,          .fix = NULL};
@@ -93,7 +93,7 @@ static void add_lack(struct inspection *in, const struct resource *r, const char
 }
 
 /* A start may be refused for a cause that no check sees, and placement then avoids the node. */
-static void add_refusal(struct inspection *in, const struct resource *r)
+static void add_refused_start_finding(struct inspection *in, const struct resource *r)
 {
     const struct validation_finding f = {
         "start-refused",
@@ -111,7 +111,7 @@ static void add_refusal(struct inspection *in, const struct resource *r)
 }
 
 /* Some agents give only one standby a score, so this is a notice while another could take over. */
-static void check_score(struct inspection *in, const struct resource *r)
+static void check_promotion_score(struct inspection *in, const struct resource *r)
 {
     if (!copy_is_standby(r) || copy_can_take_over(r))
         return;
@@ -131,63 +131,65 @@ static void check_score(struct inspection *in, const struct resource *r)
         r->name);
 }
 
-/* `lack` is "" if there is none. */
-static void note_result(struct inspection *in, const struct resource *r, const char *lack)
+/* `lack` is what keeps `r` from starting here; "": nothing. */
+static void record_check_result(struct inspection *in, const struct resource *r, const char *lack)
 {
     in->resources++;
     standby_expect(in->config->standby, r->id, lack[0] != '\0');
     if (lack[0] != '\0')
-        add_lack(in, r, lack);
+        add_start_finding(in, r, lack);
     for (unsigned i = 0; lack[0] == '\0' && i < r->refused_count; i++)
         if (r->refused[i] == in->config->self)
-            add_refusal(in, r);
+            add_refused_start_finding(in, r);
 }
 
 /* Free the slot, and get its resource; NULL if the result no longer matters. */
-static const struct resource *vacate(struct slot *slot)
+static const struct resource *free_slot(struct slot *slot)
 {
     slot->check = NULL;
     return slot->is_killed ? NULL : cluster_resource(inspection_state(slot->of->in), slot->id);
 }
 
-static void on_checked_without_makers(const char *lack, const struct disk_report *disk, void *data)
+static void on_checked_without_providers(const char *lack, const struct disk_report *disk,
+                                         void *data)
 {
     struct slot *slot = data;
     struct inspection *in = slot->of->in;
-    const struct resource *r = vacate(slot);
+    const struct resource *r = free_slot(slot);
 
     (void)disk;
     if (r != NULL && (lack == NULL || lack[0] != '\0'))
-        add_lack(in, r, lack != NULL ? arena_printf(in->a, STANDBY_UNSURE "%s", lack) : NO_ANSWER);
+        add_start_finding(
+            in, r, lack != NULL ? arena_printf(in->a, STANDBY_UNSURE "%s", lack) : NO_ANSWER);
     inspection_drop(in);
 }
 
-/* Find out what the check has excused because a provider might create it. For storage that is the
- * device, which LVM or DRBD is meant to provide. */
-static void check_excuses(struct slot *slot, const struct resource *r)
+/* Check again without assuming that a dependency creates what is missing. Skip storage, whose
+ * device LVM or DRBD is meant to provide. */
+static void recheck_without_providers(struct slot *slot, const struct resource *r)
 {
     if (!standby_has_maker(r) || disk_type_uses_storage(r->type))
         return;
     slot->of->in->holds++;
     slot->check = standby_check_start(&slot->of->config, r, STANDBY_WITHOUT_MAKERS,
-                                      on_checked_without_makers, slot);
+                                      on_checked_without_providers, slot);
 }
 
 static void on_checked(const char *lack, const struct disk_report *disk, void *data)
 {
     struct slot *slot = data;
     struct inspection *in = slot->of->in;
-    const struct resource *r = vacate(slot);
+    const struct resource *r = free_slot(slot);
 
     if (r != NULL && lack == NULL) {
-        add_lack(in, r, NO_ANSWER);
+        add_start_finding(in, r, NO_ANSWER);
     } else if (r != NULL) {
         const struct guard_prediction guard = {disk_next_order(inspection_state(in), r).fencing,
                                                disk->guard, disk->flags};
 
-        note_result(in, r, lack);
+        record_check_result(in, r, lack);
         if (lack[0] == '\0')
-            check_excuses(slot, r);
+            recheck_without_providers(slot, r);
         if (guard.setting != DISK_FENCING_NONE)
             lacks_add(&in->guards, in->config->self, r->id, disk->why)->prediction = guard;
     }
@@ -196,14 +198,15 @@ static void on_checked(const char *lack, const struct disk_report *disk, void *d
 
 /* --------------------------------------------------------------------- checks */
 
-/* The checks of storage would take the running resource for a rival. */
+/* Skip storage that runs here: its check would mistake the resource for another user of the
+ * disk. */
 static bool needs_driver(const struct resource *r, uint32_t self)
 {
     return standby_check_applies(r) && !resource_is_promotion(r) &&
            !(standby_runs_on(r, self) && disk_type_uses_storage(r->type));
 }
 
-static void check(struct resources_check *k, const struct resource *r, struct slot *slot)
+static void check_resource(struct resources_check *k, const struct resource *r, struct slot *slot)
 {
     struct inspection *in = k->in;
     struct arena a = {0};
@@ -211,7 +214,7 @@ static void check(struct resources_check *k, const struct resource *r, struct sl
     const char *fault = t != NULL ? startable_fault(t, r, &a) : NULL;
     const char *lack = standby_check_settings(&k->config, r, &a);
 
-    check_score(in, r);
+    check_promotion_score(in, r);
     ports_check(in, r, t);
     if (fault != NULL) {
         const struct validation_finding f = {
@@ -226,7 +229,7 @@ static void check(struct resources_check *k, const struct resource *r, struct sl
         in->resources++;
         findings_add(&in->findings, f, "No node could start resource %s: %s.", r->name, fault);
     } else if (lack != NULL || !needs_driver(r, k->config.self)) {
-        note_result(in, r, lack != NULL ? lack : "");
+        record_check_result(in, r, lack != NULL ? lack : "");
     } else {
         in->holds++;
         *slot =
@@ -244,7 +247,7 @@ static void on_types_known(void *data)
     inspection_drop(k->in);
 }
 
-static void add_unhashed(struct inspection *in)
+static void add_unfinished_hash_finding(struct inspection *in)
 {
     findings_add(&in->findings, finding_not_checked(in->node, "node", in->node),
                  "Node %s did not finish reading the files in SameFiles.", in->node);
@@ -256,18 +259,18 @@ static void on_hashed(const struct lacks *hashes, bool is_whole, void *data)
 
     lacks_add_all(&k->in->hashes, hashes);
     if (!is_whole && k->hashing != NULL)
-        add_unhashed(k->in);
+        add_unfinished_hash_finding(k->in);
     k->hashing = NULL;
     inspection_drop(k->in);
 }
 
-static void *begin(struct inspection *in)
+static void *resources_check_start(struct inspection *in)
 {
     const struct api_config *config = in->config;
     const struct cluster *c = inspection_state(in);
     const struct node *self = cluster_node(c, config->self);
     struct resources_check *k = arena_alloc(in->a, sizeof *k);
-    size_t room = 1;
+    size_t capacity = 1;
 
     k->in = in;
     k->config = (struct standby_config){.loop = config->loop,
@@ -275,8 +278,8 @@ static void *begin(struct inspection *in)
                                         .replica = config->replica,
                                         .self = config->self};
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        room += g->resource_count;
-    k->ids = arena_alloc(in->a, room * sizeof *k->ids);
+        capacity += g->resource_count;
+    k->ids = arena_alloc(in->a, capacity * sizeof *k->ids);
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         if (self != NULL && group_is_allowed_on(g, self))
             for (unsigned i = 0; i < g->resource_count; i++)
@@ -297,13 +300,13 @@ static void kill_check(struct slot *slot, const char *lack)
     slot->is_killed = true;
     standby_check_kill(slot->check);
     if (r != NULL)
-        add_lack(slot->of->in, r, lack);
+        add_start_finding(slot->of->in, r, lack);
 }
 
-/* Invariant: a check lasts at most one step into a start of its resource, because the replica
+/* Invariant: a check lasts at most one poll into a start of its resource, because the replica
  * shows the resource as pending before it is started. The check's agent might hold a lock that the
  * start needs. */
-static void give_way_to_start(struct slot *slot)
+static void kill_check_if_starting(struct slot *slot)
 {
     const struct resource *r = cluster_resource(inspection_state(slot->of->in), slot->id);
 
@@ -311,8 +314,8 @@ static void give_way_to_start(struct slot *slot)
         kill_check(slot, STANDBY_UNCHECKED "the resource began to start there");
 }
 
-/* A step starts at most one process, so that the loop stays punctual. */
-static bool step(void *state, uint64_t elapsed_ms)
+/* One poll starts at most one process, so that it does not block the loop. */
+static bool resources_check_poll(void *state, uint64_t elapsed_ms)
 {
     struct resources_check *k = state;
     struct slot *idle = NULL;
@@ -320,7 +323,7 @@ static bool step(void *state, uint64_t elapsed_ms)
 
     for (struct slot *slot = k->slots; slot < k->slots + RUNNING_MAX; slot++) {
         if (slot->check != NULL)
-            give_way_to_start(slot);
+            kill_check_if_starting(slot);
         is_done &= slot->check == NULL;
         idle = slot->check == NULL ? slot : idle;
     }
@@ -330,12 +333,12 @@ static bool step(void *state, uint64_t elapsed_ms)
         const struct resource *r = cluster_resource(inspection_state(k->in), k->ids[k->next++]);
 
         if (r != NULL)
-            check(k, r, idle);
+            check_resource(k, r, idle);
     }
     return is_done;
 }
 
-static void end(void *state)
+static void resources_check_finish(void *state)
 {
     struct resources_check *k = state;
     struct inspection *in = k->in;
@@ -346,7 +349,7 @@ static void end(void *state)
     if (k->hashing != NULL) {
         same_files_kill(k->hashing);
         k->hashing = NULL;
-        add_unhashed(in);
+        add_unfinished_hash_finding(in);
     }
     if (k->next < k->count)
         findings_add(&in->findings, finding_not_checked(in->node, "node", in->node),
@@ -354,4 +357,5 @@ static void end(void *state)
                      k->count - k->next, k->count);
 }
 
-const struct check check_resources = {begin, step, end};
+const struct check check_resources = {resources_check_start, resources_check_poll,
+                                      resources_check_finish};

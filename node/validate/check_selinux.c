@@ -54,7 +54,7 @@ static void check_drbd(struct inspection *in, const struct resource *r)
                      in->node, r->name);
 }
 
-static void note_unconfined(struct inspection *in, const struct resource *example)
+static void report_unconfined(struct inspection *in, const struct resource *example)
 {
     const struct validation_finding f = {
         "selinux-unconfined",
@@ -87,7 +87,7 @@ static void check_group(struct labels *l, const struct group *g, const struct re
     }
 }
 
-static void *begin(struct inspection *in)
+static void *selinux_check_start(struct inspection *in)
 {
     const struct cluster *c = inspection_state(in);
     const struct node *self = cluster_node(c, in->config->self);
@@ -102,11 +102,11 @@ static void *begin(struct inspection *in)
         if (self != NULL && !self->witness && group_is_allowed_on(g, self))
             check_group(l, g, &unconfined);
     if (unconfined != NULL)
-        note_unconfined(in, unconfined);
+        report_unconfined(in, unconfined);
     return l;
 }
 
-static bool step(void *state, uint64_t elapsed_ms)
+static bool selinux_check_poll(void *state, uint64_t elapsed_ms)
 {
     const struct labels *l = state;
 
@@ -116,7 +116,7 @@ static bool step(void *state, uint64_t elapsed_ms)
     return true;
 }
 
-static void judge_logs(struct inspection *in, const struct probe *p)
+static void check_log_label(struct inspection *in, const struct probe *p)
 {
     const struct validation_finding f = {
         "selinux-denies",
@@ -137,7 +137,7 @@ static void judge_logs(struct inspection *in, const struct probe *p)
                      p->dir);
 }
 
-static void judge_mount(struct inspection *in, const struct probe *p)
+static void check_mount_label(struct inspection *in, const struct probe *p)
 {
     const char *label = p->fault;
     const struct validation_finding f = {
@@ -156,7 +156,7 @@ static void judge_mount(struct inspection *in, const struct probe *p)
                      p->dir, in->node);
 }
 
-static void end(void *state)
+static void selinux_check_finish(void *state)
 {
     const struct labels *l = state;
 
@@ -167,11 +167,11 @@ static void end(void *state)
             findings_add(&l->in->findings, finding_not_checked(l->in->node, "node", l->in->node),
                          "Node %s did not finish reading an SELinux label.", l->in->node);
         else if (i == 0)
-            judge_logs(l->in, p);
+            check_log_label(l->in, p);
         else
-            judge_mount(l->in, p);
+            check_mount_label(l->in, p);
         probe_abandon(l->probes[i]);
     }
 }
 
-const struct check check_selinux = {begin, step, end};
+const struct check check_selinux = {selinux_check_start, selinux_check_poll, selinux_check_finish};

@@ -25,8 +25,8 @@ struct services_check {
     } slots[RUNNING_MAX];
 };
 
-/* `answer` is a state, a space and the obstacle. */
-static void note(struct inspection *in, uint64_t id, const char *answer)
+/* `answer` is the service's state, a space, and the obstacle to a handover, if any. */
+static void record_probe_result(struct inspection *in, uint64_t id, const char *answer)
 {
     lacks_add(&in->probes, in->config->self, id, answer);
 }
@@ -46,17 +46,19 @@ static void on_probed(const char *answer, const struct disk_report *disk, void *
     if (answer == NULL && r != NULL && type_find(r->type) == type_find("systemd") &&
         cluster_is_released(inspection_state(in)))
         answer = "unreleased its driver failed or timed out"; /* The probe removes drop-ins. */
-    note(in, slot->id, answer != NULL ? answer : "unknown its driver failed or timed out");
+    record_probe_result(in, slot->id,
+                        answer != NULL ? answer : "unknown its driver failed or timed out");
     inspection_drop(in);
 }
 
-static void probe(struct services_check *k, const struct resource *r, struct slot *slot)
+static void probe_resource(struct services_check *k, const struct resource *r, struct slot *slot)
 {
     const struct type *t = type_find(r->type);
     bool is_managed = standby_runs_on(r, k->config.self);
 
     if (is_managed && !executor_can_release(k->in->config->executor)) {
-        note(k->in, r->id, "managed the node's monitor is too old, or does not answer");
+        record_probe_result(k->in, r->id,
+                            "managed the node's monitor is too old, or does not answer");
     } else if (t != NULL && t->driver != NULL) {
         k->in->holds++;
         *slot = (struct slot){.of = k, .id = r->id};
@@ -64,11 +66,13 @@ static void probe(struct services_check *k, const struct resource *r, struct slo
     } else if (promotion_original(r) != NULL && !is_managed &&
                executor_runs_promoted(k->in->config->executor,
                                       resource_copy_on(promotion_original(r), k->config.self))) {
-        note(k->in, r->id, "running "); /* An interrupted release has left the role. */
+        /* An interrupted release has left the role. */
+        record_probe_result(k->in, r->id, "running ");
     } else if (t == type_find("process")) {
-        note(k->in, r->id, is_managed ? "managed it is a child process of Holdfast" : "stopped ");
+        record_probe_result(k->in, r->id,
+                            is_managed ? "managed it is a child process of Holdfast" : "stopped ");
     } else {
-        note(k->in, r->id, is_managed ? "managed " : "stateless ");
+        record_probe_result(k->in, r->id, is_managed ? "managed " : "stateless ");
     }
 }
 
@@ -92,12 +96,12 @@ static void check_pacemaker(struct inspection *in)
         findings_add(&in->findings, f, "Pacemaker runs on %s.", in->node);
 }
 
-static void *begin(struct inspection *in)
+static void *services_check_start(struct inspection *in)
 {
     const struct api_config *config = in->config;
     const struct cluster *c = inspection_state(in);
     struct services_check *k = arena_alloc(in->a, sizeof *k);
-    size_t room = 1;
+    size_t capacity = 1;
 
     k->in = in;
     k->config = (struct standby_config){.loop = config->loop,
@@ -105,8 +109,8 @@ static void *begin(struct inspection *in)
                                         .replica = config->replica,
                                         .self = config->self};
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        room += g->resource_count;
-    k->ids = arena_alloc(in->a, room * sizeof *k->ids);
+        capacity += g->resource_count;
+    k->ids = arena_alloc(in->a, capacity * sizeof *k->ids);
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         for (unsigned i = 0; i < g->resource_count && is_probed_on(g, config->self); i++)
             k->ids[k->count++] = g->resources[i]->id;
@@ -114,8 +118,8 @@ static void *begin(struct inspection *in)
     return k;
 }
 
-/* A step starts at most one process, so that the loop stays punctual. */
-static bool step(void *state, uint64_t elapsed_ms)
+/* One poll starts at most one process, so that it does not block the loop. */
+static bool services_check_poll(void *state, uint64_t elapsed_ms)
 {
     struct services_check *k = state;
     struct slot *idle = NULL;
@@ -130,11 +134,11 @@ static bool step(void *state, uint64_t elapsed_ms)
         return is_done;
     const struct resource *r = cluster_resource(inspection_state(k->in), k->ids[k->next++]);
     if (r != NULL)
-        probe(k, r, idle);
+        probe_resource(k, r, idle);
     return false;
 }
 
-static void end(void *state)
+static void services_check_finish(void *state)
 {
     struct services_check *k = state;
     struct inspection *in = k->in;
@@ -151,4 +155,5 @@ static void end(void *state)
                      k->count);
 }
 
-const struct check check_services = {begin, step, end};
+const struct check check_services = {services_check_start, services_check_poll,
+                                     services_check_finish};

@@ -40,7 +40,8 @@ void validate_fence_turn(const struct request *r)
         queue_update(&r->api->validator->fence_queue, value_number(r->params, "node"),
                      value_number(r->params, "number"), value_is_true(r->params, "done"));
 
-    sink_kv_bool(message_begin_map(&answer), "granted", is_oldest && consensus_is_leader(r->api->consensus));
+    sink_kv_bool(message_begin_map(&answer), "granted",
+                 is_oldest && consensus_is_leader(r->api->consensus));
     message_reply(r->rpc, &answer);
 }
 
@@ -54,12 +55,12 @@ struct fence_turn {
     bool is_asking, is_done;
 };
 
-static bool ask_own_queue(const struct fence_turn *t)
+static bool claim_in_own_queue(const struct fence_turn *t)
 {
     return queue_update(&t->in->validator->fence_queue, t->in->config->self, t->number, t->is_done);
 }
 
-static void note_answer(struct fence_turn *t, bool is_granted)
+static void record_grant(struct fence_turn *t, bool is_granted)
 {
     t->held_until_ms = is_granted ? t->asked_ms + HELD_MS : 0;
 }
@@ -71,20 +72,20 @@ static void on_answer(uint32_t code, const char *message, const struct value *re
     (void)message;
     t->is_asking = false;
     if (code == 0)
-        note_answer(t, value_is_true(result, "granted"));
+        record_grant(t, value_is_true(result, "granted"));
     else if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 3): such a leader has no queue. */
-        note_answer(t, ask_own_queue(t));
+        record_grant(t, claim_in_own_queue(t));
     inspection_drop(t->in);
 }
 
-static void ask(struct fence_turn *t)
+static void send_claim(struct fence_turn *t)
 {
     const struct api_config *config = t->in->config;
     struct message params;
 
     t->asked_ms = clock_boot_ms();
     if (t->leader == config->self) {
-        note_answer(t, ask_own_queue(t));
+        record_grant(t, claim_in_own_queue(t));
         return;
     }
     struct rpc_conn *conn = t->leader != 0 ? peers_get(config->peers, t->leader) : NULL;
@@ -117,7 +118,7 @@ bool fence_turn_claim(struct fence_turn *t)
     if (!t->is_asking && now_ms - t->asked_ms >= REPEAT_MS) {
         t->leader = consensus_leader(consensus);
         t->term = term;
-        ask(t);
+        send_claim(t);
     }
     return now_ms < t->held_until_ms;
 }
@@ -125,5 +126,5 @@ bool fence_turn_claim(struct fence_turn *t)
 void fence_turn_end(struct fence_turn *t)
 {
     t->is_done = true;
-    ask(t);
+    send_claim(t);
 }

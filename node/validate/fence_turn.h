@@ -25,7 +25,7 @@ struct inspection;
 struct fence_turn;
 
 struct fence_turn *fence_turn_begin(struct inspection *in); /* The result is in `in->a`. */
-/* Claim or renew the turn, and return whether it is held now. Call this in each step. */
+/* Claim or renew the turn, and return whether it is held now. Call this in each poll. */
 bool fence_turn_claim(struct fence_turn *t);
 void fence_turn_end(struct fence_turn *t);
 

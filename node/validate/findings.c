@@ -14,7 +14,7 @@ struct listed_finding {
     struct listed_finding *next;
 };
 
-static const char *copy(struct findings *l, const char *text)
+static const char *copy_text(struct findings *l, const char *text)
 {
     return text != NULL ? arena_strndup(&l->arena, text, strlen(text)) : NULL;
 }
@@ -33,9 +33,9 @@ void findings_add(struct findings *l, struct validation_finding f, const char *f
     va_end(arguments);
     foreign_text_sanitize(text, sizeof text);
     struct listed_finding *item = arena_alloc(&l->arena, sizeof *item);
-    item->f = (struct validation_finding){copy(l, f.reason), f.severity,         copy(l, f.node),
-                                          copy(l, f.object), copy(l, f.subject), copy(l, text),
-                                          copy(l, f.fix)};
+    item->f = (struct validation_finding){
+        copy_text(l, f.reason),  f.severity,         copy_text(l, f.node), copy_text(l, f.object),
+        copy_text(l, f.subject), copy_text(l, text), copy_text(l, f.fix)};
     LL_PREPEND(l->first, item);
     l->counts[f.severity]++;
 }
@@ -53,7 +53,7 @@ struct validation_finding finding_not_checked(const char *node, const char *obje
                "necessary with a longer --timeout."};
 }
 
-static int compare(const void *first, const void *second)
+static int compare_findings(const void *first, const void *second)
 {
     const struct validation_finding *a = first, *b = second;
     int order = (int)a->severity - (int)b->severity;
@@ -73,7 +73,7 @@ void findings_write(struct findings *l, struct sink *s)
 
     for (const struct listed_finding *item = l->first; item != NULL; item = item->next)
         *f++ = item->f;
-    qsort(all, count, sizeof *all, compare);
+    qsort(all, count, sizeof *all, compare_findings);
     sink_kv_array(s, "findings", count);
     for (f = all; f < all + count; f++) {
         sink_map(s, 7);
@@ -88,7 +88,7 @@ void findings_write(struct findings *l, struct sink *s)
     sink_kv_uint(s, "omitted", l->omitted);
 }
 
-static const char *field(const struct value *item, const char *key)
+static const char *text_field(const struct value *item, const char *key)
 {
     const char *text = "";
 
@@ -98,13 +98,13 @@ static const char *field(const struct value *item, const char *key)
 
 struct validation_finding finding_read(const struct value *item)
 {
-    bool is_notice = strcmp(field(item, "severity"), severity_name(SEVERITY_NOTICE)) == 0;
+    bool is_notice = strcmp(text_field(item, "severity"), severity_name(SEVERITY_NOTICE)) == 0;
 
     return (struct validation_finding){
-        field(item, "reason"),  is_notice ? SEVERITY_NOTICE : SEVERITY_WARNING,
-        field(item, "node"),    field(item, "object"),
-        field(item, "subject"), field(item, "text"),
-        field(item, "fix")};
+        text_field(item, "reason"),  is_notice ? SEVERITY_NOTICE : SEVERITY_WARNING,
+        text_field(item, "node"),    text_field(item, "object"),
+        text_field(item, "subject"), text_field(item, "text"),
+        text_field(item, "fix")};
 }
 
 void findings_read(struct findings *l, const struct value *map)

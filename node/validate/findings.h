@@ -31,9 +31,9 @@ struct validation_finding finding_not_checked(const char *node, const char *obje
                                               const char *subject);
 /* Write the pairs `findings`, worst first, and `omitted`. */
 void findings_write(struct findings *l, struct sink *s);
-/* Read one item of `findings`, which may be anything. The result borrows from it. */
+/* Read one item of `findings`, which may be malformed. The result borrows from it. */
 struct validation_finding finding_read(const struct value *item);
-/* Add what findings_write() has written to `map`, which may be anything. */
+/* Add what findings_write() has written to `map`, which may be malformed. */
 void findings_read(struct findings *l, const struct value *map);
 /* Print a line for each finding, as "PREFIX: SEVERITY: TEXT FIX". */
 void findings_print(const struct findings *l, const char *prefix, FILE *to);

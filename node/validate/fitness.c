@@ -39,16 +39,18 @@ struct fitness {
     unsigned other_count;
 };
 
-static struct validation_finding unfit(const struct fitness *f, const char *key, const char *fix)
+static struct validation_finding config_warning(const struct fitness *f, const char *key,
+                                                const char *fix)
 {
     return (struct validation_finding){
         "config-unfit", SEVERITY_WARNING, f->file->node, "setting", key, .fix = fix};
 }
 
-/* The finding for a difference with which the node does come back. */
-static struct validation_finding changed(const struct fitness *f, const char *key, const char *fix)
+/* Get the finding for a changed setting that does not keep the node from starting. */
+static struct validation_finding config_notice(const struct fitness *f, const char *key,
+                                               const char *fix)
 {
-    struct validation_finding notice = unfit(f, key, fix);
+    struct validation_finding notice = config_warning(f, key, fix);
 
     notice.reason = "config-changed";
     notice.severity = SEVERITY_NOTICE;
@@ -81,7 +83,7 @@ static bool socket_answers(const char *path)
     return answers;
 }
 
-static void check_data(const struct fitness *f)
+static void check_data_directory(const struct fitness *f)
 {
     const struct config *c = f->file;
     const char *key = "[node] data";
@@ -89,16 +91,17 @@ static void check_data(const struct fitness *f)
     if (f->running != NULL && !is_same_file(c->data_dir, f->data_dir))
         findings_add(
             f->l,
-            unfit(f, key,
-                  arena_printf(f->a, "Set data = %s, or move the data while the node is stopped.",
-                               f->data_dir)),
+            config_warning(
+                f, key,
+                arena_printf(f->a, "Set data = %s, or move the data while the node is stopped.",
+                             f->data_dir)),
             "[node] data is %s, but the node's data is in %s.", c->data_dir, f->data_dir);
     else if (f->daemon_runs && !has_file(f, "identity"))
-        findings_add(f->l, unfit(f, key, "Name the data directory of that daemon."),
+        findings_add(f->l, config_warning(f, key, "Name the data directory of that daemon."),
                      "[node] data is %s, but the daemon at %s uses another directory.", c->data_dir,
                      c->socket);
     else if (c->founded && c->join == NULL && !has_file(f, "member") && !has_file(f, "found"))
-        findings_add(f->l, unfit(f, key, "Correct [node] data, or mount it. " REPLACE),
+        findings_add(f->l, config_warning(f, key, "Correct [node] data, or mount it. " REPLACE),
                      "[node] data is %s, which is empty, but the cluster exists (`founded`).",
                      c->data_dir);
 }
@@ -108,10 +111,11 @@ static void check_programs(const struct fitness *f)
     const struct config *c = f->file;
 
     if (access(c->monitor, X_OK) != 0)
-        findings_add(f->l, unfit(f, "[node] monitor", "Correct or remove that key."),
+        findings_add(f->l, config_warning(f, "[node] monitor", "Correct or remove that key."),
                      "[node] monitor is %s, which cannot be run: %s.", c->monitor, strerror(errno));
     if (c->log != NULL && access(dirname(arena_printf(f->a, "%s", c->log)), F_OK) != 0)
-        findings_add(f->l, unfit(f, "[node] log", "Create the directory, or correct that key."),
+        findings_add(f->l,
+                     config_warning(f, "[node] log", "Create the directory, or correct that key."),
                      "[node] log is %s, but its directory does not exist.", c->log);
 }
 
@@ -126,14 +130,15 @@ static void check_name(const struct fitness *f)
     for (unsigned i = 0; i < f->other_count; i++) {
         if (!name_equal(name, f->others[i].name))
             continue;
-        findings_add(f->l, unfit(f, "[node] name", arena_printf(f->a, "Set name = %s.", known)),
+        findings_add(f->l,
+                     config_warning(f, "[node] name", arena_printf(f->a, "Set name = %s.", known)),
                      "[node] name is %s, which is another member. This node is %s.", name, known);
         return;
     }
-    findings_add(
-        f->l,
-        changed(f, "[node] name", arena_printf(f->a, "To keep the name, set name = %s.", known)),
-        "[node] name is %s, so the next start renames node %s.", name, known);
+    findings_add(f->l,
+                 config_notice(f, "[node] name",
+                               arena_printf(f->a, "To keep the name, set name = %s.", known)),
+                 "[node] name is %s, so the next start renames node %s.", name, known);
 }
 
 static void check_membership(const struct fitness *f)
@@ -146,7 +151,7 @@ static void check_membership(const struct fitness *f)
         strcmp(c->cluster, known->cluster) != 0)
         findings_add(
             f->l,
-            unfit(
+            config_warning(
                 f, "[cluster] name",
                 arena_printf(
                     f->a,
@@ -156,18 +161,20 @@ static void check_membership(const struct fitness *f)
             "would refuse it.",
             c->cluster, known->cluster);
     if (c->functional_level < known->level)
-        findings_add(f->l,
-                     unfit(f, "[node] functional_level", "Remove that key, or upgrade Holdfast."),
-                     "[node] functional_level is %u, but the cluster needs %u.",
-                     c->functional_level, known->level);
+        findings_add(
+            f->l,
+            config_warning(f, "[node] functional_level", "Remove that key, or upgrade Holdfast."),
+            "[node] functional_level is %u, but the cluster needs %u.", c->functional_level,
+            known->level);
     if (config_self(c)->witness != known->witness)
-        findings_add(f->l,
-                     unfit(f, "/witness",
+        findings_add(
+            f->l,
+            config_warning(f, "/witness",
                            "Unless that is intended, restore the node's address in the file."),
-                     known->witness ? "The node is a witness, but its address lacks /witness. It "
-                                      "would receive groups."
-                                    : "The node's address ends with /witness. It would run no "
-                                      "groups, and be refused while it owns any.");
+            known->witness ? "The node is a witness, but its address lacks /witness. It "
+                             "would receive groups."
+                           : "The node's address ends with /witness. It would run no "
+                             "groups, and be refused while it owns any.");
 }
 
 /* ----------------------------------------------------------------- addresses */
@@ -199,8 +206,8 @@ static bool check_listen(const struct fitness *f)
         fix = arena_printf(f->a, "%s The cluster knows the node at %s.%s", fix,
                            f->known.entry.address,
                            error == EADDRNOTAVAIL ? " " ADVICE_ALL_ADDRESSES "." : "");
-    findings_add(f->l, unfit(f, key, fix), "%s has %s, where the node cannot listen: %s.", key,
-                 address_format(&c->listen, text, sizeof text),
+    findings_add(f->l, config_warning(f, key, fix), "%s has %s, where the node cannot listen: %s.",
+                 key, address_format(&c->listen, text, sizeof text),
                  error == EADDRNOTAVAIL ? "this machine does not have that address now"
                  : error == ENOENT      ? "the name cannot be resolved"
                                         : strerror(error));
@@ -208,7 +215,7 @@ static bool check_listen(const struct fitness *f)
 }
 
 /* NAT may lead from any address to any other, so only an edit since the start is suspicious. */
-static void check_listen_covers(const struct fitness *f)
+static void check_listen_matches_address(const struct fitness *f)
 {
     const struct address *listen = &f->file->listen, *before = &f->running->listen;
     struct address own;
@@ -218,12 +225,13 @@ static void check_listen_covers(const struct fitness *f)
         (listen->port == before->port && strcmp(listen->host, before->host) == 0) ||
         (listen->port == own.port && (is_wildcard(listen) || strcmp(listen->host, own.host) == 0)))
         return;
-    findings_add(f->l,
-                 unfit(f, "[node] listen",
+    findings_add(
+        f->l,
+        config_warning(f, "[node] listen",
                        arena_printf(f->a, "Unless the address is forwarded there, set listen = %s.",
                                     address_format(before, text, sizeof text))),
-                 "[node] listen is %s, but the other nodes connect to %s.",
-                 address_format(listen, (char[300]){0}, 300), config_self(f->file)->address);
+        "[node] listen is %s, but the other nodes connect to %s.",
+        address_format(listen, (char[300]){0}, 300), config_self(f->file)->address);
 }
 
 static void check_address(const struct fitness *f)
@@ -238,22 +246,23 @@ static void check_address(const struct fitness *f)
     for (unsigned i = 0; i < f->other_count; i++) {
         if (strcmp(own, f->others[i].address) != 0)
             continue;
-        findings_add(f->l, unfit(f, key, fix), "%s gives this node %s, the address of %s.", key,
-                     own, f->others[i].name);
+        findings_add(f->l, config_warning(f, key, fix), "%s gives this node %s, the address of %s.",
+                     key, own, f->others[i].name);
         return;
     }
     if (address_parse(own, 0, &parsed) == 0 &&
         source_address_bind_error(&parsed, LOOK_UP_MS) == EADDRNOTAVAIL)
-        findings_add(f->l, unfit(f, key, fix),
+        findings_add(f->l, config_warning(f, key, fix),
                      "%s gives this node the new address %s, which this machine does not have.",
                      key, own);
     else
-        findings_add(f->l, changed(f, key, arena_printf(f->a, "%s " ADVICE_ALL_ADDRESSES ".", fix)),
+        findings_add(f->l,
+                     config_notice(f, key, arena_printf(f->a, "%s " ADVICE_ALL_ADDRESSES ".", fix)),
                      "%s gives this node %s, but the cluster knows it at %s.", key, own, known);
 }
 
-/* A name and a number may stand for the same machine. */
-static bool is_elsewhere(const char *address, const char *other)
+/* A host name and an IP address may be the same machine, so compare only addresses and ports. */
+static bool is_different_endpoint(const char *address, const char *other)
 {
     struct address a, b;
     struct ip_address ip;
@@ -263,7 +272,8 @@ static bool is_elsewhere(const char *address, const char *other)
             (ip_parse(a.host, &ip) && ip_parse(b.host, &ip) && strcmp(a.host, b.host) != 0));
 }
 
-/* One node comes back with such a list, since the others connect to it. All nodes may not. */
+/* Report wrong addresses in `peers`. One node can rejoin despite them, since the others connect to
+ * it, but a restart of all nodes may fail. */
 static void check_peers(const struct fitness *f)
 {
     const struct config *c = f->file;
@@ -271,11 +281,11 @@ static void check_peers(const struct fitness *f)
     for (const struct config_peer *p = c->peers; p < c->peers + c->peer_count; p++)
         for (const struct peers_file_entry *o = f->others; o < f->others + f->other_count; o++)
             if (p != config_self(c) && name_equal(p->name, o->name) &&
-                is_elsewhere(p->address, o->address))
+                is_different_endpoint(p->address, o->address))
                 findings_add(f->l,
-                             changed(f, "[cluster] peers",
-                                     arena_printf(f->a, "Unless %s is moving, write %s=%s.",
-                                                  o->name, o->name, o->address)),
+                             config_notice(f, "[cluster] peers",
+                                           arena_printf(f->a, "Unless %s is moving, write %s=%s.",
+                                                        o->name, o->name, o->address)),
                              "[cluster] peers has %s=%s, but the cluster knows %s at %s.", p->name,
                              p->address, o->name, o->address);
 }
@@ -283,8 +293,8 @@ static void check_peers(const struct fitness *f)
 /* ---------------------------------------------------------------------- keys */
 
 /* Get the other member that has the key or the name of the certificate, or NULL. */
-static const char *other_holder(const struct fitness *f, const struct key_list *keys,
-                                const struct tls_peer *shown)
+static const char *other_certificate_owner(const struct fitness *f, const struct key_list *keys,
+                                           const struct tls_peer *shown)
 {
     for (unsigned i = 0; i < f->other_count; i++)
         if (key_list_node_of(keys, &shown->key) == f->others[i].id ||
@@ -308,11 +318,11 @@ static bool check_certificate(const struct fitness *f, const struct key_list *ke
     }
     char *subject = tls_own_subject(key);
     const struct tls_peer shown = {.key = *tls_key_id(key), .subject = subject};
-    const char *holder = other_holder(f, keys, &shown);
+    const char *holder = other_certificate_owner(f, keys, &shown);
     bool is_misnamed = subject != NULL && !proof_is_vouched_as(&shown, c->node);
-    const struct validation_finding finding =
-        unfit(f, "[tls] certificate",
-              arena_printf(f->a, "Use a certificate with CN=%s and a key of its own.", c->node));
+    const struct validation_finding finding = config_warning(
+        f, "[tls] certificate",
+        arena_printf(f->a, "Use a certificate with CN=%s and a key of its own.", c->node));
 
     if (holder != NULL)
         findings_add(f->l, finding, "[tls] certificate is %s, which belongs to node %s.",
@@ -332,8 +342,8 @@ static bool check_keys(const struct fitness *f)
     char *why = NULL;
 
     if (f->member.id != 0 && key_store_read(&store, f->data_dir, keys, &why) != 0)
-        findings_add(f->l, unfit(f, "[node] data", "Do that before the daemon restarts."), "%s.",
-                     why);
+        findings_add(f->l, config_warning(f, "[node] data", "Do that before the daemon restarts."),
+                     "%s.", why);
     bool may_join = check_certificate(f, &keys->list);
     key_record_release(keys);
     free(why);
@@ -342,7 +352,7 @@ static bool check_keys(const struct fitness *f)
 
 /* ----------------------------------------------------------------- the whole */
 
-static void recall_members(struct fitness *f)
+static void load_known_members(struct fitness *f)
 {
     if (f->running != NULL && peers_file_parse_self(f->running->own, f->member.id, &f->known)) {
         f->other_count = peers_file_parse(f->running->others, f->others);
@@ -365,13 +375,13 @@ bool fitness_check(const struct config *file, const struct running_config *runni
 
     own_id_recall(f.data_dir, &f.member);
     if (f.member.id != 0) {
-        recall_members(&f);
+        load_known_members(&f);
         check_programs(&f);
     }
-    check_data(&f);
+    check_data_directory(&f);
     bool listens = check_listen(&f);
     if (listens && running != NULL)
-        check_listen_covers(&f);
+        check_listen_matches_address(&f);
     if (f.known.entry.id != 0) {
         check_name(&f);
         check_membership(&f);
@@ -382,8 +392,7 @@ bool fitness_check(const struct config *file, const struct running_config *runni
     return check_keys(&f);
 }
 
-void fitness_write_question(const struct config *running, const struct cluster *c,
-                            struct bytes *out)
+void fitness_write_request(const struct config *running, const struct cluster *c, struct bytes *out)
 {
     const struct peers_file_texts members = peers_file_format(c, config_self(running)->id);
     struct msgpack_sink m;

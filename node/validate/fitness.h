@@ -20,10 +20,10 @@ struct running_config {
 bool fitness_check(const struct config *file, const struct running_config *running,
                    struct findings *l);
 
-/* Write the question of a daemon with the configuration `running` and the state `c`. */
-void fitness_write_question(const struct config *running, const struct cluster *c,
-                            struct bytes *out);
-/* Answer the question on standard input with a map on standard output: the pairs of
+/* Write the child's input, for a daemon with the configuration `running` and the state `c`. */
+void fitness_write_request(const struct config *running, const struct cluster *c,
+                           struct bytes *out);
+/* In the child: read that input, check the file, and print a map with the pairs of
  * findings_write() and agreement_write(). Returns the exit status. */
 int fitness_answer(const struct config *file);
 

@@ -57,14 +57,14 @@ static void write_answer(struct inspection *in, struct sink *s)
     sink_end(s);
 }
 
-static void finish(struct inspection *in)
+static void finish_inspection(struct inspection *in)
 {
     struct message answer;
 
     for (unsigned i = 0; i < CHECKS_MAX && in->begun_ms != 0; i++)
         if (in->checks[i] != NULL)
-            in->checks[i]->end(in->states[i]);
-    probes_sweep(&in->validator->probes, false);
+            in->checks[i]->finish(in->states[i]);
+    probes_free_finished(&in->validator->probes, false);
     LL_DELETE(in->validator->inspections, in);
     uv_close((uv_handle_t *)&in->timer, on_closed);
     write_answer(in, message_begin(&answer));
@@ -73,7 +73,7 @@ static void finish(struct inspection *in)
 }
 
 /* A replica that stays behind does not hold up the checks: they may find the cause. */
-static void begin_when_current(struct inspection *in, uint64_t now_ms)
+static void start_checks_when_caught_up(struct inspection *in, uint64_t now_ms)
 {
     if (cluster_index(inspection_state(in)) < in->index) {
         if (now_ms - in->asked_ms < MIN(CATCH_UP_MS, in->limit_ms / 4))
@@ -85,7 +85,7 @@ static void begin_when_current(struct inspection *in, uint64_t now_ms)
     in->begun_ms = now_ms;
     for (unsigned i = 0; i < CHECKS_MAX; i++)
         if (in->checks[i] != NULL)
-            in->states[i] = in->checks[i]->begin(in);
+            in->states[i] = in->checks[i]->start(in);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -95,18 +95,18 @@ static void on_timer(uv_timer_t *timer)
     bool is_done = true;
 
     if (in->begun_ms == 0) {
-        begin_when_current(in, now_ms);
+        start_checks_when_caught_up(in, now_ms);
         return;
     }
     for (unsigned i = 0; i < CHECKS_MAX; i++) {
-        if (in->checks[i] != NULL && in->checks[i]->step(in->states[i], now_ms - in->begun_ms)) {
-            in->checks[i]->end(in->states[i]);
+        if (in->checks[i] != NULL && in->checks[i]->poll(in->states[i], now_ms - in->begun_ms)) {
+            in->checks[i]->finish(in->states[i]);
             in->checks[i] = NULL;
         }
         is_done &= in->checks[i] == NULL;
     }
     if (is_done || now_ms - in->asked_ms >= in->limit_ms)
-        finish(in);
+        finish_inspection(in);
 }
 
 void inspection_start(struct validator *v, const struct value *params, inspection_done done,
@@ -153,7 +153,7 @@ void inspection_start(struct validator *v, const struct value *params, inspectio
     uv_timer_start(&in->timer, on_timer, 0, VALIDATE_STEP_MS);
 }
 
-static void reply(const struct bytes *answer, void *data)
+static void reply_to_peer(const struct bytes *answer, void *data)
 {
     if (answer != NULL)
         rpc_reply(data, answer);
@@ -163,7 +163,7 @@ static void reply(const struct bytes *answer, void *data)
 
 void validate_node(const struct request *r)
 {
-    inspection_start(r->api->validator, r->params, reply, r->rpc);
+    inspection_start(r->api->validator, r->params, reply_to_peer, r->rpc);
 }
 
 struct validator *validator_open(struct api *a)
@@ -179,12 +179,12 @@ void validator_close(struct validator *v)
     for (struct inspection *in; (in = v->inspections) != NULL;) {
         findings_add(&in->findings, finding_not_checked(in->node, "node", in->node),
                      "Node %s stopped during its checks.", in->node);
-        finish(in);
+        finish_inspection(in);
     }
 }
 
 void validator_free(struct validator *v)
 {
-    probes_sweep(&v->probes, true);
+    probes_free_finished(&v->probes, true);
     free(v);
 }

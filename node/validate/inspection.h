@@ -1,5 +1,5 @@
-/* This node's part of one validation. A timer advances its checks until all are done, or the time
- * is over. No check keeps a pointer into the state between two steps. Loop thread. */
+/* This node's part of one validation. A timer advances its checks until all are done, or it times
+ * out. No check keeps a pointer into the state between two polls. Loop thread. */
 #ifndef HOLDFAST_NODE_VALIDATE_INSPECTION_H
 #define HOLDFAST_NODE_VALIDATE_INSPECTION_H
 
@@ -41,12 +41,12 @@ struct inspection {
     struct agreement agreement;
     int64_t sync_ms; /* -1: not measured. */
     unsigned paths, resources, fence_devices;
-    /* A check takes a hold for each callback that may come after its end(). */
+    /* A check takes a hold for each callback that may come after its finish(). */
     unsigned holds;
     /* Private. */
     uv_timer_t timer;
     uint64_t index, asked_ms, begun_ms, limit_ms;
-    const struct check *checks[CHECKS_MAX]; /* NULL: none, or it has ended. */
+    const struct check *checks[CHECKS_MAX]; /* NULL: none, or it has finished. */
     void *states[CHECKS_MAX];
     inspection_done done;
     void *data;
@@ -54,11 +54,11 @@ struct inspection {
 };
 
 struct check {
-    void *(*begin)(struct inspection *in); /* Returns the state, which is in `in->a`. */
+    void *(*start)(struct inspection *in); /* Returns the state, which is in `in->a`. */
     /* Return whether the check is done, or has waited long enough. */
-    bool (*step)(void *state, uint64_t elapsed_ms);
+    bool (*poll)(void *state, uint64_t elapsed_ms);
     /* Stop what still runs, and add a finding for all that has no result. Called once. */
-    void (*end)(void *state);
+    void (*finish)(void *state);
 };
 extern const struct check check_machine, check_boot, check_paths, check_resources, check_fencing,
     check_selinux;

@@ -28,7 +28,7 @@ struct ports {
     unsigned count;
 };
 
-static void add(struct ports *l, struct port port)
+static void add_port(struct ports *l, struct port port)
 {
     if (l->count < PORTS_MAX)
         l->items[l->count++] = port;
@@ -49,7 +49,7 @@ static bool is_own_host(const struct group *g, const char *host)
     return address_is_loopback(&address);
 }
 
-static void find_probed(const struct resource *r, struct arena *a, struct ports *l)
+static void find_health_check_ports(const struct resource *r, struct arena *a, struct ports *l)
 {
     static const char *const names[] = {"ReadyTcp", "CheckTcp", "ReadyHttp", "CheckHttp"};
 
@@ -60,8 +60,9 @@ static void find_probed(const struct resource *r, struct arena *a, struct ports 
 
         if (text[0] != '\0' && (is_tcp ? probe_read_tcp : probe_read_http)(text, a, &p) == NULL &&
             is_own_host(r->group, p.host))
-            add(l, (struct port){names[i], strcmp(p.host, "localhost") == 0 ? "127.0.0.1" : p.host,
-                                 (uint16_t)strtoul(p.port, NULL, 10), false});
+            add_port(l, (struct port){names[i],
+                                      strcmp(p.host, "localhost") == 0 ? "127.0.0.1" : p.host,
+                                      (uint16_t)strtoul(p.port, NULL, 10), false});
     }
 }
 
@@ -73,15 +74,15 @@ static struct ports ports_of(const struct resource *r, const struct type *t, str
     /* A promotion probes the port of its copy, which runs on standbys, too. */
     if (t == NULL || t->family != NULL || name_equal(t->alias, "promotion"))
         return l;
-    find_probed(r, a, &l);
+    find_health_check_ports(r, a, &l);
     if (type_find_property(t, "Ports") == NULL || type_find_property(t, "Image") == NULL)
         return l;
     const struct value properties = properties_map(NULL, r, a);
     for (const char **item = type_get_strings(t, &properties, "Ports", a); *item != NULL; item++)
         for (unsigned i = 0, count = given_ports_read(*item, a, &p) == NULL ? p.count : 0;
              i < count; i++)
-            add(&l, (struct port){"Ports", p.address[0] != '\0' ? p.address : "0.0.0.0",
-                                  (uint16_t)(p.outside + i), strcmp(p.protocol, "udp") == 0});
+            add_port(&l, (struct port){"Ports", p.address[0] != '\0' ? p.address : "0.0.0.0",
+                                       (uint16_t)(p.outside + i), strcmp(p.protocol, "udp") == 0});
     return l;
 }
 
@@ -116,8 +117,8 @@ static bool runs_on_this_machine(const struct inspection *in, const struct resou
 }
 
 /* Get a resource that runs here and names the same port, or NULL. */
-static const struct resource *user_of(const struct inspection *in, const struct port *p,
-                                      struct arena *a)
+static const struct resource *resource_using_port(const struct inspection *in, const struct port *p,
+                                                  struct arena *a)
 {
     const struct cluster *c = inspection_state(in);
 
@@ -144,7 +145,7 @@ void ports_check(struct inspection *in, const struct resource *r, const struct t
 
     while (p < end && !is_in_use(p))
         p++;
-    const struct resource *user = p < end ? user_of(in, p, &a) : NULL;
+    const struct resource *user = p < end ? resource_using_port(in, p, &a) : NULL;
     /* Groups that share a port may be kept apart on purpose. A health check may go through a proxy
      * that runs on every node. */
     bool may_be_meant = user != NULL || (p < end && strncmp(p->property, "Check", 5) == 0);

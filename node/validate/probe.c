@@ -17,7 +17,7 @@ enum { THREADS_MAX = 600, SYNCS = 5 };
 
 /* --------------------------------------------------------------- measurements */
 
-static void note_errno(struct probe *p, int error)
+static void set_fault_from_errno(struct probe *p, int error)
 {
     char buffer[100];
 
@@ -40,12 +40,12 @@ void probe_sync(struct probe *p)
     uint64_t times_ms[SYNCS] = {0};
 
     if (fd < 0)
-        note_errno(p, errno);
+        set_fault_from_errno(p, errno);
     for (unsigned i = 0, slow = 0; i < SYNCS && slow <= SYNCS / 2 && p->fault[0] == '\0'; i++) {
         uint64_t begun_ms = clock_boot_ms();
 
         if (pwrite(fd, block, sizeof block, 0) < 0 || fdatasync(fd) != 0)
-            note_errno(p, errno);
+            set_fault_from_errno(p, errno);
         times_ms[i] = clock_boot_ms() - begun_ms;
         slow += times_ms[i] > p->limit_ms;
     }
@@ -108,24 +108,24 @@ void probe_address(struct probe *p)
         if ((error = try_connect(to, p->limit_ms)) == 0)
             break;
     if (error != 0)
-        note_errno(p, error);
+        set_fault_from_errno(p, error);
     freeaddrinfo(list);
 }
 
 /* -------------------------------------------------------------------- threads */
 
-static void drop(struct probe *p)
+static void probe_unref(struct probe *p)
 {
     if (atomic_fetch_sub(&p->holds, 1) == 1)
         free(p);
 }
 
-static void *run(void *data)
+static void *probe_thread(void *data)
 {
     struct probe *p = data;
 
     p->run(p);
-    drop(p);
+    probe_unref(p);
     return NULL;
 }
 
@@ -140,9 +140,9 @@ struct probe *probe_start(struct probe **list, const struct probe *question)
     struct probe *p = xmalloc(sizeof *p);
     *p = *question;
     p->holds = 2;
-    p->is_wanted = true;
+    p->is_in_use = true;
     p->next = *list;
-    if (!resolve_start_thread(run, p)) {
+    if (!resolve_start_thread(probe_thread, p)) {
         free(p);
         return NULL;
     }
@@ -158,15 +158,15 @@ bool probe_is_done(const struct probe *p)
 void probe_abandon(struct probe *p)
 {
     if (p != NULL)
-        p->is_wanted = false;
+        p->is_in_use = false;
 }
 
-void probes_sweep(struct probe **list, bool all)
+void probes_free_finished(struct probe **list, bool all)
 {
     for (struct probe *p; (p = *list) != NULL;) {
-        if (all || (!p->is_wanted && probe_is_done(p))) {
+        if (all || (!p->is_in_use && probe_is_done(p))) {
             *list = p->next;
-            drop(p);
+            probe_unref(p);
         } else {
             list = &p->next;
         }

@@ -25,14 +25,14 @@ struct probe {
     atomic_bool is_resolved; /* This may be read at any time. */
     /* Private. */
     atomic_uint holds;
-    bool is_wanted;
+    bool is_in_use;
     struct probe *next;
 };
 
 /* The values of `run`. */
 void probe_sync(struct probe *p);     /* The median time to sync a small write in `dir`. */
 void probe_watchdog(struct probe *p); /* Whether the node in `dir` could use `device`. */
-void probe_sleep(struct probe *p);    /* Whether the machine may sleep: that is the fault. */
+void probe_sleep(struct probe *p);    /* Sets `fault` if the machine may be suspended. */
 void probe_address(struct probe *p);  /* Resolve `address`; connect unless `limit_ms` is 0. */
 
 /* Start a copy of `question`. Returns NULL if there are too many threads. */
@@ -41,6 +41,6 @@ bool probe_is_done(const struct probe *p); /* False for NULL. */
 /* Stop using `p`, which may be NULL. */
 void probe_abandon(struct probe *p);
 /* Free the abandoned probes that are done. With `all`, leave the others to their threads. */
-void probes_sweep(struct probe **list, bool all);
+void probes_free_finished(struct probe **list, bool all);
 
 #endif

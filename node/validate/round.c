@@ -41,15 +41,15 @@ struct round {
     uv_timer_t timer;
     bool probes; /* The call is cluster.probe. */
     uint64_t index;
-    uint64_t until_ms;  /* When the inspections end. */
-    unsigned margin_ms; /* For their answers to arrive, and again for the client's. */
+    uint64_t until_ms;  /* Deadline of the inspections. */
+    unsigned margin_ms; /* Reserved twice: for the nodes' answers, and for ours. */
     struct validation all;
     struct question questions[NODES_MAX][TOPICS];
 };
 
 /* -------------------------------------------------------------------- answers */
 
-static void give_up(struct question *q, uint32_t code)
+static void close_with_finding(struct question *q, uint32_t code)
 {
     struct round *r = q->round;
     struct question *siblings = r->questions[q->node - r->all.nodes];
@@ -91,8 +91,7 @@ static void read_inspection(struct validation *all, struct node_result *n,
     VALUE_EACH (item, value_get(answer, "guards")) {
         const struct guard_prediction guard = standby_read_prediction(item, &text);
 
-        lacks_add(&all->guards, n->id, value_number(item, "resource"), text)
-            ->prediction = guard;
+        lacks_add(&all->guards, n->id, value_number(item, "resource"), text)->prediction = guard;
     }
 }
 
@@ -109,7 +108,7 @@ static void on_answer(uint32_t code, const char *message, const struct value *re
         read_inspection(&q->round->all, q->node, result);
         q->node->is_checked |= q->topic == TOPIC_NODE;
     } else {
-        give_up(q, code);
+        close_with_finding(q, code);
     }
 }
 
@@ -146,7 +145,7 @@ static void ask_for_inspection(struct question *q, struct rpc_conn *conn, unsign
 }
 
 /* Ask `q` if there is a connection. It gets one of `shares` equal parts of the remaining time. */
-static void ask(struct question *q, unsigned shares)
+static void ask_if_connected(struct question *q, unsigned shares)
 {
     const struct api *a = q->round->api;
     uint64_t now_ms = clock_boot_ms();
@@ -155,7 +154,7 @@ static void ask(struct question *q, unsigned shares)
     q->tried_ms = q->tried_ms != 0 ? q->tried_ms : now_ms;
     if (a->closing || rpc_request_conn(q->round->rpc) == NULL || now_ms >= q->round->until_ms ||
         now_ms - q->tried_ms >= DIAL_MS) {
-        give_up(q, ERROR_TIMEOUT);
+        close_with_finding(q, ERROR_TIMEOUT);
         return;
     }
     unsigned limit_ms = (unsigned)(q->round->until_ms - now_ms) / shares + 1;
@@ -170,7 +169,7 @@ static void ask(struct question *q, unsigned shares)
         ask_for_inspection(q, conn, limit_ms);
 }
 
-static void pass_fencing_turn(struct round *r)
+static void start_next_fencing_test(struct round *r)
 {
     struct question *next = NULL;
     unsigned due = 0;
@@ -184,7 +183,7 @@ static void pass_fencing_turn(struct round *r)
         next = q->stage == DUE && q->node->has_clock ? q : next;
     }
     if (next != NULL)
-        ask(next, due);
+        ask_if_connected(next, due);
 }
 
 /* ------------------------------------------------------------------ the round */
@@ -200,13 +199,13 @@ static void on_closed(uv_handle_t *timer)
     free(r);
 }
 
-static void finish(struct round *r)
+static void finish_round(struct round *r)
 {
     struct message result;
 
     if (r->api->closing) {
         rpc_reply_error(r->rpc, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
-    } else if (!rights_refuse_now(r->api, r->rpc, r->method)) {
+    } else if (!refuse_if_not_permitted(r->api, r->rpc, r->method)) {
         const struct view v = api_view(r->api, replica_cluster(r->api->config.replica));
         struct sink *s = message_begin(&result);
 
@@ -225,21 +224,22 @@ static void on_timer(uv_timer_t *timer)
     struct round *r = timer->data;
     bool is_done = true;
 
-    pass_fencing_turn(r);
+    start_next_fencing_test(r);
     for (unsigned i = 0; i < r->all.count; i++) {
         struct question *q = &r->questions[i][r->all.nodes[i].has_clock ? TOPIC_NODE : TOPIC_CLOCK];
 
         if (q->stage == DUE)
-            ask(q, 1);
+            ask_if_connected(q, 1);
         for (unsigned topic = 0; topic < TOPICS; topic++)
             is_done &= r->questions[i][topic].stage == CLOSED;
     }
     if (is_done)
-        finish(r);
+        finish_round(r);
 }
 
 /* With a single voter, the other nodes test the devices of that voter. */
-static bool tests_fencing(const struct api *a, const struct cluster *c, const struct node *n)
+static bool node_tests_fence_devices(const struct api *a, const struct cluster *c,
+                                     const struct node *n)
 {
     bool has_target = false, votes = false;
     unsigned voters = 0;
@@ -269,12 +269,12 @@ static void add_node(struct round *r, const struct cluster *c, const struct node
     for (enum topic topic = TOPIC_CLOCK; topic < TOPICS; topic++)
         questions[topic] =
             (struct question){.round = r, .node = result, .topic = topic, .stage = DUE};
-    if (r->probes || !tests_fencing(r->api, c, n))
+    if (r->probes || !node_tests_fence_devices(r->api, c, n))
         questions[TOPIC_FENCING].stage = CLOSED;
     if (is_own)
         questions[TOPIC_CLOCK].stage = CLOSED;
     else if (n->state == NODE_DOWN)
-        give_up(&questions[TOPIC_CLOCK], ERROR_CLUSTER_NODE_DOWN);
+        close_with_finding(&questions[TOPIC_CLOCK], ERROR_CLUSTER_NODE_DOWN);
 }
 
 /* The checks run even if the read has failed: they may show why there is no quorum. */
@@ -284,7 +284,7 @@ static void on_caught_up(uint32_t code, void *data)
     const struct cluster *c = replica_cluster(r->api->config.replica);
 
     if (r->api->closing) {
-        finish(r);
+        finish_round(r);
         return;
     }
     if (code != 0)

@@ -1,5 +1,5 @@
 /* Serves cluster.validate (docs/reference/validation.md). The called node has each node inspect
- * itself (round.c, inspection.h), and judges the results (verdict.c).
+ * itself (round.c, inspection.h), and evaluates the results (verdict.c).
  *
  *   peer.validate  {index, limit_ms, fencing}
  *                  -> {findings, omitted, guards, files, sync_ms, paths, resources, fence_devices}
@@ -8,7 +8,7 @@
  * cluster.probe is the same round with `probe`: a node then only looks for running services.
  *
  * Invariant: each check begins after the call has arrived, and ends in a pass or a finding. Calls
- * share no results, and a check that is open when its time is over becomes a finding. Nothing runs
+ * share no results, and a check that times out becomes a finding. Nothing runs
  * between calls. Loop thread. */
 #ifndef HOLDFAST_NODE_VALIDATE_VALIDATE_H
 #define HOLDFAST_NODE_VALIDATE_VALIDATE_H

@@ -33,7 +33,7 @@ static const struct node_result *reference_clock(const struct validation *all, u
     return best;
 }
 
-static void judge_clock(struct findings *l, const struct node_result *n,
+static void check_clock(struct findings *l, const struct node_result *n,
                         const struct node_result *reference)
 {
     int64_t ahead_ms = n->clock.ahead_ms - reference->clock.ahead_ms;
@@ -69,7 +69,7 @@ static bool is_older(const struct view *v, const struct node *n, const struct no
     return own != NULL && other != NULL && release_is_older(own, other);
 }
 
-static void judge_version(struct findings *l, const struct view *v, const struct node *n,
+static void check_version(struct findings *l, const struct view *v, const struct node *n,
                           const struct node *newest)
 {
     struct validation_finding f = {
@@ -96,7 +96,7 @@ static void judge_version(struct findings *l, const struct view *v, const struct
     }
 }
 
-static void judge_versions(struct findings *l, const struct view *v)
+static void check_versions(struct findings *l, const struct view *v)
 {
     const struct node *newest = cluster_node(v->cluster, v->self), *n = NULL;
 
@@ -105,13 +105,13 @@ static void judge_versions(struct findings *l, const struct view *v)
             newest = n;
     while (newest != NULL && (n = cluster_next_node(v->cluster, n)) != NULL)
         if (n->state != NODE_DOWN)
-            judge_version(l, v, n, newest);
+            check_version(l, v, n, newest);
 }
 
 /* ------------------------------------------------------------------ attention */
 
-/* Such items may be outdated, and the validation has just checked the same. */
-static bool is_measured(enum attention_kind kind)
+/* Health warnings of these kinds may be outdated, and the validation has just checked them. */
+static bool is_checked_by_validation(enum attention_kind kind)
 {
     return kind == ATTENTION_STANDBY_UNFIT || kind == ATTENTION_GROUP_UNSTARTABLE ||
            kind == ATTENTION_NODES_APART || kind == ATTENTION_NETWORK_LOST ||
@@ -119,8 +119,8 @@ static bool is_measured(enum attention_kind kind)
            kind == ATTENTION_VERSION_DIFFERS || kind == ATTENTION_COPY_BEHIND;
 }
 
-/* The name of a node keeps its case. */
-static const char *sentence(const struct cluster *c, const char *text, struct arena *a)
+/* Capitalize `text`, unless it begins with a node's name, and add a full stop. */
+static const char *format_sentence(const struct cluster *c, const char *text, struct arena *a)
 {
     char *made = arena_printf(a, "%s%s.", text[0] == '`' ? "Run " : "", text);
 
@@ -129,21 +129,22 @@ static const char *sentence(const struct cluster *c, const char *text, struct ar
     return made;
 }
 
-static void add_item(struct findings *l, const struct cluster *c, const struct attention_item *item)
+static void add_attention_item(struct findings *l, const struct cluster *c,
+                               const struct attention_item *item)
 {
     const struct attention_kind_info *kind = attention_kind_info(item->kind);
-    const char *text = sentence(c, item->text, &l->arena);
+    const char *text = format_sentence(c, item->text, &l->arena);
     struct validation_finding f = {
         kind->name,
         item->severity,
         NULL,
         object_kind_name(kind->object),
         cluster_name(c),
-        .fix = sentence(
+        .fix = format_sentence(
             c, item->advice != NULL ? item->advice : "`holdfast cluster status` for details",
             &l->arena)};
 
-    if (item->kind == ATTENTION_NO_RESERVE) /* The cluster works, but would not survive. */
+    if (item->kind == ATTENTION_NO_RESERVE) /* The cluster would not survive a failure. */
         f.severity = SEVERITY_WARNING;
     if (item->names.count == 0)
         findings_add(l, f, "%s", text);
@@ -180,7 +181,7 @@ static bool was_asked(const struct validation *all, uint32_t id)
 }
 
 /* A restarted node reads its log only with a quorum. Until then, its state lacks the members. */
-static void add_unasked(struct findings *l, const struct view *v, const char *name)
+static void add_unchecked_node(struct findings *l, const struct view *v, const char *name)
 {
     struct validation_finding f = finding_not_checked(name, "node", name);
     bool has_state = consensus_has_applied(v->consensus);
@@ -193,7 +194,7 @@ static void add_unasked(struct findings *l, const struct view *v, const char *na
                              "not know the members yet");
 }
 
-static void judge_state(struct validation *all, const struct view *v)
+static void add_attention_findings(struct validation *all, const struct view *v)
 {
     struct findings *l = &all->findings;
     struct attention_facts facts;
@@ -205,11 +206,11 @@ static void judge_state(struct validation *all, const struct view *v)
     facts.hashes = &all->hashes;
     attention_find(&facts, &found);
     for (unsigned i = 0; i < found.count; i++)
-        if (!is_measured(found.items[i].kind))
-            add_item(l, v->cluster, &found.items[i]);
+        if (!is_checked_by_validation(found.items[i].kind))
+            add_attention_item(l, v->cluster, &found.items[i]);
     for (const struct member_facts *m = facts.members; m < facts.members + facts.member_count; m++)
         if (!was_asked(all, m->id))
-            add_unasked(l, v, m->name);
+            add_unchecked_node(l, v, m->name);
     attention_release(&found);
     lacks_release(&guards);
 }
@@ -238,7 +239,7 @@ static void write_node(const struct view *v, const struct node_result *n, int64_
     sink_kv_uint(s, "resources", n->resources);
 }
 
-static const char *summary(struct findings *l, unsigned problems)
+static const char *format_summary(struct findings *l, unsigned problems)
 {
     unsigned notices = l->counts[SEVERITY_NOTICE];
     struct arena *a = &l->arena;
@@ -257,14 +258,14 @@ void verdict_write(struct validation *all, const struct view *v, struct sink *s)
     struct findings *l = &all->findings;
 
     for (unsigned i = 0; reference != NULL && i < all->count; i++)
-        judge_clock(l, &all->nodes[i], reference);
-    judge_versions(l, v);
-    agreement_judge(all);
-    judge_state(all, v);
+        check_clock(l, &all->nodes[i], reference);
+    check_versions(l, v);
+    agreement_compare(all);
+    add_attention_findings(all, v);
     unsigned problems = l->counts[SEVERITY_CRITICAL] + l->counts[SEVERITY_WARNING];
     sink_map_begin(s);
     sink_kv_bool(s, "ok", problems == 0);
-    sink_kv_str(s, "text", summary(l, problems));
+    sink_kv_str(s, "text", format_summary(l, problems));
     sink_kv_uint(s, "took_ms", clock_boot_ms() - all->begun_ms);
     findings_write(l, s);
     sink_kv_array(s, "nodes", all->count);
@@ -297,7 +298,7 @@ void verdict_write_probes(struct validation *all, const struct view *v, struct s
     view_attention_facts(v, clock_wall_ms(), &all->findings.arena, &facts);
     for (const struct member_facts *m = facts.members; m < facts.members + facts.member_count; m++)
         if (cluster_node(v->cluster, m->id) == NULL)
-            add_unasked(&all->findings, v, m->name);
+            add_unchecked_node(&all->findings, v, m->name);
     sink_map_begin(s);
     findings_write(&all->findings, s);
     sink_kv_array(s, "probes", all->probes.count);

@@ -71,14 +71,14 @@ static void read_doubt(const char *dir)
 
 static void read_marks(const char *dir)
 {
-    const struct mark mark = {.count = 1, .token = 2};
+    const struct generation generation = {.count = 1, .token = 2};
     struct mark_record record;
     struct mark_store *store;
     char *why = NULL;
 
     if (mark_store_open(dir, 1, &store, &why) == 0) {
         mark_store_get(store, 1, &record);
-        mark_store_put(store, 2, 3, &mark);
+        generation_store_put(store, 2, 3, &generation);
         mark_store_get(store, 2, &record);
         mark_store_close(store);
     }

@@ -13,7 +13,7 @@ void limits_close(struct api *a)
     (void)a;
 }
 
-void limits_rank(struct connection *c)
+void limits_update_rank(struct connection *c)
 {
     (void)c;
 }

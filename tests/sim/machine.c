@@ -460,8 +460,9 @@ static bool knows_better(const struct machine *other, const struct machine *m)
     const struct mark_record *known = &other->disk->marks.records[id];
     const struct disk *old = m->backup;
 
-    return known->mark.count > old->marks.records[id].mark.count || known->reach.term > old->term ||
-           (known->reach.term == old->term && known->reach.index > disk_last(old));
+    return known->generation.count > old->marks.records[id].generation.count ||
+           known->position.term > old->term ||
+           (known->position.term == old->term && known->position.index > disk_last(old));
 }
 
 /* An image does not show that it is one, so whoever may answer has to know better: the others were

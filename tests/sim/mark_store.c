@@ -32,42 +32,44 @@ void mark_store_close(struct mark_store *s)
 
 bool mark_store_get(const struct mark_store *s, uint32_t id, struct mark_record *ret)
 {
-    if (id >= NODE_IDS_MAX || kept(s)->records[id].mark.count == 0)
+    if (id >= NODE_IDS_MAX || kept(s)->records[id].generation.count == 0)
         return false;
     *ret = kept(s)->records[id];
     return true;
 }
 
-void mark_store_put(struct mark_store *s, uint32_t id, uint64_t disk, const struct mark *mark)
+void generation_store_put(struct mark_store *s, uint32_t id, uint64_t disk,
+                          const struct generation *generation)
 {
     kept(s)->records[id].disk = disk;
-    kept(s)->records[id].mark = *mark;
+    kept(s)->records[id].generation = *generation;
 }
 
-void mark_store_reach(struct mark_store *s, uint32_t id, const struct reach *reach)
+void generation_store_set_position(struct mark_store *s, uint32_t id,
+                                   const struct log_position *position)
 {
-    struct reach *r = &kept(s)->records[id].reach;
+    struct log_position *r = &kept(s)->records[id].position;
 
-    if (reach->term > r->term || (reach->term == r->term && reach->index > r->index))
-        *r = *reach;
+    if (position->term > r->term || (position->term == r->term && position->index > r->index))
+        *r = *position;
 }
 
-uint64_t mark_store_origin(const struct mark_store *s)
+uint64_t generation_store_origin(const struct mark_store *s)
 {
     return kept(s)->origin;
 }
 
-void mark_store_set_origin(struct mark_store *s, uint64_t origin)
+void generation_store_set_origin(struct mark_store *s, uint64_t origin)
 {
     kept(s)->origin = origin;
 }
 
-uint32_t mark_store_sync(struct mark_store *s)
+uint32_t generation_store_sync(struct mark_store *s)
 {
     return disk_status((struct disk *)s) == 0 ? 0 : ERROR_OPEN_FAILED;
 }
 
-bool mark_store_is_copy(const struct mark_store *s)
+bool generation_store_is_copy(const struct mark_store *s)
 {
     return kept(s)->copied;
 }
@@ -77,7 +79,7 @@ void mark_store_renew(struct mark_store *s)
     (void)s;
 }
 
-void mark_store_clear_copy(struct mark_store *s)
+void generation_store_clear_copy(struct mark_store *s)
 {
     kept(s)->copied = false;
 }

@@ -213,12 +213,12 @@ void log_exit(int status)
 void log_release(void) {}
 
 /* Services write nothing here. */
-void serve_logs(const struct request *r)
+void serve_resource_logs(const struct request *r)
 {
     rpc_reply_error(r->rpc, ERROR_INVALID_FUNCTION, NULL);
 }
 
-void serve_output(const struct request *r)
+void serve_own_resource_log(const struct request *r)
 {
     rpc_reply_error(r->rpc, ERROR_INVALID_FUNCTION, NULL);
 }

@@ -51,8 +51,8 @@ static const char *scene_close(struct scene *s)
 
 static void refuse(struct scene *s, const char *from, const char *what)
 {
-    audit_log_note(s->journal,
-                   &(struct audit_log_entry){AUDIT_LOG_REFUSAL, "ops", from, what, "no"});
+    audit_log_add(s->journal,
+                  &(struct audit_log_entry){AUDIT_LOG_REFUSAL, "ops", from, what, "no"});
 }
 
 static unsigned count_of(const char *text, const char *part)
@@ -89,8 +89,8 @@ Test(audit_log, a_flood_of_refusals_is_counted_and_hides_no_login)
         snprintf(text, sizeof text, "method%u", i);
         refuse(s, "10.0.0.7:1", text);
     }
-    audit_log_note(s->journal,
-                   &(struct audit_log_entry){AUDIT_LOG_LOGIN, "uid:7", NULL, "read", "yes"});
+    audit_log_add(s->journal,
+                  &(struct audit_log_entry){AUDIT_LOG_LOGIN, "uid:7", NULL, "read", "yes"});
     cr_expect_eq(count_of(scene_close(s), "refused: "), AUDIT_LOG_LINES_AT_ONCE);
     snprintf(text, sizeof text, "refused %u more times: too many", FLOOD - AUDIT_LOG_LINES_AT_ONCE);
     cr_expect(strstr(s->text, text));

@@ -43,14 +43,14 @@ static void teardown(struct folder *f)
 
 static void put(struct folder *f, uint32_t id, uint64_t count)
 {
-    mark_store_put(f->store, id, 7, &(struct mark){count, 1000 + count});
+    generation_store_put(f->store, id, 7, &(struct generation){count, 1000 + count});
 }
 
 static uint64_t count_of(const struct folder *f, uint32_t id)
 {
     struct mark_record r;
 
-    return mark_store_get(f->store, id, &r) ? r.mark.count : 0;
+    return mark_store_get(f->store, id, &r) ? r.generation.count : 0;
 }
 
 Test(generation_file, marks_and_reach_are_there_after_a_restart)
@@ -60,20 +60,22 @@ Test(generation_file, marks_and_reach_are_there_after_a_restart)
 
     setup(&f);
     cr_assert_not(mark_store_get(f.store, 3, &r));
-    mark_store_reach(f.store, 3, &(struct reach){2, 10}); /* Of nobody that is known. */
+    /* Of nobody that is known. */
+    generation_store_set_position(f.store, 3, &(struct log_position){2, 10});
     put(&f, 3, 5);
-    mark_store_reach(f.store, 3, &(struct reach){2, 40});
-    mark_store_reach(f.store, 3, &(struct reach){2, 30});
-    cr_assert_eq(mark_store_sync(f.store), 0);
+    generation_store_set_position(f.store, 3, &(struct log_position){2, 40});
+    generation_store_set_position(f.store, 3, &(struct log_position){2, 30});
+    cr_assert_eq(generation_store_sync(f.store), 0);
     reopen(&f);
     cr_assert(mark_store_get(f.store, 3, &r));
-    cr_assert(r.disk == 7 && r.mark.count == 5 && r.mark.token == 1005);
-    cr_assert(r.reach.term == 2 && r.reach.index == 40);
-    mark_store_reach(f.store, 3, &(struct reach){3, 35}); /* A new leader took some back. */
+    cr_assert(r.disk == 7 && r.generation.count == 5 && r.generation.token == 1005);
+    cr_assert(r.position.term == 2 && r.position.index == 40);
+    /* A new leader took some back. */
+    generation_store_set_position(f.store, 3, &(struct log_position){3, 35});
     put(&f, 3, 6);
     reopen(&f);
     cr_assert(mark_store_get(f.store, 3, &r));
-    cr_assert(r.mark.count == 6 && r.reach.term == 3 && r.reach.index == 35);
+    cr_assert(r.generation.count == 6 && r.position.term == 3 && r.position.index == 35);
     teardown(&f);
 }
 
@@ -115,14 +117,14 @@ Test(generation_file, who_was_changed_longest_ago_gives_way)
     struct folder f;
 
     setup(&f);
-    for (uint32_t id = 1; id <= MARK_RECORDS_MAX; id++)
+    for (uint32_t id = 1; id <= GENERATION_RECORDS_MAX; id++)
         put(&f, id, 1);
     put(&f, 1, 2);
-    put(&f, MARK_RECORDS_MAX + 1, 1);
+    put(&f, GENERATION_RECORDS_MAX + 1, 1);
     cr_assert_eq(count_of(&f, 1), 2);
     cr_assert_eq(count_of(&f, 2), 0);
     cr_assert_eq(count_of(&f, 3), 1);
-    cr_assert_eq(count_of(&f, MARK_RECORDS_MAX + 1), 1);
+    cr_assert_eq(count_of(&f, GENERATION_RECORDS_MAX + 1), 1);
     teardown(&f);
 }
 
@@ -134,9 +136,9 @@ Test(generation_file, this_node_and_those_that_are_heard_of_stay)
     setup(&f);
     put(&f, SELF, 4);
     put(&f, 1, 1);
-    for (uint32_t id = 2; id <= 3 * MARK_RECORDS_MAX; id++) {
+    for (uint32_t id = 2; id <= 3 * GENERATION_RECORDS_MAX; id++) {
         put(&f, id, 1);
-        mark_store_reach(f.store, 1, &(struct reach){1, 1});
+        generation_store_set_position(f.store, 1, &(struct log_position){1, 1});
     }
     reopen(&f);
     cr_expect_eq(count_of(&f, SELF), 4);
@@ -154,7 +156,7 @@ static void check_restored(const char *command)
     setup(&f);
     put(&f, 3, 5);
     reopen(&f);
-    cr_assert_not(mark_store_is_copy(f.store));
+    cr_assert_not(generation_store_is_copy(f.store));
     mark_store_close(f.store);
     f.store = NULL;
     snprintf(line, sizeof line, "cp -a %s %s.backup", f.dir, f.dir);
@@ -167,13 +169,13 @@ static void check_restored(const char *command)
     cr_assert_eq(system(line), 0, "%s", line);
     reopen(&f);
     cr_expect_eq(count_of(&f, 3), 5);
-    cr_expect(mark_store_is_copy(f.store), "%s", command);
+    cr_expect(generation_store_is_copy(f.store), "%s", command);
     put(&f, 3, 7);
     reopen(&f); /* Until it is settled. */
-    cr_expect(mark_store_is_copy(f.store), "%s", command);
-    mark_store_clear_copy(f.store);
+    cr_expect(generation_store_is_copy(f.store), "%s", command);
+    generation_store_clear_copy(f.store);
     reopen(&f);
-    cr_expect_not(mark_store_is_copy(f.store), "%s", command);
+    cr_expect_not(generation_store_is_copy(f.store), "%s", command);
     snprintf(line, sizeof line, "rm -r %s.backup", f.dir);
     cr_assert_eq(system(line), 0);
     teardown(&f);
@@ -198,16 +200,16 @@ Test(generation_file, a_crash_makes_no_copy)
         char line[200];
 
         put(&f, 3, i);
-        cr_assert_eq(mark_store_sync(f.store), 0);
+        cr_assert_eq(generation_store_sync(f.store), 0);
         /* As after a crash within making it anew. */
         snprintf(line, sizeof line, "cp %s %s.new", f.file, f.file);
         cr_assert_eq(system(line), 0);
         reopen(&f);
-        cr_assert_not(mark_store_is_copy(f.store));
+        cr_assert_not(generation_store_is_copy(f.store));
         cr_assert_eq(count_of(&f, 3), i);
     }
     put(&f, 3, 30);
-    cr_assert_eq(mark_store_sync(f.store), 0);
+    cr_assert_eq(generation_store_sync(f.store), 0);
     teardown(&f);
 }
 

@@ -5,7 +5,7 @@
 
 static void call(struct recent_callers *s, struct author who, uint64_t now_ms)
 {
-    recent_callers_note(s, &who, &(struct recent_callers_hint){0}, now_ms);
+    recent_callers_record(s, &who, &(struct recent_callers_hint){0}, now_ms);
 }
 
 static struct author local_user(uint32_t uid)
@@ -34,7 +34,7 @@ Test(recent_callers, a_full_table_forgets_the_oldest_caller_and_says_so)
     struct recent_callers_hint hint = {0};
     struct recent_callers s = {0};
 
-    recent_callers_note(&s, &first, &hint, 100);
+    recent_callers_record(&s, &first, &hint, 100);
     for (uint32_t uid = 2; uid <= SIGHTINGS_MAX; uid++)
         call(&s, local_user(uid), 200 + uid);
     cr_expect_eq(s.complete_ms, 0);
@@ -43,7 +43,7 @@ Test(recent_callers, a_full_table_forgets_the_oldest_caller_and_says_so)
     cr_expect_eq(s.complete_ms, 100);
 
     /* The first caller's connection is still open. Its call must not count for the successor. */
-    recent_callers_note(&s, &first, &hint, 9001);
+    recent_callers_record(&s, &first, &hint, 9001);
     cr_expect_eq(s.all[0]->who.uid, 5000);
     cr_expect_eq(s.all[0]->calls, 1);
     cr_expect_eq(s.all[1]->who.uid, 1);

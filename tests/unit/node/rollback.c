@@ -13,9 +13,9 @@
 /* Start 5 of a folder, which has acknowledged entry 40 in term 3. */
 static const struct mark_record known = {7, {5, 55}, {3, 40}};
 
-static void expect(struct mark_claim claim, const char *words)
+static void expect(struct generation_claim claim, const char *words)
 {
-    char *why = mark_fault(&known, &claim);
+    char *why = rollback_reason(&known, &claim);
 
     if (words == NULL)
         cr_assert_null(why, "%s", why);
@@ -26,36 +26,37 @@ static void expect(struct mark_claim claim, const char *words)
 
 Test(rollback, a_folder_that_is_as_it_was_or_has_gone_on_is_good)
 {
-    expect((struct mark_claim){7, {5, 55}, {3, 40}}, NULL);
-    expect((struct mark_claim){7, {5, 55}, {3, 41}}, NULL);
-    expect((struct mark_claim){7, {6, 66}, {3, 40}}, NULL); /* This node missed a start. */
-    expect((struct mark_claim){7, {5, 55}, {4, 30}}, NULL); /* A new leader took entries back. */
+    expect((struct generation_claim){7, {5, 55}, {3, 40}}, NULL);
+    expect((struct generation_claim){7, {5, 55}, {3, 41}}, NULL);
+    expect((struct generation_claim){7, {6, 66}, {3, 40}}, NULL); /* This node missed a start. */
+    /* A new leader took entries back. */
+    expect((struct generation_claim){7, {5, 55}, {4, 30}}, NULL);
 }
 
 Test(rollback, one_that_has_forgotten_is_told_what_happened)
 {
-    expect((struct mark_claim){8, {5, 55}, {3, 40}}, "emptied disk");
-    expect((struct mark_claim){7, {4, 44}, {3, 40}}, "restored from a backup");
-    expect((struct mark_claim){7, {0, 0}, {3, 40}}, "restored from a backup");
-    expect((struct mark_claim){7, {5, 56}, {3, 40}}, "a copy");
-    expect((struct mark_claim){7, {5, 55}, {3, 39}}, "acknowledged entry 40");
-    expect((struct mark_claim){7, {5, 55}, {2, 90}}, "acknowledged entry 40");
+    expect((struct generation_claim){8, {5, 55}, {3, 40}}, "emptied disk");
+    expect((struct generation_claim){7, {4, 44}, {3, 40}}, "restored from a backup");
+    expect((struct generation_claim){7, {0, 0}, {3, 40}}, "restored from a backup");
+    expect((struct generation_claim){7, {5, 56}, {3, 40}}, "a copy");
+    expect((struct generation_claim){7, {5, 55}, {3, 39}}, "acknowledged entry 40");
+    expect((struct generation_claim){7, {5, 55}, {2, 90}}, "acknowledged entry 40");
 }
 
 /* With itself as many as elect a leader. */
 Test(rollback, a_majority_comes_up_without_the_others)
 {
     for (unsigned v = 1; v <= 9; v++)
-        cr_assert_eq(mark_others_needed(&(struct mark_votes){v, true, false}), v / 2);
-    cr_assert_eq(mark_others_needed(&(struct mark_votes){3, false, false}), 2);
-    cr_assert_eq(mark_others_needed(&(struct mark_votes){0, false, false}), 0);
+        cr_assert_eq(rollback_agreements_needed(&(struct rollback_votes){v, true, false}), v / 2);
+    cr_assert_eq(rollback_agreements_needed(&(struct rollback_votes){3, false, false}), 2);
+    cr_assert_eq(rollback_agreements_needed(&(struct rollback_votes){0, false, false}), 0);
 }
 
 /* Voters may have gone since it was copied, so any of the others may be the only one who knows. */
 Test(rollback, a_copied_folder_asks_all_others)
 {
     for (unsigned v = 1; v <= 9; v++)
-        cr_assert_eq(mark_others_needed(&(struct mark_votes){v, true, true}), v - 1);
+        cr_assert_eq(rollback_agreements_needed(&(struct rollback_votes){v, true, true}), v - 1);
 }
 
 /* Whoever looks the next morning is to see why the node is down. */
@@ -83,7 +84,7 @@ Test(rollback, a_refusal_is_known_however_many_came_before_it)
     cr_assert_not_null(mkdtemp(dir));
     cr_assert_eq(mark_store_open(dir, 1, &m->config.store, &why), 0, "%s", why);
     for (uint32_t id = 2; id < 3 * OTHERS_MAX; id++) {
-        mark_store_put(m->config.store, id, 7, &(struct mark){1, 11});
+        generation_store_put(m->config.store, id, 7, &(struct generation){1, 11});
         cr_assert_not_null(rollback_refuse_disk(m, id, "another folder"));
         for (uint32_t i = 2; i < id; i++)
             cr_assert(i + OTHERS_MAX <= id || rollback_refusal(m, i, 0) != NULL, "%u: %u", id, i);
