@@ -3,14 +3,6 @@
 #include "consensus/consensus_private.h"
 #include "consensus/guard/guard.h"
 
-static bool is_voter_in(const struct raft_configuration *conf, raft_id id)
-{
-    for (unsigned i = 0; i < conf->n; i++)
-        if (conf->servers[i].id == id)
-            return conf->servers[i].role == RAFT_VOTER;
-    return false;
-}
-
 /* Count the voters of `conf` that do not vote in `other`, and note one of them in *ret_id. */
 static unsigned count_voters_not_in(const struct raft_configuration *conf,
                                     const struct raft_configuration *other, uint32_t *ret_id)
@@ -18,7 +10,8 @@ static unsigned count_voters_not_in(const struct raft_configuration *conf,
     unsigned count = 0;
 
     for (unsigned i = 0; i < conf->n; i++) {
-        if (conf->servers[i].role != RAFT_VOTER || is_voter_in(other, conf->servers[i].id))
+        if (conf->servers[i].role != RAFT_VOTER ||
+            configuration_has_voter(other, conf->servers[i].id))
             continue;
         *ret_id = (uint32_t)conf->servers[i].id;
         count++;

@@ -2,19 +2,13 @@
 
 #include <stddef.h>
 
+#include "consensus/guard/guard.h"
+
 void forget_leader_on_message(struct forget_leader *s, const struct raft_message *message,
                               uint64_t now_ms)
 {
     if (message->type == RAFT_APPEND_ENTRIES || message->type == RAFT_INSTALL_SNAPSHOT)
         s->heard_ms = now_ms;
-}
-
-static bool is_voter(const struct raft *raft)
-{
-    for (unsigned i = 0; i < raft->configuration.n; i++)
-        if (raft->configuration.servers[i].id == raft->id)
-            return raft->configuration.servers[i].role == RAFT_VOTER;
-    return false;
 }
 
 /* Forget the leader as convertClearFollower() does. */
@@ -30,7 +24,7 @@ void forget_leader_if_silent(const struct forget_leader *s, struct raft *raft, b
 {
     if (raft->state != RAFT_FOLLOWER || raft->follower_state.current_leader.id == 0 ||
         now_ms - s->heard_ms < raft->election_timeout || raft->snapshot.installing ||
-        (is_voter(raft) && !waits))
+        (configuration_has_voter(&raft->configuration, raft->id) && !waits))
         return;
     clear_leader(raft);
 }

@@ -24,6 +24,14 @@ typedef void (*guard_fatal)(const char *message, void *data) __attribute__((nore
  * guard_close(). The guard of a raft_io is found by the address of the raft_io alone, since raft_uv
  * uses every other field itself. */
 struct guard *guard_open(struct raft_io *io, struct acked *acked, guard_fatal fatal, void *data);
+static inline bool configuration_has_voter(const struct raft_configuration *c, raft_id id)
+{
+    for (unsigned i = 0; i < c->n; i++)
+        if (c->servers[i].id == id)
+            return c->servers[i].role == RAFT_VOTER;
+    return false;
+}
+
 /* Text to append to libraft's error message: what an operator can do, or "". */
 const char *io_remedy(const char *errmsg);
 /* Call it after raft has been closed. */

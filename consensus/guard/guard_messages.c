@@ -539,14 +539,6 @@ static const char *server_address(const struct raft *r, raft_id id)
     return NULL;
 }
 
-static bool votes(const struct raft_configuration *c, raft_id id)
-{
-    for (unsigned i = 0; i < c->n; i++)
-        if (c->servers[i].id == id)
-            return c->servers[i].role == RAFT_VOTER;
-    return false;
-}
-
 /* Get how many of the entries of `a` may be sent to server `id` now.
  *
  * Hazard early-demotion: a voter that is demoted is immediately sent the entry that demotes it, and
@@ -559,7 +551,7 @@ static unsigned entries_due(const struct raft *r, raft_id id, const struct raft_
     raft_index change = r->configuration_uncommitted_index;
 
     if (change <= a->prev_log_index || change > a->prev_log_index + a->n_entries ||
-        votes(&r->configuration, id))
+        configuration_has_voter(&r->configuration, id))
         return a->n_entries;
     return (unsigned)(change - a->prev_log_index - 1);
 }

@@ -13,7 +13,6 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "net/auth/voucher.h"
 #include "net/client/client_private.h"
 #include "net/client/login_file.h"
 
@@ -113,22 +112,6 @@ static uint32_t request_identity(struct attempt *v)
 
 /* ----------------------------------------------------------------- checking */
 
-static bool is_known_key(const struct key_id *key, void *data)
-{
-    return login_has_key(data, key);
-}
-
-static bool has_endorsement(const struct attempt *v, struct login *l)
-{
-    struct voucher_reader reader = {.index = l->index, .knows = is_known_key, .data = l};
-    struct voucher voucher;
-    const uint8_t *chain;
-    size_t len;
-
-    return value_get_bin(v->answer, "vouchers", &chain, &len) &&
-           voucher_leads_to(chain, len, &reader, &v->seen, &voucher);
-}
-
 /* Returns whether `subject` (RFC 4514) has the name of one of the login's nodes as its CN. */
 static bool subject_names_node(const struct login *l, const char *subject)
 {
@@ -168,7 +151,7 @@ static uint32_t try_login(struct attempt *v, struct login *l)
     if (login_has_key(l, &v->seen) || (subject != NULL && ca_alone_suffices(v, l, subject)))
         return 0;
     code = request_identity(v);
-    return code != 0 ? code : has_endorsement(v, l) ? 0 : UNKNOWN_NODE;
+    return code != 0 ? code : login_has_endorsement(l, v->answer, &v->seen) ? 0 : UNKNOWN_NODE;
 }
 
 /* Bring the list of `l` up to date at another of its nodes. Returns whether the list then has the
@@ -233,7 +216,8 @@ static uint32_t find_login(struct attempt *v)
 
         code = request_identity(v);
         if (code == 0)
-            code = has_ca || has_endorsement(v, l) ? try_login(v, l) : UNKNOWN_NODE;
+            code = has_ca || login_has_endorsement(l, v->answer, &v->seen) ? try_login(v, l)
+                                                                           : UNKNOWN_NODE;
     }
     for (l = v->logins; l != NULL && code == UNKNOWN_NODE; l = l->next) {
         if ((l == v->expected || login_has_address(l, v->where)) && !login_has_key(l, &v->seen) &&

@@ -198,16 +198,15 @@ static bool is_known_key(const struct key_id *key, void *data)
     return login_has_key(data, key);
 }
 
-static bool trusts_issuer(struct login *l, const struct issuer *issuer)
+bool login_has_endorsement(struct login *l, const struct value *answer, const struct key_id *key)
 {
     struct voucher_reader reader = {.index = l->index, .knows = is_known_key, .data = l};
     struct voucher voucher;
     const uint8_t *chain;
     size_t len;
 
-    return login_has_key(l, issuer->key) ||
-           (value_get_bin(issuer->answer, "vouchers", &chain, &len) &&
-            voucher_leads_to(chain, len, &reader, issuer->key, &voucher));
+    return value_get_bin(answer, "vouchers", &chain, &len) &&
+           voucher_leads_to(chain, len, &reader, key, &voucher);
 }
 
 static bool shares_address(const struct login *a, const struct login *b)
@@ -225,7 +224,9 @@ static bool shares_address(const struct login *a, const struct login *b)
 static bool supersedes(const struct login *l, struct login *old, const struct issuer *issuer)
 {
     return !old->has_authority && l->user[0] != '\0' && name_equal(l->user, old->user) &&
-           shares_address(l, old) && trusts_issuer(old, issuer);
+           shares_address(l, old) &&
+           (login_has_key(old, issuer->key) ||
+            login_has_endorsement(old, issuer->answer, issuer->key));
 }
 
 /* Set l->folder to that of a login that `l` supersedes, or else to a new directory below `home`.

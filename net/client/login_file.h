@@ -64,6 +64,8 @@ struct tls_files login_key_files(const struct login *l);
 bool login_has(const struct login *l, enum login_fact fact, const char *word);
 bool login_has_key(const struct login *l, const struct key_id *key);
 bool login_has_address(const struct login *l, const char *address);
+/* Return whether the vouchers in `answer` of identity.get lead from a key of `l` to `key`. */
+bool login_has_endorsement(struct login *l, const struct value *answer, const struct key_id *key);
 /* Return whether a key of a node is in both logins: then they are of the same cluster. */
 bool login_shares_key(const struct login *a, const struct login *b);
 /* Get the addresses at which to try the login's nodes, the most promising first; may be none. */

@@ -210,13 +210,6 @@ static void propose_endings(struct pulse *p, uint64_t now)
     }
 }
 
-static void init_done(uint32_t code, const struct reply *reply, void *data)
-{
-    (void)code;
-    (void)reply;
-    (void)data;
-}
-
 /* Return whether the state has the cluster's name. At CLUSTER_RENAME_LEVEL or above, the name must
  * be the one in the configuration file. All nodes that speak to this node have that same name in
  * their files. */
@@ -240,7 +233,7 @@ void lead_begin(struct pulse *p)
     /* With the first command, so that no state of this cluster was ever open. */
     cmd.cluster.secured = p->config.keyring != NULL && keyring_is_secured(p->config.keyring);
     if (!is_named(p))
-        pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, init_done);
+        pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, pulse_ignore_reply);
 }
 
 void lead_tick(struct pulse *p, uint64_t now)

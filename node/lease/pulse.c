@@ -164,8 +164,6 @@ void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms)
     p->config.lease(pulse_own_incarnation(p), sent_ms, end_ms, p->config.data);
 }
 
-/* Get when renewal `seq` was sent. Returns false if this process did not send it, or sent it too
- * long ago. */
 bool pulse_sent_time(const struct pulse *p, uint64_t seq, uint64_t *ret_ms)
 {
     for (unsigned i = 0; i < SENT_MAX; i++) {

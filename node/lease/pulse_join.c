@@ -76,10 +76,10 @@ static void on_join_answer(uint32_t code, const struct reply *reply, void *data)
         log_error("pulse", "this node cannot join: %s", why);
 }
 
-static void on_resumption_reported(uint32_t code, const struct reply *reply, void *data)
+void pulse_ignore_reply(uint32_t code, const struct reply *reply, void *data)
 {
     (void)code;
-    (void)reply; /* The report only informs operators. */
+    (void)reply;
     (void)data;
 }
 
@@ -97,7 +97,7 @@ static void report_resumption(struct pulse *p)
         return;
     if (node_last_renewal(n) < now_ms && now_ms - node_last_renewal(n) < UINT32_MAX)
         cmd.node_life.silent_ms = (uint32_t)(now_ms - node_last_renewal(n));
-    pulse_propose(p, &cmd, REPORT_MS, on_resumption_reported);
+    pulse_propose(p, &cmd, REPORT_MS, pulse_ignore_reply);
 }
 
 void pulse_on_joined(struct pulse *p, bool resumed)

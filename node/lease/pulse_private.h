@@ -208,6 +208,8 @@ void pulse_enter(struct pulse *p, enum pulse_phase next, uint64_t incarnation);
 uint64_t pulse_own_incarnation(const struct pulse *p);
 /* The same, but 0 while this node lets its lease expire. */
 uint64_t pulse_incarnation_to_renew(const struct pulse *p);
+/* For pulse_propose(), if the command is repeated anyway, or only informs operators. */
+void pulse_ignore_reply(uint32_t code, const struct reply *reply, void *data);
 /* Begin the next attempt to join, if one is due. */
 void pulse_join_step(struct pulse *p);
 /* Report that this node has entered PULSE_MEMBER. */

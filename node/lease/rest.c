@@ -143,13 +143,6 @@ void idle_log_on_command(struct pulse *p, const struct command *cmd)
         r->seen_term = consensus_term(p->consensus);
 }
 
-static void on_idle_time_reported(uint32_t code, const struct reply *reply, void *data)
-{
-    (void)code;
-    (void)reply; /* The report is only for people. */
-    (void)data;
-}
-
 /* A leader that has just started does not know how long the log had rested before the outage. */
 static void report_idle_time(struct pulse *p)
 {
@@ -159,7 +152,7 @@ static void report_idle_time(struct pulse *p)
         .pulse = {.rest_from_ms = unreported->from_ms, .rest_ms = unreported->ms}};
 
     unreported->ms = 0;
-    pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, on_idle_time_reported);
+    pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, pulse_ignore_reply);
 }
 
 void idle_log_tick(struct pulse *p)
