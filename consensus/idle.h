@@ -1,5 +1,4 @@
-/* Hooks and queries that let an idle cluster stop appending to the Raft log (node/lease/rest.h).
- * Loop thread. */
+/* Lets an idle cluster stop appending to the Raft log (node/lease/rest.h). Loop thread. */
 #ifndef HOLDFAST_CONSENSUS_IDLE_H
 #define HOLDFAST_CONSENSUS_IDLE_H
 

@@ -1,8 +1,7 @@
 /* The Raft log of a stopped node: loaded as at startup, and truncated.
  *
  * Nothing is applied or sent. The caller holds the lock of the data directory. All functions block.
- * A disk error during a truncation terminates the process with a message; the truncation can then
- * be repeated. */
+ * A disk error during a truncation exits with a message; the truncation can be repeated. */
 #ifndef HOLDFAST_CONSENSUS_OFFLINE_LOG_H
 #define HOLDFAST_CONSENSUS_OFFLINE_LOG_H
 

@@ -46,8 +46,7 @@ enum {
     EXIT_CONFIG = 78,    /* The configuration is wrong. */
 };
 
-/* daemon_enter() has the legal moves. A stop has steps of its own, and may begin in any state after
- * the first. */
+/* daemon_enter() has the legal moves. A stop has its own steps, and runs beside these states. */
 enum daemon_state {
     DAEMON_OPENING,          /* Until consensus_open() has returned. */
     DAEMON_AWAITING_MONITOR, /* The monitor knows whether there is an incarnation to resume. */

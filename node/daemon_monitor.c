@@ -40,8 +40,7 @@ static void send_lease_to_monitor(struct daemon *d)
         monitor_set_lease(d->monitor, d->incarnation, d->lease_asked_ms, monitor_deadline_ms(d));
 }
 
-/* Set this node's reported problem of `kind` to as much of `text` as the other nodes accept. Takes
- * `text`. */
+/* Report a problem of this node, with as much of `text` as other nodes accept. Takes `text`. */
 static void set_trouble(struct daemon *d, enum trouble_kind kind, char *text)
 {
     size_t len = strnlen(text, SELF_REPORT_TEXT_BYTES_MAX);
@@ -99,8 +98,7 @@ static void join_when_idle(struct daemon *d)
     pulse_join(d->pulse, 0);
 }
 
-/* Count and log suspensions. `before` resources were suspended before the monitor's latest
- * message. */
+/* Count and log suspensions. `before` resources were suspended until now. */
 static void report_suspensions(const struct daemon *d, unsigned before)
 {
     unsigned count = executor_suspended(d->executor);

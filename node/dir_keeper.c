@@ -27,8 +27,7 @@ enum { CHECK_MS = 250, TEXT_BYTES = 1 << 16 };
 enum { IDENTITY, MEMBER, EPOCH, PEERS, PID, ADDRESSES, NAMES, COPIED_COUNT };
 static const char *const copied_names[COPIED_COUNT] = {"identity", "member",    "epoch", "peers",
                                                        "pid",      "addresses", "names"};
-/* The keyring writes these itself, since they must fit each other. It also writes the file
- * `secured`. */
+/* The keyring restores these files and `secured` itself, since they must fit each other. */
 static const char *const key_names[] = {"keys/list", "keys/key.pem", "keys/cert.pem"};
 
 struct copied {

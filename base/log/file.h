@@ -19,8 +19,7 @@ struct log_loss {        /* Zeroed at first. */
  * takes them; `may_wait` allows waiting for it. */
 void log_file_write(int fd, const char *who, struct log_loss *loss, const char *lines, size_t len,
                     bool may_wait);
-/* Write a line that says how many log lines were lost. Returns false if this cannot be written
- * yet. */
+/* Log how many lines were lost. Returns false if that cannot be written yet. */
 bool log_file_report_loss(int fd, const char *who, struct log_loss *loss);
 
 #endif

@@ -11,8 +11,7 @@
  * it, or if it does not have the format `journal` of line.h. Unless `may_wait`, a journal
  * without space takes nothing. */
 bool log_journal_send(const char *line, size_t len, bool may_wait);
-/* Convert a line in the format `journal` to plain text, in place; leave any other line as it is.
- * Returns the new length. */
+/* Convert a `journal` line to plain text, in place; others stay. Returns the new length. */
 size_t log_journal_strip(char *line, size_t len);
 
 #endif

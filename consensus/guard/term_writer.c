@@ -97,8 +97,7 @@ static void collect_results(struct guard *g, int wait_ms)
     w->saved_term = w->raft_term;
 }
 
-/* Have the thread write the term or vote, unless that would change nothing. Returns how long to
- * wait for it. */
+/* Have the thread write the term or vote, if it differs. Returns how long to wait for that. */
 static int request_write(struct guard *g, struct term_write what)
 {
     struct term_writer *w = g->term_writer;

@@ -16,8 +16,7 @@
 #ifndef HOLDFAST_CONSENSUS_STORAGE_AIO_H
 #define HOLDFAST_CONSENSUS_STORAGE_AIO_H
 
-/* Start the thread, and activate the replaced syscall() for the whole process. Calling it twice is
- * harmless. */
+/* Activate the replaced syscall() for the whole process. Calling it twice is harmless. */
 void aio_start_submit_thread(void);
 
 #endif

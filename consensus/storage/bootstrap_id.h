@@ -4,8 +4,7 @@
  * need not have a node in common.
  *
  * *Invariant:* two nodes that name different initial members (`founders`) never connect to each
- * other. A node names none if it joined later, or if its directory is older than this check. Such a
- * node is not checked. */
+ * other. A node that joined later, or whose directory predates this check, is not checked. */
 #ifndef HOLDFAST_CONSENSUS_STORAGE_BOOTSTRAP_ID_H
 #define HOLDFAST_CONSENSUS_STORAGE_BOOTSTRAP_ID_H
 

@@ -149,9 +149,8 @@ static bool is_written(int fd)
     return pread(fd, word, sizeof word, 0) < 0 || raft_file_u64(word) != 0;
 }
 
-/* Keep the file at `path` open, under `name`. Returns NULL if the file is not the one with `inode`
- * any more, or is a segment that is still being prepared: raft_uv removes that itself if the disk
- * is full. */
+/* Keep the file at `path` open, under `name`. Returns NULL if it no longer has `inode`, or is a
+ * segment that is still being prepared: raft_uv removes that itself if the disk is full. */
 static struct kept *keep_open(struct kept_files *k, const char *path, const char *name, ino_t inode)
 {
     struct kept f = {
@@ -254,8 +253,7 @@ static bool scan_directory(struct kept_files *k)
     return count >= 0;
 }
 
-/* Keep the deleted file of descriptor `fd` open if it is an open segment in `dir`; otherwise
- * NULL. */
+/* Keep the deleted file behind `fd` open if it is an open segment in `dir`; otherwise NULL. */
 static struct kept *keep_deleted_open(struct kept_files *k, const char *dir, int fd, ino_t inode)
 {
     char link[32], target[PATH_MAX + NAME_BYTES];

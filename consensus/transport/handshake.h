@@ -19,8 +19,7 @@ struct handshake_caller {
 void handshake_write_call(const struct transport_config *c, uint32_t to, struct sink *s);
 void handshake_write_answer(const struct transport_config *c, const struct value *call,
                             struct sink *s);
-/* Return whether the sender of `handshake`, a call or an answer, knows protocol version 2
- * (`wire`). */
+/* Return whether the sender of this call or answer knows protocol version 2 (`wire`). */
 bool handshake_keeps_rpc(const struct value *handshake);
 
 /* Check a call; `peer` is NULL for a plain connection. Returns 0, or an error code with
@@ -31,8 +30,7 @@ uint32_t handshake_check_call(const struct transport_config *c, const struct tls
 /* Get what is wrong with the answer of node `to`, or NULL: another node may have answered. */
 const char *handshake_answer_fault(const struct transport_config *c, uint32_t to,
                                    const struct tls_peer *peer, const struct value *result);
-/* Get why `peer` is not accepted as node `id`, or NULL. `handshake` is its call or answer; NULL:
- * none. */
+/* Get why `peer` is refused as node `id`, or NULL. `handshake` is its call or answer, or NULL. */
 const char *handshake_key_fault(const struct transport_config *c, uint32_t id,
                                 const struct tls_peer *peer, const struct value *handshake);
 

@@ -15,8 +15,7 @@
 #include <raft.h>
 #include <stdbool.h>
 
-/* The latest run of consecutive entries that was queued on one connection. A zeroed struct knows
- * none. */
+/* The latest consecutive entries that were queued on one connection. Zeroed: none. */
 struct inflight {
     raft_term term;
     raft_index prev, last; /* The entries are those after `prev`, up to `last`. */

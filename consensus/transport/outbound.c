@@ -1,5 +1,4 @@
-/* Outbound Raft traffic to one peer: the queued messages, the connection, and the snapshot in
- * transit.
+/* Outbound Raft traffic to one peer: queued messages, connection, and snapshot in transit.
  *
  * Invariant: messages leave in the order in which raft sent them, since a heartbeat that overtakes
  * entries is rejected. Only a snapshot is overtaken: see reset_heartbeat_index(). */

@@ -55,8 +55,7 @@ void channel_close(struct channel *c, bool gently);
 
 /* ------------------------------------------------------------------- outbound.c */
 
-/* Get the outbound state for node `id`; create it if there is none. It lives as long as the
- * transport. */
+/* Get or create the outbound state for node `id`. It lives as long as the transport. */
 struct outbound *outbound_find_or_add(struct transport *t, uint32_t id);
 void outbound_send(struct outbound *o, const struct raft_message *m, struct raft_io_send *req);
 /* COMPAT(level 2): note that raft_uv requests a stream to this peer. */

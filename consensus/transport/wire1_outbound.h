@@ -25,11 +25,9 @@ void wire1_outbound_open(struct wire1_outbound *l, uv_stream_t *stream); /* Take
  * raft_uv has not taken it, and will not answer `req`. */
 bool wire1_outbound_send(struct wire1_outbound *l, const struct raft_message *m,
                          struct raft_io_send *req);
-/* Note raft_uv's request for a stream. If raft_uv had a stream already, that has broken, and is
- * closed. */
+/* Note raft_uv's request for a stream. A stream that it had before has broken, and is closed. */
 void wire1_outbound_request_stream(struct wire1_outbound *l, struct raft_uv_connect *req);
-/* Hand raft_uv the stream that it has requested, if there is one. Do not call it from inside
- * raft_uv. */
+/* Hand raft_uv the stream that it has requested, if any. Do not call it from inside raft_uv. */
 void wire1_outbound_deliver_stream(struct wire1_outbound *l);
 /* Return whether raft_uv waits for a stream with messages of libraft. */
 bool wire1_outbound_is_awaited(const struct wire1_outbound *l);

@@ -1,6 +1,5 @@
-/* Mutual proof between an enrolling client (the "guest") and a member that both know a secret: a
- * token (net/auth/join_token.h), or the bootstrap secret. docs/internals/identity.md has the
- * argument.
+/* An enrolling client (guest) and a member prove to each other that they know a secret: a token
+ * (net/auth/join_token.h), or the bootstrap secret. See docs/internals/identity.md.
  *
  *     id         = HMAC(secret, "holdfast id"), its first 16 bytes
  *     member key = HMAC(secret, "holdfast member")
@@ -81,12 +80,11 @@ enum { PROOF_PAIRS = 2 }; /* That proof_sink_pairs() writes. */
 
 /* Write the parameters of the client's first call, identity.prove. */
 void proof_write_challenge(const struct credential *c, struct sink *s);
-/* Get why `answer` to that call does not prove that `member` belongs to the cluster; NULL: it
- * does. */
+/* Get why the `answer` of identity.prove fails to prove that `member` is in the cluster, or
+ * NULL. */
 const char *proof_refuse_member(const struct credential *c, const struct tls_peer *member,
                                 const struct value *answer);
-/* Add the client's proof to an open map: each call after identity.prove has it among its
- * parameters. */
+/* Add the client's proof to the parameters of a call that follows identity.prove. */
 void proof_sink_pairs(const struct credential *c, const struct tls_peer *member, struct sink *s);
 
 /* A caller's claim, not yet checked. */

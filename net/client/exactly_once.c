@@ -59,7 +59,7 @@ void once_note(struct once *o, uint32_t code)
 
 bool once_is_over(const struct once *o, uint32_t code)
 {
-    /* RPC_S_CALL_FAILED_DNE says only that this attempt came too late. An earlier one may have been
+    /* RPC_S_CALL_FAILED_DNE means that this attempt came too late; an earlier one may be
      * applied. */
     return o->uncertain && (code == RPC_S_CALL_FAILED_DNE || clock_boot_ms() >= o->give_up_ms);
 }

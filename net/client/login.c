@@ -137,8 +137,7 @@ static bool ca_alone_suffices(const struct attempt *v, const struct login *l, co
     return (l == v->expected || l->facts[LOGIN_KEY].count == 0) && subject_names_node(l, subject);
 }
 
-/* Connect with `l`, and check the peer of that very connection. Returns 0, UNKNOWN_NODE or an
- * error. */
+/* Connect with `l`, and check that connection's peer. Returns 0, UNKNOWN_NODE or an error. */
 static uint32_t try_login(struct attempt *v, struct login *l)
 {
     uint32_t code = reconnect_with_login(v, l);
@@ -227,8 +226,7 @@ static uint32_t find_login(struct attempt *v)
     return code;
 }
 
-/* Update the login's list of nodes over this connection, if the list is old or the node or its
- * address are new. */
+/* Update the login's list of nodes if it is old, or lacks this node or its address. */
 static uint32_t refresh_login(struct attempt *v)
 {
     const struct login *l = v->shown;

@@ -1,5 +1,4 @@
-/* A login's list of the cluster's nodes, and the file `nodes` that holds it. For
- * net/client/login*.c.
+/* A login's list of the cluster's nodes, and its file `nodes`. For net/client/login*.c.
  *
  * The file has one fact a line, a word and its value; docs/reference/security.md shows one. Readers
  * take no lock, because the file is replaced whole. Writers lock the directory and read the file

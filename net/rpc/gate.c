@@ -237,8 +237,7 @@ static void exempt_peer(struct rpc_conn *c)
     if (!c->local && uv_fileno((uv_handle_t *)c->stream, &fd) == 0)
         socket_limit_unsent(fd, 0, UNACKNOWLEDGED_MS_MAX);
     share_leave(c);
-    /* A peer forwards the calls of its clients. These must not keep the peer's own calls from being
-     * read. */
+    /* A peer forwards the calls of its clients. These must not block the peer's own calls. */
     c->limits.in_flight_max = PEER_REQUESTS_MAX;
 }
 

@@ -75,9 +75,8 @@ void rpc_gate_close(struct rpc_gate *g);
 /* Let the connections that `s` accepts from now on go through `g`. */
 void rpc_server_set_gate(struct rpc_server *s, struct rpc_gate *g);
 
-/* Give `c` a rank. `share` names a client's share; an unauthorized client's share is that of its
- * host. A peer stays a peer. Returns false, and changes nothing, if there is no capacity for one
- * more client. */
+/* Give `c` a rank. `share` names a client's share; an unauthorized client uses that of its host. A
+ * peer stays a peer. Returns false, and changes nothing, if no slot is free for a client. */
 bool rpc_gate_rank(struct rpc_conn *c, enum rpc_rank rank, const char *share);
 /* Count `c` as a subscriber to events, which may be idle for any time. Returns false, and changes
  * nothing, if its share has `share_max` others. */

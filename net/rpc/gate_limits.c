@@ -209,8 +209,7 @@ static unsigned next_age_ms(unsigned age_ms, bool goes_on, unsigned passed_ms)
     return goes_on ? age_ms + passed_ms : 0;
 }
 
-/* Timeouts count sweeps, not the clock, so that clients are not dropped because this process was
- * frozen. */
+/* Timeouts count sweeps, not the clock: a freeze of this process must not drop its clients. */
 static void conn_advance_ages(struct rpc_conn *c, unsigned ms)
 {
     struct rpc_slot *slot = &c->slot;

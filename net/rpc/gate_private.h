@@ -85,8 +85,7 @@ static inline bool share_is_of_clients(const struct rpc_share *s)
 unsigned gate_conn_count(const struct rpc_gate *g);
 /* Free `s` if it has no connections or requests, and is not being served. */
 void share_free_if_unused(struct rpc_share *s);
-/* Move an unauthorized connection to the share for peers or for other callers, by its first
- * bytes. */
+/* Sort an unauthorized connection by its first bytes: does it claim to be a peer? */
 void gate_classify_first_bytes(struct rpc_conn *c);
 
 /* -------------------------------------------------------- gate_schedule.c */
@@ -102,8 +101,7 @@ void gate_sweep_start(struct rpc_gate *g);
 void gate_check_timeouts(struct rpc_conn *c);
 /* Return whether more output must wait until the peer has read. */
 bool gate_is_backed_up(const struct rpc_conn *c);
-/* Resume reading the connections of `s` that have a large request, if the share is below its limit
- * again. */
+/* Resume reading large requests of `s`, if the share is below its limit again. */
 void share_resume_reading(struct rpc_share *s);
 
 #endif

@@ -28,8 +28,7 @@ enum {
      * limits forgive time in which this thread did not run. */
     CREDIT_NS_MAX = 10000000,
     DEBT_NS_MAX = 50000000,
-    /* An unauthorized client is served this often before newer ones of its share: enough for a
-     * handshake. */
+    /* A new connection goes first in its share this many times: enough for a handshake. */
     FIRST_SERVICES = 4,
     MODEST_MAX = 8, /* Connections of a modest share, and its requests. */
     CROWD_MIN = 64, /* Requests and waiting connections of a crowd, together. */
@@ -65,8 +64,7 @@ void rpc_gate_queue(struct rpc_conn *c)
     s->ready_count++;
     if (s->ready == NULL)
         DL_APPEND(s->lane->ready, s);
-    /* Finish the handshakes that were begun. Otherwise, with many new connections, all handshakes
-     * would finish late. */
+    /* Prefer handshakes that were begun, or in a flood of connections all would finish late. */
     if (slot->rank == RPC_RANK_STRANGER && slot->services > 0 && slot->services < FIRST_SERVICES)
         DL_PREPEND2(s->ready, c, slot.ready_prev, slot.ready_next);
     else

@@ -9,8 +9,7 @@
 char *tls_own_fault(const struct tls_key *k);
 /* Get the subject of the key's certificate (to free); NULL unless its CA validates it. */
 char *tls_own_subject(const struct tls_key *k);
-/* Get when the first certificate of the key's chain expires, in ms since 1970; 0 if the key has no
- * CA. */
+/* Get the earliest expiry in the key's chain, in ms since 1970; 0 if the key has no CA. */
 uint64_t tls_own_until_ms(const struct tls_key *k);
 /* Get a warning (to free) if every user may read the key in `path`; otherwise NULL. Blocks. */
 char *tls_own_exposure(const char *path);

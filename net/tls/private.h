@@ -59,8 +59,7 @@ const char *tls_chain_read(struct tls_chain *chain, gnutls_session_t session);
 /* Do as tls_chain_read() does, with certificates in DER. */
 const char *tls_chain_fill(struct tls_chain *chain, const gnutls_datum_t *ders, unsigned count);
 void tls_chain_release(struct tls_chain *chain);
-/* Verify the peer's chain against the CA `authority`; `side` is this end's. Sets one of the two
- * texts, to free. */
+/* Verify the peer's chain against the CA; `side` is this end's. Sets one of the texts, to free. */
 void tls_chain_check(struct tls_chain *chain, gnutls_x509_trust_list_t authority,
                      enum tls_side side, char **ret_subject, char **ret_distrust);
 

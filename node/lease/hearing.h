@@ -59,8 +59,7 @@ void lag_reset(struct lag_tracker *h);
 bool lag_has_recent_renewal(const struct lag_tracker *h, const struct node *n, uint64_t now_ms);
 /* Get RENEWAL_BEHIND and RENEWAL_LOW for `n`. A majority takes `commit_ms` to store an entry. */
 uint32_t lag_renewal_flags(const struct lag_tracker *h, const struct node *n, uint64_t commit_ms);
-/* Return whether `n` renews its lease, follows the log, and has no changed flags that a pulse would
- * have to record. */
+/* Return whether `n` renews its lease, follows the log, and has no new flags for the state. */
 bool lag_is_healthy(const struct lag_tracker *h, const struct node *n, uint64_t now_ms);
 
 #endif

@@ -68,9 +68,8 @@ static void renew_through_log(struct pulse *p, uint64_t now)
         send_renewal(p, &r, e, leader);
 }
 
-/* Return whether this node has an outcome that the cluster does not know yet: see hearing.h. A
- * restarted daemon has until it has joined, but not while it works through a long log: that ends by
- * itself. */
+/* Return whether this node has an unreported outcome: see hearing.h. A restarted daemon has one
+ * until it has joined, but not while it replays a long log: that ends by itself. */
 static bool has_unreported_outcome(const struct pulse *p)
 {
     if (p->phase == PULSE_MEMBER)
@@ -105,8 +104,7 @@ void pulse_renew(struct pulse *p, uint64_t now)
 }
 
 /* Set the timer to the renewal interval that this node's leases need. A daemon may resume an
- * incarnation whose whole lease is shorter than pulse_ms in its file, and the timer must fire
- * before that lease ends. */
+ * incarnation whose lease is shorter than its configured pulse_ms, and must renew it in time. */
 void pulse_adjust_timer(struct pulse *p)
 {
     unsigned ms = lease_length_pulse_ms(p);
@@ -118,8 +116,7 @@ void pulse_adjust_timer(struct pulse *p)
 }
 
 /* Count the margin of a renewal that lasts until `end_ms`. A lease may also expire without this
- * node being declared down, as while there is no majority: no event reports that, so count it
- * here. */
+ * node being declared down, as without quorum: no event reports that, so count it here. */
 static void count_renewal_metrics(struct pulse *p, uint64_t now, uint64_t end_ms, uint32_t lease_ms)
 {
     uint64_t ms;

@@ -1,8 +1,7 @@
 /* Follows the applied commands: whose leases were renewed, and which nodes came up or went down.
  *
- * The leader counts a lease from the pulse's arrival in its log, because an election can delay
- * the apply. After a restart or snapshot, it uses the apply time, which is later and therefore
- * safe. */
+ * The leader counts a lease from the pulse's arrival in its log, because an election can delay the
+ * apply. After a restart or snapshot, it uses the apply time, which is later and so safe. */
 #include "base/clock.h"
 #include "base/invariant.h"
 #include "base/log/log.h"

@@ -144,8 +144,7 @@ static void give_up_former_incarnation(struct pulse *p)
     p->config.lost(p->config.data);
 }
 
-/* Return whether services with a TerminateBudget ran here since this machine was booted, as far as
- * this replica knows. */
+/* Return whether this replica knows of services with a TerminateBudget here since the boot. */
 static bool ran_with_terminate_budget(const struct pulse *p)
 {
     const struct node *n = cluster_node(pulse_state(p), p->self);
@@ -168,8 +167,7 @@ void pulse_on_crash(struct pulse *p)
     p->config.lost(p->config.data);
 }
 
-/* Return whether something of this node's former incarnation may still run, and log why. `n` is
- * this node. */
+/* Return whether a former incarnation of this node, `n`, may still run something; log why. */
 static bool must_wait_to_join(struct pulse *p, const struct node *n, const struct life_facts *life)
 {
     if (node_may_run_elsewhere(pulse_state(p), n, life)) {

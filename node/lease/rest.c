@@ -23,8 +23,7 @@ enum {
 
 /* ------------------------------------------------------------------- as leader */
 
-/* Get the time until which a majority has followed and all nodes were healthy; 0: some node is
- * not. */
+/* Get until when a majority has followed and all nodes were healthy; 0: some node is not. */
 static uint64_t healthy_until_ms(struct pulse *p, uint64_t now)
 {
     uint64_t until_ms = consensus_progress_ms(p->consensus);

@@ -48,8 +48,7 @@ static uint64_t smaller(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-/* Get the time allowed for one round trip, before another kind of probe or another path is
- * tried. */
+/* Get the time allowed for one round trip, before another probe or path is tried. */
 static uint64_t round_trip_ms(const struct route *r)
 {
     return smaller(r->config->timing->heartbeat_ms, STEP_MS_MAX);

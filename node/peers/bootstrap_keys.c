@@ -112,8 +112,7 @@ uint32_t bootstrap_keys_accept(struct bootstrap_keys *f, uint32_t id, const stru
 
 /* ------------------------------------------------------------------- dialling */
 
-/* Finish this connection attempt. `refusal` is NULL if the initial member has not answered, or all
- * went well. */
+/* Finish this connection attempt. `refusal` is NULL on success, or if no answer came. */
 static void finish_attempt(struct initial_member *o, const char *refusal)
 {
     char *text = refusal != NULL ? xstrndup(refusal, strnlen(refusal, REFUSAL_BYTES_MAX)) : NULL;

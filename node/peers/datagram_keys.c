@@ -1,6 +1,5 @@
-/* The keys of datagrams are agreed over the connection, and kept only in memory. Both processes
- * contribute a random key share, so no packet of an earlier process, epoch or agreement fits a new
- * key.
+/* The keys of datagrams are agreed over the connection, and kept only in memory. Both processes add
+ * random bytes, so no packet of an earlier process, epoch or agreement fits a new key.
  *
  * A key outlives its connection, since TCP may be broken while datagrams pass. So each packet is
  * checked as that connection would be checked now: an eviction, a replaced node key and the

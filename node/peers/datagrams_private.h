@@ -81,8 +81,7 @@ struct datagrams {
     struct datagram_counts counts;
 };
 
-/* A path's state, and the finding that UDP is blocked, are forgotten after so long without a
- * message. */
+/* A path's state, such as that UDP is blocked, is forgotten after so long without a message. */
 enum { DATAGRAM_MEMORY_MS = 15000 };
 
 static inline uint64_t datagrams_now_ms(const struct datagrams *d)

@@ -1,5 +1,4 @@
-/* The server side of datagrams.h: UDP listeners, the fallback over TCP, and statistics. Loop
- * thread.
+/* The server side of datagrams.h: UDP listeners, TCP fallback and statistics. Loop thread.
  *
  *   peer.datagram      {kind, payload, blocked} -> {kind, payload}: a message and its answer;
  *                      `blocked` says that the caller's UDP packets get no answer

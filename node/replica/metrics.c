@@ -30,8 +30,7 @@ static const struct histogram_scale away_scale = {{MS(100), MS(500), MS(1000), M
                                                    MS(10000), MS(30000), MS(60000), MS(300000),
                                                    MS(1800000)}};
 
-/* The causes are few, so that each has a histogram from the start: a Prometheus query sees only
- * increases. */
+/* Causes of downtime. Each has a histogram from the start, since queries see only increases. */
 enum away { AWAY_OTHER, AWAY_NODE, AWAY_FAILURE, AWAY_MOVE, AWAY_RESTART, AWAY_COUNT };
 static const char *const away_names[AWAY_COUNT] = {"other", "node", "failure", "move", "restart"};
 
