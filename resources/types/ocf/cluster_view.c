@@ -11,7 +11,7 @@
 #include "base/error.h"
 #include "base/file.h"
 #include "base/text.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "resources/driver/daemon_call.h"
 #include "resources/holds/holds.h"
 #include "resources/types/ocf/files.h"
@@ -46,17 +46,17 @@ static bool is_copy(void)
 }
 
 /* Releases `params`. */
-static struct daemon_answer call(const char *method, struct bytes *params, uint32_t limit_ms,
+static struct daemon_answer call(const char *method, struct message *params, uint32_t limit_ms,
                                  struct arena *a)
 {
     const struct daemon_request request = {.socket = tool_variable(DAEMON_SOCKET_VARIABLE),
                                            .method = method,
-                                           .params = params,
+                                           .params = message_bytes(params),
                                            .limit_ms = limit_ms,
                                            .gives_up = lease_is_over};
     struct daemon_answer answer = daemon_call(&request, a);
 
-    bytes_release(params);
+    message_release(params);
     return answer;
 }
 
@@ -92,16 +92,14 @@ static const char *memory_path(enum view_extent extent, struct arena *a)
 static void remember(enum view_extent extent, const struct value *answer, struct arena *a)
 {
     const char *path = memory_path(extent, a);
-    struct bytes encoded = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
     if (path == NULL)
         return;
-    msgpack_sink_init(&m, &encoded);
-    sink_value(&m.sink, answer);
-    file_replace(path, encoded.data, encoded.len,
+    sink_value(message_begin(&m), answer);
+    file_replace(path, m.bytes.data, m.bytes.len,
                  (struct file_options){.durability = FILE_SYNC_NOTHING});
-    bytes_release(&encoded);
+    message_release(&m);
 }
 
 static const struct value *recall(enum view_extent extent, struct arena *a)
@@ -118,13 +116,10 @@ static const struct value *recall(enum view_extent extent, struct arena *a)
 
 static struct daemon_answer ask(enum view_extent extent, struct arena *a)
 {
-    struct bytes params = BYTES_INIT;
     struct daemon_answer answer;
-    struct msgpack_sink m;
+    struct message params;
 
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 1);
-    sink_kv_bool(&m.sink, "resources", extent == VIEW_WITH_RESOURCES);
+    sink_kv_bool(message_begin_map(&params), "resources", extent == VIEW_WITH_RESOURCES);
     answer = call("attribute.view", &params, READ_MS, a);
     if (answer.code == 0)
         remember(extent, answer.result, a);
@@ -195,29 +190,27 @@ const char *cluster_view_attribute(const struct cluster_view *v, struct attribut
 static struct daemon_answer send_change(const struct attribute_change *change, uint64_t client,
                                         uint64_t incarnation, struct arena *a)
 {
-    struct bytes params = BYTES_INIT;
     struct daemon_answer time;
-    struct msgpack_sink m;
+    struct message params;
 
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 0);
+    message_begin_map(&params);
     time = call("cluster.time", &params, READ_MS, a);
     if (time.code != 0 || lease_is_over())
         return (struct daemon_answer){.code = ERROR_TIMEOUT, .message = time.message};
-    sink_map(&m.sink, 10);
-    sink_kv_str(&m.sink, "name", change->key.name);
-    sink_kv_str(&m.sink, "node", change->key.node);
-    sink_kv_str(&m.sink, "lifetime", change->key.lasting ? "forever" : "reboot");
+    struct sink *out = message_begin_map(&params);
+    sink_kv_str(out, "name", change->key.name);
+    sink_kv_str(out, "node", change->key.node);
+    sink_kv_str(out, "lifetime", change->key.lasting ? "forever" : "reboot");
     if (change->value != NULL)
-        sink_kv_str(&m.sink, "value", change->value);
+        sink_kv_str(out, "value", change->value);
     else
-        sink_kv_str(&m.sink, "if_value", change->if_value);
-    sink_kv_str(&m.sink, "writer", tool_node());
-    sink_kv_uint(&m.sink, "incarnation", incarnation);
-    sink_kv_uint(&m.sink, "client", client);
-    sink_kv_uint(&m.sink, "seq", 1);
-    sink_kv_uint(&m.sink, "until_ms", value_number(time.result, "until_ms"));
-    sink_kv_uint(&m.sink, "timeout_ms", WRITE_MS);
+        sink_kv_str(out, "if_value", change->if_value);
+    sink_kv_str(out, "writer", tool_node());
+    sink_kv_uint(out, "incarnation", incarnation);
+    sink_kv_uint(out, "client", client);
+    sink_kv_uint(out, "seq", 1);
+    sink_kv_uint(out, "until_ms", value_number(time.result, "until_ms"));
+    sink_kv_uint(out, "timeout_ms", WRITE_MS);
     return call(change->value != NULL ? "attribute.set" : "attribute.delete", &params, WRITE_MS, a);
 }
 

@@ -1,6 +1,6 @@
 #include "resources/types/ocf/commands.h"
 
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "resources/types/ocf/drbd/drbd.h"
 #include "resources/types/ocf/metadata.h"
 
@@ -14,13 +14,11 @@ static int flushed(void)
 
 static void print_type(const struct type *t)
 {
-    struct bytes encoded = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message m;
 
-    msgpack_sink_init(&m, &encoded);
-    type_write(t, &m.sink);
-    fwrite(encoded.data, 1, encoded.len, stdout);
-    bytes_release(&encoded);
+    type_write(t, message_begin(&m));
+    fwrite(m.bytes.data, 1, m.bytes.len, stdout);
+    message_release(&m);
 }
 
 static int describe(const char *type_name)

@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/copy_report.h"
 #include "base/digest.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "resources/driver/daemon_call.h"
 
 #define SECRET_PREFIX "holdfast-secret-"
@@ -22,19 +22,19 @@ static uint64_t digest, former_digest;
 static bool is_damaged;
 
 /* Releases `params`. */
-static struct daemon_answer call(struct instance *in, const char *method, struct bytes *params)
+static struct daemon_answer call(struct instance *in, const char *method, struct message *params)
 {
     const char *socket = getenv(DAEMON_SOCKET_VARIABLE);
     const struct daemon_request request = {.socket = socket != NULL ? socket : "",
                                            .method = method,
-                                           .params = params,
+                                           .params = message_bytes(params),
                                            .limit_ms = CALL_MS};
 
     account_raise(true);
     struct daemon_answer result = daemon_call(&request, &in->arena);
 
     account_raise(false);
-    bytes_release(params);
+    message_release(params);
     return result;
 }
 
@@ -126,12 +126,9 @@ static bool take_answer(struct instance *in)
 static bool refresh(struct instance *in)
 {
     for (uint64_t begin_ms = clock_boot_ms();; poll(NULL, 0, APPLY_MS)) {
-        struct bytes params = BYTES_INIT;
-        struct msgpack_sink m;
+        struct message params;
 
-        msgpack_sink_init(&m, &params);
-        sink_map(&m.sink, 1);
-        sink_kv_str(&m.sink, "copy", in->d->resource);
+        sink_kv_str(message_begin_map(&params), "copy", in->d->resource);
         answer = call(in, "attribute.view", &params).result;
         if (answer != NULL && value_number(answer, "index") >= written_index && take_answer(in))
             return true;
@@ -182,8 +179,7 @@ enum scope { OF_CLUSTER, OF_INCARNATION, OF_NODE };
 static bool commit_attribute(struct instance *in, enum scope scope, const char *prefix,
                              const char *value, uint64_t *ret_index)
 {
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message params;
 
     if (answer == NULL || holds_lease_end_ms(in->d->holds) != 0)
         return false;
@@ -191,17 +187,16 @@ static bool commit_attribute(struct instance *in, enum scope scope, const char *
 
     if (strcmp(old, value) == 0)
         return true;
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, value[0] != '\0' ? 8 : 7);
-    sink_kv_str(&m.sink, "name", name_of(in, prefix));
-    sink_kv_str(&m.sink, "node", scope == OF_CLUSTER ? NULL : in->d->node);
-    sink_kv_str(&m.sink, "lifetime", scope == OF_INCARNATION ? "reboot" : "forever");
-    sink_kv_str(&m.sink, "if_value", old);
-    sink_kv_str(&m.sink, "writer", in->d->node);
-    sink_kv_uint(&m.sink, "incarnation", value_number(answer, "incarnation"));
-    sink_kv_uint(&m.sink, "timeout_ms", CALL_MS);
+    struct sink *out = message_begin_map(&params);
+    sink_kv_str(out, "name", name_of(in, prefix));
+    sink_kv_str(out, "node", scope == OF_CLUSTER ? NULL : in->d->node);
+    sink_kv_str(out, "lifetime", scope == OF_INCARNATION ? "reboot" : "forever");
+    sink_kv_str(out, "if_value", old);
+    sink_kv_str(out, "writer", in->d->node);
+    sink_kv_uint(out, "incarnation", value_number(answer, "incarnation"));
+    sink_kv_uint(out, "timeout_ms", CALL_MS);
     if (value[0] != '\0')
-        sink_kv_str(&m.sink, "value", value);
+        sink_kv_str(out, "value", value);
     struct daemon_answer result =
         call(in, value[0] != '\0' ? "attribute.set" : "attribute.delete", &params);
 

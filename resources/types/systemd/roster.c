@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "resources/driver/daemon_call.h"
 #include "resources/types/systemd/given.h"
 
@@ -12,21 +12,19 @@ static const struct value *read_page(const char *after, struct arena *a)
 {
     /* COMPAT(level 3): an older monitor does not pass it on. */
     const char *path = getenv(DAEMON_SOCKET_VARIABLE);
-    struct bytes params = BYTES_INIT;
+    struct message params;
+    struct sink *out = message_begin_map(&params);
+
+    sink_kv_bool(out, "stale", true);
+    sink_kv_uint(out, "limit", PAGE_ITEMS);
+    if (after != NULL)
+        sink_kv_str(out, "after", after);
     const struct daemon_request request = {.socket = path != NULL ? path : "/run/holdfast/api.sock",
                                            .method = "resource.list",
-                                           .params = &params,
+                                           .params = message_bytes(&params),
                                            .limit_ms = ANSWER_MS};
-    struct msgpack_sink m;
-
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, after != NULL ? 3 : 2);
-    sink_kv_bool(&m.sink, "stale", true);
-    sink_kv_uint(&m.sink, "limit", PAGE_ITEMS);
-    if (after != NULL)
-        sink_kv_str(&m.sink, "after", after);
     const struct value *page = daemon_call(&request, a).result;
-    bytes_release(&params);
+    message_release(&params);
     return page;
 }
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/timer_unit.h"
-#include "net/msgpack.h"
+#include "net/message.h"
 #include "resources/driver/daemon_call.h"
 #include "resources/types/systemd/roster.h"
 
@@ -13,16 +13,16 @@ enum { CALL_MS = 2000 };
 
 /* Releases `params`. Returns NULL if the call has failed. */
 static const struct value *call(struct driver *d, struct stored_record *s, const char *method,
-                                struct bytes *params)
+                                struct message *params)
 {
     const char *socket = getenv(DAEMON_SOCKET_VARIABLE);
     const struct daemon_request request = {.socket = socket != NULL ? socket : "",
                                            .method = method,
-                                           .params = params,
+                                           .params = message_bytes(params),
                                            .limit_ms = CALL_MS};
     struct daemon_answer answer = daemon_call(&request, &d->call);
 
-    bytes_release(params);
+    message_release(params);
     snprintf(s->error, sizeof s->error, "%s", answer.message);
     return answer.result;
 }
@@ -49,12 +49,10 @@ static void take(struct stored_record *s, const char *text, const char *writer)
 
 bool record_read(struct driver *d, struct stored_record *s)
 {
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message params;
 
     snprintf(s->name, sizeof s->name, LAST_RUN_ATTRIBUTE "%" PRIu64, d->id);
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 0);
+    message_begin_map(&params);
     const struct value *view = call(d, s, "attribute.view", &params);
     const struct value *all = value_get_array(value_get(view, "list"), "attributes");
 
@@ -76,17 +74,15 @@ bool record_write(struct driver *d, struct stored_record *s, const struct run_re
         &d->call, "until=%" PRIu64 " last=%" PRIu64 " running=%" PRIu64 " run=%" PRIu64 "%s%s",
         r->until_us, r->last_us, r->running_us, r->run, r->trouble[0] != '\0' ? "; " : "",
         r->trouble);
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct message params;
+    struct sink *out = message_begin_map(&params);
 
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 6);
-    sink_kv_str(&m.sink, "name", s->name);
-    sink_kv_str(&m.sink, "value", text);
-    sink_kv_str(&m.sink, "if_value", s->text);
-    sink_kv_str(&m.sink, "writer", d->node);
-    sink_kv_uint(&m.sink, "incarnation", s->incarnation);
-    sink_kv_uint(&m.sink, "timeout_ms", CALL_MS);
+    sink_kv_str(out, "name", s->name);
+    sink_kv_str(out, "value", text);
+    sink_kv_str(out, "if_value", s->text);
+    sink_kv_str(out, "writer", d->node);
+    sink_kv_uint(out, "incarnation", s->incarnation);
+    sink_kv_uint(out, "timeout_ms", CALL_MS);
     const struct value *result = call(d, s, "attribute.set", &params);
 
     if (result == NULL)
