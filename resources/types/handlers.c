@@ -1,4 +1,5 @@
 /* The list of the handlers that are a part of the monitor. */
+#include "base/array.h"
 #include "resources/handler/handler.h"
 
 #include <string.h>
@@ -13,7 +14,7 @@ const struct handler_ops *handler_find(const struct type *type)
 {
     if (type->driver != NULL)
         return &driven_handler;
-    for (size_t i = 0; i < sizeof handlers / sizeof handlers[0]; i++) {
+    for (size_t i = 0; i < COUNT(handlers); i++) {
         if (strcmp(handlers[i]->type, type->name) == 0)
             return handlers[i];
     }

@@ -8,6 +8,7 @@
 #include <net/if_arp.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "resources/holds/address.h"
 #include "resources/types/address/given.h"
 
@@ -178,7 +179,7 @@ int interfaces_watch(uint8_t family)
         BPF_STMT(BPF_RET | BPF_K, 0),
         BPF_STMT(BPF_RET | BPF_K, UINT32_MAX),
     };
-    const struct sock_fprog filter = {sizeof steps / sizeof steps[0], steps};
+    const struct sock_fprog filter = {COUNT(steps), steps};
     int fd = interfaces_subscribe(RTMGRP_LINK |
                                   (family == AF_INET ? RTMGRP_IPV4_IFADDR : RTMGRP_IPV6_IFADDR));
 

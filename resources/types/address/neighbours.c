@@ -11,6 +11,7 @@
 
 #include <linux/filter.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 
 enum { PROBES = 3, HOPS_ON_LINK = 255 };
@@ -56,7 +57,7 @@ static bool attach_filter(const struct neighbours *n)
         BPF_STMT(BPF_RET | BPF_K, sizeof(union packet)),
         BPF_STMT(BPF_RET | BPF_K, 0),
     };
-    const struct sock_fprog filter = {sizeof steps / sizeof steps[0], steps};
+    const struct sock_fprog filter = {COUNT(steps), steps};
 
     return setsockopt(n->fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter) == 0;
 }

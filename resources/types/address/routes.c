@@ -89,16 +89,13 @@ static void read_peers(struct driver *d, uint32_t limit_ms)
 
     if (nodes == NULL || nodes->type != VALUE_ARRAY)
         return;
-    for (const struct value *node = nodes->items; node < nodes->items + nodes->len; node++) {
-        const struct value *interfaces = value_get_array(node, "interfaces");
-        const char *name = "";
-
-        if (value_get_str(node, "name", SIZE_MAX, &name) && strcmp(name, d->node) == 0)
+    VALUE_EACH (node, nodes) {
+        if (strcmp(value_text(node, "name"), d->node) == 0)
             continue;
         add_peer(node, "address", found, &count);
         add_peer(node, "reached_at", found, &count); /* A name may lead to a NAT gateway. */
-        for (uint32_t i = 0; interfaces != NULL && i < interfaces->len; i++)
-            add_peer(&interfaces->items[i], "address", found, &count);
+        VALUE_EACH (link, value_get(node, "interfaces"))
+            add_peer(link, "address", found, &count);
     }
     if (knows_peers && memcmp(peers, found, sizeof peers) == 0)
         return;

@@ -2,6 +2,7 @@
  * the text itself. It builds no values. */
 #include <string.h>
 
+#include "base/array.h"
 #include "resources/types/container/given.h"
 
 enum { DEPTH_MAX = 32, COMPARED_KEYS_MAX = 64 };
@@ -82,7 +83,7 @@ static const char *member_fault(const struct scanner *s, enum scope scope, const
     static const char *const own[] = {"HostConfig", "Labels", "Mounts", "RestartPolicy",
                                       "AutoRemove"};
 
-    for (size_t i = 0; scope != SCOPE_OTHER && i < sizeof own / sizeof own[0]; i++)
+    for (size_t i = 0; scope != SCOPE_OTHER && i < COUNT(own); i++)
         if (strcasecmp(key, own[i]) == 0 && strcmp(key, own[i]) != 0)
             return arena_printf(s->arena, "the key %s is case-sensitive; spell it exactly as shown",
                                 own[i]);

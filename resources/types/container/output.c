@@ -31,7 +31,7 @@ static void on_output(struct bytes *arrived, void *data)
     file_write_all(STDERR_FILENO, arrived->data, used);
     while (arrived->len - used >= FRAME_HEAD_BYTES) {
         const uint8_t *head = arrived->data + used;
-        size_t len = (size_t)head[4] << 24 | (size_t)head[5] << 16 | (size_t)head[6] << 8 | head[7];
+        size_t len = (size_t)big_endian(head + 4, 4);
 
         if (arrived->len - used - FRAME_HEAD_BYTES < len)
             break;

@@ -124,11 +124,11 @@ static enum driver_outcome check_identity(struct driver *d, const char *node)
 /* `cluster adopt` has made sure that no other node uses the disk. */
 static bool cluster_is_adopting(struct driver *d)
 {
-    const struct value *modes = value_get_array(
-        daemon_read("cluster.get", NULL, NULL, DRIVER_PATIENCE_MS, &d->call), "modes");
+    const struct value *cluster =
+        daemon_read("cluster.get", NULL, NULL, DRIVER_PATIENCE_MS, &d->call);
 
-    for (uint32_t i = 0; modes != NULL && i < modes->len; i++)
-        if (value_is_str(value_get(&modes->items[i], "name"), "adoption-unfinished"))
+    VALUE_EACH (mode, value_get(cluster, "modes"))
+        if (value_is_str(value_get(mode, "name"), "adoption-unfinished"))
             return true;
     return false;
 }

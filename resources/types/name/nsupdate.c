@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "resources/driver/driver.h"
@@ -136,7 +137,7 @@ static const char *explain(const char *output, int status, struct arena *a)
 
     if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_EXPLAINED)
         return arena_printf(a, "%s", output);
-    for (size_t i = 0; i < sizeof troubles / sizeof troubles[0]; i++)
+    for (size_t i = 0; i < COUNT(troubles); i++)
         if (strstr(output, troubles[i].printed) != NULL)
             return troubles[i].trouble;
     if (refusal == NULL)

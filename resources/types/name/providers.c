@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 
+#include "base/array.h"
 #include "resources/driver/daemon_call.h"
 
 enum { ANSWER_MS = 1000 };
@@ -20,11 +21,9 @@ static const struct value *resource_get(const char *name, struct arena *a)
     return daemon_read("resource.get", "name", name, ANSWER_MS, a);
 }
 
-static bool field_is(const struct value *resource, const char *field, const char *wanted)
+static bool field_is(const struct value *resource, const char *field, const char *text)
 {
-    const char *text;
-
-    return value_get_str(resource, field, SIZE_MAX, &text) && strcmp(text, wanted) == 0;
+    return strcmp(value_text(resource, field), text) == 0;
 }
 
 /* Get the address that the resource runs with, which a changed property does not affect yet. */
@@ -50,12 +49,12 @@ bool providers_read(struct driver *d, struct providers *ret)
         !(field_is(self, "state", "Online") || field_is(self, "state", "OnlinePending")))
         return false;
     *ret = (struct providers){.online = arena_alloc(&d->call, (names->len + 1) * sizeof(char *))};
-    for (uint32_t i = 0; i < names->len; i++) {
-        const struct value *provider = resource_get(names->items[i].str, &d->call);
+    VALUE_EACH (name, names) {
+        const struct value *provider = resource_get(name->str, &d->call);
 
         if (provider == NULL)
             return false;
-        for (size_t k = 0; k < sizeof address_types / sizeof address_types[0]; k++) {
+        for (size_t k = 0; k < COUNT(address_types); k++) {
             if (!field_is(provider, "type", address_types[k].type))
                 continue;
             const char *address = address_of(provider, address_types[k].property, &d->call);

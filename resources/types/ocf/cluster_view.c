@@ -164,9 +164,7 @@ struct cluster_view cluster_view_get(enum view_extent extent, struct arena *a)
 
 const char *cluster_view_text(const struct value *item, const char *field)
 {
-    const char *text;
-
-    return value_get_str(item, field, SIZE_MAX, &text) ? text : "";
+    return value_text(item, field);
 }
 
 const char *cluster_view_attribute(const struct cluster_view *v, struct attribute_key key)
@@ -175,10 +173,10 @@ const char *cluster_view_attribute(const struct cluster_view *v, struct attribut
     for (uint32_t i = v->attributes->len; i-- > 0;) {
         const struct value *item = &v->attributes->items[i];
 
-        if (strcmp(cluster_view_text(item, "name"), key.name) == 0 &&
-            name_equal(cluster_view_text(item, "node"), either(key.node, "")) &&
+        if (strcmp(value_text(item, "name"), key.name) == 0 &&
+            name_equal(value_text(item, "node"), either(key.node, "")) &&
             value_is_str(value_get(item, "lifetime"), "reboot") != key.lasting)
-            return cluster_view_text(item, "value");
+            return value_text(item, "value");
     }
     return NULL;
 }

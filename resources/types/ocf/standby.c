@@ -7,6 +7,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "resources/driver/daemon_call.h"
@@ -21,7 +22,7 @@ static bool names_a_file(const char *name)
     static const char *const names[] = {"binary",     "binfile", "config",
                                         "configfile", "httpd",   "pgctl"};
 
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+    for (size_t i = 0; i < COUNT(names); i++)
         if (name_equal(name, names[i]))
             return true;
     return false;

@@ -33,9 +33,9 @@ struct access {
 /* Get the cluster's name for a node; NULL if it has no such node. */
 static const char *find_node(const struct cluster_view *v, const char *given)
 {
-    for (uint32_t i = 0; v->kind != VIEW_NONE && i < v->nodes->len; i++)
-        if (name_equal(cluster_view_text(&v->nodes->items[i], "name"), given))
-            return cluster_view_text(&v->nodes->items[i], "name");
+    VALUE_EACH (node, v->kind != VIEW_NONE ? v->nodes : NULL)
+        if (name_equal(value_text(node, "name"), given))
+            return value_text(node, "name");
     if (tool_is_this_node(given))
         return tool_node();
     return v->kind == VIEW_AFTER_LEASE ? given : NULL;
@@ -97,9 +97,9 @@ static const char *built_in(const struct cluster_view *v, struct attribute_key k
         return strcmp(key.name, "cluster-infrastructure") == 0 ? "corosync" : NULL;
     if (v->kind == VIEW_NONE || !key.lasting || strcmp(key.name, "standby") != 0)
         return NULL;
-    for (uint32_t i = 0; i < v->nodes->len; i++)
-        if (name_equal(cluster_view_text(&v->nodes->items[i], "name"), key.node))
-            return value_is_true(&v->nodes->items[i], "paused") ? "on" : NULL;
+    VALUE_EACH (node, v->nodes)
+        if (name_equal(value_text(node, "name"), key.node))
+            return value_is_true(node, "paused") ? "on" : NULL;
     return NULL;
 }
 
@@ -209,8 +209,8 @@ static int query_all_nodes(const struct tool_call *c, const struct cluster_view 
 
     if (v->kind == VIEW_NONE)
         return tool_refuse_level(c);
-    for (uint32_t i = 0; i < v->nodes->len; i++) {
-        key.node = cluster_view_text(&v->nodes->items[i], "name");
+    VALUE_EACH (node, v->nodes) {
+        key.node = value_text(node, "name");
         const char *value = attribute_read(v, key, c->a);
 
         if (value != NULL)
@@ -222,8 +222,8 @@ static int query_all_nodes(const struct tool_call *c, const struct cluster_view 
 
 static bool any_node_has(const struct cluster_view *v, struct attribute_key key)
 {
-    for (uint32_t i = 0; key.name != NULL && i < v->nodes->len; i++) {
-        key.node = cluster_view_text(&v->nodes->items[i], "name");
+    VALUE_EACH (node, key.name != NULL ? v->nodes : NULL) {
+        key.node = value_text(node, "name");
         if (cluster_view_attribute(v, key) != NULL)
             return true;
     }
@@ -238,11 +238,10 @@ static const char *short_delay(const char *name, uint32_t dampen_ms, struct aren
         return NULL;
     const struct cluster_view v = cluster_view_get(VIEW_WITH_RESOURCES, a);
 
-    for (uint32_t i = 0; i < v.requirements->len; i++) {
-        const struct value *r = &v.requirements->items[i];
-        const char *group = cluster_view_text(r, "group");
+    VALUE_EACH (r, v.requirements) {
+        const char *group = value_text(r, "group");
 
-        if (strcmp(cluster_view_text(r, "attribute"), name) == 0 &&
+        if (strcmp(value_text(r, "attribute"), name) == 0 &&
             value_number(r, "delay_ms") < dampen_ms)
             return arena_printf(a,
                                 "the agent dampens %s for %s, but the group %s reacts to it "

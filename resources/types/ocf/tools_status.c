@@ -12,7 +12,7 @@
 
 static const char *name_of(const struct value *item)
 {
-    return cluster_view_text(item, "name");
+    return value_text(item, "name");
 }
 
 static bool is_online(const struct cluster_view *v, const struct value *node)
@@ -24,9 +24,9 @@ static bool is_online(const struct cluster_view *v, const struct value *node)
 
 static uint64_t node_id(const struct cluster_view *v, const char *name)
 {
-    for (uint32_t i = 0; i < v->nodes->len; i++)
-        if (name_equal(name_of(&v->nodes->items[i]), name))
-            return value_number(&v->nodes->items[i], "id");
+    VALUE_EACH (node, v->nodes)
+        if (name_equal(name_of(node), name))
+            return value_number(node, "id");
     return 0;
 }
 
@@ -38,9 +38,7 @@ static int print_nodes(const struct tool_call *c)
 
     if (v.kind == VIEW_NONE)
         return tool_refuse_level(c);
-    for (uint32_t i = 0; i < v.nodes->len; i++) {
-        const struct value *n = &v.nodes->items[i];
-
+    VALUE_EACH (n, v.nodes) {
         if (c->last_option == 'l')
             printf("%" PRIu64 " %s %s\n", value_number(n, "id"), name_of(n),
                    is_online(&v, n) ? "member" : "lost");
@@ -119,12 +117,12 @@ static void print_node(const struct cluster_view *v, const struct value *n, stru
 
 static void print_resource(const struct cluster_view *v, const struct value *r, struct arena *a)
 {
-    const char *node = cluster_view_text(r, "node");
+    const char *node = value_text(r, "node");
     bool is_active = value_is_true(r, "active");
 
     printf("    <resource id=\"%s\" resource_agent=\"%s\" role=\"%s\" active=\"%s\" "
            "orphaned=\"false\" managed=\"%s\" failed=\"%s\" nodes_running_on=\"%d\"%s>\n",
-           xml_text(name_of(r), a), xml_text(cluster_view_text(r, "type"), a), role_of(r),
+           xml_text(name_of(r), a), xml_text(value_text(r, "type"), a), role_of(r),
            xml_bool(is_active), xml_bool(!value_is_true(r, "maintenance")),
            xml_bool(value_is_true(r, "failed")), is_active, is_active ? "" : "/");
     if (is_active)
@@ -150,11 +148,11 @@ int tool_crm_mon(struct tool_call *c)
         return tool_refuse_level(c);
     root = c->option['X'] != NULL ? "crm_mon" : "pacemaker-result";
     printf("<%s>\n  <nodes>\n", root);
-    for (uint32_t i = 0; i < v.nodes->len; i++)
-        print_node(&v, &v.nodes->items[i], c->a);
+    VALUE_EACH (node, v.nodes)
+        print_node(&v, node, c->a);
     printf("  </nodes>\n  <resources>\n");
-    for (uint32_t i = 0; i < v.resources->len; i++)
-        print_resource(&v, &v.resources->items[i], c->a);
+    VALUE_EACH (resource, v.resources)
+        print_resource(&v, resource, c->a);
     printf("  </resources>\n</%s>\n", root);
     return 0;
 }
@@ -170,17 +168,15 @@ static int locate(const struct tool_call *c, const char *name)
 
     if (v.kind == VIEW_NONE)
         return tool_refuse_level(c);
-    for (uint32_t i = 0; i < v.resources->len; i++) {
-        const struct value *r = &v.resources->items[i];
-
+    VALUE_EACH (r, v.resources) {
         exists |= name_equal(name_of(r), name);
         if (!name_equal(name_of(r), name) || !value_is_true(r, "active"))
             continue;
         runs = true;
         if (c->option['Q'] != NULL)
-            puts(cluster_view_text(r, "node"));
+            puts(value_text(r, "node"));
         else
-            printf("resource %s is running on: %s%s\n", name, cluster_view_text(r, "node"),
+            printf("resource %s is running on: %s%s\n", name, value_text(r, "node"),
                    value_is_true(r, "promoted") ? promoted : "");
     }
     if (!exists)

@@ -38,14 +38,6 @@ static struct daemon_answer call(struct instance *in, const char *method, struct
     return result;
 }
 
-static const char *text_in(const struct value *map, const char *key)
-{
-    const char *text = "";
-
-    value_get_str(map, key, SIZE_MAX, &text);
-    return text;
-}
-
 static const char *name_of(struct instance *in, const char *prefix)
 {
     return instance_text(in, "%s%s", prefix, in->d->copy.instance);
@@ -54,7 +46,7 @@ static const char *name_of(struct instance *in, const char *prefix)
 /* Get an attribute of the answer or of one of its copies; "" if it is missing. */
 static const char *attribute_in(struct instance *in, const struct value *owner, const char *prefix)
 {
-    return text_in(value_get(owner, "attributes"), name_of(in, prefix));
+    return value_text(value_get(owner, "attributes"), name_of(in, prefix));
 }
 
 static const struct value *own_copy(const struct instance *in)
@@ -69,8 +61,8 @@ static struct copy copy_of(struct instance *in, const struct value *item)
     bool runs = value_is_true(item, "runs");
 
     return (struct copy){
-        .node = text_in(item, "node"),
-        .hosts = text_in(item, "hosts"),
+        .node = value_text(item, "node"),
+        .hosts = value_text(item, "hosts"),
         .is_wanted = value_is_true(item, "wanted"),
         .runs = runs,
         .is_promoted = value_is_true(item, "promoted"),

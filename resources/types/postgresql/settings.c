@@ -9,6 +9,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/digest.h"
 #include "base/file.h"
 #include "resources/types/postgresql/directory.h"
@@ -330,7 +331,7 @@ static uint64_t configured(struct instance *in, const struct limit *limit)
                                  instance_text(in, "%s/postgresql.auto.conf", in->data)};
     uint64_t number = limit->preset;
 
-    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+    for (size_t i = 0; i < COUNT(files); i++) {
         char *rest = instance_read(in, files[i]);
 
         for (const char *line = NULL; (line = next_line(&rest)) != NULL;)

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/os/pidfd.h"
 #include "resources/guardian/exec.h"
 
@@ -127,7 +128,7 @@ const char *tool_complaint(struct instance *in, const char *output)
         size_t len = strcspn(at, "\r\n");
 
         last = arena_strndup(&in->arena, at, len);
-        for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++)
+        for (size_t i = 0; i < COUNT(marks); i++)
             if (strstr(last, marks[i]) != NULL)
                 error = strstr(last, marks[i]) + strlen(marks[i]);
         at += len;

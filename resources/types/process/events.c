@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <sys/wait.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/log/log.h"
@@ -54,7 +55,7 @@ const char *process_namespace_hint(const struct handler *h, const char *command,
 {
     static const char *const tools[] = {"systemctl", "pidof", "pgrep", "pkill", "killall"};
 
-    for (size_t i = 0; !h->plan.host_processes && i < sizeof tools / sizeof tools[0]; i++)
+    for (size_t i = 0; !h->plan.host_processes && i < COUNT(tools); i++)
         if (strstr(command, tools[i]) != NULL)
             return arena_printf(
                 a, "; set HostProcesses=on if %s must reach processes outside the cluster",

@@ -61,7 +61,7 @@ static enum driver_outcome refuse(const struct service *s, const struct pulled *
         outcome = DRIVER_NOWHERE;
     return driver_say(outcome, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                       "%s requires %s, whose resource %s %s", s->id, p->unit.id,
-                      roster_text(p->resource, "name"), p->why);
+                      value_text(p->resource, "name"), p->why);
 }
 
 enum driver_outcome companions_await(struct companions *c, struct driver *d, struct manager *m,
@@ -141,7 +141,7 @@ enum driver_outcome companions_admit(struct companions *c, struct driver *d, str
                 error_from_errno(errno),
                 "cannot start %s along with %s (%s): add a dependency on resource %s", unit,
                 m->unit, errno == ENOSPC ? "too many units" : strerror(errno),
-                roster_text(p->resource, "name"));
+                value_text(p->resource, "name"));
     }
     return DRIVER_DONE;
 }

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <poll.h>
 
+#include "base/array.h"
 #include "resources/types/systemd/companions.h"
 #include "resources/types/systemd/gate.h"
 #include "resources/types/systemd/handover.h"
@@ -34,7 +35,7 @@ static const char *part_at(const struct service *s, unsigned at)
     const char **const lists[] = {s->consists_of, s->propagates_stop_to, s->required_by,
                                   s->requisite_of, s->bound_by};
 
-    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++)
+    for (size_t i = 0; i < COUNT(lists); i++)
         for (const char **name = lists[i]; *name != NULL; name++)
             if ((lists[i] == s->consists_of || parts_may_include(*name)) && at-- == 0)
                 return *name;

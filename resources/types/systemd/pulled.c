@@ -96,16 +96,14 @@ static bool starts_along(const struct walk *w, const struct value *resource)
 static const char *missing_provider(const struct walk *w, const struct roster *roster,
                                     const struct pulled *p)
 {
-    const struct value *names = value_get_array(p->resource, "providers");
-
     if (roster_state_is(p->resource, "OnlinePending") && !value_is_true(p->resource, "waits_turn"))
         return NULL;
-    for (uint32_t i = 0; names != NULL && i < names->len; i++) {
-        const struct value *provider = roster_find(roster, names->items[i].str);
+    VALUE_EACH (name, value_get(p->resource, "providers")) {
+        const struct value *provider = roster_find(roster, name->str);
 
         if (provider != roster->self && !roster_state_is(provider, "Online") &&
             !starts_along(w, provider))
-            return names->items[i].str;
+            return name->str;
     }
     return NULL;
 }

@@ -4,6 +4,7 @@
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "resources/types/systemd/gate.h"
@@ -61,7 +62,7 @@ static void add_starters(struct bytes *names, const struct service *s)
     const char **const lists[] = {s->triggered_by, s->wanted_by, s->required_by, s->bound_by,
                                   s->upheld_by};
 
-    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+    for (size_t i = 0; i < COUNT(lists); i++) {
         for (const char **name = lists[i]; *name != NULL; name++) {
             const char **known = (void *)names->data;
             size_t at = 0, count = names->len / sizeof *known;

@@ -55,27 +55,20 @@ bool roster_read(const struct driver *d, struct arena *a, struct roster *ret)
     return ret->self != NULL;
 }
 
-const char *roster_text(const struct value *resource, const char *field)
-{
-    const char *text;
-
-    return value_get_str(resource, field, SIZE_MAX, &text) ? text : "";
-}
-
 bool roster_state_is(const struct value *resource, const char *state)
 {
-    return strcmp(roster_text(resource, "state"), state) == 0;
+    return strcmp(value_text(resource, "state"), state) == 0;
 }
 
 bool roster_shares(const struct roster *r, const struct value *resource, const char *field)
 {
-    return strcmp(roster_text(resource, field), roster_text(r->self, field)) == 0;
+    return strcmp(value_text(resource, field), value_text(r->self, field)) == 0;
 }
 
 const struct value *roster_find(const struct roster *r, const char *name)
 {
     for (size_t i = 0; i < r->count; i++)
-        if (strcmp(roster_text(&r->resources[i], "name"), name) == 0)
+        if (strcmp(value_text(&r->resources[i], "name"), name) == 0)
             return &r->resources[i];
     return NULL;
 }
@@ -99,7 +92,7 @@ const struct value *roster_find_unit(const struct roster *r, const struct driver
     for (size_t i = 0; i < r->count; i++) {
         const struct value *resource = &r->resources[i];
 
-        if (type_find(roster_text(resource, "type")) != d->type ||
+        if (type_find(value_text(resource, "type")) != d->type ||
             !(names_unit(d->type, value_get(resource, "properties"), unit, a) ||
               names_unit(d->type, value_get(resource, "pending_properties"), unit, a)))
             continue;

@@ -16,8 +16,6 @@ struct roster {
 /* Ask the daemon; the answer is in `a`. Returns false if the daemon does not answer. */
 bool roster_read(const struct driver *d, struct arena *a, struct roster *ret);
 
-/* Get a field of a resource; "" if it is no text. */
-const char *roster_text(const struct value *resource, const char *field);
 bool roster_state_is(const struct value *resource, const char *state);
 /* Return whether the resource has the same "group" or "owner" as the driver's own. */
 bool roster_shares(const struct roster *r, const struct value *resource, const char *field);

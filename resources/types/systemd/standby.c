@@ -11,6 +11,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/error.h"
 #include "resources/driver/program.h"
 #include "resources/driver/standby_question.h"
@@ -80,7 +81,7 @@ static bool has_provider(const struct service *s)
 {
     const char **const lists[] = {s->required, s->wants, s->binds_to};
 
-    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++)
+    for (size_t i = 0; i < COUNT(lists); i++)
         for (const char **name = lists[i]; *name != NULL; name++)
             if (service_is_named(*name, ".service") ||
                 (service_is_named(*name, ".mount") && strcmp(*name, "-.mount") != 0 &&
@@ -104,7 +105,7 @@ static void check_program(struct driver *d, const struct service *s,
 
 static bool is_made_by_systemd(const struct service *s, const char *path)
 {
-    for (size_t i = 0; i < sizeof s->directories / sizeof s->directories[0]; i++)
+    for (size_t i = 0; i < COUNT(s->directories); i++)
         for (const char **name = s->directories[i]; *name != NULL; name++)
             if (strstr(path, *name) != NULL)
                 return true;
@@ -172,7 +173,7 @@ static void check_unit(struct driver *d, struct manager *m, const struct service
 
     note_lack(d, s, lack_of_accounts(s, a), true);
     check_files(d, s, depth > 0 || has_provider(s));
-    for (size_t i = 0; depth < DEPTH_MAX && i < sizeof lists / sizeof lists[0]; i++) {
+    for (size_t i = 0; depth < DEPTH_MAX && i < COUNT(lists); i++) {
         for (const char **name = lists[i]; *name != NULL; name++) {
             const char *lack = arena_printf(a, "the required unit %s", *name);
 

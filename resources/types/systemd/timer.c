@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/format/shell_quote.h"
@@ -256,12 +257,11 @@ static bool is_wanted(struct driver *d, const char **obstacle)
 
     if (!roster_read(d, &d->call, &roster) || !roster_state_is(roster.self, "Online"))
         return false;
-    const char *other = roster_text(roster.self, "waits_for_run_of");
+    const char *other = value_text(roster.self, "waits_for_run_of");
     if (other[0] != '\0')
         *obstacle = arena_printf(&d->call, "a drain or move waits for the run of %s", other);
-    const struct value *locks = value_get_array(roster.self, "locks");
-    for (uint32_t i = 0; locks != NULL && i < locks->len; i++)
-        if (strcmp(roster_text(&locks->items[i], "holder"), "driver") == 0)
+    VALUE_EACH (lock, value_get(roster.self, "locks"))
+        if (strcmp(value_text(lock, "holder"), "driver") == 0)
             return false;
     return other[0] == '\0';
 }
@@ -402,7 +402,7 @@ static uint64_t next_us(void)
                                   : now_us(CLOCK_REALTIME) - now_us(CLOCK_MONOTONIC) +
                                         monotonic_us};
 
-    for (size_t i = 0; i < sizeof times / sizeof times[0]; i++)
+    for (size_t i = 0; i < COUNT(times); i++)
         first_us = times[i] != 0 ? MIN(first_us, times[i]) : first_us;
     return first_us != UINT64_MAX ? first_us : 0;
 }

@@ -7,7 +7,6 @@
 #include "base/timer_unit.h"
 #include "net/message.h"
 #include "resources/driver/daemon_call.h"
-#include "resources/types/systemd/roster.h"
 
 enum { CALL_MS = 2000 };
 
@@ -62,9 +61,9 @@ bool record_read(struct driver *d, struct stored_record *s)
     if (value_number(view, "index") < s->index)
         return true; /* The leader answers a write before this node has applied it. */
     take(s, "", "");
-    for (const struct value *a = all->items; a < all->items + all->len; a++)
-        if (strcmp(roster_text(a, "name"), s->name) == 0 && roster_text(a, "node")[0] == '\0')
-            take(s, roster_text(a, "value"), roster_text(a, "writer"));
+    VALUE_EACH (a, all)
+        if (strcmp(value_text(a, "name"), s->name) == 0 && value_text(a, "node")[0] == '\0')
+            take(s, value_text(a, "value"), value_text(a, "writer"));
     return true;
 }
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/file.h"
 
 /* Find the line of a file that begins with `prefix`, and get its rest; NULL if there is none. */
@@ -32,7 +33,7 @@ static const char *mount_point(const char *root, struct arena *a)
 {
     static const char *const places[] = {"/sys/fs/cgroup", "/sys/fs/cgroup/unified"};
 
-    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++)
+    for (size_t i = 0; i < COUNT(places); i++)
         if (access(arena_printf(a, "%s%s/init.scope/cgroup.kill", places[i], root), W_OK) == 0)
             return places[i];
     return NULL;

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/mount_options.h"
 #include "resources/driver/claim.h"
 #include "resources/guard/disk_claim.h"
@@ -100,7 +101,7 @@ static const char *cgroup_of_guest(const char *own, struct arena *a)
 {
     static const char *const names[] = {OWN_CGROUP, "/machine-qemu\\x2d", ".libvirt-qemu"};
 
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+    for (size_t i = 0; i < COUNT(names); i++) {
         const char *at = strstr(own, names[i]);
 
         if (at != NULL)

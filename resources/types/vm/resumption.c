@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "base/array.h"
 #include "base/error.h"
 
 /* ------------------------------------------------------- the note in a `ran` */
@@ -84,7 +85,7 @@ static const char *loss_in(const struct state *s, const struct state_files *file
 
     if (of[STATE_STOPPING].token >= ran && note[0] != '\0')
         return note;
-    for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++)
+    for (size_t i = 0; i < COUNT(signs); i++)
         if (of[signs[i].kind].path != NULL && of[signs[i].kind].token >= ran)
             return signs[i].loss;
     return NULL;
