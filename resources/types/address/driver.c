@@ -4,11 +4,11 @@
  * 2. The kernel keeps the address only for its Lifetime, which this driver renews. So it also goes
  *    when all of Holdfast is killed or frozen, though later than the lease expires.
  * 3. The next node asks the network, and waits until no other machine answers for the address. No
- *    dependent starts before ProbeTime has passed in silence; but see add_when_free().
+ *    dependent starts before ProbeTime has passed in silence; but see add_address_when_unused().
  *
  * Invariant: an address that is gone is neither renewed nor announced, because another node may
  * have it by now. A renewal would add it again, so each one follows a check of the interface. Only
- * put_back() adds it again, under the conditions of a start, and address_resume(), after the
+ * restore_address() adds it again, under the conditions of a start, and address_resume(), after the
  * lease has proved that no other node has taken over. */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -31,10 +31,10 @@
 #include "resources/types/address/routes.h"
 
 enum { RENEWALS_PER_LIFETIME = 3, FIRST_PAUSE_MS = 250, CONFLICT_PAUSE_MS = 50 };
-enum { PUT_BACK_PERIOD_MS = 60000, PUT_BACK_PROBE_MS_MAX = 1000 };
+enum { RESTORE_PERIOD_MS = 60000, RESTORE_PROBE_MS_MAX = 1000 };
 enum { PROBES_AFTER_CONFLICT = 3, SILENCE_MS = 2500, HANDOVER_PROBE_MS = 24 };
 enum { TOPIC_CONFLICT, TOPIC_REMOVED, TOPIC_AMBIGUOUS, TOPIC_CARRIER };
-enum { TOPIC_ROUTES = TOPIC_AMBIGUOUS }; /* There are only four, and these two hardly meet. */
+enum { TOPIC_ROUTES = TOPIC_AMBIGUOUS }; /* Topics are limited to four; these two rarely meet. */
 
 /* A process is the driver of one resource, so these are the state of the process. */
 static struct hold hold;
@@ -42,50 +42,50 @@ static char address_text[INET6_ADDRSTRLEN], interface_name[IF_NAMESIZE];
 static struct neighbours neighbours = {.fd = -1, .hold = &hold};
 static int changes = -1; /* See interfaces_watch(). */
 static unsigned announced;
-static uint64_t renew_ms, announce_ms; /* When the next one is due. */
+static uint64_t renew_ms, announce_ms; /* When the next renewal and announcement are due. */
 static uint64_t expiry_ms;   /* The kernel keeps the address at least until then; 0: unknown. */
 static unsigned probes_left; /* A conflict is over when this many more probes get no answer. */
 static struct outage outage;
 static uint64_t link_due_ms; /* When the present outage fails the resource; UINT64_MAX: never. */
 
-static enum driver_outcome cannot(const char *what, int error)
+static enum driver_outcome fail_with_errno(const char *what, int error)
 {
     return driver_fail(error_from_errno(error), "cannot %s %s on %s: %s%s", what, address_text,
                        interface_name, strerror(error),
                        error == EPERM ? "; holdfastd must run as root" : "");
 }
 
-/* ------------------------------------------------------------------- keeping */
+/* --------------------------------------------------------------- maintaining */
 
 static bool has_link(const struct interface *interface)
 {
     return interface->up && interface->carrier;
 }
 
-static enum driver_outcome say_gone(enum driver_outcome outcome)
+static enum driver_outcome fail_link_gone(enum driver_outcome outcome)
 {
     return driver_say(outcome, ERROR_NETWORK_NOT_AVAILABLE, "interface %s is gone", interface_name);
 }
 
-/* Read the interface. If it is gone, say so with `outcome`. */
+/* Read the interface's state. If it no longer exists, fail with `outcome`. */
 static enum driver_outcome find_interface(enum driver_outcome outcome, struct interface *ret)
 {
     int error = interface_get(hold.address.interface, ret);
 
     if (error == ENODEV)
-        return say_gone(outcome);
-    return error == 0 ? DRIVER_DONE : cannot("check the link for", error);
+        return fail_link_gone(outcome);
+    return error == 0 ? DRIVER_DONE : fail_with_errno("check the link for", error);
 }
 
-static enum driver_outcome say_no_link(enum driver_outcome outcome,
-                                       const struct interface *interface)
+static enum driver_outcome fail_no_link(enum driver_outcome outcome,
+                                        const struct interface *interface)
 {
     return driver_say(outcome, ERROR_NETWORK_NOT_AVAILABLE, "interface %s %s", interface_name,
                       interface->up ? "has no carrier: check its cable and its switch"
                                     : "is down: bring it up (ip link set)");
 }
 
-/* A start waits for no link: another node may have one. */
+/* A start does not wait for the link to come up: another node may have a working one. */
 static enum driver_outcome check_link_for_start(void)
 {
     struct interface interface;
@@ -93,7 +93,7 @@ static enum driver_outcome check_link_for_start(void)
 
     if (outcome != DRIVER_DONE || has_link(&interface))
         return outcome;
-    return say_no_link(DRIVER_NOT_HERE, &interface);
+    return fail_no_link(DRIVER_NOT_HERE, &interface);
 }
 
 static bool has_announcements_left(const struct driver *d)
@@ -110,21 +110,21 @@ static void restart_announcements(void)
 
 /* Return whether packets arrive again after a silence. A port that forwards nothing keeps its link,
  * so this is the only sign that the announcements of that time were lost. */
-static bool silence_has_ended(const struct interface *interface)
+static bool traffic_has_resumed(const struct interface *interface)
 {
-    static uint64_t packets, heard_ms, ended_ms;
+    static uint64_t packets, received_ms, resumed_ms;
     static bool is_silent;
     uint64_t now_ms = clock_boot_ms();
-    bool hears = interface->packets > packets;
+    bool has_received = interface->packets > packets;
 
-    if (hears && is_silent)
-        ended_ms = now_ms;
-    if (hears || heard_ms == 0)
-        heard_ms = now_ms;
-    is_silent = now_ms - heard_ms >= SILENCE_MS;
+    if (has_received && is_silent)
+        resumed_ms = now_ms;
+    if (has_received || received_ms == 0)
+        received_ms = now_ms;
+    is_silent = now_ms - received_ms >= SILENCE_MS;
     packets = interface->packets;
     /* The first packet may have been a stray one, just before the port has returned. */
-    return hears && ended_ms != 0 && now_ms - ended_ms < UINT64_C(2) * SILENCE_MS;
+    return has_received && resumed_ms != 0 && now_ms - resumed_ms < UINT64_C(2) * SILENCE_MS;
 }
 
 static void announce_if_due(const struct driver *d, const struct interface *interface)
@@ -132,8 +132,8 @@ static void announce_if_due(const struct driver *d, const struct interface *inte
     if (memcmp(neighbours.mac, interface->mac, ETH_ALEN) != 0)
         restart_announcements();
     memcpy(neighbours.mac, interface->mac, ETH_ALEN);
-    /* Not the whole series: a quiet network falls silent all the time. */
-    if (silence_has_ended(interface) && neighbours.fd >= 0 && announced > 0)
+    /* Send one announcement, not the series: idle networks often fall silent. */
+    if (traffic_has_resumed(interface) && neighbours.fd >= 0 && announced > 0)
         neighbours_announce(&neighbours);
     if (!has_announcements_left(d) || clock_boot_ms() < announce_ms)
         return;
@@ -141,23 +141,23 @@ static void announce_if_due(const struct driver *d, const struct interface *inte
     announce_ms = clock_boot_ms() + ((uint64_t)FIRST_PAUSE_MS << announced++);
 }
 
-/* Read the interface, and fail once its link has been away for LinkTimeout. The notices get into
+/* Read the interface, and fail once its link has been down for LinkTimeout. The notices get into
  * the monitor's log; driver_log() could wait for a disk until the address expires. */
-static enum driver_outcome follow_link(struct driver *d, struct interface *ret)
+static enum driver_outcome track_link_state(struct driver *d, struct interface *ret)
 {
     uint64_t now_ms = clock_boot_ms(), began_ms = outage.began_ms;
     int error = interface_get(hold.address.interface, ret);
 
-    if (error == ENODEV) /* See follow_name(). */
+    if (error == ENODEV) /* See follow_recreated_interface(). */
         *ret = (struct interface){0};
     else if (error != 0)
-        return cannot("check the link for", error);
+        return fail_with_errno("check the link for", error);
     uint64_t left_ms =
         outage_note(&outage, !has_link(ret), now_ms, driver_number(d, "LinkTimeout"));
     /* In maintenance a failure would let the address expire. */
     link_due_ms = has_link(ret) || driver_in_maintenance() ? UINT64_MAX : now_ms + left_ms;
     if (link_due_ms <= now_ms)
-        return error == ENODEV ? say_gone(DRIVER_FAILED) : say_no_link(DRIVER_FAILED, ret);
+        return error == ENODEV ? fail_link_gone(DRIVER_FAILED) : fail_no_link(DRIVER_FAILED, ret);
     if (!has_link(ret)) {
         driver_report_notice(TOPIC_CARRIER, NOTICE_WARNING, "interface %s %s", interface_name,
                              ret->up ? "has no carrier" : "is down");
@@ -172,7 +172,7 @@ static enum driver_outcome follow_link(struct driver *d, struct interface *ret)
 /* ifdown deletes a VLAN, bond or bridge, and ifup makes one with the same name and another index.
  * Move the hold there. The address has gone with the old interface, and this does not add it.
  * hold.path keeps the name for later drivers. */
-static enum driver_outcome follow_name(const struct driver *d)
+static enum driver_outcome follow_recreated_interface(const struct driver *d)
 {
     const struct hold former = hold;
     struct interface interface;
@@ -184,13 +184,13 @@ static enum driver_outcome follow_name(const struct driver *d)
         return DRIVER_DONE;
     hold.address.interface = index;
     if (!holds_take(d->holds, &hold))
-        return cannot("write the cleanup record for", errno);
+        return fail_with_errno("write the cleanup record for", errno);
     holds_drop_one(d->holds, &former);
     if (neighbours.fd < 0)
         return DRIVER_DONE;
     close(neighbours.fd);
     memcpy(neighbours.mac, interface.mac, ETH_ALEN);
-    return neighbours_open(&neighbours) ? DRIVER_DONE : cannot("announce", errno);
+    return neighbours_open(&neighbours) ? DRIVER_DONE : fail_with_errno("announce", errno);
 }
 
 static bool detects_conflicts(const struct driver *d)
@@ -203,16 +203,16 @@ static void report_conflict(struct driver *d)
 {
     uint8_t mac[ETH_ALEN];
 
-    if (!detects_conflicts(d) || !neighbours_hear_claim(&neighbours, mac))
+    if (!detects_conflicts(d) || !neighbours_receive_conflict(&neighbours, mac))
         return;
     probes_left = PROBES_AFTER_CONFLICT + 1;
     driver_report_notice(TOPIC_CONFLICT, NOTICE_WARNING,
                          "duplicate IP address: the host with MAC address %s also has %s, and "
                          "clients may reach it instead: remove the address there",
-                         neighbours_format(mac, &d->call), address_text);
+                         neighbours_format_mac(mac, &d->call), address_text);
 }
 
-static void plan_renewal(const struct driver *d)
+static void schedule_renewal(const struct driver *d)
 {
     uint32_t lifetime_ms = driver_number(d, "Lifetime") * 1000;
 
@@ -220,13 +220,13 @@ static void plan_renewal(const struct driver *d)
     expiry_ms = clock_boot_ms() + lifetime_ms - FIRST_PAUSE_MS;
 }
 
-static int renew(struct driver *d, const struct assigned_list *list)
+static int renew_address(struct driver *d, const struct assigned_list *list)
 {
     static bool shares_route;
     uint32_t lifetime_s = driver_number(d, "Lifetime");
-    bool with_route = place_wants_route(list, &hold);
+    bool with_route = place_needs_subnet_route(list, &hold);
 
-    plan_renewal(d);
+    schedule_renewal(d);
     /* The IPv6 addresses of a subnet share one route, which gets the lifetime of each renewal. So
      * leave that route alone if it was ever the node's: its address may return at any moment. */
     shares_route |= hold.address.family == AF_INET6 && !with_route;
@@ -242,18 +242,18 @@ static int protect_secondaries(void)
                                           : 0;
 }
 
-/* Connections survive this: the address is away only between two system calls. */
-static int remove_and_add(struct driver *d, const struct assigned_list *list)
+/* Connections survive this: the address is missing only between two system calls. */
+static int readd_address(struct driver *d, const struct assigned_list *list)
 {
     int error = protect_secondaries();
 
     if (error != 0)
         return error;
     routes_note_added(false);
-    return hold_address_end(&hold) ? renew(d, list) : errno;
+    return hold_address_end(&hold) ? renew_address(d, list) : errno;
 }
 
-static enum driver_outcome fail_as_gone(const char *why)
+static enum driver_outcome fail_ip_gone(const char *why)
 {
     return driver_fail(ERROR_RESOURCE_FAILED, "%s is gone from %s: %s", address_text,
                        interface_name, why);
@@ -266,7 +266,7 @@ static unsigned count_removal(void)
     static unsigned count;
 
     if (clock_boot_ms() >= period_end_ms) {
-        period_end_ms = clock_boot_ms() + PUT_BACK_PERIOD_MS;
+        period_end_ms = clock_boot_ms() + RESTORE_PERIOD_MS;
         count = 0;
     }
     return ++count;
@@ -274,43 +274,44 @@ static unsigned count_removal(void)
 
 /* Add the address again after another program, such as a network manager, has removed it. An
  * interface that is set down loses its IPv6 addresses, too. */
-static enum driver_outcome put_back(struct driver *d)
+static enum driver_outcome restore_address(struct driver *d)
 {
-    uint32_t probe_ms = MIN(driver_number(d, "ProbeTime"), PUT_BACK_PROBE_MS_MAX);
+    uint32_t probe_ms = MIN(driver_number(d, "ProbeTime"), RESTORE_PROBE_MS_MAX);
     struct interface interface;
     struct assigned_list list;
     uint8_t mac[ETH_ALEN];
     int error = 0;
 
     if (clock_boot_ms() >= expiry_ms)
-        return fail_as_gone("the IP address was removed, or expired because Holdfast stalled for "
+        return fail_ip_gone("the IP address was removed, or expired because Holdfast stalled for "
                             "longer than its Lifetime");
     if (driver_in_maintenance() || driver_number(d, "RestoreLimit") == 0)
-        return fail_as_gone("another program has removed the address");
-    if (outage.began_ms != 0) { /* No probe could find another holder now. */
-        plan_renewal(d);
+        return fail_ip_gone("another program has removed the address");
+    if (outage.began_ms != 0) { /* Without a link, no probe could detect a duplicate. */
+        schedule_renewal(d);
         return DRIVER_DONE;
     }
     if (count_removal() > driver_number(d, "RestoreLimit"))
-        return fail_as_gone(
+        return fail_ip_gone(
             "another program keeps removing the address; check the network manager");
     poll(NULL, 0, CONFLICT_PAUSE_MS); /* `ip address flush` repeats until no address is left. */
     if (detects_conflicts(d))
         error = neighbours_probe(&neighbours, probe_ms, mac);
     if (error == EADDRINUSE)
-        return fail_as_gone(arena_printf(&d->call,
+        return fail_ip_gone(arena_printf(&d->call,
                                          "the host with MAC address %s now uses the IP address",
-                                         neighbours_format(mac, &d->call)));
-    if (follow_link(d, &interface) != DRIVER_DONE)
+                                         neighbours_format_mac(mac, &d->call)));
+    if (track_link_state(d, &interface) != DRIVER_DONE)
         return DRIVER_FAILED;
     if (!has_link(&interface) || error == ENETDOWN) /* That change of the link wakes the driver. */
         return DRIVER_DONE;
     if (holds_lease_end_ms(d->holds) != 0)
-        return fail_as_gone("the lease has expired");
+        return fail_ip_gone("the lease has expired");
     if (error == 0)
         error = interfaces_list_addresses(hold.address.family, &d->call, &list);
-    if (error != 0 || (error = protect_secondaries()) != 0 || (error = renew(d, &list)) != 0)
-        return cannot("restore", error);
+    if (error != 0 || (error = protect_secondaries()) != 0 ||
+        (error = renew_address(d, &list)) != 0)
+        return fail_with_errno("restore", error);
     routes_note_added(false);
     restart_announcements();
     driver_report_notice(TOPIC_REMOVED, NOTICE_INFO,
@@ -319,34 +320,34 @@ static enum driver_outcome put_back(struct driver *d)
     return DRIVER_DONE;
 }
 
-static enum driver_outcome keep_assigned(struct driver *d)
+static enum driver_outcome ensure_address_assigned(struct driver *d)
 {
     struct assigned_list list;
     int error = interfaces_list_addresses(hold.address.family, &d->call, &list);
 
     if (error != 0)
-        return cannot("look for", error);
+        return fail_with_errno("look for", error);
     if (place_find(&list, &hold) == NULL)
-        return put_back(d);
-    if (place_is_outdated(&list, &hold))
-        error = remove_and_add(d, &list);
+        return restore_address(d);
+    if (place_needs_readd(&list, &hold))
+        error = readd_address(d, &list);
     else if (clock_boot_ms() >= renew_ms)
-        error = renew(d, &list);
-    return error == 0 || error == ENODEV ? DRIVER_DONE : cannot("renew", error);
+        error = renew_address(d, &list);
+    return error == 0 || error == ENODEV ? DRIVER_DONE : fail_with_errno("renew", error);
 }
 
-/* Check interface and address, renew and announce if that is due, and plan the next time. */
-static enum driver_outcome keep(struct driver *d)
+/* Check interface and address, renew and announce if due, and schedule the next wake-up. */
+static enum driver_outcome maintain_ip(struct driver *d)
 {
     struct interface interface = {0};
     enum driver_outcome outcome;
 
     interfaces_drain(changes);
-    if ((outcome = follow_name(d)) != DRIVER_DONE ||
-        (outcome = follow_link(d, &interface)) != DRIVER_DONE ||
-        (outcome = keep_assigned(d)) != DRIVER_DONE)
+    if ((outcome = follow_recreated_interface(d)) != DRIVER_DONE ||
+        (outcome = track_link_state(d, &interface)) != DRIVER_DONE ||
+        (outcome = ensure_address_assigned(d)) != DRIVER_DONE)
         return outcome;
-    routes_keep(d, has_link(&interface));
+    routes_maintain(d, has_link(&interface));
     report_conflict(d);
     announce_if_due(d, &interface);
     uint64_t next_ms = MIN(has_announcements_left(d) ? announce_ms : link_due_ms, renew_ms);
@@ -355,18 +356,18 @@ static enum driver_outcome keep(struct driver *d)
     return DRIVER_DONE;
 }
 
-/* Begin to keep the address. A renewal must not wait for a disk, so lock the pages in use, as far
- * as that is permitted. */
-static enum driver_outcome begin_keeping(struct driver *d)
+/* Begin to maintain the address. A renewal must not wait for a disk, so lock the pages in use, as
+ * far as that is permitted. */
+static enum driver_outcome begin_maintaining_address(struct driver *d)
 {
     mlockall(MCL_CURRENT | MCL_ONFAULT);
-    return keep(d);
+    return maintain_ip(d);
 }
 
 /* ------------------------------------------------------------------ starting */
 
 /* Do what online() and find() both need, once `hold` is known. */
-static enum driver_outcome prepare(enum driver_outcome if_unusable, struct arena *a)
+static enum driver_outcome claim_and_watch_address(enum driver_outcome if_unusable, struct arena *a)
 {
     struct interface interface;
     enum driver_outcome outcome;
@@ -380,22 +381,22 @@ static enum driver_outcome prepare(enum driver_outcome if_unusable, struct arena
         place_is_link_local(&hold) ? arena_printf(a, "%%%u", hold.address.interface) : "";
     if (!claim_take(arena_printf(a, "address %s%s", address_text, zone)))
         return errno != EWOULDBLOCK
-                   ? cannot("claim", errno)
+                   ? fail_with_errno("claim", errno)
                    : driver_fail(ERROR_CLUSTER_IPADDR_IN_USE,
                                  "another resource has %s on this node: give each its own Address",
                                  address_text);
     if ((changes = interfaces_watch(hold.address.family)) < 0)
-        return cannot("watch", errno);
+        return fail_with_errno("watch", errno);
     driver_watch(changes);
     if ((outcome = find_interface(if_unusable, &interface)) != DRIVER_DONE)
         return outcome;
     memcpy(neighbours.mac, interface.mac, ETH_ALEN);
     if (interface.has_neighbours && !neighbours_open(&neighbours))
-        return cannot("announce", errno);
+        return fail_with_errno("announce", errno);
     return DRIVER_DONE;
 }
 
-static enum driver_outcome wait_until_free(struct driver *d)
+static enum driver_outcome wait_until_address_unused(struct driver *d)
 {
     uint32_t probe_ms = driver_number(d, "ProbeTime");
     uint32_t timeout_ms = driver_number(d, "ConflictTimeout");
@@ -410,7 +411,7 @@ static enum driver_outcome wait_until_free(struct driver *d)
     while ((error = neighbours_probe(&neighbours, probe_ms, mac)) == EADDRINUSE) {
         bool is_first = other == NULL;
 
-        other = neighbours_format(mac, &d->call);
+        other = neighbours_format_mac(mac, &d->call);
         if (clock_boot_ms() >= end_ms)
             return driver_fail(ERROR_CLUSTER_IPADDR_IN_USE,
                                "the host with MAC address %s already has %s: choose another "
@@ -423,28 +424,28 @@ static enum driver_outcome wait_until_free(struct driver *d)
         }
         poll(NULL, 0, CONFLICT_PAUSE_MS);
     }
-    return error == 0 ? DRIVER_DONE : cannot("check for duplicates of", error);
+    return error == 0 ? DRIVER_DONE : fail_with_errno("check for duplicates of", error);
 }
 
 /* Take the hold, and add the address or take it over. */
-static enum driver_outcome add(struct driver *d, bool *ret_found)
+static enum driver_outcome add_ip(struct driver *d, bool *ret_found)
 {
     struct assigned_list list;
     int error = interfaces_list_addresses(hold.address.family, &d->call, &list);
 
     if (error != 0)
-        return cannot("look for", error);
+        return fail_with_errno("look for", error);
     if ((error = protect_secondaries()) != 0)
-        return cannot("set promote_secondaries for", error);
+        return fail_with_errno("set promote_secondaries for", error);
     if (!holds_take(d->holds, &hold))
-        return cannot("write the cleanup record for", errno);
+        return fail_with_errno("write the cleanup record for", errno);
     const struct assigned *found = place_find(&list, &hold);
     if (found != NULL && found->tentative) /* A renewal would not make it usable. */
         hold_address_end(&hold);
-    if ((error = renew(d, &list)) != 0) {
+    if ((error = renew_address(d, &list)) != 0) {
         if (error == EPERM) /* The guardian would try forever to remove the address. */
             holds_drop(d->holds, HOLD_ADDRESS);
-        return cannot("add", error);
+        return fail_with_errno("add", error);
     }
     if (driver_text(d, "Interface")[0] == '\0' && place_is_ambiguous(&list, &hold))
         driver_report_notice(TOPIC_AMBIGUOUS, NOTICE_WARNING,
@@ -459,10 +460,8 @@ static enum driver_outcome add(struct driver *d, bool *ret_found)
 /* In a move or failover no client is served during the probe, and the cluster has had the address
  * until a moment ago. So it is added after a first, short series of probes, which a former owner's
  * kernel answers in time on any LAN. The start still lasts for all of ProbeTime, and a slower
- * answer takes the address off again. Any other start must not announce what may be a slow host's
- * address.
- */
-static enum driver_outcome add_when_free(struct driver *d, bool *ret_found)
+ * answer takes the address off again. Any other start must not announce a slow host's address. */
+static enum driver_outcome add_address_when_unused(struct driver *d, bool *ret_found)
 {
     enum driver_outcome outcome;
     uint8_t mac[ETH_ALEN];
@@ -470,17 +469,18 @@ static enum driver_outcome add_when_free(struct driver *d, bool *ret_found)
     if (d->last_run != 0 && detects_conflicts(d) &&
         !type_has(d->type, d->properties, "ProbeTime") &&
         neighbours_probe(&neighbours, HANDOVER_PROBE_MS, mac) == 0) {
-        if ((outcome = add(d, ret_found)) != DRIVER_DONE || (outcome = keep(d)) != DRIVER_DONE)
+        if ((outcome = add_ip(d, ret_found)) != DRIVER_DONE ||
+            (outcome = maintain_ip(d)) != DRIVER_DONE)
             return outcome;
         if (neighbours_probe(&neighbours, driver_number(d, "ProbeTime") - HANDOVER_PROBE_MS, mac) ==
             0)
             return DRIVER_DONE;
         if (!hold_address_end(&hold))
-            return cannot("remove", errno);
+            return fail_with_errno("remove", errno);
         restart_announcements();
     }
-    outcome = wait_until_free(d);
-    return outcome == DRIVER_DONE ? add(d, ret_found) : outcome;
+    outcome = wait_until_address_unused(d);
+    return outcome == DRIVER_DONE ? add_ip(d, ret_found) : outcome;
 }
 
 static enum driver_outcome address_online(struct driver *d)
@@ -490,21 +490,21 @@ static enum driver_outcome address_online(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_ADDRESS, &hold)) {
         outcome = place_choose(d, &hold);
-        if (!place_is_link_local(&hold)) /* Its claim and its sockets name the index. */
+        if (!place_is_link_local(&hold)) /* A link-local one is tied to the index. */
             if_indextoname(hold.address.interface, hold.path);
     }
     if (outcome == DRIVER_DONE)
-        outcome = prepare(DRIVER_NOT_HERE, &d->call);
+        outcome = claim_and_watch_address(DRIVER_NOT_HERE, &d->call);
     if (outcome == DRIVER_DONE)
         outcome = check_link_for_start();
     if (outcome == DRIVER_DONE)
-        outcome = routes_check(d, &hold);
+        outcome = routes_check_gateways(d, &hold);
     if (outcome == DRIVER_DONE && !routes_begin(d, &hold, TOPIC_ROUTES))
-        outcome = cannot("watch the routes of", errno);
+        outcome = fail_with_errno("watch the routes of", errno);
     if (outcome == DRIVER_DONE)
-        outcome = add_when_free(d, &found);
+        outcome = add_address_when_unused(d, &found);
     if (outcome == DRIVER_DONE)
-        outcome = begin_keeping(d);
+        outcome = begin_maintaining_address(d);
     if (outcome != DRIVER_DONE)
         return outcome;
     driver_report_suspendable(SUSPEND_BY_DEFAULT, NULL);
@@ -512,8 +512,8 @@ static enum driver_outcome address_online(struct driver *d)
                       hold.address.prefix_len, interface_name);
 }
 
-/* The announcements begin again: the former driver may not have sent them all. */
-static enum driver_outcome go_on(struct driver *d, bool was_suspended)
+/* Take over from a former driver. The announcements restart: it may not have sent them all. */
+static enum driver_outcome continue_existing_run(struct driver *d, bool was_suspended)
 {
     bool found;
 
@@ -522,30 +522,30 @@ static enum driver_outcome go_on(struct driver *d, bool was_suspended)
                            "the cleanup record of the IP address is missing");
     probes_left = PROBES_AFTER_CONFLICT; /* The former driver may have reported a conflict. */
     memcpy(interface_name, hold.path, sizeof interface_name - 1);
-    enum driver_outcome outcome = follow_name(d);
+    enum driver_outcome outcome = follow_recreated_interface(d);
     if (outcome == DRIVER_DONE)
-        outcome = prepare(DRIVER_FAILED, &d->call);
+        outcome = claim_and_watch_address(DRIVER_FAILED, &d->call);
     if (outcome == DRIVER_DONE && !routes_begin(d, &hold, TOPIC_ROUTES))
-        outcome = cannot("watch the routes of", errno);
+        outcome = fail_with_errno("watch the routes of", errno);
     if (outcome == DRIVER_DONE && was_suspended)
-        outcome = add(d, &found);
-    return outcome == DRIVER_DONE ? begin_keeping(d) : outcome;
+        outcome = add_ip(d, &found);
+    return outcome == DRIVER_DONE ? begin_maintaining_address(d) : outcome;
 }
 
 static enum driver_outcome address_find(struct driver *d)
 {
-    return go_on(d, false);
+    return continue_existing_run(d, false);
 }
 
 static enum driver_outcome address_resume(struct driver *d)
 {
-    return go_on(d, true);
+    return continue_existing_run(d, true);
 }
 
 static enum driver_outcome address_check(struct driver *d, bool thorough)
 {
     routes_refresh(d, thorough);
-    enum driver_outcome outcome = keep(d);
+    enum driver_outcome outcome = maintain_ip(d);
 
     if (outcome != DRIVER_DONE || !detects_conflicts(d))
         return outcome;
@@ -555,7 +555,7 @@ static enum driver_outcome address_check(struct driver *d, bool thorough)
         driver_wake_in(0);
     }
     if (thorough || probes_left > 0)
-        neighbours_ask(&neighbours);
+        neighbours_send_probe(&neighbours);
     return DRIVER_DONE;
 }
 
@@ -569,7 +569,7 @@ static enum driver_outcome address_could_start(struct driver *d)
         return outcome;
     if_indextoname(hold.address.interface, interface_name);
     outcome = check_link_for_start();
-    return outcome == DRIVER_DONE ? routes_check(d, &hold) : outcome;
+    return outcome == DRIVER_DONE ? routes_check_gateways(d, &hold) : outcome;
 }
 
 static enum driver_outcome address_offline(struct driver *d)
@@ -577,7 +577,7 @@ static enum driver_outcome address_offline(struct driver *d)
     if (holds_find(d->holds, HOLD_ADDRESS, &hold))
         reset_connections(d, &hold);
     if (holds_find(d->holds, HOLD_ADDRESS, &hold) && !hold_address_end(&hold))
-        return cannot("remove", errno);
+        return fail_with_errno("remove", errno);
     if (holds_find(d->holds, HOLD_ADDRESS, NULL))
         hold_routes_forget(&hold);
     holds_drop(d->holds, HOLD_ADDRESS);
@@ -591,10 +591,10 @@ static enum driver_outcome address_probe(struct driver *d, enum presence *ret)
     int error = interfaces_list_addresses(hold.address.family, &d->call, &list);
 
     if (error != 0)
-        return cannot("look for", error);
-    *ret = place_is_anywhere(&list, &hold) ? PRESENCE_RUNNING : PRESENCE_STOPPED;
+        return fail_with_errno("look for", error);
+    *ret = place_is_on_any_interface(&list, &hold) ? PRESENCE_RUNNING : PRESENCE_STOPPED;
     if (*ret == PRESENCE_STOPPED && value_is_true(d->question, "released"))
-        place_mark_released(d, &hold); /* The other manager may move it here. */
+        place_mark_released(d, &hold); /* The other cluster manager may move it here. */
     return outcome == DRIVER_DONE ? address_could_start(d) : outcome;
 }
 
@@ -609,7 +609,7 @@ static enum driver_outcome address_release(struct driver *d)
     if (error == 0)
         error = place_mark_released(d, &hold);
     if (error == 0 && place_find(&list, &hold) != NULL)
-        error = interface_put_address(&hold, UINT32_MAX, place_wants_route(&list, &hold));
+        error = interface_put_address(&hold, UINT32_MAX, place_needs_subnet_route(&list, &hold));
     return error == 0 ? DRIVER_DONE
                       : driver_fail(error_from_errno(error), "cannot make %s permanent: %s",
                                     driver_text(d, "Address"), strerror(error));
@@ -623,7 +623,7 @@ int main(int argc, char **argv)
         .resume = address_resume,
         .offline = address_offline,
         .check = address_check,
-        .wake = keep,
+        .wake = maintain_ip,
         .could_start = address_could_start,
         .probe = address_probe,
         .release = address_release,

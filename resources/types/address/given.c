@@ -67,8 +67,8 @@ const char *given_address_read(const struct type *t, const struct value *propert
     return NULL;
 }
 
-const char *given_address_edge(const char *text, const uint8_t bytes[4], uint8_t prefix_len,
-                               struct arena *a)
+const char *given_address_reserved_fault(const char *text, const uint8_t bytes[4],
+                                         uint8_t prefix_len, struct arena *a)
 {
     uint32_t address;
 
@@ -102,6 +102,6 @@ const char *given_address_fault(const struct type *t, const struct value *proper
         fault = given_routes_fault(t, properties, &given, a);
     if (fault != NULL || given.family != AF_INET)
         return fault;
-    return given_address_edge(type_get_text(t, properties, "Address", a), given.bytes,
-                              given.prefix_len, a);
+    return given_address_reserved_fault(type_get_text(t, properties, "Address", a), given.bytes,
+                                        given.prefix_len, a);
 }

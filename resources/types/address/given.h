@@ -1,5 +1,5 @@
-/* The address that the properties of an address resource give, as far as that can be checked
- * without a machine. Pure. A fault is a sentence in `a`; NULL: there is none. */
+/* Parses and validates the properties of an "IP Address", without access to a machine. Pure. A
+ * fault is an error message in `a`; NULL: the input is valid. */
 #ifndef HOLDFAST_RESOURCES_TYPES_ADDRESS_GIVEN_H
 #define HOLDFAST_RESOURCES_TYPES_ADDRESS_GIVEN_H
 
@@ -17,11 +17,11 @@ const char *given_address_read(const struct type *t, const struct value *propert
                                struct arena *a, struct given_address *ret);
 /* Get the fault of an IPv4 address, written as `text`, that names its subnet as a whole or is its
  * broadcast address. */
-const char *given_address_edge(const char *text, const uint8_t bytes[4], uint8_t prefix_len,
-                               struct arena *a);
-/* For `fault` of Interface. */
+const char *given_address_reserved_fault(const char *text, const uint8_t bytes[4],
+                                         uint8_t prefix_len, struct arena *a);
+/* Validate the property Interface. */
 const char *given_interface_fault(const char *text, struct arena *a);
-/* For `fault` of the type. */
+/* Validate the resource's properties together. */
 const char *given_address_fault(const struct type *t, const struct value *properties,
                                 struct arena *a);
 

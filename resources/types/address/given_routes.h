@@ -1,5 +1,5 @@
-/* The items of the properties Routes and Source. Pure. A fault is a sentence, static or in `a`;
- * NULL: there is none. */
+/* Parses and validates the items of the properties Routes and Source. Pure. A fault is an error
+ * message, static or in `a`; NULL: the input is valid. */
 #ifndef HOLDFAST_RESOURCES_TYPES_ADDRESS_GIVEN_ROUTES_H
 #define HOLDFAST_RESOURCES_TYPES_ADDRESS_GIVEN_ROUTES_H
 
@@ -13,7 +13,7 @@ struct given_route {
 
 /* Read an item of Routes, or of Source, which has only a destination. Returns the fault. */
 const char *given_route_read(const char *text, struct arena *a, struct given_route *ret);
-/* For `fault` of Routes and of Source. */
+/* Validate one item of Routes, or of Source. */
 const char *given_route_fault(const char *text, struct arena *a);
 const char *given_source_fault(const char *text, struct arena *a);
 /* Get the fault of an item that does not fit the resource's address. */

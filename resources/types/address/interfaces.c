@@ -13,11 +13,11 @@
 #include "resources/types/address/given.h"
 
 enum { DUMP_TRIES = 100 };
-enum { ROUTE_METRIC = 4096 }; /* Behind the routes of the kernel and of network managers. */
+enum { ROUTE_METRIC = 4096 }; /* Ranks below the routes of the kernel and of network managers. */
 
 /* ------------------------------------------------------------------- reading */
 
-static void take_link(const struct nlmsghdr *m, void *data)
+static void on_link_message(const struct nlmsghdr *m, void *data)
 {
     const struct ifinfomsg *link = (const void *)(m + 1);
     const uint8_t *mac = netlink_find(m, sizeof *link, IFLA_ADDRESS, ETH_ALEN);
@@ -40,10 +40,10 @@ int interface_get(uint32_t index, struct interface *ret)
     struct netlink_request request;
 
     netlink_init(&request, RTM_GETLINK, 0, &fixed, sizeof fixed);
-    return netlink_ask(&request, take_link, ret);
+    return netlink_ask(&request, on_link_message, ret);
 }
 
-static void take_address(const struct nlmsghdr *m, void *data)
+static void on_address_message(const struct nlmsghdr *m, void *data)
 {
     const struct ifaddrmsg *fixed = (const void *)(m + 1);
     size_t len = fixed->ifa_family == AF_INET ? 4 : 16;
@@ -80,7 +80,7 @@ int interfaces_list_addresses(uint8_t family, struct arena *a, struct assigned_l
     netlink_init(&request, RTM_GETADDR, NLM_F_DUMP, &fixed, sizeof fixed);
     for (unsigned i = 0; error == EINTR && i < DUMP_TRIES; i++) {
         bytes_clear(&found);
-        error = netlink_ask(&request, take_address, &found);
+        error = netlink_ask(&request, on_address_message, &found);
     }
     *ret = (struct assigned_list){.count = found.len / sizeof *ret->all};
     if (found.len > 0)

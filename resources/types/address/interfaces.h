@@ -20,7 +20,7 @@ struct assigned {
     uint32_t interface;
     uint8_t prefix_len;
     uint8_t bytes[16];
-    bool lasting;     /* Has a longer lifetime than any resource gives. */
+    bool lasting;     /* Its lifetime exceeds LIFETIME_S_MAX, so no resource manages it. */
     bool secondary;   /* IPv4: the interface has an older address with the same subnet. */
     bool tentative;   /* IPv6: it cannot be used yet, or never. */
     bool with_route;  /* The address adds a route to its subnet, unless it is secondary. */
@@ -49,7 +49,7 @@ int interface_promote_secondaries(uint32_t index);
 /* Get a descriptor for the messages of netlink's `groups`; -1 with errno. */
 int interfaces_subscribe(uint32_t groups);
 /* Get a descriptor that is readable when an interface has changed, an address of `family` was
- * removed, or a permanent one was added; -1 with errno. interfaces_drain() makes it wait again. */
+ * removed, or a permanent one was added; -1 with errno. interfaces_drain() reads the events. */
 int interfaces_watch(uint8_t family);
 void interfaces_drain(int fd);
 

@@ -142,7 +142,7 @@ static bool send_discovery(const struct neighbours *n, uint8_t type)
     return sendto(n->fd, &p, len, 0, (const struct sockaddr *)&to, sizeof to) > 0;
 }
 
-bool neighbours_ask(const struct neighbours *n)
+bool neighbours_send_probe(const struct neighbours *n)
 {
     return is_v4(n) ? send_arp(n, ARPOP_REQUEST, true) : send_discovery(n, ND_NEIGHBOR_SOLICIT);
 }
@@ -160,7 +160,7 @@ void neighbours_announce(const struct neighbours *n)
 /* ------------------------------------------------------------------- probing */
 
 /* Linux answers for an address on all its interfaces, and two of them may be on one network. */
-static bool is_of_this_machine(const uint8_t *mac)
+static bool is_local_mac(const uint8_t *mac)
 {
     struct ifaddrs *all;
     bool found = false;
@@ -177,7 +177,7 @@ static bool is_of_this_machine(const uint8_t *mac)
     return found;
 }
 
-static bool claims_address(const struct neighbours *n, const union packet *p, size_t len)
+static bool packet_claims_address(const struct neighbours *n, const union packet *p, size_t len)
 {
     const uint8_t *address = n->hold->address.bytes;
 
@@ -198,7 +198,7 @@ static void discard_received(const struct neighbours *n)
         continue;
 }
 
-bool neighbours_hear_claim(const struct neighbours *n, uint8_t ret_mac[ETH_ALEN])
+bool neighbours_receive_conflict(const struct neighbours *n, uint8_t ret_mac[ETH_ALEN])
 {
     struct sockaddr_ll from = {0};
     socklen_t from_len = sizeof from;
@@ -207,8 +207,8 @@ bool neighbours_hear_claim(const struct neighbours *n, uint8_t ret_mac[ETH_ALEN]
 
     while ((len = recvfrom(n->fd, &p, sizeof p, 0, (struct sockaddr *)&from, &from_len)) >= 0) {
         /* PACKET_OTHERHOST: it may belong to a VLAN, where the address means something else. */
-        if (from.sll_pkttype != PACKET_OTHERHOST && claims_address(n, &p, (size_t)len) &&
-            !is_of_this_machine(from.sll_addr)) {
+        if (from.sll_pkttype != PACKET_OTHERHOST && packet_claims_address(n, &p, (size_t)len) &&
+            !is_local_mac(from.sll_addr)) {
             memcpy(ret_mac, from.sll_addr, ETH_ALEN);
             discard_received(n);
             return true;
@@ -223,19 +223,19 @@ int neighbours_probe(const struct neighbours *n, uint32_t ms, uint8_t ret_mac[ET
 
     discard_received(n); /* Answers to earlier probes. */
     for (unsigned i = 0; i < PROBES; i++) {
-        if (!neighbours_ask(n))
+        if (!neighbours_send_probe(n))
             return errno;
         uint64_t now_ms = clock_boot_ms(), end_ms = now_ms + (ms + PROBES - 1) / PROBES;
         for (; now_ms < end_ms; now_ms = clock_boot_ms()) {
             poll(&answer, 1, (int)(end_ms - now_ms));
-            if (neighbours_hear_claim(n, ret_mac))
+            if (neighbours_receive_conflict(n, ret_mac))
                 return EADDRINUSE;
         }
     }
     return 0;
 }
 
-const char *neighbours_format(const uint8_t mac[ETH_ALEN], struct arena *a)
+const char *neighbours_format_mac(const uint8_t mac[ETH_ALEN], struct arena *a)
 {
     return arena_printf(a, "%02x:%02x:%02x:%02x:%02x:%02x", mac[0], mac[1], mac[2], mac[3], mac[4],
                         mac[5]);

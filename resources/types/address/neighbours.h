@@ -19,15 +19,15 @@ struct neighbours {
 
 /* Open `n->fd`; the caller has set the other members, and closes it. False with errno. */
 bool neighbours_open(struct neighbours *n);
-/* Ask three times within `ms`. Returns EADDRINUSE as soon as another machine answers, with its
- * hardware address in `ret_mac`; 0 if none has; another errno if nobody could be asked. */
+/* Probe three times within `ms`. Returns EADDRINUSE as soon as another machine answers, with its
+ * hardware address in `ret_mac`; 0 if none has; another errno if no probe could be sent. */
 int neighbours_probe(const struct neighbours *n, uint32_t ms, uint8_t ret_mac[ETH_ALEN]);
-/* Ask once, and do not wait. False with errno. */
-bool neighbours_ask(const struct neighbours *n);
+/* Send one probe, and do not wait for an answer. False with errno. */
+bool neighbours_send_probe(const struct neighbours *n);
 /* Return whether another machine has used the address, or answered for it, since the last call. */
-bool neighbours_hear_claim(const struct neighbours *n, uint8_t ret_mac[ETH_ALEN]);
+bool neighbours_receive_conflict(const struct neighbours *n, uint8_t ret_mac[ETH_ALEN]);
 /* Write a hardware address as `ip link` does. */
-const char *neighbours_format(const uint8_t mac[ETH_ALEN], struct arena *a);
+const char *neighbours_format_mac(const uint8_t mac[ETH_ALEN], struct arena *a);
 /* Announce to all neighbours once where the address is now. */
 void neighbours_announce(const struct neighbours *n);
 

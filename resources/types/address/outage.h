@@ -1,5 +1,5 @@
-/* Measures how long a link has been away. Time with the link pays off time without it, so a link
- * that returns only for moments reaches the limit, too. Pure. */
+/* Measures how long a link has been down. Time up is subtracted from time down, so a flapping link
+ * reaches the limit, too. Pure. */
 #ifndef HOLDFAST_RESOURCES_ADDRESS_OUTAGE_H
 #define HOLDFAST_RESOURCES_ADDRESS_OUTAGE_H
 
@@ -14,8 +14,8 @@ struct outage {
     uint64_t used_ms; /* Of the limit, as of `noted_ms`. */
 };
 
-/* Note the state of the link. Returns how much longer it may be away. */
-static inline uint64_t outage_note(struct outage *o, bool away, uint64_t now_ms, uint64_t limit_ms)
+/* Record the state of the link. Returns how much longer it may stay down. */
+static inline uint64_t outage_note(struct outage *o, bool down, uint64_t now_ms, uint64_t limit_ms)
 {
     uint64_t passed_ms = now_ms - o->noted_ms;
 
@@ -23,8 +23,8 @@ static inline uint64_t outage_note(struct outage *o, bool away, uint64_t now_ms,
         o->used_ms = MIN(o->used_ms + passed_ms, limit_ms);
     else
         o->used_ms -= MIN(o->used_ms, passed_ms);
-    if (!away || o->began_ms == 0)
-        o->began_ms = away ? now_ms : 0;
+    if (!down || o->began_ms == 0)
+        o->began_ms = down ? now_ms : 0;
     o->noted_ms = now_ms;
     return limit_ms - o->used_ms;
 }

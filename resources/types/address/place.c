@@ -41,7 +41,7 @@ bool place_is_link_local(const struct hold *hold)
     return bytes[0] == 0xfe && (bytes[1] & 0xc0) == 0x80;
 }
 
-static bool is_same(const struct assigned *one, const struct hold *hold)
+static bool is_held_ip(const struct assigned *one, const struct hold *hold)
 {
     bool on_other_link = hold->address.interface != 0 && one->interface != hold->address.interface;
 
@@ -51,25 +51,25 @@ static bool is_same(const struct assigned *one, const struct hold *hold)
 
 /* Return whether `one` is another, lasting address whose subnet contains the held one, on the held
  * one's interface if that is known. */
-static bool surrounds(const struct assigned *one, const struct hold *hold)
+static bool is_subnet_of(const struct assigned *one, const struct hold *hold)
 {
-    return one->lasting && !is_same(one, hold) && assigned_contains(one, hold->address.bytes) &&
+    return one->lasting && !is_held_ip(one, hold) && assigned_contains(one, hold->address.bytes) &&
            (hold->address.interface == 0 || one->interface == hold->address.interface);
 }
 
 const struct assigned *place_find(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
-        if (is_same(&list->all[i], hold) && list->all[i].interface == hold->address.interface &&
+        if (is_held_ip(&list->all[i], hold) && list->all[i].interface == hold->address.interface &&
             list->all[i].prefix_len == hold->address.prefix_len)
             return &list->all[i];
     return NULL;
 }
 
-bool place_is_anywhere(const struct assigned_list *list, const struct hold *hold)
+bool place_is_on_any_interface(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
-        if (is_same(&list->all[i], hold))
+        if (is_held_ip(&list->all[i], hold))
             return true;
     return false;
 }
@@ -77,7 +77,8 @@ bool place_is_anywhere(const struct assigned_list *list, const struct hold *hold
 static bool node_has_route(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
-        if (surrounds(&list->all[i], hold) && list->all[i].prefix_len <= hold->address.prefix_len)
+        if (is_subnet_of(&list->all[i], hold) &&
+            list->all[i].prefix_len <= hold->address.prefix_len)
             return true;
     return false;
 }
@@ -85,18 +86,19 @@ static bool node_has_route(const struct assigned_list *list, const struct hold *
 static bool node_has_same_subnet(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
-        if (surrounds(&list->all[i], hold) && list->all[i].prefix_len == hold->address.prefix_len)
+        if (is_subnet_of(&list->all[i], hold) &&
+            list->all[i].prefix_len == hold->address.prefix_len)
             return true;
     return false;
 }
 
-bool place_wants_route(const struct assigned_list *list, const struct hold *hold)
+bool place_needs_subnet_route(const struct assigned_list *list, const struct hold *hold)
 {
     return !node_has_route(list, hold) ||
            (hold->address.family == AF_INET && node_has_same_subnet(list, hold));
 }
 
-bool place_is_outdated(const struct assigned_list *list, const struct hold *hold)
+bool place_needs_readd(const struct assigned_list *list, const struct hold *hold)
 {
     const struct assigned *found = place_find(list, hold);
 
@@ -104,10 +106,10 @@ bool place_is_outdated(const struct assigned_list *list, const struct hold *hold
         found->secondary)
         return false;
     for (size_t i = 0; i < list->count; i++)
-        if (surrounds(&list->all[i], hold) && list->all[i].secondary &&
+        if (is_subnet_of(&list->all[i], hold) && list->all[i].secondary &&
             list->all[i].prefix_len == found->prefix_len)
             return true;
-    return found->with_route != place_wants_route(list, hold);
+    return found->with_route != place_needs_subnet_route(list, hold);
 }
 
 bool place_is_ambiguous(const struct assigned_list *list, const struct hold *hold)
@@ -119,9 +121,9 @@ bool place_is_ambiguous(const struct assigned_list *list, const struct hold *hol
     return false;
 }
 
-/* Return whether `found`, the address of `hold`, is the machine's own way into its subnet: it
- * lasts, and no older address of its interface leads there. */
-static bool is_machines_own(const struct assigned_list *list, const struct assigned *found,
+/* Return whether `found`, the address of `hold`, is the node's own address in its subnet: it is
+ * permanent, and its interface has no older address in that subnet. */
+static bool is_node_address(const struct assigned_list *list, const struct assigned *found,
                             const struct hold *hold)
 {
     if (!found->lasting || found->secondary)
@@ -129,7 +131,7 @@ static bool is_machines_own(const struct assigned_list *list, const struct assig
     for (size_t i = 0; i < list->count; i++) {
         const struct assigned *one = &list->all[i];
 
-        if (surrounds(one, hold) && one->interface == found->interface && !one->secondary &&
+        if (is_subnet_of(one, hold) && one->interface == found->interface && !one->secondary &&
             one->made_cs < found->made_cs)
             return false;
     }
@@ -142,13 +144,13 @@ static const struct assigned *find_subnet(const struct assigned_list *list, cons
     const struct assigned *best = NULL;
 
     for (size_t i = 0; i < list->count; i++)
-        if (surrounds(&list->all[i], hold) &&
+        if (is_subnet_of(&list->all[i], hold) &&
             (best == NULL || list->all[i].prefix_len > best->prefix_len))
             best = &list->all[i];
     return best;
 }
 
-static const char *mark_path(struct driver *d, const struct hold *hold)
+static const char *released_marker_path(struct driver *d, const struct hold *hold)
 {
     char text[INET6_ADDRSTRLEN] = "";
 
@@ -158,23 +160,23 @@ static const char *mark_path(struct driver *d, const struct hold *hold)
 
 int place_mark_released(struct driver *d, const struct hold *hold)
 {
-    int fd = open(mark_path(d, hold), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    int fd = open(released_marker_path(d, hold), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 
     return fd >= 0 && close(fd) == 0 ? 0 : errno;
 }
 
 /* Refuse an address that the machine has already and that cannot be taken over. */
-static enum driver_outcome check_found(struct driver *d, const struct assigned_list *list,
-                                       const struct hold *hold)
+static enum driver_outcome
+check_existing_address(struct driver *d, const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++) {
         const struct assigned *one = &list->all[i];
         char name[IF_NAMESIZE] = "?";
 
-        if (!is_same(one, hold))
+        if (!is_held_ip(one, hold))
             continue;
         if_indextoname(one->interface, name);
-        if (is_machines_own(list, one, hold) && access(mark_path(d, hold), F_OK) != 0)
+        if (is_node_address(list, one, hold) && access(released_marker_path(d, hold), F_OK) != 0)
             return driver_say(DRIVER_NOT_HERE, ERROR_ADDRESS_IN_USE,
                               "%s is this machine's own address on %s, and moving it would cut the "
                               "machine off: choose an unused address",
@@ -206,23 +208,23 @@ enum driver_outcome place_choose(struct driver *d, struct hold *ret)
     if (error != 0)
         return driver_fail(error_from_errno(error), "cannot list addresses: %s", strerror(error));
     if (d->question != NULL && !value_is_true(d->question, "released") &&
-        !place_is_anywhere(&list, ret))
-        unlink(mark_path(d, ret));
+        !place_is_on_any_interface(&list, ret))
+        unlink(released_marker_path(d, ret));
     const struct assigned *subnet = find_subnet(&list, ret);
     if (subnet != NULL)
         ret->address.interface = subnet->interface;
     if (subnet != NULL && ret->address.prefix_len == 0)
         ret->address.prefix_len = subnet->prefix_len;
-    if ((outcome = check_found(d, &list, ret)) != DRIVER_DONE)
+    if ((outcome = check_existing_address(d, &list, ret)) != DRIVER_DONE)
         return outcome;
     if (ret->address.interface == 0 || ret->address.prefix_len == 0)
         return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_NETWORK_NOT_FOUND_FOR_IP,
                           "%s is not in any subnet of %s: correct Address, or give both Interface "
                           "and a prefix length",
                           text, name[0] != '\0' ? name : "this node");
-    const char *fault =
-        ret->address.family != AF_INET
-            ? NULL
-            : given_address_edge(text, ret->address.bytes, ret->address.prefix_len, &d->call);
+    const char *fault = ret->address.family != AF_INET
+                            ? NULL
+                            : given_address_reserved_fault(text, ret->address.bytes,
+                                                           ret->address.prefix_len, &d->call);
     return fault != NULL ? misconfigured("%s", fault) : DRIVER_DONE;
 }

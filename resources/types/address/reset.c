@@ -15,8 +15,8 @@
 #include "resources/holds/address.h"
 #include "resources/os/tcp_sockets.h"
 
-enum { LINGER_MS = 800, LOOK_MS = 10, RESET_MS = 400 };
-enum { RETRANSMISSION_MS = 250 }; /* A lost packet is sent again a little sooner. */
+enum { LINGER_MS = 800, POLL_MS = 10, RESET_MS = 400 };
+enum { RETRANSMISSION_MS = 250 }; /* A little more than TCP's least retransmission timeout. */
 
 struct search {
     const struct hold *hold;
@@ -43,8 +43,8 @@ static pid_t daemon_pid(void)
     return daemon.pid;
 }
 
-/* The caller of this very stop may be connected through the address. */
-static void list_own_sockets(struct bytes *inodes)
+/* Spare holdfastd's sockets: the client that requested this stop may use the address. */
+static void list_daemon_sockets(struct bytes *inodes)
 {
     char path[32];
     struct stat file;
@@ -60,7 +60,7 @@ static void list_own_sockets(struct bytes *inodes)
     closedir(dir);
 }
 
-static bool is_own(const struct search *search, const struct tcp_socket *s)
+static bool is_daemon_socket(const struct search *search, const struct tcp_socket *s)
 {
     for (size_t at = 0; at < search->own.len; at += sizeof(uint32_t))
         if (memcmp(search->own.data + at, &s->kernel.idiag_inode, sizeof(uint32_t)) == 0)
@@ -70,7 +70,7 @@ static bool is_own(const struct search *search, const struct tcp_socket *s)
 
 /* A client that reads slowly still acknowledges what it is sent. The service may have written only
  * just now, so a long silence before the stop proves nothing. */
-static bool has_vanished(const struct search *search, const struct tcp_socket *s)
+static bool client_has_vanished(const struct search *search, const struct tcp_socket *s)
 {
     uint64_t silence_ms = MIN(s->quiet_ms, clock_boot_ms() - search->began_ms);
 
@@ -78,19 +78,19 @@ static bool has_vanished(const struct search *search, const struct tcp_socket *s
            (s->awaits_ack && silence_ms > RETRANSMISSION_MS + UINT64_C(2) * s->rtt_ms);
 }
 
-static void take_socket(const struct tcp_socket *s, void *data)
+static void collect_socket(const struct tcp_socket *s, void *data)
 {
     struct search *search = data;
     const struct hold *hold = search->hold;
     const struct in6_addr address = tcp_address(hold->address.bytes, hold_address_len(hold));
 
-    if (s->is_listener || !IN6_ARE_ADDR_EQUAL(&s->local, &address) || is_own(search, s))
+    if (s->is_listener || !IN6_ARE_ADDR_EQUAL(&s->local, &address) || is_daemon_socket(search, s))
         return;
     if (IN6_IS_ADDR_LINKLOCAL(&address) && s->kernel.id.idiag_if != hold->address.interface)
         return;
     if (s->is_closing && s->kernel.idiag_wqueue <= 1) /* Only the FIN is under way. */
         return;
-    search->is_sending |= s->is_closing && !has_vanished(search, s);
+    search->is_sending |= s->is_closing && !client_has_vanished(search, s);
     bytes_append(&search->found, s, sizeof *s);
 }
 
@@ -104,10 +104,10 @@ void reset_connections(const struct driver *d, const struct hold *hold)
         return;
     /* At real-time priority, thousands of sockets would keep the monitor from the CPU. */
     sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0});
-    list_own_sockets(&search.own);
-    while ((error = tcp_sockets_walk(true, take_socket, &search)) == 0 && search.is_sending &&
+    list_daemon_sockets(&search.own);
+    while ((error = tcp_sockets_walk(true, collect_socket, &search)) == 0 && search.is_sending &&
            clock_boot_ms() < search.began_ms + LINGER_MS && holds_lease_end_ms(d->holds) == 0) {
-        poll(NULL, 0, LOOK_MS);
+        poll(NULL, 0, POLL_MS);
         bytes_clear(&search.found);
         search.is_sending = false;
     }

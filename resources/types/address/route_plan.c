@@ -22,7 +22,7 @@ bool route_covers(const struct route *r, const uint8_t *bytes, unsigned len)
     return network_covers(r->destination, r->fixed.rtm_dst_len, bytes, len);
 }
 
-bool route_has_keeper(const struct route *r)
+bool route_self_restores(const struct route *r)
 {
     uint8_t p = r->fixed.rtm_protocol;
 
@@ -73,8 +73,8 @@ void route_list_add(struct route_list *list, const struct route *r)
 }
 
 /* Find the route of the main table that leads to a network. `best` wins a tie; it may be NULL. */
-static const struct route *look_up(const struct route_list *list, const struct route *best,
-                                   const uint8_t *bytes, unsigned len)
+static const struct route *best_route(const struct route_list *list, const struct route *best,
+                                      const uint8_t *bytes, unsigned len)
 {
     for (const struct route *r = list->items; r < list->items + list->count; r++)
         if (r->table == RT_TABLE_MAIN && route_covers(r, bytes, len) &&
@@ -84,9 +84,9 @@ static const struct route *look_up(const struct route_list *list, const struct r
     return best;
 }
 
-/* Get a route of Holdfast to a network, along the way of `model`. It has the best metric there is.
- * IPv4 puts a new route before those with an equal metric. */
-static struct route route_like(const struct route *model, const uint8_t *bytes, unsigned len)
+/* Get a route of Holdfast to a network, with the next hop of `model`. It has the best metric there
+ * is. IPv4 puts a new route before those with an equal metric. */
+static struct route derive_route(const struct route *model, const uint8_t *bytes, unsigned len)
 {
     struct route r = *model;
 
@@ -98,8 +98,8 @@ static struct route route_like(const struct route *model, const uint8_t *bytes, 
 }
 
 /* A route with the address as its source also goes when the kernel lets the address expire. */
-static void add_given(const struct route_facts *f, const struct given_route *given,
-                      struct route_list *out)
+static void add_configured_route(const struct route_facts *f, const struct given_route *given,
+                                 struct route_list *out)
 {
     bool is_on_link = given->gateway.family == 0 && f->hold->address.family == AF_INET;
     const struct route model = {
@@ -108,7 +108,7 @@ static void add_given(const struct route_facts *f, const struct given_route *giv
                   .rtm_type = RTN_UNICAST},
         .table = given->table != 0 ? given->table : RT_TABLE_MAIN,
         .interface = f->hold->address.interface};
-    struct route r = route_like(&model, given->destination.bytes, given->destination.prefix_len);
+    struct route r = derive_route(&model, given->destination.bytes, given->destination.prefix_len);
 
     memcpy(r.gateway, given->gateway.bytes, sizeof r.gateway);
     if (route_needs_address(f, &r) || route_is_in_source(f, &r))
@@ -119,10 +119,10 @@ static void add_given(const struct route_facts *f, const struct given_route *giv
 /* Make the address the source for a network, and return whether its route allows that. A route for
  * exactly this network is outranked by its two halves: with an equal destination, `ip route add`
  * and `ip route replace` of a network manager would fail, or hit the wrong route. */
-static bool add_source(const struct route_facts *f, const uint8_t *bytes, unsigned len,
-                       struct route_list *out)
+static bool add_source_route(const struct route_facts *f, const uint8_t *bytes, unsigned len,
+                             struct route_list *out)
 {
-    const struct route *way = look_up(f->foreign, look_up(out, NULL, bytes, len), bytes, len);
+    const struct route *way = best_route(f->foreign, best_route(out, NULL, bytes, len), bytes, len);
     uint32_t interface = f->hold->address.interface;
 
     if (way == NULL || way->fixed.rtm_type != RTN_UNICAST ||
@@ -131,14 +131,14 @@ static bool add_source(const struct route_facts *f, const uint8_t *bytes, unsign
     if (memcmp(way->source, f->hold->address.bytes, sizeof way->source) == 0)
         return true;
     bool halves = way->fixed.rtm_dst_len == len && len < 8 * hold_address_len(f->hold);
-    struct route r = route_like(way, bytes, len + halves);
+    struct route r = derive_route(way, bytes, len + halves);
 
     memcpy(r.source, f->hold->address.bytes, sizeof r.source);
     for (unsigned half = 0; half <= halves; half++) {
         if (half == 1)
             r.destination[len / 8] |= (uint8_t)(0x80U >> len % 8);
-        if (look_up(f->foreign, look_up(out, NULL, r.destination, len + halves), r.destination,
-                    len + halves) == way)
+        if (best_route(f->foreign, best_route(out, NULL, r.destination, len + halves),
+                       r.destination, len + halves) == way)
             route_list_add(out, &r);
     }
     return true;
@@ -160,7 +160,7 @@ static bool has_route_within(const struct route_list *list, const struct given_a
 }
 
 /* Narrow networks come first, so that each finds the node's route and not a wider copy. */
-static int add_sources(const struct route_facts *f, struct route_list *out)
+static int add_source_routes(const struct route_facts *f, struct route_list *out)
 {
     const struct route *end = f->foreign->items + f->foreign->count;
     int unrouted = -1;
@@ -169,10 +169,10 @@ static int add_sources(const struct route_facts *f, struct route_list *out)
         for (const struct route *r = f->foreign->items; r < end; r++)
             if (r->fixed.rtm_dst_len == len && r->table == RT_TABLE_MAIN && !is_link_local(r) &&
                 route_is_in_source(f, r))
-                add_source(f, r->destination, len, out);
+                add_source_route(f, r->destination, len, out);
         for (size_t i = 0; i < f->source_count; i++)
             if (f->sources[i].destination.prefix_len == len &&
-                !add_source(f, f->sources[i].destination.bytes, len, out) &&
+                !add_source_route(f, f->sources[i].destination.bytes, len, out) &&
                 !has_route_within(out, &f->sources[i].destination))
                 unrouted = (int)i;
     }
@@ -185,28 +185,28 @@ bool route_plan_is_needed(const struct route_facts *f)
 }
 
 /* The cluster's own connections would break whenever the address moves. So a node that one of the
- * routes would capture gets a host route along its present way, which is added before them. */
+ * routes would capture gets a host route with its present next hop, which is added before them. */
 int route_plan(const struct route_facts *f, struct route_list *out)
 {
-    struct route_list *wanted = xmalloc(sizeof *wanted);
+    struct route_list *desired = xmalloc(sizeof *desired);
     unsigned host_len = 8 * (unsigned)hold_address_len(f->hold);
 
-    wanted->count = 0;
+    desired->count = 0;
     for (size_t i = 0; i < f->route_count; i++)
-        add_given(f, &f->routes[i], wanted);
-    int unrouted = add_sources(f, wanted);
+        add_configured_route(f, &f->routes[i], desired);
+    int unrouted = add_source_routes(f, desired);
 
     for (size_t i = 0; i < f->peer_count; i++) {
-        const struct route *way = look_up(f->foreign, NULL, f->peers[i], host_len);
+        const struct route *way = best_route(f->foreign, NULL, f->peers[i], host_len);
 
-        if (way == NULL || look_up(f->foreign, look_up(wanted, NULL, f->peers[i], host_len),
-                                   f->peers[i], host_len) == way)
+        if (way == NULL || best_route(f->foreign, best_route(desired, NULL, f->peers[i], host_len),
+                                      f->peers[i], host_len) == way)
             continue;
-        const struct route pin = route_like(way, f->peers[i], host_len);
+        const struct route pin = derive_route(way, f->peers[i], host_len);
         route_list_add(out, &pin);
     }
     size_t pin_count = out->count;
-    for (const struct route *r = wanted->items; r < wanted->items + wanted->count; r++) {
+    for (const struct route *r = desired->items; r < desired->items + desired->count; r++) {
         bool is_pinned = false;
 
         for (size_t i = 0; r->table == RT_TABLE_MAIN && i < pin_count; i++)
@@ -214,6 +214,6 @@ int route_plan(const struct route_facts *f, struct route_list *out)
         if (!is_pinned)
             route_list_add(out, r);
     }
-    free(wanted);
+    free(desired);
     return unrouted;
 }

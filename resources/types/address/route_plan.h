@@ -22,7 +22,7 @@ struct route_facts {
 /* Return whether the destination of `r` contains the network `bytes`/`len`. */
 bool route_covers(const struct route *r, const uint8_t *bytes, unsigned len);
 /* Return whether a routing daemon or the kernel has made the route, and so restores it. */
-bool route_has_keeper(const struct route *r);
+bool route_self_restores(const struct route *r);
 /* Return whether `r` leaves by the held address's interface, and needs a floating address there. */
 bool route_needs_address(const struct route_facts *f, const struct route *r);
 /* Return whether the destination of `r` is within an item of Source. */

@@ -7,7 +7,7 @@
 #include <sched.h>
 #include <unistd.h>
 
-enum { DUMP_TRIES = 10, ROUTES_PER_TURN = 1024, MESSAGE_BYTES = 8192 };
+enum { DUMP_TRIES = 10, ROUTES_PER_YIELD = 1024, MESSAGE_BYTES = 8192 };
 
 struct reading {
     const struct route_facts *facts;
@@ -16,9 +16,9 @@ struct reading {
     size_t seen;
 };
 
-/* Keep the living paths of a multipath route, as many as fit. The kernel refuses a request with a
+/* Keep the usable paths of a multipath route, as many as fit. The kernel refuses a request with a
  * path's state. If all paths leave by one interface, that is the route's. */
-static bool take_paths(struct route *r, const struct rtattr *all)
+static bool read_multipath(struct route *r, const struct rtattr *all)
 {
     struct rtattr kept = {sizeof kept, RTA_MULTIPATH};
     struct rtnexthop path;
@@ -46,7 +46,7 @@ static bool take_paths(struct route *r, const struct rtattr *all)
 }
 
 /* Returns false if the route has more than a struct route can hold. */
-static bool take_attribute(struct route *r, const struct rtattr *attribute)
+static bool read_attribute(struct route *r, const struct rtattr *attribute)
 {
     size_t len = attribute->rta_len - sizeof *attribute;
     uint16_t type = attribute->rta_type;
@@ -64,7 +64,7 @@ static bool take_attribute(struct route *r, const struct rtattr *attribute)
     } else if (address != NULL && len <= sizeof r->source) {
         memcpy(address, attribute + 1, len);
     } else if (type == RTA_MULTIPATH) {
-        return take_paths(r, attribute);
+        return read_multipath(r, attribute);
     } else if (type == RTA_METRICS || type == RTA_VIA || type == RTA_SRC ||
                type == RTA_ENCAP_TYPE || type == RTA_ENCAP) {
         if (r->more_len + RTA_SPACE(len) > sizeof r->more)
@@ -82,7 +82,7 @@ static bool read_route(const struct nlmsghdr *m, struct route *ret)
     for (size_t at = NLMSG_SPACE(sizeof ret->fixed); at + sizeof(struct rtattr) <= m->nlmsg_len;) {
         const struct rtattr *attribute = (const void *)((const uint8_t *)m + at);
 
-        if (attribute->rta_len < sizeof *attribute || !take_attribute(ret, attribute))
+        if (attribute->rta_len < sizeof *attribute || !read_attribute(ret, attribute))
             return false;
         at += RTA_ALIGN(attribute->rta_len);
     }
@@ -100,13 +100,13 @@ static bool leads_to_peer_or_source(const struct route_facts *f, const struct ro
     return leads;
 }
 
-static bool is_of_daemon(const struct route *r)
+static bool is_from_routing_daemon(const struct route *r)
 {
-    return route_has_keeper(r) && r->fixed.rtm_protocol != RTPROT_KERNEL &&
+    return route_self_restores(r) && r->fixed.rtm_protocol != RTPROT_KERNEL &&
            r->fixed.rtm_protocol != RTPROT_RA;
 }
 
-static void take_route(const struct nlmsghdr *m, void *data)
+static void on_route_message(const struct nlmsghdr *m, void *data)
 {
     const struct rtmsg *fixed = (const void *)(m + 1);
     struct reading *reading = data;
@@ -114,12 +114,12 @@ static void take_route(const struct nlmsghdr *m, void *data)
     struct route r;
 
     /* A million routes take half a second, and the monitor has no higher priority than this. */
-    if (++reading->seen % ROUTES_PER_TURN == 0)
+    if (++reading->seen % ROUTES_PER_YIELD == 0)
         sched_yield();
     if (fixed->rtm_table == RT_TABLE_LOCAL || fixed->rtm_protocol == ROUTE_PROTOCOL ||
         (fixed->rtm_flags & RTM_F_CLONED) != 0 || list->count == ROUTES_MAX || !read_route(m, &r))
         return;
-    if ((!is_of_daemon(&r) && list->count < ROUTE_TABLE_FULL) ||
+    if ((!is_from_routing_daemon(&r) && list->count < ROUTE_TABLE_FULL) ||
         leads_to_peer_or_source(reading->facts, &r))
         list->items[list->count++] = r;
     else if (reading->bypass->table == 0 && route_lacks_source(reading->facts, &r))
@@ -135,13 +135,13 @@ int route_table_read(const struct route_facts *f, struct route_list *ret, struct
     netlink_init(&request, RTM_GETROUTE, NLM_F_DUMP, &fixed, sizeof fixed);
     for (unsigned i = 0; error == EINTR && i < DUMP_TRIES; i++) {
         ret->count = ret_bypass->table = 0;
-        error = netlink_ask(&request, take_route, &(struct reading){f, ret, ret_bypass, 0});
+        error = netlink_ask(&request, on_route_message, &(struct reading){f, ret, ret_bypass, 0});
     }
     return error;
 }
 
 /* Let a route pass if its destination begins with the same 16 bits. */
-static void pass_near(struct bytes *filter, const uint8_t *address)
+static void filter_accept_prefix(struct bytes *filter, const uint8_t *address)
 {
     const struct sock_filter steps[] = {
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, address[0] * 256U + address[1], 0, 1),
@@ -151,7 +151,7 @@ static void pass_near(struct bytes *filter, const uint8_t *address)
     bytes_append(filter, steps, sizeof steps);
 }
 
-void route_table_focus(int fd, const struct route_facts *f)
+void route_table_attach_filter(int fd, const struct route_facts *f)
 {
     /* In both families the kernel puts RTA_DST right after RTA_TABLE. */
     enum { DESTINATION_AT = NLMSG_SPACE(sizeof(struct rtmsg)) + RTA_SPACE(4) + RTA_LENGTH(0) };
@@ -176,17 +176,17 @@ void route_table_focus(int fd, const struct route_facts *f)
 
     bytes_append(&filter, steps, sizeof steps);
     for (size_t i = 0; i < f->peer_count; i++)
-        pass_near(&filter, f->peers[i]);
+        filter_accept_prefix(&filter, f->peers[i]);
     for (size_t i = 0; i < f->source_count; i++)
-        pass_near(&filter, f->sources[i].destination.bytes);
+        filter_accept_prefix(&filter, f->sources[i].destination.bytes);
     bytes_append(&filter, &(struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0), sizeof *steps);
     const struct sock_fprog program = {(uint16_t)(filter.len / sizeof *steps), (void *)filter.data};
     setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
     bytes_release(&filter);
 }
 
-/* Each change that counts costs a dump of all tables. */
-static bool change_counts(const struct route_facts *f, const struct nlmsghdr *m, bool remembers)
+/* Each relevant change costs a dump of all tables. */
+static bool needs_reread(const struct route_facts *f, const struct nlmsghdr *m, bool remembers)
 {
     bool is_new = m->nlmsg_type == RTM_NEWROUTE;
     struct route r;
@@ -196,8 +196,8 @@ static bool change_counts(const struct route_facts *f, const struct nlmsghdr *m,
     if (is_new && r.fixed.rtm_protocol == ROUTE_PROTOCOL)
         return false;
     if (route_plan_is_needed(f))
-        return !is_of_daemon(&r) || leads_to_peer_or_source(f, &r);
-    return !(is_new && route_has_keeper(&r)) &&
+        return !is_from_routing_daemon(&r) || leads_to_peer_or_source(f, &r);
+    return !(is_new && route_self_restores(&r)) &&
            (remembers || r.interface == f->hold->address.interface ||
             memcmp(r.source, f->hold->address.bytes, sizeof r.source) == 0);
 }
@@ -218,7 +218,7 @@ void route_table_drain(int fd, const struct route_facts *f, bool remembers, bool
             *flushed |= m.link.ifi_index == (int)f->hold->address.interface &&
                         (m.link.ifi_flags & IFF_UP) == 0;
         } else {
-            *changed |= len <= 0 || len == sizeof m || change_counts(f, &m.header, remembers);
+            *changed |= len <= 0 || len == sizeof m || needs_reread(f, &m.header, remembers);
         }
     }
 }

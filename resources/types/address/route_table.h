@@ -14,9 +14,9 @@ int route_table_read(const struct route_facts *f, struct route_list *ret, struct
 
 /* `fd` is subscribed to routes and interfaces. Have the kernel drop most of a routing daemon's
  * changes that do not count for `f`. Call this again when the peers have changed. */
-void route_table_focus(int fd, const struct route_facts *f);
-/* Make `fd` wait again. Sets *changed if the address's routes may have to change, and *flushed if
- * its interface was down, which deletes IPv4 routes in silence. `remembers`: routes are listed. */
+void route_table_attach_filter(int fd, const struct route_facts *f);
+/* Drain `fd`. Sets *changed if the address's routes may have to change, and *flushed if its
+ * interface was down, which deletes IPv4 routes in silence. `remembers`: routes are listed. */
 void route_table_drain(int fd, const struct route_facts *f, bool remembers, bool *changed,
                        bool *flushed);
 

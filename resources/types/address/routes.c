@@ -21,10 +21,10 @@ static uint8_t peers[PEERS_MAX][16];
 static struct route_facts facts = {.foreign = &foreign};
 static int changes = -1;
 static unsigned topic;
-static uint32_t interface; /* The index that the listed routes know. */
+static uint32_t interface; /* The interface index in the listed routes. */
 static bool knows_peers, has_changed, was_flushed, adopts, has_notice;
 
-static const struct given_route *read_given(struct driver *d, const char *name, size_t *ret_count)
+static const struct given_route *parse_routes(struct driver *d, const char *name, size_t *ret_count)
 {
     const char **items = driver_strings(d, name);
     size_t count = 0;
@@ -44,12 +44,12 @@ static const char *address_text(const uint8_t *bytes, struct arena *a)
                      INET6_ADDRSTRLEN);
 }
 
-enum driver_outcome routes_check(struct driver *d, const struct hold *hold)
+enum driver_outcome routes_check_gateways(struct driver *d, const struct hold *hold)
 {
     struct assigned subnet = {.prefix_len = hold->address.prefix_len};
 
     facts.hold = hold;
-    facts.routes = read_given(d, "Routes", &facts.route_count);
+    facts.routes = parse_routes(d, "Routes", &facts.route_count);
     memcpy(subnet.bytes, hold->address.bytes, sizeof subnet.bytes);
     if (facts.route_count == 0 ||
         interfaces_list_addresses(hold->address.family, &d->call, &facts.addresses) != 0)
@@ -103,12 +103,12 @@ static void read_peers(struct driver *d, uint32_t limit_ms)
     facts.peers = (const uint8_t(*)[16])peers;
     facts.peer_count = count;
     knows_peers = has_changed = true;
-    route_table_focus(changes, &facts);
+    route_table_attach_filter(changes, &facts);
 }
 
 /* -------------------------------------------------------------------- routes */
 
-static bool is_own(const struct route *r)
+static bool is_own_route(const struct route *r)
 {
     return r->fixed.rtm_protocol == ROUTE_PROTOCOL;
 }
@@ -119,7 +119,7 @@ static bool has_address_as_source(const struct route *r)
 }
 
 /* Find a route of the node with the destination and table of `r`, and its gateway if `same_way`. */
-static const struct route *find_like(const struct route *r, bool same_way)
+static const struct route *find_similar(const struct route *r, bool same_way)
 {
     for (const struct route *one = foreign.items; one < foreign.items + foreign.count; one++)
         if (one->table == r->table && one->fixed.rtm_dst_len == r->fixed.rtm_dst_len &&
@@ -132,30 +132,30 @@ static const struct route *find_like(const struct route *r, bool same_way)
 
 /* Add a route. The kernel keeps IPv6 routes when their source is gone, so own ones get the
  * address's Lifetime, which adding them again renews. */
-static int put(const struct driver *d, const struct route *r, uint16_t flags)
+static int add_route(const struct driver *d, const struct route *r, uint16_t flags)
 {
     uint32_t lifetime_s = driver_number(d, "Lifetime");
     struct netlink_request request;
 
     route_request(r, RTM_NEWROUTE, NLM_F_CREATE | flags, &request);
-    if (is_own(r) && r->fixed.rtm_family == AF_INET6)
+    if (is_own_route(r) && r->fixed.rtm_family == AF_INET6)
         netlink_add(&request, RTA_EXPIRES, &lifetime_s, sizeof lifetime_s);
     int error = netlink_ask(&request, NULL, NULL);
     return error == EEXIST ? 0 : error;
 }
 
-static const char *cannot_add(struct driver *d, const struct route *r, int error)
+static const char *describe_add_failure(struct driver *d, const struct route *r, int error)
 {
     return arena_printf(
         &d->call, "the route to %s/%u cannot be added (%s): %s",
         address_text(r->destination, &d->call), r->fixed.rtm_dst_len, strerror(error),
-        is_own(r) ? "check Routes, Source and the node's routes"
-                  : "it went with the address, so restart the service that adds it");
+        is_own_route(r) ? "check Routes, Source and the node's routes"
+                        : "it went with the address, so restart the service that adds it");
 }
 
 /* Put the missing routes back, those without a gateway first, and note them in `next`. Returns why
  * one is still missing, or NULL. */
-static const char *restore(struct driver *d, struct route_list *next)
+static const char *restore_missing_routes(struct driver *d, struct route_list *next)
 {
     const char *trouble = NULL;
 
@@ -164,34 +164,34 @@ static const char *restore(struct driver *d, struct route_list *next)
 
         if (!r.is_missing || route_address_is_set(r.gateway) != (i >= listed.count))
             continue;
-        const struct route *like = find_like(&r, true);
+        const struct route *like = find_similar(&r, true);
         /* IPv6 has kept the route, and has only cleared its source. */
         bool replaces = r.fixed.rtm_family == AF_INET6 && like != NULL && like->metric == r.metric;
-        int error = put(d, &r, replaces && has_address_as_source(&r) ? NLM_F_REPLACE : 0);
+        int error = add_route(d, &r, replaces && has_address_as_source(&r) ? NLM_F_REPLACE : 0);
 
-        if (error != 0 && find_like(&r, false) != NULL) /* Another route has taken its place. */
+        if (error != 0 && find_similar(&r, false) != NULL) /* Another route has taken its place. */
             continue;
         r.is_missing = error != 0;
         route_list_add(next, &r);
         if (error != 0)
-            trouble = cannot_add(d, &r, error);
+            trouble = describe_add_failure(d, &r, error);
     }
     return trouble;
 }
 
 /* Take over the routes that the agents Route and IPsrcaddr have made for an adopted address. The
  * latter has given the node's own routes the address as their source, so they would go with it. */
-static void adopt(const struct driver *d)
+static void adopt_agent_routes(const struct driver *d)
 {
     for (struct route *r = foreign.items; r < foreign.items + foreign.count; r++) {
         if (r->table != RT_TABLE_MAIN || !has_address_as_source(r) ||
             !route_is_in_source(&facts, r) || route_needs_address(&facts, r))
             continue;
         memset(r->source, 0, sizeof r->source);
-        put(d, r, NLM_F_REPLACE);
+        add_route(d, r, NLM_F_REPLACE);
     }
     for (const struct route *r = listed.items; r < listed.items + listed.count; r++) {
-        const struct route *like = is_own(r) ? find_like(r, true) : NULL;
+        const struct route *like = is_own_route(r) ? find_similar(r, true) : NULL;
 
         for (size_t i = 0; like != NULL && i < facts.route_count; i++)
             if (like->fixed.rtm_protocol == RTPROT_BOOT &&
@@ -203,7 +203,7 @@ static void adopt(const struct driver *d)
 
 /* Read the node's routes, and then its addresses. Return whether the address is usable. If it is,
  * it was there during the whole dump, so the kernel has not yet deleted any route for its sake. */
-static bool read_facts(struct driver *d)
+static bool read_routes_and_addresses(struct driver *d)
 {
     if (route_table_read(&facts, &foreign, &bypass) != 0)
         return false;
@@ -212,23 +212,23 @@ static bool read_facts(struct driver *d)
             return false;
         const struct assigned *found = place_find(&facts.addresses, facts.hold);
 
-        if (found == NULL || !found->tentative) /* A new IPv6 address is so for a moment. */
+        if (found == NULL || !found->tentative) /* A new IPv6 address is briefly tentative. */
             return found != NULL;
     }
     return false;
 }
 
-/* Work out the new list. Returns what needs attention, or NULL. */
-static const char *plan(struct driver *d, struct route_list *next)
+/* Compute the routes that should exist. Returns what needs attention, or NULL. */
+static const char *plan_routes(struct driver *d, struct route_list *next)
 {
     int unrouted = knows_peers ? route_plan(&facts, next) : -1;
 
-    for (size_t i = 0; !knows_peers && i < listed.count && is_own(&listed.items[i]); i++)
+    for (size_t i = 0; !knows_peers && i < listed.count && is_own_route(&listed.items[i]); i++)
         route_list_add(next, &listed.items[i]);
-    const char *trouble = restore(d, next);
+    const char *trouble = restore_missing_routes(d, next);
 
     for (const struct route *r = foreign.items; r < foreign.items + foreign.count; r++)
-        if (!route_has_keeper(r) && (has_address_as_source(r) || route_needs_address(&facts, r)))
+        if (!route_self_restores(r) && (has_address_as_source(r) || route_needs_address(&facts, r)))
             route_list_add(next, r);
     if (route_plan_is_needed(&facts) &&
         (foreign.count >= ROUTE_TABLE_FULL || next->count == ROUTES_MAX))
@@ -248,21 +248,21 @@ static const char *plan(struct driver *d, struct route_list *next)
                         driver_strings(d, "Source")[unrouted]);
 }
 
-static void reconcile(struct driver *d)
+static void reconcile_routes(struct driver *d)
 {
     static struct route_list next;
 
     for (struct route *r = listed.items; r < listed.items + listed.count; r++) {
         if (r->interface == interface)
             r->interface = facts.hold->address.interface;
-        r->is_missing |= was_flushed && !is_own(r);
+        r->is_missing |= was_flushed && !is_own_route(r);
     }
     interface = facts.hold->address.interface;
     next.count = 0;
-    const char *trouble = plan(d, &next);
+    const char *trouble = plan_routes(d, &next);
 
     for (const struct route *r = listed.items + listed.count; r-- > listed.items;)
-        if (is_own(r) && (was_flushed || !route_list_has(&next, r)))
+        if (is_own_route(r) && (was_flushed || !route_list_has(&next, r)))
             route_delete(r);
     if (listed.count + next.count > 0 && !hold_routes_save(facts.hold, &next)) {
         driver_report_notice(topic, NOTICE_WARNING,
@@ -273,13 +273,14 @@ static void reconcile(struct driver *d)
     }
     listed.count = next.count;
     memcpy(listed.items, next.items, next.count * sizeof *next.items);
-    for (const struct route *r = listed.items; r < listed.items + listed.count && is_own(r); r++) {
-        int error = put(d, r, 0);
+    for (const struct route *r = listed.items; r < listed.items + listed.count && is_own_route(r);
+         r++) {
+        int error = add_route(d, r, 0);
 
-        trouble = error != 0 ? cannot_add(d, r, error) : trouble;
+        trouble = error != 0 ? describe_add_failure(d, r, error) : trouble;
     }
     if (adopts && knows_peers)
-        adopt(d);
+        adopt_agent_routes(d);
     if (trouble != NULL)
         driver_report_notice(topic, NOTICE_WARNING, "%s", trouble);
     else if (has_notice)
@@ -294,22 +295,22 @@ static void reconcile(struct driver *d)
 bool routes_begin(struct driver *d, const struct hold *hold, unsigned notice_topic)
 {
     facts.hold = hold;
-    facts.routes = read_given(d, "Routes", &facts.route_count);
-    facts.sources = read_given(d, "Source", &facts.source_count);
+    facts.routes = parse_routes(d, "Routes", &facts.route_count);
+    facts.sources = parse_routes(d, "Source", &facts.source_count);
     topic = notice_topic;
     interface = hold->address.interface;
     changes = interfaces_subscribe(
         RTMGRP_LINK | (hold->address.family == AF_INET ? RTMGRP_IPV4_ROUTE : RTMGRP_IPV6_ROUTE));
     if (changes < 0)
         return false;
-    route_table_focus(changes, &facts);
+    route_table_attach_filter(changes, &facts);
     driver_watch(changes);
     has_changed = holds_find(d->holds, HOLD_ADDRESS, NULL);
     if (!has_changed) /* The file is from an earlier run. */
         hold_routes_forget(hold);
     hold_routes_load(hold, &listed);
     has_notice =
-        route_plan_is_needed(&facts) || listed.count > 0; /* A former driver may have left one. */
+        route_plan_is_needed(&facts) || listed.count > 0; /* A former driver's notice may remain. */
     if (route_plan_is_needed(&facts))
         read_peers(d, FIRST_ANSWER_MS);
     return true;
@@ -322,16 +323,16 @@ void routes_note_added(bool taken_over)
     was_flushed = listed.count > 0 || route_plan_is_needed(&facts);
 }
 
-void routes_keep(struct driver *d, bool has_link)
+void routes_maintain(struct driver *d, bool has_link)
 {
     route_table_drain(changes, &facts, listed.count > 0, &has_changed, &was_flushed);
     if (!has_link)
         return;
-    if ((was_flushed || (has_changed && !driver_in_maintenance())) && read_facts(d))
-        reconcile(d);
+    if ((was_flushed || (has_changed && !driver_in_maintenance())) && read_routes_and_addresses(d))
+        reconcile_routes(d);
     else if (facts.hold->address.family == AF_INET6)
-        for (size_t i = 0; i < listed.count && is_own(&listed.items[i]); i++)
-            put(d, &listed.items[i], 0);
+        for (size_t i = 0; i < listed.count && is_own_route(&listed.items[i]); i++)
+            add_route(d, &listed.items[i], 0);
 }
 
 void routes_refresh(struct driver *d, bool thorough)

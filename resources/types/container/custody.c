@@ -13,17 +13,17 @@
 #include "resources/os/cgroup.h"
 #include "resources/types/container/engine.h"
 
-/* The C library of most images keeps two real-time signals for itself, and the engines count so. */
+/* The C library of most images keeps two real-time signals for itself, as engines assume. */
 enum { ENGINE_SIGRTMIN = 34, ENGINE_SIGRTMAX = 64 };
 enum { CLEAN_UP_MS = 30000 };
 
-static enum driver_outcome cannot_hold(void)
+static enum driver_outcome fail_to_record_hold(void)
 {
     return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s", strerror(errno));
 }
 
 /* Copy `text` into the arena, and free it. */
-static const char *keep(char *text, struct arena *a)
+static const char *move_to_arena(char *text, struct arena *a)
 {
     const char *copy = text != NULL ? arena_printf(a, "%s", text) : NULL;
 
@@ -31,7 +31,7 @@ static const char *keep(char *text, struct arena *a)
     return copy;
 }
 
-static bool hold_path(struct driver *d, enum hold_kind kind, const char *path)
+static bool take_path_hold(struct driver *d, enum hold_kind kind, const char *path)
 {
     struct hold hold = {.kind = kind};
 
@@ -42,23 +42,23 @@ static bool hold_path(struct driver *d, enum hold_kind kind, const char *path)
 
 /* -------------------------------------------------------------------- permit */
 
-const char *custody_permit_path(struct driver *d)
+const char *container_permit_path(struct driver *d)
 {
-    const char *holds = keep(holds_path(d->dir, d->id), &d->call);
+    const char *holds = move_to_arena(holds_path(d->dir, d->id), &d->call);
 
     return holds != NULL ? arena_printf(&d->call, "%s.permit", holds) : NULL;
 }
 
-enum driver_outcome custody_permit(struct driver *d)
+enum driver_outcome container_create_permit(struct driver *d)
 {
-    const char *path = custody_permit_path(d);
+    const char *path = container_permit_path(d);
     int fd;
 
-    if (path == NULL || !hold_path(d, HOLD_PERMIT, path))
-        return cannot_hold();
+    if (path == NULL || !take_path_hold(d, HOLD_PERMIT, path))
+        return fail_to_record_hold();
     fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd < 0)
-        return cannot_hold();
+        return fail_to_record_hold();
     close(fd);
     return DRIVER_DONE;
 }
@@ -72,7 +72,7 @@ static int open_permit(const struct driver *d, int flags)
 }
 
 /* Read "15", "TERM", "SIGTERM" or "SIGRTMIN+3". */
-static int signal_named(const char *name)
+static int parse_signal(const char *name)
 {
     if (isdigit((unsigned char)name[0]))
         return (int)strtol(name, NULL, 10);
@@ -88,26 +88,26 @@ static int signal_named(const char *name)
     return SIGTERM;
 }
 
-static bool note_facts(struct driver *d, const json_t *container)
+static bool save_facts(struct driver *d, const json_t *container)
 {
-    struct custody_facts facts = {
-        .stop_signal = signal_named(text_of(member_of(container, "Config", "StopSignal"))),
-        .has_terminal = json_is_true(member_of(container, "Config", "Tty")),
+    struct container_facts facts = {
+        .stop_signal = parse_signal(json_text(json_nested(container, "Config", "StopSignal"))),
+        .has_terminal = json_is_true(json_nested(container, "Config", "Tty")),
     };
     int fd = open_permit(d, O_WRONLY);
     bool written;
 
     if (fd < 0)
         return false;
-    snprintf(facts.id, sizeof facts.id, "%s", text_of(json_object_get(container, "Id")));
+    snprintf(facts.id, sizeof facts.id, "%s", json_text(json_object_get(container, "Id")));
     written = write(fd, &facts, sizeof facts) == sizeof facts;
     close(fd);
     return written;
 }
 
-bool custody_recall(struct driver *d, struct custody_facts *ret)
+bool container_read_facts(struct driver *d, struct container_facts *ret)
 {
-    struct custody_facts facts = {0};
+    struct container_facts facts = {0};
     int fd = open_permit(d, O_RDONLY);
     bool noted = fd >= 0 && read(fd, &facts, sizeof facts) > 0;
 
@@ -134,24 +134,24 @@ static const char *slice_path(const char *slice, struct arena *a)
 /* Hold the cgroups that Docker would make with each of its two cgroup drivers. */
 static bool hold_docker_cgroups(struct driver *d, const char *top, const json_t *container)
 {
-    const char *id = text_of(json_object_get(container, "Id"));
-    const char *parent = text_of(member_of(container, "HostConfig", "CgroupParent"));
+    const char *id = json_text(json_object_get(container, "Id"));
+    const char *parent = json_text(json_nested(container, "HostConfig", "CgroupParent"));
     const char *slice = slice_path(parent[0] != '\0' ? parent : "system.slice", &d->call);
     const char *dir = parent[0] != '\0' ? parent + (parent[0] == '/') : "docker";
 
-    return hold_path(d, HOLD_CGROUP,
-                     arena_printf(&d->call, "%s%s/docker-%s.scope", top, slice, id)) &&
-           hold_path(d, HOLD_CGROUP, arena_printf(&d->call, "%s/%s/%s", top, dir, id));
+    return take_path_hold(d, HOLD_CGROUP,
+                          arena_printf(&d->call, "%s%s/docker-%s.scope", top, slice, id)) &&
+           take_path_hold(d, HOLD_CGROUP, arena_printf(&d->call, "%s/%s/%s", top, dir, id));
 }
 
-static bool has_own_processes(const json_t *container)
+static bool has_own_pid_namespace(const json_t *container)
 {
-    const char *mode = text_of(member_of(container, "HostConfig", "PidMode"));
+    const char *mode = json_text(json_nested(container, "HostConfig", "PidMode"));
 
     return mode[0] == '\0' || strcmp(mode, "private") == 0;
 }
 
-static enum driver_outcome needs_cgroup(void)
+static enum driver_outcome refuse_without_cgroup(void)
 {
     return driver_say(DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
                       "killing a container with PidMode requires cgroup v2 and Linux 5.14 or "
@@ -160,9 +160,9 @@ static enum driver_outcome needs_cgroup(void)
 
 /* Get the directory of the cgroups; NULL if the kernel cannot kill one. The guardian would then
  * wait forever for a held cgroup to become empty. The topmost cgroup never has cgroup.kill. */
-static const char *killable_top(struct arena *a)
+static const char *killable_cgroup_root(struct arena *a)
 {
-    const char *top = keep(cgroup_mount_point(), a);
+    const char *top = move_to_arena(cgroup_mount_point(), a);
     glob_t found;
 
     if (top == NULL || glob(arena_printf(a, "%s/*/cgroup.kill", top), 0, NULL, &found) != 0)
@@ -171,16 +171,16 @@ static const char *killable_top(struct arena *a)
     return top;
 }
 
-enum driver_outcome custody_expect(struct driver *d, const json_t *container)
+enum driver_outcome container_hold_before_start(struct driver *d, const json_t *container)
 {
     const struct hold undo = {.kind = HOLD_UNDO, .undo.limit_ms = CLEAN_UP_MS};
-    const char *top = killable_top(&d->call);
+    const char *top = killable_cgroup_root(&d->call);
 
-    if (top == NULL && !has_own_processes(container))
-        return needs_cgroup();
+    if (top == NULL && !has_own_pid_namespace(container))
+        return refuse_without_cgroup();
     if (top != NULL && !engine_is_podman(d) && !hold_docker_cgroups(d, top, container))
-        return cannot_hold();
-    return holds_take(d->holds, &undo) ? DRIVER_DONE : cannot_hold();
+        return fail_to_record_hold();
+    return holds_take(d->holds, &undo) ? DRIVER_DONE : fail_to_record_hold();
 }
 
 /* ----------------------------------------------------------- after the start */
@@ -202,51 +202,51 @@ static bool proc_file_has(pid_t pid, const char *name, const char *text)
     return found;
 }
 
-enum driver_outcome custody_take(struct driver *d, const json_t *container, bool *ret_ended)
+enum driver_outcome container_hold_pid(struct driver *d, const json_t *container, bool *ret_gone)
 {
-    const char *id = text_of(json_object_get(container, "Id"));
-    pid_t pid = (pid_t)json_number_value(member_of(container, "State", "Pid"));
-    const char *top = killable_top(&d->call), *cgroup;
+    const char *id = json_text(json_object_get(container, "Id"));
+    pid_t pid = (pid_t)json_number_value(json_nested(container, "State", "Pid"));
+    const char *top = killable_cgroup_root(&d->call), *cgroup;
     struct hold process;
 
-    *ret_ended = !hold_process_init(&process, pid);
-    if (*ret_ended)
+    *ret_gone = !hold_process_init(&process, pid);
+    if (*ret_gone)
         return DRIVER_DONE;
-    /* The number may belong to another process by now, or to another PID namespace. */
+    /* The PID may belong to another process by now, or to another PID namespace. */
     if (!proc_file_has(pid, "cgroup", id) && !proc_file_has(pid, "mountinfo", id)) {
-        *ret_ended = true;
+        *ret_gone = true;
         return DRIVER_DONE;
     }
     if (kill(pid, 0) != 0 && errno == EPERM)
         return driver_say(
             DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
             "Holdfast is not permitted to kill the container's process; run Holdfast as root");
-    if (!holds_take(d->holds, &process) || !note_facts(d, container))
-        return cannot_hold();
-    cgroup = keep(cgroup_path_of(pid), &d->call);
+    if (!holds_take(d->holds, &process) || !save_facts(d, container))
+        return fail_to_record_hold();
+    cgroup = move_to_arena(cgroup_path_of(pid), &d->call);
     /* A cgroup that is not named after the container may have other processes, too. */
     if (top != NULL && cgroup != NULL && strstr(cgroup, id) != NULL &&
         access(arena_printf(&d->call, "%s%s/cgroup.kill", top, cgroup), W_OK) == 0) {
         const char *end = strchrnul(strstr(cgroup, id), '/');
 
-        if (!hold_path(d, HOLD_CGROUP,
-                       arena_printf(&d->call, "%s%.*s", top, (int)(end - cgroup), cgroup)))
-            return cannot_hold();
-    } else if (!has_own_processes(container)) {
-        return needs_cgroup();
+        if (!take_path_hold(d, HOLD_CGROUP,
+                            arena_printf(&d->call, "%s%.*s", top, (int)(end - cgroup), cgroup)))
+            return fail_to_record_hold();
+    } else if (!has_own_pid_namespace(container)) {
+        return refuse_without_cgroup();
     }
     holds_drop(d->holds, HOLD_UNDO);
     return DRIVER_DONE;
 }
 
-void custody_release(struct driver *d)
+void container_drop_holds(struct driver *d)
 {
     holds_drop(d->holds, HOLD_PROCESS);
     holds_drop(d->holds, HOLD_CGROUP);
     holds_drop(d->holds, HOLD_UNDO);
 }
 
-void custody_report_suspendable(struct driver *d, pid_t pid)
+void container_report_suspendable(struct driver *d, pid_t pid)
 {
     struct suspendability s = {SUSPEND_NEVER, "the container has no cgroup of version 2"};
     struct hold hold;

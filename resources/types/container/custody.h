@@ -24,30 +24,30 @@
 
 /* Facts with which a driver watches and stops the container while the engine hangs. Kept in the
  * permit, for the driver's successors. Members are only added at the end. */
-struct custody_facts {
+struct container_facts {
     char id[80];
     int32_t stop_signal;
     bool has_terminal; /* The output is one stream, without frames. */
 };
 
 /* Get the path of the permit; NULL with errno. Valid during the driver's call. */
-const char *custody_permit_path(struct driver *d);
-/* Hold the permit, and make it. */
-enum driver_outcome custody_permit(struct driver *d);
+const char *container_permit_path(struct driver *d);
+/* Take a hold on the permit file, and create the file. */
+enum driver_outcome container_create_permit(struct driver *d);
 
 /* Below, `container` is what the engine answers to an inspection. */
 
 /* Take the holds that must stand before the engine is asked to make the container's process. */
-enum driver_outcome custody_expect(struct driver *d, const json_t *container);
-/* Hold the container's process and cgroup, note the facts, and drop HOLD_UNDO. Sets *ret_ended
+enum driver_outcome container_hold_before_start(struct driver *d, const json_t *container);
+/* Hold the container's process and cgroup, save the facts, and drop HOLD_UNDO. Sets *ret_exited
  * instead if the process has exited already. */
-enum driver_outcome custody_take(struct driver *d, const json_t *container, bool *ret_ended);
+enum driver_outcome container_hold_pid(struct driver *d, const json_t *container, bool *ret_gone);
 
-/* Read what custody_take() has noted; false if it has not run. */
-bool custody_recall(struct driver *d, struct custody_facts *ret);
+/* Read what container_hold_pid() has saved; false if it has not run. */
+bool container_read_facts(struct driver *d, struct container_facts *ret);
 /* Drop the holds on a container that the engine has removed. The permit stays. */
-void custody_release(struct driver *d);
+void container_drop_holds(struct driver *d);
 /* Report whether the guardian may freeze the held container. The engine takes no part in that. */
-void custody_report_suspendable(struct driver *d, pid_t pid);
+void container_report_suspendable(struct driver *d, pid_t pid);
 
 #endif

@@ -1,5 +1,5 @@
 /* The driver of "docker" and "podman". It needs the engine to start a container, but neither to
- * watch nor to stop it: custody.h says how the container is held. */
+ * watch nor to stop it: container_holds.h says how it is held. */
 #include <errno.h>
 #include <unistd.h>
 
@@ -18,29 +18,29 @@ enum { INSTRUCTION_KILL = 0 };
 enum { HEALTH_EVERY_MS = 250, KILL_MS = 2000, UNDO_MS = 10000 };
 
 /* A process is the driver of one resource, so these are the state of the process. */
-static struct custody_facts facts;
+static struct container_facts facts;
 static enum health sent_health = HEALTH_UNKNOWN; /* As last sent to the monitor. */
 static bool engine_is_silent, is_outdated;       /* As of the last check. */
 
-/* Have wake() called when the container's process exits. Its output counts from `since_ms`. */
-static enum driver_outcome watch(struct driver *d, uint64_t since_ms)
+/* Have wake() called when the container's process exits. Its output is logged from `since_ms`. */
+static enum driver_outcome watch_container(struct driver *d, uint64_t since_ms)
 {
     struct hold process;
     int fd;
 
-    if (!custody_recall(d, &facts) || !holds_find(d->holds, HOLD_PROCESS, &process))
+    if (!container_read_facts(d, &facts) || !holds_find(d->holds, HOLD_PROCESS, &process))
         return driver_fail(ERROR_RESOURCE_FAILED,
                            "the container's start permit file in /run/holdfast-holds was removed");
     output_follow(d, &facts, since_ms);
     fd = hold_process_open(&process);
     if (fd < 0 && errno == ESRCH)
-        return state_fail_ended(d, facts.id);
+        return state_fail_exited(d, facts.id);
     if (fd < 0)
         return driver_fail(error_from_errno(errno), "cannot watch the container's process: %s",
                            strerror(errno));
     driver_watch(fd);
     driver_report_pid(process.process.pid);
-    custody_report_suspendable(d, process.process.pid);
+    container_report_suspendable(d, process.process.pid);
     return DRIVER_DONE;
 }
 
@@ -56,8 +56,8 @@ static enum driver_outcome wait_until_healthy(struct driver *d)
 
         if (health == HEALTH_GOOD)
             return DRIVER_DONE;
-        if (state_ends_within(d, HEALTH_EVERY_MS))
-            return state_fail_ended(d, facts.id);
+        if (state_exits_within(d, HEALTH_EVERY_MS))
+            return state_fail_exited(d, facts.id);
         if (health == HEALTH_UNCHECKED)
             return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                               "WaitUntilHealthy is set, but the image has no health check; give "
@@ -77,36 +77,36 @@ static enum driver_outcome container_online(struct driver *d)
     if (outcome == DRIVER_DONE)
         outcome = start_container(d);
     if (outcome == DRIVER_DONE)
-        outcome = watch(d, 0);
+        outcome = watch_container(d, 0);
     if (outcome == DRIVER_DONE && driver_number(d, "WaitUntilHealthy") != 0)
         outcome = wait_until_healthy(d);
     return outcome;
 }
 
 /* Hold the container's new process, if an administrator has restarted it in maintenance. */
-static enum driver_outcome follow_restart(struct driver *d)
+static enum driver_outcome adopt_restarted_container(struct driver *d)
 {
     struct hold former;
-    bool ended = true;
+    bool exited = true;
 
-    if (!holds_find(d->holds, HOLD_PROCESS, &former) || !state_ends_within(d, 0) ||
-        !custody_recall(d, &facts))
+    if (!holds_find(d->holds, HOLD_PROCESS, &former) || !state_exits_within(d, 0) ||
+        !container_read_facts(d, &facts))
         return DRIVER_DONE;
-    struct engine_answer a = engine_ask_about(d, "GET", facts.id, "/json", ENGINE_GLANCE_MS);
-    if (!json_is_true(member_of(a.body, "State", "Running")) ||
-        (pid_t)json_number_value(member_of(a.body, "State", "Pid")) == former.process.pid)
+    struct engine_answer a = engine_ask_about(d, "GET", facts.id, "/json", ENGINE_BRIEF_MS);
+    if (!json_is_true(json_nested(a.body, "State", "Running")) ||
+        (pid_t)json_number_value(json_nested(a.body, "State", "Pid")) == former.process.pid)
         return DRIVER_DONE;
-    enum driver_outcome outcome = custody_take(d, a.body, &ended);
-    if (outcome == DRIVER_DONE && !ended)
+    enum driver_outcome outcome = container_hold_pid(d, a.body, &exited);
+    if (outcome == DRIVER_DONE && !exited)
         holds_drop_one(d->holds, &former);
     return outcome;
 }
 
 static enum driver_outcome container_find(struct driver *d)
 {
-    enum driver_outcome outcome = follow_restart(d);
+    enum driver_outcome outcome = adopt_restarted_container(d);
 
-    return outcome == DRIVER_DONE ? watch(d, clock_wall_ms()) : outcome;
+    return outcome == DRIVER_DONE ? watch_container(d, clock_wall_ms()) : outcome;
 }
 
 static enum driver_outcome container_resume(struct driver *d)
@@ -117,7 +117,7 @@ static enum driver_outcome container_resume(struct driver *d)
 
 static enum driver_outcome container_wake(struct driver *d)
 {
-    return state_fail_ended(d, facts.id);
+    return state_fail_exited(d, facts.id);
 }
 
 static enum driver_outcome container_check(struct driver *d, bool thorough)
@@ -125,8 +125,8 @@ static enum driver_outcome container_check(struct driver *d, bool thorough)
     enum health health;
     const char *text;
 
-    if (state_ends_within(d, 0))
-        return state_fail_ended(d, facts.id);
+    if (state_exits_within(d, 0))
+        return state_fail_exited(d, facts.id);
     output_follow(d, &facts, clock_wall_ms());
     /* Spare the engine: without a health check it can only report a pause. */
     if (!thorough && sent_health == HEALTH_UNCHECKED)
@@ -148,8 +148,8 @@ static enum driver_outcome container_check(struct driver *d, bool thorough)
     return DRIVER_DONE;
 }
 
-/* Send the image's stop signal. Returns whether the container has ended within `limit_ms`. */
-static bool stop(struct driver *d, uint32_t limit_ms)
+/* Send the image's stop signal. Returns whether the container has exited within `limit_ms`. */
+static bool stop_gracefully(struct driver *d, uint32_t limit_ms)
 {
     struct hold process;
     int fd = holds_find(d->holds, HOLD_PROCESS, &process) ? hold_process_open(&process) : -1;
@@ -159,7 +159,7 @@ static bool stop(struct driver *d, uint32_t limit_ms)
         close(fd);
     }
     driver_progress(limit_ms, "the container to stop after signal %d", (int)facts.stop_signal);
-    return state_ends_within(d, limit_ms);
+    return state_exits_within(d, limit_ms);
 }
 
 /* The guardian kills whatever is still held afterwards. */
@@ -168,28 +168,28 @@ static enum driver_outcome container_offline(struct driver *d)
     uint32_t limit_ms = type_get_dword(d->type, d->newest, "StopTimeout");
     bool at_once = d->instruction != NULL && d->instruction->type == VALUE_UINT &&
                    d->instruction->uint == INSTRUCTION_KILL;
-    bool signaled, overdue, unwarned;
+    bool signaled, overdue, is_killed_unsignaled;
     int crash = 0;
 
     if (!holds_find(d->holds, HOLD_PERMIT, NULL))
         return DRIVER_DONE; /* No container was created. */
-    if (holds_lease_end_ms(d->holds) == 0 && follow_restart(d) != DRIVER_DONE)
+    if (holds_lease_end_ms(d->holds) == 0 && adopt_restarted_container(d) != DRIVER_DONE)
         return DRIVER_FAILED;
-    signaled = !at_once && (facts.id[0] != '\0' || custody_recall(d, &facts));
-    unwarned = !at_once && !signaled && !state_ends_within(d, 0);
-    overdue = signaled && !stop(d, limit_ms);
-    driver_progress(KILL_MS + 5 * ENGINE_GLANCE_MS, "the container to exit");
+    signaled = !at_once && (facts.id[0] != '\0' || container_read_facts(d, &facts));
+    is_killed_unsignaled = !at_once && !signaled && !state_exits_within(d, 0);
+    overdue = signaled && !stop_gracefully(d, limit_ms);
+    driver_progress(KILL_MS + 5 * ENGINE_BRIEF_MS, "the container to exit");
     holds_end(d->holds, false);
-    if (state_ends_within(d, KILL_MS)) {
+    if (state_exits_within(d, KILL_MS)) {
         output_finish(d);
         if (signaled && !overdue)
             crash = state_crash_signal(d, facts.id);
-        start_undo(d, ENGINE_GLANCE_MS);
+        start_remove_container(d, ENGINE_BRIEF_MS);
     }
     if (overdue) /* A StopTimeout of 0 asks for the kill. */
         return driver_say(DRIVER_DONE, limit_ms != 0 ? ERROR_RESOURCE_CALL_TIMED_OUT : 0,
                           "killed: the container did not stop within StopTimeout");
-    if (unwarned)
+    if (is_killed_unsignaled)
         return driver_deviate(ERROR_PROCESS_ABORTED,
                               "killed: the container's stop signal is unknown, since its start "
                               "permit file in /run/holdfast-holds cannot be read");
@@ -203,7 +203,7 @@ static enum driver_outcome container_offline(struct driver *d)
 /* A container that stays behind has no permit and cannot run. The next start here replaces it. */
 static void container_clean_up(struct driver *d)
 {
-    start_undo(d, holds_find(d->holds, HOLD_UNDO, NULL) ? UNDO_MS : ENGINE_GLANCE_MS);
+    start_remove_container(d, holds_find(d->holds, HOLD_UNDO, NULL) ? UNDO_MS : ENGINE_BRIEF_MS);
 }
 
 int main(int argc, char **argv)

@@ -25,7 +25,7 @@ struct transfer {
 
 static bool is_success(long status)
 {
-    return status / 100 == 2 || status == 304; /* 304: it was so already. */
+    return status / 100 == 2 || status == 304; /* 304: nothing had to change. */
 }
 
 static size_t on_data(char *data, size_t size, size_t count, void *argument)
@@ -58,7 +58,7 @@ static size_t on_header(char *data, size_t size, size_t count, void *arena)
     return size * count;
 }
 
-static CURLcode perform(struct driver *d, struct transfer *t)
+static CURLcode perform_request(struct driver *d, struct transfer *t)
 {
     const struct engine_request *r = t->request;
     struct curl_slist *headers = curl_slist_append(NULL, "Content-Type: application/json");
@@ -90,9 +90,9 @@ static CURLcode perform(struct driver *d, struct transfer *t)
     return rc;
 }
 
-static const char *reason(struct driver *d, const struct engine_answer *a, CURLcode rc)
+static const char *describe_failure(struct driver *d, const struct engine_answer *a, CURLcode rc)
 {
-    const char *message = text_of(json_object_get(a->body, "message"));
+    const char *message = json_text(json_object_get(a->body, "message"));
 
     if (a->timed_out)
         return arena_printf(&d->call,
@@ -112,7 +112,7 @@ static struct engine_answer send_request(struct driver *d, const struct engine_r
 {
     static json_t *last_body;
     struct transfer t = {.request = r, .curl = curl_easy_init()};
-    CURLcode rc = t.curl != NULL ? perform(d, &t) : CURLE_FAILED_INIT;
+    CURLcode rc = t.curl != NULL ? perform_request(d, &t) : CURLE_FAILED_INIT;
     struct engine_answer a = {.timed_out = rc == CURLE_OPERATION_TIMEDOUT};
 
     if (rc == CURLE_OK)
@@ -121,7 +121,7 @@ static struct engine_answer send_request(struct driver *d, const struct engine_r
     a.body = last_body = json_loadb((const char *)t.arrived.data, t.arrived.len,
                                     JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, NULL);
     a.ok = is_success(a.status);
-    a.text = a.ok ? "" : reason(d, &a, rc);
+    a.text = a.ok ? "" : describe_failure(d, &a, rc);
     curl_easy_cleanup(t.curl);
     bytes_release(&t.arrived);
     return a;
@@ -152,8 +152,8 @@ struct engine_answer engine_ask_about(struct driver *d, const char *method, cons
 {
     const struct engine_request r = {
         .method = method,
-        .path =
-            arena_printf(&d->call, "/containers/%s%s", engine_escape(container, &d->call), rest),
+        .path = arena_printf(&d->call, "/containers/%s%s", engine_url_escape(container, &d->call),
+                             rest),
         .limit_ms = limit_ms,
     };
 
@@ -166,8 +166,8 @@ enum driver_outcome engine_fail(const struct engine_answer *a, const char *what)
                        "cannot %s: %s", what, a->text);
 }
 
-/* Find out who listens at `path`. Returns 0 or an errno. */
-static int listener_of(const char *path, struct ucred *ret)
+/* Get the credentials of the process that listens at `path`. Returns 0 or an errno. */
+static int get_listener_credentials(const char *path, struct ucred *ret)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     socklen_t len = sizeof *ret;
@@ -190,7 +190,7 @@ enum driver_outcome engine_check(struct driver *d)
 {
     const char *path = driver_text(d, "Socket");
     struct ucred engine = {0};
-    int error = listener_of(path, &engine);
+    int error = get_listener_credentials(path, &engine);
 
     if (error != 0)
         return driver_say(DRIVER_NOT_HERE, error_from_errno(error),
@@ -216,7 +216,7 @@ bool engine_is_podman(const struct driver *d)
     return strcmp(d->type->alias, "podman") == 0;
 }
 
-const char *engine_escape(const char *text, struct arena *a)
+const char *engine_url_escape(const char *text, struct arena *a)
 {
     char *escaped = curl_easy_escape(NULL, text, 0);
     const char *copy = arena_printf(a, "%s", escaped != NULL ? escaped : "");
@@ -225,12 +225,12 @@ const char *engine_escape(const char *text, struct arena *a)
     return copy;
 }
 
-json_t *member_of(const json_t *object, const char *outer, const char *inner)
+json_t *json_nested(const json_t *object, const char *outer, const char *inner)
 {
     return json_object_get(json_object_get(object, outer), inner);
 }
 
-const char *text_of(const json_t *value)
+const char *json_text(const json_t *value)
 {
     return json_is_string(value) ? json_string_value(value) : "";
 }

@@ -11,8 +11,8 @@
 #include "resources/driver/driver.h"
 
 enum { HTTP_BAD_REQUEST = 400, HTTP_NOT_FOUND = 404, HTTP_CONFLICT = 409 };
-/* Time for a request that the resource can do without. */
-enum { ENGINE_GLANCE_MS = 3000 };
+/* Timeout of a request that may fail without harm to the resource. */
+enum { ENGINE_BRIEF_MS = 3000 };
 
 struct engine_request {
     const char *method, *path;
@@ -46,10 +46,10 @@ enum driver_outcome engine_check(struct driver *d);
 bool engine_is_podman(const struct driver *d);
 
 /* Get `text` as it may stand in a URL. */
-const char *engine_escape(const char *text, struct arena *a);
+const char *engine_url_escape(const char *text, struct arena *a);
 /* Get member `inner` of member `outer` of `object`; NULL if any is missing. */
-json_t *member_of(const json_t *object, const char *outer, const char *inner);
+json_t *json_nested(const json_t *object, const char *outer, const char *inner);
 /* Get a JSON string's text; "" for anything else. Borrowed from `value`. */
-const char *text_of(const json_t *value);
+const char *json_text(const json_t *value);
 
 #endif

@@ -61,10 +61,10 @@ const char *given_command_fault(const char *text, struct arena *a)
 
 /* --------------------------------------------------------------------- ports */
 
-/* Cut `text` at its last `mark`, and return what followed; NULL if it has none. */
-static char *cut_last(char *text, char mark)
+/* Cut `text` at its last `separator`, and return what followed; NULL if it has none. */
+static char *split_at_last(char *text, char separator)
 {
-    char *at = strrchr(text, mark);
+    char *at = strrchr(text, separator);
 
     if (at != NULL)
         *at++ = '\0';
@@ -84,7 +84,7 @@ static unsigned read_port(const char *text)
 /* Read PORT or FIRST-LAST. Returns the number of ports, or 0 if `text` is neither. */
 static unsigned read_range(char *text, unsigned *ret_first)
 {
-    const char *end = cut_last(text, '-');
+    const char *end = split_at_last(text, '-');
     unsigned first = read_port(text), last = end != NULL ? read_port(end) : first;
 
     if (first == 0 || last < first)
@@ -102,8 +102,8 @@ static bool is_protocol(const char *text)
 const char *given_ports_read(const char *text, struct arena *a, struct given_ports *ret)
 {
     char *rest = arena_printf(a, "%s", text);
-    const char *protocol = cut_last(rest, '/');
-    char *inside = cut_last(rest, ':'), *outside = cut_last(rest, ':');
+    const char *protocol = split_at_last(rest, '/');
+    char *inside = split_at_last(rest, ':'), *outside = split_at_last(rest, ':');
     struct given_ports ports = {.address = "", .protocol = protocol != NULL ? protocol : "tcp"};
     unsigned inside_count = inside != NULL ? read_range(inside, &ports.inside) : 0;
     struct in6_addr unused;
@@ -116,7 +116,7 @@ const char *given_ports_read(const char *text, struct arena *a, struct given_por
         return "the host and container port ranges must have the same size";
     if (outside != NULL && rest[0] != '\0') {
         if (rest[0] == '[')
-            cut_last(++rest, ']');
+            split_at_last(++rest, ']');
         if (inet_pton(strchr(rest, ':') != NULL ? AF_INET6 : AF_INET, rest, &unused) != 1)
             return "give an IPv4 or IPv6 address before the ports, or none";
         ports.address = rest;

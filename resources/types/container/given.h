@@ -1,6 +1,5 @@
-/* Reads and checks the properties of a container, as far as that needs no engine. Pure. Functions
- * that return a text return the fault, as `fault` of a property does, or NULL. Results live in `a`.
- */
+/* Reads and checks the properties of a container, as far as that needs no engine. Pure. A returned
+ * text is an error message, and NULL means valid. Results live in `a`. */
 #ifndef HOLDFAST_RESOURCES_CONTAINER_GIVEN_H
 #define HOLDFAST_RESOURCES_CONTAINER_GIVEN_H
 
@@ -24,7 +23,7 @@ const char *given_image_fault(const char *text, struct arena *a);
 const char *given_ports_fault(const char *text, struct arena *a);
 const char *given_socket_fault(const char *text, struct arena *a);
 const char *given_volume_fault(const char *text, struct arena *a);
-/* For `fault` of the type "docker". */
+/* Validate the properties of a "docker" resource together. */
 const char *given_docker_fault(const struct type *t, const struct value *properties,
                                struct arena *a);
 

@@ -62,7 +62,7 @@ static void report_progress(struct pull *p)
 }
 
 /* The engine reports in lines of JSON, and reports a failure there although the status was 200. */
-static void on_report(struct bytes *arrived, void *data)
+static void on_pull_progress(struct bytes *arrived, void *data)
 {
     struct pull *p = data;
     const uint8_t *end;
@@ -70,10 +70,10 @@ static void on_report(struct bytes *arrived, void *data)
     while ((end = memchr(arrived->data, '\n', arrived->len)) != NULL) {
         size_t len = (size_t)(end - arrived->data) + 1;
         json_t *report = json_loadb((const char *)arrived->data, len, 0, NULL);
-        const char *error = text_of(json_object_get(report, "error"));
+        const char *error = json_text(json_object_get(report, "error"));
 
         if (error[0] == '\0')
-            error = text_of(member_of(report, "errorDetail", "message"));
+            error = json_text(json_nested(report, "errorDetail", "message"));
         if (error[0] != '\0')
             p->error = arena_printf(&p->driver->call, "%s", error);
         json_decref(report);
@@ -84,7 +84,7 @@ static void on_report(struct bytes *arrived, void *data)
 }
 
 /* Returns why the pull has failed, or NULL. */
-static const char *pull(struct driver *d, const char *image)
+static const char *pull_image(struct driver *d, const char *image)
 {
     struct pull p = {.driver = d, .image = image, .limit_ms = driver_number(d, "PullTimeout")};
     const char *last = strrchr(image, '/');
@@ -93,10 +93,10 @@ static const char *pull(struct driver *d, const char *image)
     const struct engine_request request = {
         .method = "POST",
         .path = arena_printf(&d->call, "/images/create?fromImage=%s%s",
-                             engine_escape(image, &d->call), tag),
+                             engine_url_escape(image, &d->call), tag),
         .header = login_header(d),
         .limit_ms = p.limit_ms,
-        .receive = on_report,
+        .receive = on_pull_progress,
         .data = &p,
     };
     struct engine_answer answer;
@@ -109,19 +109,19 @@ static const char *pull(struct driver *d, const char *image)
     return answer.ok ? p.error : answer.text;
 }
 
-enum driver_outcome image_provide(struct driver *d)
+enum driver_outcome image_ensure_present(struct driver *d)
 {
     const char *image = driver_text(d, "Image"), *error;
     uint32_t policy = driver_number(d, "Pull");
-    const struct engine_request look = {
+    const struct engine_request inspection = {
         .method = "GET",
-        .path = arena_printf(&d->call, "/images/%s/json", engine_escape(image, &d->call)),
+        .path = arena_printf(&d->call, "/images/%s/json", engine_url_escape(image, &d->call)),
         .limit_ms = driver_number(d, "StartTimeout"),
     };
     struct engine_answer found;
 
-    driver_progress(look.limit_ms, "the container engine to look for the image");
-    found = engine_ask(d, &look);
+    driver_progress(inspection.limit_ms, "the container engine to look for the image");
+    found = engine_ask(d, &inspection);
     if (!found.ok && found.status != HTTP_NOT_FOUND)
         return engine_fail(&found, "look for the image");
     if (found.ok && policy != PULL_ALWAYS)
@@ -133,7 +133,7 @@ enum driver_outcome image_provide(struct driver *d)
         return found.ok ? DRIVER_DONE
                         : driver_fail(ERROR_NOT_FOUND,
                                       STANDBY_PULLS "the image %s is not on this node", image);
-    error = pull(d, image);
+    error = pull_image(d, image);
     if (error != NULL && !found.ok)
         return driver_fail(ERROR_NOT_FOUND, "cannot pull the image %s: %s", image, error);
     if (error != NULL)
@@ -145,5 +145,5 @@ enum driver_outcome image_check(struct driver *d)
 {
     bool matters = driver_number(d, "Pull") == PULL_NEVER || standby_is_thorough(d->question);
 
-    return matters ? image_provide(d) : DRIVER_DONE;
+    return matters ? image_ensure_present(d) : DRIVER_DONE;
 }

@@ -17,7 +17,7 @@
 enum { FRAME_HEAD_BYTES = 8, RECONNECT_MS = 1000, FINISH_STEP_MS = 5 };
 
 struct follower {
-    const struct custody_facts *facts;
+    const struct container_facts *facts;
     struct timespec since; /* When the last output arrived. */
 };
 
@@ -41,7 +41,7 @@ static void on_output(struct bytes *arrived, void *data)
     bytes_consume(arrived, used);
 }
 
-static _Noreturn void follow(struct driver *d, struct follower *f)
+static _Noreturn void run_follower(struct driver *d, struct follower *f)
 {
     struct pollfd process = {.fd = -1, .events = POLLIN};
     struct engine_request request = {.method = "GET", .receive = on_output, .data = f};
@@ -63,9 +63,9 @@ static _Noreturn void follow(struct driver *d, struct follower *f)
 }
 
 /* Take the lock that a follower holds until it exits. Returns its descriptor, or -1. */
-static int lock(const struct driver *d)
+static int take_follower_lock(const struct driver *d)
 {
-    /* A descriptor of its own: all processes of the resource share the one that they inherit. */
+    /* Open the file again: all processes share the inherited descriptor, and so its lock. */
     char path[32];
     int fd;
 
@@ -78,10 +78,10 @@ static int lock(const struct driver *d)
     return fd;
 }
 
-void output_follow(struct driver *d, const struct custody_facts *facts, uint64_t since_ms)
+void output_follow(struct driver *d, const struct container_facts *facts, uint64_t since_ms)
 {
     struct follower f = {facts, {(time_t)(since_ms / 1000), (long)(since_ms % 1000) * 1000000}};
-    int fd = lock(d);
+    int fd = take_follower_lock(d);
 
     if (fd < 0)
         return;
@@ -89,17 +89,17 @@ void output_follow(struct driver *d, const struct custody_facts *facts, uint64_t
     if (fork() == 0) {
         setpgid(0, 0); /* The guardian kills the group of a driver that has exited. */
         close(GUARDIAN_DRIVER_LINK);
-        follow(d, &f);
+        run_follower(d, &f);
     }
     close(fd);
 }
 
 void output_finish(struct driver *d)
 {
-    uint64_t end_ms = clock_boot_ms() + ENGINE_GLANCE_MS;
+    uint64_t end_ms = clock_boot_ms() + ENGINE_BRIEF_MS;
     int fd;
 
-    while ((fd = lock(d)) < 0 && clock_boot_ms() < end_ms)
+    while ((fd = take_follower_lock(d)) < 0 && clock_boot_ms() < end_ms)
         poll(NULL, 0, FINISH_STEP_MS);
     if (fd >= 0)
         close(fd);

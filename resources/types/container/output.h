@@ -8,7 +8,7 @@
 
 /* Start a follower unless one runs. It copies what was printed after `since_ms` of the wall clock;
  * 0: everything. */
-void output_follow(struct driver *d, const struct custody_facts *facts, uint64_t since_ms);
+void output_follow(struct driver *d, const struct container_facts *facts, uint64_t since_ms);
 /* Wait until the follower has copied the last output of a container that has exited, but not for an
  * engine that hangs. */
 void output_finish(struct driver *d);

@@ -38,7 +38,7 @@ const char *spec_name(struct driver *d)
 }
 
 /* Get the member `key` of `object`; add it with `make` if it is missing or of another kind. */
-static json_t *part(json_t *object, const char *key, json_t *(*make)(void))
+static json_t *get_or_add(json_t *object, const char *key, json_t *(*make)(void))
 {
     json_t *found = json_object_get(object, key), *made = make();
 
@@ -60,12 +60,12 @@ static void add_command(struct driver *d, json_t *spec)
 {
     for (const char **word = given_command_words(driver_text(d, "Command"), &d->call);
          *word != NULL; word++)
-        json_array_append_new(part(spec, "Cmd", json_array), json_string(*word));
+        json_array_append_new(get_or_add(spec, "Cmd", json_array), json_string(*word));
 }
 
 static void add_environment(struct driver *d, json_t *spec)
 {
-    json_t *all = part(spec, "Env", json_array);
+    json_t *all = get_or_add(spec, "Env", json_array);
 
     for (const char **entry = driver_strings(d, "Environment"); *entry != NULL; entry++)
         json_array_append_new(all, json_string(*entry));
@@ -80,24 +80,24 @@ static void add_credentials(json_t *spec, json_t *host)
 {
     if (driver_credentials() == NULL)
         return;
-    json_array_append_new(part(host, "Mounts", json_array),
+    json_array_append_new(get_or_add(host, "Mounts", json_array),
                           json_pack("{ss ss ss sb}", "Type", "bind", "Source", driver_credentials(),
                                     "Target", CREDENTIALS_TARGET, "ReadOnly", true));
-    json_array_append_new(part(spec, "Env", json_array),
+    json_array_append_new(get_or_add(spec, "Env", json_array),
                           json_string("CREDENTIALS_DIRECTORY=" CREDENTIALS_TARGET));
 }
 
 static void add_ports(struct driver *d, json_t *spec, const char *text)
 {
-    json_t *bindings = part(json_object_get(spec, "HostConfig"), "PortBindings", json_object);
+    json_t *bindings = get_or_add(json_object_get(spec, "HostConfig"), "PortBindings", json_object);
     struct given_ports ports = {0};
 
     given_ports_read(text, &d->call, &ports);
     for (unsigned i = 0; i < ports.count; i++) {
         const char *key = arena_printf(&d->call, "%u/%s", ports.inside + i, ports.protocol);
 
-        part(part(spec, "ExposedPorts", json_object), key, json_object);
-        json_array_append_new(part(bindings, key, json_array),
+        get_or_add(get_or_add(spec, "ExposedPorts", json_object), key, json_object);
+        json_array_append_new(get_or_add(bindings, key, json_array),
                               json_pack("{ss so}", "HostIp", ports.address, "HostPort",
                                         json_sprintf("%u", ports.outside + i)));
     }
@@ -134,7 +134,7 @@ static enum driver_outcome read_options(struct driver *d, json_t **ret)
 
 static void add_properties(struct driver *d, json_t *spec)
 {
-    json_t *host = part(spec, "HostConfig", json_object);
+    json_t *host = get_or_add(spec, "HostConfig", json_object);
 
     add_command(d, spec);
     set_text(spec, "Image", driver_text(d, "Image"));
@@ -144,18 +144,19 @@ static void add_properties(struct driver *d, json_t *spec)
     add_environment(d, spec);
     add_credentials(spec, host);
     for (const char **volume = driver_strings(d, "Volumes"); *volume != NULL; volume++)
-        json_array_append_new(part(host, "Binds", json_array), json_string(*volume));
+        json_array_append_new(get_or_add(host, "Binds", json_array), json_string(*volume));
     for (const char **ports = driver_strings(d, "Ports"); *ports != NULL; ports++)
         add_ports(d, spec, *ports);
 }
 
 static void add_safeguards(struct driver *d, json_t *spec, const char *permit)
 {
-    json_t *host = json_object_get(spec, "HostConfig"), *labels = part(spec, "Labels", json_object);
+    json_t *host = json_object_get(spec, "HostConfig"),
+           *labels = get_or_add(spec, "Labels", json_object);
     char *all;
 
-    /* Not in Binds: there an engine makes a source that is missing. */
-    json_array_append_new(part(host, "Mounts", json_array),
+    /* Use Mounts, not Binds: for Binds the engine would create a missing permit. */
+    json_array_append_new(get_or_add(host, "Mounts", json_array),
                           json_pack("{ss ss ss sb}", "Type", "bind", "Source", permit, "Target",
                                     SPEC_PERMIT_TARGET, "ReadOnly", true));
     json_object_set_new(host, "RestartPolicy", json_pack("{ss}", "Name", "no"));
@@ -185,13 +186,14 @@ enum driver_outcome spec_make(struct driver *d, const char *permit, json_t **ret
 
 enum spec_match spec_match(const struct driver *d, const json_t *spec, const json_t *container)
 {
-    const json_t *labels = member_of(container, "Config", "Labels");
+    const json_t *labels = json_nested(container, "Config", "Labels");
 
-    if (strcmp(text_of(json_object_get(labels, LABEL_RESOURCE)), d->resource) != 0)
+    if (strcmp(json_text(json_object_get(labels, LABEL_RESOURCE)), d->resource) != 0)
         return SPEC_FOREIGN;
-    if (strcmp(text_of(json_object_get(labels, LABEL_DIR)), d->dir) != 0)
+    if (strcmp(json_text(json_object_get(labels, LABEL_DIR)), d->dir) != 0)
         return SPEC_SAME_RESOURCE;
-    if (!json_equal(json_object_get(labels, LABEL_DIGEST), member_of(spec, "Labels", LABEL_DIGEST)))
+    if (!json_equal(json_object_get(labels, LABEL_DIGEST),
+                    json_nested(spec, "Labels", LABEL_DIGEST)))
         return SPEC_SAME_NODE;
     return SPEC_SAME;
 }

@@ -7,7 +7,7 @@
 
 #include "resources/driver/driver.h"
 
-/* Where the container sees its permit (custody.h). */
+/* Where the container sees its permit (container_holds.h). */
 #define SPEC_PERMIT_TARGET "/.holdfast-permit"
 
 /* How closely an existing container matches the resource. */

@@ -20,8 +20,8 @@
 enum { REMOVE_AGAIN_MS = 100 };
 
 /* Send one request of the start, and say what the resource waits for. */
-static struct engine_answer step(struct driver *d, const char *what, const char *method,
-                                 const char *path, const json_t *body)
+static struct engine_answer api_step(struct driver *d, const char *what, const char *method,
+                                     const char *path, const json_t *body)
 {
     const struct engine_request r = {
         .method = method, .path = path, .body = body, .limit_ms = driver_number(d, "StartTimeout")};
@@ -30,57 +30,57 @@ static struct engine_answer step(struct driver *d, const char *what, const char 
     return engine_ask(d, &r);
 }
 
-static const char *path_of(struct driver *d, const char *container, const char *rest)
+static const char *api_path(struct driver *d, const char *container, const char *rest)
 {
-    return arena_printf(&d->call, "/containers/%s%s", engine_escape(container, &d->call), rest);
+    return arena_printf(&d->call, "/containers/%s%s", engine_url_escape(container, &d->call), rest);
 }
 
-static struct engine_answer inspect(struct driver *d, const char *container)
+static struct engine_answer inspect_container(struct driver *d, const char *container)
 {
-    return step(d, "inspect the container", "GET", path_of(d, container, "/json"), NULL);
+    return api_step(d, "inspect the container", "GET", api_path(d, container, "/json"), NULL);
 }
 
-static const char *id_in(struct driver *d, const json_t *container)
+static const char *container_id(struct driver *d, const json_t *container)
 {
-    return arena_printf(&d->call, "%s", text_of(json_object_get(container, "Id")));
+    return arena_printf(&d->call, "%s", json_text(json_object_get(container, "Id")));
 }
 
-/* Take container `id` into custody; fail if its process has exited. */
-static enum driver_outcome take(struct driver *d, const char *id)
+/* Take the holds on container `id`; fail if its process has exited. */
+static enum driver_outcome hold_container(struct driver *d, const char *id)
 {
-    struct engine_answer a = inspect(d, id);
-    struct custody_facts facts = {0};
+    struct engine_answer a = inspect_container(d, id);
+    struct container_facts facts = {0};
     enum driver_outcome outcome;
     bool ended;
 
     if (!a.ok)
         return engine_fail(&a, "find the container's process");
-    outcome = custody_take(d, a.body, &ended);
+    outcome = container_hold_pid(d, a.body, &ended);
     if (outcome != DRIVER_DONE || !ended)
         return outcome;
     snprintf(facts.id, sizeof facts.id, "%s", id);
-    facts.has_terminal = json_is_true(member_of(a.body, "Config", "Tty"));
+    facts.has_terminal = json_is_true(json_nested(a.body, "Config", "Tty"));
     output_follow(d, &facts, 0);
-    return state_fail_ended(d, id);
+    return state_fail_exited(d, id);
 }
 
-static enum driver_outcome run(struct driver *d, const char *id)
+static enum driver_outcome run_container(struct driver *d, const char *id)
 {
-    struct engine_answer a = inspect(d, id);
+    struct engine_answer a = inspect_container(d, id);
     enum driver_outcome outcome =
-        a.ok ? custody_expect(d, a.body) : engine_fail(&a, "find the new container");
+        a.ok ? container_hold_before_start(d, a.body) : engine_fail(&a, "find the new container");
 
     if (outcome == DRIVER_DONE && engine_is_podman(d)) {
-        a = step(d, "prepare the container", "POST",
-                 arena_printf(&d->call, "/libpod%s", path_of(d, id, "/init")), NULL);
-        outcome = a.ok ? take(d, id) : engine_fail(&a, "start the container");
+        a = api_step(d, "prepare the container", "POST",
+                     arena_printf(&d->call, "/libpod%s", api_path(d, id, "/init")), NULL);
+        outcome = a.ok ? hold_container(d, id) : engine_fail(&a, "start the container");
     }
     if (outcome != DRIVER_DONE)
         return outcome;
-    a = step(d, "start the container", "POST", path_of(d, id, "/start"), NULL);
+    a = api_step(d, "start the container", "POST", api_path(d, id, "/start"), NULL);
     if (!a.ok)
         return engine_fail(&a, "start the container");
-    return engine_is_podman(d) ? DRIVER_DONE : take(d, id);
+    return engine_is_podman(d) ? DRIVER_DONE : hold_container(d, id);
 }
 
 /* A power cut can leave a container in Podman's storage that its database lacks. It cannot run, but
@@ -89,38 +89,39 @@ static enum driver_outcome run(struct driver *d, const char *id)
 static void remove_orphaned_storage(struct driver *d)
 {
     if (driver_text(d, "ContainerName")[0] != '\0' ||
-        inspect(d, spec_name(d)).status != HTTP_NOT_FOUND)
+        inspect_container(d, spec_name(d)).status != HTTP_NOT_FOUND)
         return;
-    if (step(d, "remove the previous container", "DELETE", path_of(d, spec_name(d), ""), NULL).ok)
+    if (api_step(d, "remove the previous container", "DELETE", api_path(d, spec_name(d), ""), NULL)
+            .ok)
         driver_log("removed the orphaned storage of a previous container");
 }
 
-static struct engine_answer create(struct driver *d, const json_t *spec)
+static struct engine_answer create_container(struct driver *d, const json_t *spec)
 {
-    const char *path =
-        arena_printf(&d->call, "/containers/create?name=%s", engine_escape(spec_name(d), &d->call));
-    struct engine_answer a = step(d, "create the container", "POST", path, spec);
+    const char *path = arena_printf(&d->call, "/containers/create?name=%s",
+                                    engine_url_escape(spec_name(d), &d->call));
+    struct engine_answer a = api_step(d, "create the container", "POST", path, spec);
 
     if (a.ok || !engine_is_podman(d) || strstr(a.text, "already in use") == NULL)
         return a;
     remove_orphaned_storage(d);
-    return step(d, "create the container", "POST", path, spec);
+    return api_step(d, "create the container", "POST", path, spec);
 }
 
 static enum driver_outcome create_and_run(struct driver *d, const json_t *spec)
 {
     const char *id;
-    enum driver_outcome outcome = image_provide(d);
+    enum driver_outcome outcome = image_ensure_present(d);
     const json_t *warnings;
     struct engine_answer a;
 
-    custody_release(d); /* A former driver may have held a container that is gone now. */
+    container_drop_holds(d); /* A former driver may have held a container that is gone now. */
     if (outcome == DRIVER_DONE)
-        outcome = custody_permit(d);
+        outcome = container_create_permit(d);
     if (outcome != DRIVER_DONE)
         return outcome;
-    a = create(d, spec);
-    id = id_in(d, a.body);
+    a = create_container(d, spec);
+    id = container_id(d, a.body);
     if (!a.ok)
         return engine_fail(&a, "create the container");
     if (id[0] == '\0') /* Holds on cgroups are made from it. */
@@ -128,43 +129,43 @@ static enum driver_outcome create_and_run(struct driver *d, const json_t *spec)
                            driver_text(d, "Socket"));
     warnings = json_object_get(a.body, "Warnings");
     for (size_t i = 0; i < json_array_size(warnings); i++)
-        driver_log("the container engine warns: %s", text_of(json_array_get(warnings, i)));
-    return run(d, id);
+        driver_log("the container engine warns: %s", json_text(json_array_get(warnings, i)));
+    return run_container(d, id);
 }
 
-static enum driver_outcome take_over(struct driver *d, const char *id)
+static enum driver_outcome take_over_container(struct driver *d, const char *id)
 {
-    enum driver_outcome outcome = custody_permit(d);
+    enum driver_outcome outcome = container_create_permit(d);
 
     if (outcome == DRIVER_DONE)
-        outcome = take(d, id);
+        outcome = hold_container(d, id);
     if (outcome != DRIVER_DONE)
         return outcome;
     return driver_say(DRIVER_DONE, 0, "taken over: the container was already running");
 }
 
-/* The engine may still be at a removal that the last stop has not waited for. */
-static struct engine_answer remove_former(struct driver *d, const char *id)
+/* The engine may still be busy with a removal that the last stop has not waited for. */
+static struct engine_answer remove_old_container(struct driver *d, const char *id)
 {
     uint32_t limit_ms = driver_number(d, "StartTimeout");
     uint64_t end_ms = clock_boot_ms() + limit_ms;
     struct engine_answer a =
-        step(d, "remove the previous container", "DELETE", path_of(d, id, REMOVAL), NULL);
+        api_step(d, "remove the previous container", "DELETE", api_path(d, id, REMOVAL), NULL);
 
     while (a.status == HTTP_CONFLICT && clock_boot_ms() < end_ms) {
         poll(NULL, 0, REMOVE_AGAIN_MS);
-        a = engine_ask_about(d, "DELETE", id, REMOVAL, ENGINE_GLANCE_MS);
+        a = engine_ask_about(d, "DELETE", id, REMOVAL, ENGINE_BRIEF_MS);
     }
     return a;
 }
 
 /* Deal with whatever has the container's name. The engine lets only one container have it, so the
  * resource cannot run twice on this node. */
-static enum driver_outcome start_with(struct driver *d, const json_t *spec)
+static enum driver_outcome start_from_spec(struct driver *d, const json_t *spec)
 {
     const char *name = spec_name(d), *id;
-    struct engine_answer a = inspect(d, name);
-    bool runs = json_is_true(member_of(a.body, "State", "Running"));
+    struct engine_answer a = inspect_container(d, name);
+    bool runs = json_is_true(json_nested(a.body, "State", "Running"));
     enum spec_match match = spec_match(d, spec, a.body);
 
     if (a.status == HTTP_NOT_FOUND)
@@ -177,12 +178,12 @@ static enum driver_outcome start_with(struct driver *d, const json_t *spec)
                           "there is a container %s that this node did not create for this "
                           "resource; remove it, or set ContainerName",
                           name);
-    id = id_in(d, a.body);
+    id = container_id(d, a.body);
     if (runs && match == SPEC_SAME)
-        return take_over(d, id);
+        return take_over_container(d, id);
     if (runs)
         driver_log("replacing the container %s, which runs with another configuration", name);
-    a = remove_former(d, id);
+    a = remove_old_container(d, id);
     if (!a.ok && a.status != HTTP_NOT_FOUND)
         return engine_fail(&a, "remove the previous container");
     return create_and_run(d, spec);
@@ -190,7 +191,7 @@ static enum driver_outcome start_with(struct driver *d, const json_t *spec)
 
 enum driver_outcome start_container(struct driver *d)
 {
-    const char *permit = custody_permit_path(d);
+    const char *permit = container_permit_path(d);
     enum driver_outcome outcome;
     json_t *spec = NULL;
 
@@ -203,7 +204,7 @@ enum driver_outcome start_container(struct driver *d)
     if (outcome == DRIVER_DONE)
         outcome = volumes_check(d, spec);
     if (outcome == DRIVER_DONE)
-        outcome = start_with(d, spec);
+        outcome = start_from_spec(d, spec);
     if (outcome == DRIVER_DONE)
         volumes_warn(d, spec);
     json_decref(spec);
@@ -211,7 +212,7 @@ enum driver_outcome start_container(struct driver *d)
 }
 
 /* A provider may create the volumes, or start the engine. */
-static enum driver_outcome check_image_alone(struct driver *d)
+static enum driver_outcome check_image_only(struct driver *d)
 {
     if (engine_check(d) != DRIVER_DONE)
         return driver_fail(ERROR_NOT_READY, STANDBY_UNSURE "the container engine cannot be used");
@@ -224,7 +225,7 @@ enum driver_outcome start_is_possible(struct driver *d)
     json_t *spec = NULL;
 
     if (driver_may_be_provided(d, NULL))
-        return standby_is_thorough(d->question) ? check_image_alone(d) : DRIVER_DONE;
+        return standby_is_thorough(d->question) ? check_image_only(d) : DRIVER_DONE;
     outcome = spec_make(d, "", &spec);
     if (outcome == DRIVER_DONE)
         outcome = engine_check(d);
@@ -236,12 +237,12 @@ enum driver_outcome start_is_possible(struct driver *d)
     return outcome;
 }
 
-void start_undo(struct driver *d, uint32_t limit_ms)
+void start_remove_container(struct driver *d, uint32_t limit_ms)
 {
     struct engine_answer a = engine_ask_about(d, "GET", spec_name(d), "/json", limit_ms);
 
     if (a.ok && spec_match(d, NULL, a.body) == SPEC_SAME_NODE)
-        a = engine_ask_about(d, "DELETE", id_in(d, a.body), REMOVAL, limit_ms);
+        a = engine_ask_about(d, "DELETE", container_id(d, a.body), REMOVAL, limit_ms);
     if (!a.ok && a.status != HTTP_NOT_FOUND) {
         driver_log("cannot remove the container yet: %s", a.text);
         return;

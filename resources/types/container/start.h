@@ -1,5 +1,5 @@
-/* Brings a container to run and into custody (custody.h). Each start makes a new container, so that
- * it has the present properties and is the same on every node. Blocks. */
+/* Starts a container, and takes the holds on it. Each start makes a new container, so that it
+ * has the present properties and is the same on every node. Blocks. */
 #ifndef HOLDFAST_RESOURCES_CONTAINER_START_H
 #define HOLDFAST_RESOURCES_CONTAINER_START_H
 
@@ -14,6 +14,6 @@ enum driver_outcome start_is_possible(struct driver *d);
 
 /* Have the engine remove the container that this node has made for the resource, even one that
  * runs. If there is none afterwards, drop HOLD_UNDO. */
-void start_undo(struct driver *d, uint32_t limit_ms);
+void start_remove_container(struct driver *d, uint32_t limit_ms);
 
 #endif

@@ -13,27 +13,27 @@
 
 enum { ASK_AGAIN_MS = 20, SIGNAL_BASE = 128, SIGNAL_MAX = 64 };
 
-bool state_ends_within(const struct driver *d, uint32_t wait_ms)
+bool state_exits_within(const struct driver *d, uint32_t wait_ms)
 {
     struct pollfd process = {.events = POLLIN};
     struct hold hold;
-    bool ended;
+    bool exited;
 
     if (!holds_find(d->holds, HOLD_PROCESS, &hold))
         return true;
     process.fd = hold_process_open(&hold);
     if (process.fd < 0)
         return errno == ESRCH;
-    ended = poll(&process, 1, wait_ms < INT32_MAX ? (int)wait_ms : INT32_MAX) == 1;
+    exited = poll(&process, 1, wait_ms < INT32_MAX ? (int)wait_ms : INT32_MAX) == 1;
     close(process.fd);
-    return ended;
+    return exited;
 }
 
-static const char *describe_check(const json_t *health, struct arena *a)
+static const char *describe_failed_health_check(const json_t *health, struct arena *a)
 {
     const json_t *runs = json_object_get(health, "Log");
     const char *said =
-        text_of(json_object_get(json_array_get(runs, json_array_size(runs) - 1), "Output"));
+        json_text(json_object_get(json_array_get(runs, json_array_size(runs) - 1), "Output"));
 
     return arena_printf(a, "the container's health check fails%s%.*s", said[0] != '\0' ? ": " : "",
                         (int)strcspn(said, "\n"), said);
@@ -47,9 +47,9 @@ void state_note_thaw(void)
 }
 
 /* Return whether each of the consecutive failed checks may have begun before the last thaw. */
-static bool is_outdated(const json_t *health)
+static bool failures_predate_thaw(const json_t *health)
 {
-    static int excused; /* Those that were counted at the thaw, and one that was under way. */
+    static int excused; /* The failures counted at the thaw, and one that was under way. */
     int streak = (int)json_number_value(json_object_get(health, "FailingStreak"));
 
     if (is_just_thawed)
@@ -62,21 +62,21 @@ static bool is_outdated(const json_t *health)
 
 enum health state_health(struct driver *d, const char *id, const char **ret_text)
 {
-    struct engine_answer a = engine_ask_about(d, "GET", id, "/json", ENGINE_GLANCE_MS);
-    const json_t *health = member_of(a.body, "State", "Health");
-    const char *status = text_of(json_object_get(health, "Status"));
+    struct engine_answer a = engine_ask_about(d, "GET", id, "/json", ENGINE_BRIEF_MS);
+    const json_t *health = json_nested(a.body, "State", "Health");
+    const char *status = json_text(json_object_get(health, "Status"));
 
     *ret_text = a.text;
     if (!a.ok)
         return HEALTH_UNKNOWN;
-    if (json_is_true(member_of(a.body, "State", "Paused"))) {
+    if (json_is_true(json_nested(a.body, "State", "Paused"))) {
         *ret_text = "the container is paused";
         return HEALTH_BAD;
     }
-    if (is_outdated(health))
+    if (failures_predate_thaw(health))
         return HEALTH_OUTDATED;
     if (strcmp(status, "unhealthy") == 0) {
-        *ret_text = describe_check(health, &d->call);
+        *ret_text = describe_failed_health_check(health, &d->call);
         return HEALTH_BAD;
     }
     if (strcmp(status, "healthy") == 0)
@@ -86,15 +86,15 @@ enum health state_health(struct driver *d, const char *id, const char **ret_text
 
 static enum driver_outcome fail_with_status(const json_t *container)
 {
-    int status = (int)json_number_value(member_of(container, "State", "ExitCode"));
+    int status = (int)json_number_value(json_nested(container, "State", "ExitCode"));
     /* Docker sets this when any process of the container is killed, and keeps it. */
-    bool had_oom_kill = json_is_true(member_of(container, "State", "OOMKilled"));
+    bool had_oom_kill = json_is_true(json_nested(container, "State", "OOMKilled"));
 
     if (had_oom_kill && status == SIGNAL_BASE + SIGKILL)
         return driver_fail(
             ERROR_NOT_ENOUGH_MEMORY,
             "the container ran out of memory and exited with status %d; raise MemoryLimit", status);
-    /* The engines give one number for both, as a shell does. */
+    /* The engines report a signal as the status 128 + its number, as a shell does. */
     if (status > SIGNAL_BASE && status <= SIGNAL_BASE + SIGNAL_MAX)
         return driver_fail(ERROR_RESOURCE_FAILED,
                            "the container was killed by signal %d (status %d)",
@@ -106,14 +106,14 @@ static enum driver_outcome fail_with_status(const json_t *container)
 
 static bool shows_exit(const struct engine_answer *a)
 {
-    return a->ok && !json_is_true(member_of(a->body, "State", "Running"));
+    return a->ok && !json_is_true(json_nested(a->body, "State", "Running"));
 }
 
 /* Inspect a container that has exited. The engine learns of that a moment later than the kernel. */
 static struct engine_answer inspect_exited(struct driver *d, const char *id)
 {
-    for (uint64_t end_ms = clock_boot_ms() + ENGINE_GLANCE_MS;; poll(NULL, 0, ASK_AGAIN_MS)) {
-        struct engine_answer a = engine_ask_about(d, "GET", id, "/json", ENGINE_GLANCE_MS);
+    for (uint64_t end_ms = clock_boot_ms() + ENGINE_BRIEF_MS;; poll(NULL, 0, ASK_AGAIN_MS)) {
+        struct engine_answer a = engine_ask_about(d, "GET", id, "/json", ENGINE_BRIEF_MS);
 
         if (!a.ok || shows_exit(&a) || clock_boot_ms() >= end_ms)
             return a;
@@ -123,18 +123,18 @@ static struct engine_answer inspect_exited(struct driver *d, const char *id)
 int state_crash_signal(struct driver *d, const char *id)
 {
     struct engine_answer a = inspect_exited(d, id);
-    int number = (int)json_number_value(member_of(a.body, "State", "ExitCode")) - SIGNAL_BASE;
+    int number = (int)json_number_value(json_nested(a.body, "State", "ExitCode")) - SIGNAL_BASE;
     bool is_crash = number == SIGKILL || number == SIGSEGV || number == SIGBUS ||
                     number == SIGILL || number == SIGFPE || number == SIGABRT;
 
     return shows_exit(&a) && is_crash ? number : 0;
 }
 
-enum driver_outcome state_fail_ended(struct driver *d, const char *id)
+enum driver_outcome state_fail_exited(struct driver *d, const char *id)
 {
     struct engine_answer a;
 
-    driver_progress(3 * ENGINE_GLANCE_MS,
+    driver_progress(3 * ENGINE_BRIEF_MS,
                     "the container engine to report the container's exit status");
     output_finish(d);
     a = inspect_exited(d, id);

@@ -15,16 +15,16 @@ enum health {
 };
 
 /* Return whether the held process has exited, or does so within `wait_ms`. */
-bool state_ends_within(const struct driver *d, uint32_t wait_ms);
+bool state_exits_within(const struct driver *d, uint32_t wait_ms);
 /* Ask for the health of container `id`. For HEALTH_UNKNOWN and HEALTH_BAD, *ret_text says why; it
  * lives as long as the driver's call. */
 enum health state_health(struct driver *d, const char *id, const char **ret_text);
 /* Note that the container was frozen until now. The engine has gone on with its health checks. */
 void state_note_thaw(void);
 /* Get the signal with which container `id`, which has exited, crashed or was killed; 0 if it did
- * not, or the engine does not answer. Takes up to twice ENGINE_GLANCE_MS. */
+ * not, or the engine does not answer. Takes up to twice ENGINE_BRIEF_MS. */
 int state_crash_signal(struct driver *d, const char *id);
 /* Fail, and say how the process of container `id` has exited. */
-enum driver_outcome state_fail_ended(struct driver *d, const char *id);
+enum driver_outcome state_fail_exited(struct driver *d, const char *id);
 
 #endif

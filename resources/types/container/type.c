@@ -45,8 +45,8 @@ static const struct measure_word pulls[] = {{"never", 0}, {"missing", 1}, {"alwa
 
 /* The kernel of a frozen container still answers for the container's address. On a macvlan network
  * or the like, the successor has the same one. */
-static struct suspendability suspension(const struct type *t, const struct value *set,
-                                        uint32_t budget_ms)
+static struct suspendability rate_suspension(const struct type *t, const struct value *set,
+                                             uint32_t budget_ms)
 {
     struct arena a = {0};
     const char *network = type_get_text(t, set, "Network", &a);
@@ -64,7 +64,7 @@ static struct suspendability suspension(const struct type *t, const struct value
     .looks_alive_ms = 5000, .is_alive_ms = 60000, .properties = (properties_),    \
     .property_count = COUNT(properties_), .instruction_max = 1,                   \
     .instruction = {.words = kill_or_stop}, .ready_property = "WaitUntilHealthy", \
-    .suspension = suspension, .is_container = true, .driver = "container", .level = 3
+    .suspension = rate_suspension, .is_container = true, .driver = "container", .level = 3
 
 static const struct type_property docker_properties[] = {PROPERTIES("/run/docker.sock")};
 static const struct type_property podman_properties[] = {PROPERTIES("/run/podman/podman.sock")};

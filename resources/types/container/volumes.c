@@ -16,7 +16,7 @@ struct volume {
 };
 
 /* The driver "local" keeps a volume in the engine's directory, unless it is to mount a device. */
-static bool is_local(const char *driver, const json_t *options)
+static bool is_local_storage(const char *driver, const json_t *options)
 {
     return (driver[0] == '\0' || strcmp(driver, "local") == 0) &&
            json_object_get(options, "device") == NULL;
@@ -25,26 +25,26 @@ static bool is_local(const char *driver, const json_t *options)
 /* List what the engine would create. The engine itself refuses a missing path in Mounts. */
 static const struct volume *list_volumes(struct driver *d, const json_t *spec)
 {
-    const json_t *binds = member_of(spec, "HostConfig", "Binds");
-    const json_t *mounts = member_of(spec, "HostConfig", "Mounts");
+    const json_t *binds = json_nested(spec, "HostConfig", "Binds");
+    const json_t *mounts = json_nested(spec, "HostConfig", "Mounts");
     size_t count = json_array_size(binds) + json_array_size(mounts);
     struct volume *all = arena_alloc(&d->call, (count + 1) * sizeof *all), *next = all;
 
     for (size_t i = 0; i < json_array_size(binds); i++) {
-        const char *bind = text_of(json_array_get(binds, i));
+        const char *bind = json_text(json_array_get(binds, i));
 
         if (strchr(bind, ':') != NULL)
             *next++ = (struct volume){.source = arena_strndup(&d->call, bind, strcspn(bind, ":"))};
     }
     for (size_t i = 0; i < json_array_size(mounts); i++) {
         const json_t *mount = json_array_get(mounts, i);
-        const json_t *config = member_of(mount, "VolumeOptions", "DriverConfig");
-        const char *source = text_of(json_object_get(mount, "Source"));
-        bool is_defined =
-            !engine_is_podman(d) && /* Podman may ignore DriverConfig. */
-            !is_local(text_of(json_object_get(config, "Name")), json_object_get(config, "Options"));
+        const json_t *config = json_nested(mount, "VolumeOptions", "DriverConfig");
+        const char *source = json_text(json_object_get(mount, "Source"));
+        bool is_defined = !engine_is_podman(d) && /* Podman may ignore DriverConfig. */
+                          !is_local_storage(json_text(json_object_get(config, "Name")),
+                                            json_object_get(config, "Options"));
 
-        if (strcmp(text_of(json_object_get(mount, "Type")), "volume") == 0 && source[0] != '\0')
+        if (strcmp(json_text(json_object_get(mount, "Type")), "volume") == 0 && source[0] != '\0')
             *next++ = (struct volume){source, is_defined};
     }
     return all;
@@ -54,7 +54,7 @@ static struct engine_answer inspect_volume(struct driver *d, const char *name)
 {
     const struct engine_request r = {
         .method = "GET",
-        .path = arena_printf(&d->call, "/volumes/%s", engine_escape(name, &d->call)),
+        .path = arena_printf(&d->call, "/volumes/%s", engine_url_escape(name, &d->call)),
         .limit_ms = driver_number(d, "StartTimeout"),
     };
 
@@ -73,14 +73,14 @@ static enum driver_outcome check_path(const struct driver *d, const char *path)
                       path);
 }
 
-static enum driver_outcome check_named(struct driver *d, const char *name)
+static enum driver_outcome check_named_volume(struct driver *d, const char *name)
 {
     struct engine_answer a = inspect_volume(d, name);
 
     if (!a.ok && a.status != HTTP_NOT_FOUND)
         return engine_fail(&a, arena_printf(&d->call, "look for the volume %s", name));
     /* Podman also answers with a volume whose name only begins like this one. */
-    if (a.ok && strcmp(text_of(json_object_get(a.body, "Name")), name) == 0)
+    if (a.ok && strcmp(json_text(json_object_get(a.body, "Name")), name) == 0)
         return DRIVER_DONE;
     return driver_say(DRIVER_NOT_HERE, ERROR_PATH_NOT_FOUND,
                       "the volume %s does not exist here, and a new one would be empty; keep the "
@@ -97,7 +97,7 @@ enum driver_outcome volumes_check(struct driver *d, const json_t *spec)
         if (v->source[0] == '/')
             outcome = check_path(d, v->source);
         else if (!v->is_defined && driver_number(d, "ScratchVolumes") == 0)
-            outcome = check_named(d, v->source);
+            outcome = check_named_volume(d, v->source);
     }
     return outcome;
 }
@@ -108,18 +108,18 @@ static bool is_anonymous(struct driver *d, const json_t *spec, const char *name)
     for (const struct volume *v = list_volumes(d, spec); v->source != NULL; v++)
         if (strcmp(v->source, name) == 0)
             return false;
-    return json_array_size(member_of(spec, "HostConfig", "VolumesFrom")) == 0;
+    return json_array_size(json_nested(spec, "HostConfig", "VolumesFrom")) == 0;
 }
 
-static bool stays_here(struct driver *d, const char *name)
+static bool is_local_volume(struct driver *d, const char *name)
 {
     struct engine_answer a = inspect_volume(d, name);
 
-    return a.ok &&
-           is_local(text_of(json_object_get(a.body, "Driver")), json_object_get(a.body, "Options"));
+    return a.ok && is_local_storage(json_text(json_object_get(a.body, "Driver")),
+                                    json_object_get(a.body, "Options"));
 }
 
-static const char *joined(const char *list, const char *item, struct arena *a)
+static const char *list_append(const char *list, const char *item, struct arena *a)
 {
     return list != NULL ? arena_printf(a, "%s, %s", list, item) : item;
 }
@@ -136,15 +136,16 @@ void volumes_warn(struct driver *d, const json_t *spec)
     json_t *mounts = json_incref(json_object_get(a.body, "Mounts"));
     for (size_t i = 0; i < json_array_size(mounts); i++) {
         const json_t *mount = json_array_get(mounts, i);
-        const char *name = text_of(json_object_get(mount, "Name"));
+        const char *name = json_text(json_object_get(mount, "Name"));
 
-        if (strcmp(text_of(json_object_get(mount, "Type")), "volume") != 0 ||
-            !json_is_true(json_object_get(mount, "RW")) || !stays_here(d, name))
+        if (strcmp(json_text(json_object_get(mount, "Type")), "volume") != 0 ||
+            !json_is_true(json_object_get(mount, "RW")) || !is_local_volume(d, name))
             continue;
         if (is_anonymous(d, spec, name))
-            anonymous = joined(anonymous, text_of(json_object_get(mount, "Destination")), &d->call);
+            anonymous =
+                list_append(anonymous, json_text(json_object_get(mount, "Destination")), &d->call);
         else
-            local = joined(local, name, &d->call);
+            local = list_append(local, name, &d->call);
     }
     if (local != NULL)
         driver_report_notice(TOPIC_LOCAL, NOTICE_WARNING,

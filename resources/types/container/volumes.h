@@ -10,8 +10,7 @@
 
 /* Refuse a path or a named volume that this node lacks, unless another resource may provide it. */
 enum driver_outcome volumes_check(struct driver *d, const json_t *spec);
-/* Warn if the running container writes to volumes that stay on this node, or are deleted with it.
- */
+/* Warn if the container writes to volumes that stay on this node, or are deleted with it. */
 void volumes_warn(struct driver *d, const json_t *spec);
 
 #endif

@@ -30,7 +30,7 @@
 
 enum {
     BRIEF_USE_MS = 1000, /* Programs such as udev's claim a device for a moment. */
-    LOOK_MS = 100,
+    POLL_MS = 100,
     CLEAN_UP_MS = 600000, /* The pauses between two clean-ups would use up a watchdog's budget. */
 };
 
@@ -39,13 +39,13 @@ static dev_t named;  /* What Device stands for. */
 static dev_t device; /* What is guarded: `named`, or the disk whose only partition that is. */
 static bool is_adopted; /* The device was found in use, and is taken over like a mount. */
 
-static const char *directory(struct driver *d)
+static const char *sysfs_dir(struct driver *d)
 {
     return block_directory(device, &d->call);
 }
 
 /* Set `named` and `device`, and get the path of `named`. */
-static enum driver_outcome locate(struct driver *d, const char **ret)
+static enum driver_outcome find_device(struct driver *d, const char **ret)
 {
     const char *given = driver_text(d, "Device");
     struct stat s;
@@ -62,9 +62,9 @@ static enum driver_outcome locate(struct driver *d, const char **ret)
 }
 
 /* Wait until the device at `where` is unused; else describe its use after `ms`. */
-static const char *use_after(struct driver *d, const char *where, uint32_t ms)
+static const char *await_unused(struct driver *d, const char *where, uint32_t ms)
 {
-    for (uint64_t end_ms = clock_boot_ms() + ms; clock_boot_ms() < end_ms; poll(NULL, 0, LOOK_MS)) {
+    for (uint64_t end_ms = clock_boot_ms() + ms; clock_boot_ms() < end_ms; poll(NULL, 0, POLL_MS)) {
         struct arena a = {0};
         bool is_used = use_find(where, &a) != NULL;
 
@@ -75,7 +75,7 @@ static const char *use_after(struct driver *d, const char *where, uint32_t ms)
     return use_find(where, &d->call);
 }
 
-static enum driver_outcome claim(struct driver *d, uint64_t key)
+static enum driver_outcome claim_disk(struct driver *d, uint64_t key)
 {
     if (d->disk.fencing == DISK_FENCING_NONE || disk_claim_take(device, key, &d->call))
         return DRIVER_DONE;
@@ -89,7 +89,7 @@ static enum driver_outcome claim(struct driver *d, uint64_t key)
 }
 
 /* Record the guarded device, for other drivers and for clean_up(). It replaces a former record. */
-static enum driver_outcome record(struct driver *d)
+static enum driver_outcome record_disk(struct driver *d)
 {
     struct hold hold, former;
     bool has_former = holds_find(d->holds, HOLD_UNDO, &former);
@@ -98,13 +98,13 @@ static enum driver_outcome record(struct driver *d)
     hold.kind = HOLD_UNDO;
     hold.undo.limit_ms = 2 * CLEAN_UP_MS;
     hold.undo.note = d->guard == DISK_GUARD_WAIT || d->guard == DISK_GUARD_WATCHDOG;
-    snprintf(hold.path, sizeof hold.path, "%s", directory(d));
+    snprintf(hold.path, sizeof hold.path, "%s", sysfs_dir(d));
     if (!holds_take(d->holds, &hold))
         return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
                            strerror(errno));
     if (has_former && strcmp(former.path, hold.path) != 0)
         holds_drop_one(d->holds, &former);
-    return d->guard == DISK_GUARD_RESERVATION ? claim(d, disk_key(d->disk.key_tag, d->token))
+    return d->guard == DISK_GUARD_RESERVATION ? claim_disk(d, disk_key(d->disk.key_tag, d->token))
                                               : DRIVER_DONE;
 }
 
@@ -112,7 +112,7 @@ static enum driver_outcome record(struct driver *d)
 
 static enum driver_outcome check_identity(struct driver *d, const char *node)
 {
-    for (const char **one = block_above(directory(d), &d->call); *one != NULL; one++)
+    for (const char **one = block_above(sysfs_dir(d), &d->call); *one != NULL; one++)
         if (machine_mounts(block_number(*one, &d->call), "", &d->call))
             return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                               "%s is in /etc/fstab, so this node uses it outside the cluster's "
@@ -133,8 +133,8 @@ static bool cluster_is_adopting(struct driver *d)
     return false;
 }
 
-/* Unless a reservation keeps this node out, no other node may try. */
-static enum driver_outcome refuse_use(struct driver *d, const char *use)
+/* Unless a reservation keeps this node out, no other node may start the resource. */
+static enum driver_outcome refuse_if_used(struct driver *d, const char *use)
 {
     if (use == NULL || d->disk.fencing == DISK_FENCING_NONE)
         return DRIVER_DONE;
@@ -148,7 +148,7 @@ static enum driver_outcome refuse_use(struct driver *d, const char *use)
 }
 
 /* Nothing on a raw disk shows that it is the wrong one. */
-static void warn_of_name(struct driver *d, const char *node)
+static void warn_of_unstable_name(struct driver *d, const char *node)
 {
     if (strcmp(driver_text(d, "Device"), node) != 0 || strncmp(node, "/dev/drbd", 9) == 0)
         return;
@@ -163,14 +163,14 @@ static void warn_of_name(struct driver *d, const char *node)
     }
 }
 
-static enum driver_outcome guard(struct driver *d, const char *node)
+static enum driver_outcome apply_disk_guard(struct driver *d, const char *node)
 {
     struct guard g = {.name = node, .device = device, .is_mounted = is_adopted};
     enum driver_outcome outcome = guard_plan(d, &g);
 
-    /* Unwritten data of an earlier run must meet the disk while that still refuses this node. */
+    /* Flush dirty data of an earlier run now, while the disk still rejects this node's writes. */
     if (outcome == DRIVER_DONE && g.takes_disk && d->question == NULL)
-        use_drop_caches(directory(d), &d->call);
+        use_drop_caches(sysfs_dir(d), &d->call);
     if (outcome == DRIVER_DONE)
         outcome = guard_apply(d, &g);
     guard_release(&g);
@@ -187,36 +187,37 @@ static enum driver_outcome disk_online(struct driver *d)
         return driver_say(DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
                           "only root can guard a disk: holdfastd must run as root");
     driver_progress(INT32_MAX, "%s to answer", driver_text(d, "Device"));
-    if ((outcome = locate(d, &node)) != DRIVER_DONE || (outcome = claim(d, 0)) != DRIVER_DONE ||
-        (outcome = refuse_use(d, use_after(d, directory(d), BRIEF_USE_MS))) != DRIVER_DONE ||
+    if ((outcome = find_device(d, &node)) != DRIVER_DONE ||
+        (outcome = claim_disk(d, 0)) != DRIVER_DONE ||
+        (outcome = refuse_if_used(d, await_unused(d, sysfs_dir(d), BRIEF_USE_MS))) != DRIVER_DONE ||
         (outcome = check_identity(d, node)) != DRIVER_DONE ||
-        (outcome = guard(d, node)) != DRIVER_DONE ||
+        (outcome = apply_disk_guard(d, node)) != DRIVER_DONE ||
         (outcome = refresh_storage(d, device, REFRESH_ABOVE)) != DRIVER_DONE)
         return outcome;
     driver_progress(INT32_MAX, "%s to answer", driver_text(d, "Device"));
-    if ((error = use_drop_caches(directory(d), &d->call)) != 0)
+    if ((error = use_drop_caches(sysfs_dir(d), &d->call)) != 0)
         return driver_fail(error_from_errno(error), "cannot drop this node's cache of %s: %s", node,
                            strerror(error));
-    warn_of_name(d, node);
+    warn_of_unstable_name(d, node);
     holder_report_suspendable(d);
-    outcome = record(d);
+    outcome = record_disk(d);
     return outcome == DRIVER_DONE ? driver_say(DRIVER_DONE, 0, "%s", node) : outcome;
 }
 
 static enum driver_outcome disk_could_start(struct driver *d)
 {
     const char *node;
-    enum driver_outcome outcome = locate(d, &node);
+    enum driver_outcome outcome = find_device(d, &node);
 
     if (outcome != DRIVER_DONE)
         return driver_may_be_provided(d, driver_text(d, "Device")) ? DRIVER_DONE : outcome;
     if ((outcome = check_identity(d, node)) != DRIVER_DONE ||
-        (outcome = guard(d, node)) != DRIVER_DONE || disk_claim_covers(node, &d->call))
+        (outcome = apply_disk_guard(d, node)) != DRIVER_DONE || disk_claim_covers(node, &d->call))
         return outcome;
-    if ((outcome = refuse_use(d, use_find_array(directory(d), &d->call))) != DRIVER_DONE ||
+    if ((outcome = refuse_if_used(d, use_find_array(sysfs_dir(d), &d->call))) != DRIVER_DONE ||
         (outcome = refresh_foresee(d, device, REFRESH_ABOVE)) != DRIVER_DONE)
         return outcome;
-    return lvm_setup_check(d, directory(d));
+    return lvm_setup_check(d, sysfs_dir(d));
 }
 
 static enum driver_outcome disk_probe(struct driver *d, enum presence *ret)
@@ -224,18 +225,18 @@ static enum driver_outcome disk_probe(struct driver *d, enum presence *ret)
     const char *node;
 
     is_adopted =
-        locate(d, &node) == DRIVER_DONE && use_after(d, directory(d), BRIEF_USE_MS) != NULL;
+        find_device(d, &node) == DRIVER_DONE && await_unused(d, sysfs_dir(d), BRIEF_USE_MS) != NULL;
     *ret = is_adopted ? PRESENCE_RUNNING : PRESENCE_STOPPED;
     if (!is_adopted)
         return DRIVER_DONE;
-    return check_identity(d, node) == DRIVER_DONE ? guard(d, node) : DRIVER_FAILED;
+    return check_identity(d, node) == DRIVER_DONE ? apply_disk_guard(d, node) : DRIVER_FAILED;
 }
 
 /* ------------------------------------------------------------------ watching */
 
-static enum driver_outcome disk_is_well(struct driver *d, bool thorough)
+static enum driver_outcome disk_check_health(struct driver *d, bool thorough)
 {
-    if (block_number(directory(d), &d->call) == 0)
+    if (block_number(sysfs_dir(d), &d->call) == 0)
         return driver_fail(ERROR_IO_DEVICE,
                            "%s has disappeared from this node: see the kernel's log",
                            driver_text(d, "Device"));
@@ -253,11 +254,12 @@ static enum driver_outcome disk_find(struct driver *d)
     if (!holds_find(d->holds, HOLD_UNDO, &hold))
         return driver_fail(ERROR_RESOURCE_FAILED, "the cleanup record of the disk is missing");
     device = block_number(hold.path, &d->call);
-    if ((device == 0 || use_find(hold.path, &d->call) == NULL) && locate(d, &node) != DRIVER_DONE)
+    if ((device == 0 || use_find(hold.path, &d->call) == NULL) &&
+        find_device(d, &node) != DRIVER_DONE)
         return DRIVER_FAILED;
-    if ((outcome = claim(d, 0)) != DRIVER_DONE || (outcome = record(d)) != DRIVER_DONE)
+    if ((outcome = claim_disk(d, 0)) != DRIVER_DONE || (outcome = record_disk(d)) != DRIVER_DONE)
         return outcome;
-    return disk_is_well(d, true);
+    return disk_check_health(d, true);
 }
 
 static enum driver_outcome disk_resume(struct driver *d)
@@ -282,7 +284,7 @@ static enum driver_outcome disk_offline(struct driver *d)
     return DRIVER_DONE;
 }
 
-static enum driver_outcome disk_let_go(struct driver *d)
+static enum driver_outcome disk_release_reservation(struct driver *d)
 {
     struct hold hold;
 
@@ -296,11 +298,11 @@ static void disk_clean_up(struct driver *d)
     struct hold hold;
 
     for (unsigned cursor = 0; holds_next(d->holds, HOLD_UNDO, &cursor, &hold);) {
-        const char *use = hold.undo.note != 0 ? use_after(d, hold.path, BRIEF_USE_MS) : NULL;
+        const char *use = hold.undo.note != 0 ? await_unused(d, hold.path, BRIEF_USE_MS) : NULL;
 
         if (use != NULL) {
             driver_log("the stop waits until %s is unused: %s", driver_text(d, "Device"), use);
-            if (use_after(d, hold.path, CLEAN_UP_MS) != NULL)
+            if (await_unused(d, hold.path, CLEAN_UP_MS) != NULL)
                 return;
         }
         /* A reader keeps the cache alive, and the kernel would write it under the next owner. */
@@ -317,11 +319,11 @@ int main(int argc, char **argv)
         .find = disk_find,
         .resume = disk_resume,
         .offline = disk_offline,
-        .check = disk_is_well,
+        .check = disk_check_health,
         .clean_up = disk_clean_up,
         .could_start = disk_could_start,
         .probe = disk_probe,
-        .release = disk_let_go,
+        .release = disk_release_reservation,
         .command = disk_step_main,
     };
 

@@ -12,7 +12,8 @@
 enum { PV_NAME, PV_GROUP, PV_SIZE, DEVICE_SIZE };
 
 /* Get the row of `node`; NULL if LVM does not list it. Sets `*status` as in struct lvm_report. */
-static const struct lvm_row *find_row(struct driver *d, const char *node, bool foreign, int *status)
+static const struct lvm_row *find_pv_row(struct driver *d, const char *node, bool foreign,
+                                         int *status)
 {
     struct lvm_report all = lvm_report(d, "pvs", "pv_name,vg_name,pv_size,dev_size", foreign, NULL);
 
@@ -47,8 +48,9 @@ static enum driver_outcome check_volume(struct driver *d, const char *node, bool
 {
     bool thorough = standby_is_thorough(d->question);
     int status;
-    const struct lvm_row *own = find_row(d, node, false, &status);
-    const struct lvm_row *r = own == NULL && status == 0 ? find_row(d, node, true, &status) : own;
+    const struct lvm_row *own = find_pv_row(d, node, false, &status);
+    const struct lvm_row *r =
+        own == NULL && status == 0 ? find_pv_row(d, node, true, &status) : own;
 
     if (r != NULL && is_encrypted &&
         strtoull(r->fields[PV_SIZE], NULL, 10) > strtoull(r->fields[DEVICE_SIZE], NULL, 10))
@@ -61,19 +63,19 @@ static enum driver_outcome check_volume(struct driver *d, const char *node, bool
     if (status != 0 && r == NULL)
         return driver_fail(ERROR_TIMEOUT, STANDBY_UNCHECKED "LVM's `pvs` has failed or timed out");
     /* A guest may have the disk to itself. */
-    const char *gravity = value_is_true(d->question, "has_guest") ? STANDBY_CAVEAT : STANDBY_RISK;
+    const char *severity = value_is_true(d->question, "has_guest") ? STANDBY_CAVEAT : STANDBY_RISK;
     if (r == NULL)
         return driver_fail(ERROR_NOT_FOUND,
                            "%sLVM ignores the physical volume %s, so its volumes cannot be "
                            "activated: add it to the devices file with `lvmdevices --adddev %s`, "
                            "or correct the filter in lvm.conf",
-                           gravity, node, shell_path(node).text);
+                           severity, node, shell_path(node).text);
     if (own == NULL && !value_is_true(d->question, "activates_volumes"))
         return driver_fail(ERROR_ACCESS_DENIED,
                            "%sthe volume group %s has another node's system ID, so its volumes "
                            "cannot be activated: run `vgchange --systemid '' %s` on that node, or "
                            "let the agent LVM-activate move the ID",
-                           gravity, r->fields[PV_GROUP], shell_word(r->fields[PV_GROUP]).text);
+                           severity, r->fields[PV_GROUP], shell_word(r->fields[PV_GROUP]).text);
     return check_autoactivation(d, r->fields[PV_GROUP]);
 }
 

@@ -3,7 +3,7 @@
 #include "resources/schema/filesystem_kinds.h"
 #include "resources/types/disk/given.h"
 
-enum { IN_FLIGHT_MS = 250 }; /* For writes that the disk has been given already. */
+enum { IN_FLIGHT_MS = 250 }; /* Time for writes that are already in flight. */
 
 const char *given_disk_fencing_fault(const char *text, struct arena *a)
 {

@@ -38,7 +38,7 @@ enum driver_outcome check_mounted(struct driver *d, const struct hold *hold)
 }
 
 /* Get the errno for a read or write of one block that has returned `n`. */
-static int error_of(ssize_t n, int if_short)
+static int block_io_errno(ssize_t n, int if_short)
 {
     return n == BLOCK_BYTES ? 0 : n < 0 ? errno : if_short;
 }
@@ -47,7 +47,7 @@ static int read_device(const char *node)
 {
     _Alignas(BLOCK_BYTES) char block[BLOCK_BYTES];
     int fd = open(node, O_RDONLY | O_DIRECT | O_CLOEXEC);
-    int error = fd < 0 ? errno : error_of(read(fd, block, sizeof block), EIO);
+    int error = fd < 0 ? errno : block_io_errno(read(fd, block, sizeof block), EIO);
 
     if (fd >= 0)
         close(fd);
@@ -63,17 +63,17 @@ static int write_and_read(int fd, int flags)
     snprintf(written, sizeof written, "%" PRIu64 "\n", clock_wall_ms());
     if (fcntl(fd, F_SETFL, flags) != 0)
         return errno;
-    if ((error = error_of(pwrite(fd, written, sizeof written, 0), ENOSPC)) != 0)
+    if ((error = block_io_errno(pwrite(fd, written, sizeof written, 0), ENOSPC)) != 0)
         return error;
     if (fsync(fd) != 0)
         return errno;
-    if ((error = error_of(pread(fd, back, sizeof back, 0), EIO)) != 0)
+    if ((error = block_io_errno(pread(fd, back, sizeof back, 0), EIO)) != 0)
         return error;
     return memcmp(written, back, sizeof back) == 0 ? 0 : EIO;
 }
 
 /* The file has a name only for an instant, so that no service or backup stumbles over it. */
-static int write_file(const char *path)
+static int test_file_io(const char *path)
 {
     unlink(path);
     int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600), error;
@@ -88,27 +88,27 @@ static int write_file(const char *path)
 }
 
 /* A file system that is full, or does not let root write, would be no better on another node. */
-static bool is_refusal(int error)
+static bool is_full_or_forbidden(int error)
 {
     return error == ENOSPC || error == EDQUOT || error == EACCES || error == EPERM ||
            error == EEXIST;
 }
 
-enum driver_outcome check_working(struct driver *d, const struct hold *hold)
+enum driver_outcome check_read_write(struct driver *d, const struct hold *hold)
 {
     const char *what = "read", *where = hold->path;
-    struct statvfs room;
+    struct statvfs space;
     int error;
 
     driver_progress(driver_number(d, "CheckTimeout"), "the check of %s", hold->path);
-    error = statvfs(hold->path, &room) != 0 ? errno : 0;
+    error = statvfs(hold->path, &space) != 0 ? errno : 0;
     if (error == 0 && hold->mount.device != 0 && (error = read_device(hold_mount_node(hold))) != 0)
         where = hold_mount_node(hold);
     if (error == 0 && driver_number(d, "WriteCheck") != 0 && !wants_read_only(d)) {
         what = "written";
-        error = write_file(arena_printf(&d->call, "%s/.holdfast-check-%" PRIu64, where, d->id));
+        error = test_file_io(arena_printf(&d->call, "%s/.holdfast-check-%" PRIu64, where, d->id));
     }
-    if (error == 0 || is_refusal(error))
+    if (error == 0 || is_full_or_forbidden(error))
         return DRIVER_DONE;
     return driver_fail(ERROR_IO_DEVICE, "%s cannot be %s: %s; see the kernel's log", where, what,
                        strerror(error));

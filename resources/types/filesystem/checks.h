@@ -6,7 +6,7 @@
 
 /* Check in the table of mounts that it is mounted, and writable unless Options say "ro". */
 enum driver_outcome check_mounted(struct driver *d, const struct hold *hold);
-/* Read from the device and the file system, and write to it, past all caches. Blocks. */
-enum driver_outcome check_working(struct driver *d, const struct hold *hold);
+/* Read from the device and the file system, and write to it, bypassing all caches. Blocks. */
+enum driver_outcome check_read_write(struct driver *d, const struct hold *hold);
 
 #endif

@@ -8,7 +8,7 @@
 
 enum { BTRFS_DEVICE_COUNT = 0x10088, F2FS_SECOND_DEVICE = 0xcdd }; /* Offsets in the device. */
 
-static uint64_t number_at(blkid_probe probe, off_t offset)
+static uint64_t read_u64_at(blkid_probe probe, off_t offset)
 {
     uint64_t number;
 
@@ -21,12 +21,12 @@ static bool has_more_devices(blkid_probe probe, const char *type, const char *op
 {
     return blkid_probe_has_value(probe, "EXT_JOURNAL") || strstr(options, "logdev=") != NULL ||
            strstr(options, "rtdev=") != NULL || list_has("bcachefs,zfs_member", type) ||
-           (strcmp(type, "btrfs") == 0 && number_at(probe, BTRFS_DEVICE_COUNT) != 1) ||
-           (strcmp(type, "f2fs") == 0 && number_at(probe, F2FS_SECOND_DEVICE) != 0);
+           (strcmp(type, "btrfs") == 0 && read_u64_at(probe, BTRFS_DEVICE_COUNT) != 1) ||
+           (strcmp(type, "f2fs") == 0 && read_u64_at(probe, F2FS_SECOND_DEVICE) != 0);
 }
 
 /* Look only for `type`, which also saves reads. The driver of ext4 mounts its predecessors. */
-static void look_for(blkid_probe probe, const char *type, struct arena *a)
+static void restrict_probe_to_type(blkid_probe probe, const char *type, struct arena *a)
 {
     char *own[] = {arena_printf(a, "%s", type), NULL};
     char *ext[] = {(char[]){"ext2"}, (char[]){"ext3"}, (char[]){"ext4"}, NULL};
@@ -46,7 +46,7 @@ struct content content_read(struct driver *d, const struct source *s)
         return found;
     blkid_probe_set_superblocks_flags(probe,
                                       BLKID_SUBLKS_TYPE | BLKID_SUBLKS_USAGE | BLKID_SUBLKS_UUID);
-    look_for(probe, s->type, &d->call);
+    restrict_probe_to_type(probe, s->type, &d->call);
     if (blkid_do_safeprobe(probe) == 0) {
         blkid_probe_lookup_value(probe, "TYPE", &type, NULL);
         blkid_probe_lookup_value(probe, "USAGE", &usage, NULL);

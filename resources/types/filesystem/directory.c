@@ -45,7 +45,7 @@ enum driver_outcome directory_prepare(struct driver *d, const char **ret)
     return DRIVER_DONE;
 }
 
-enum driver_outcome directory_foresee(struct driver *d, bool is_bind)
+enum driver_outcome directory_check_creatable(struct driver *d, bool is_bind)
 {
     const char *given = driver_text(d, "Directory"), *fault = NULL;
     char *nearest = arena_printf(&d->call, "%s", given);

@@ -9,6 +9,6 @@
  * crash the machine, and Holdfast's own files would keep it busy. */
 enum driver_outcome directory_prepare(struct driver *d, const char **ret);
 /* For could_start(): refuse a Directory that directory_prepare() could not make. */
-enum driver_outcome directory_foresee(struct driver *d, bool is_bind);
+enum driver_outcome directory_check_creatable(struct driver *d, bool is_bind);
 
 #endif

@@ -48,31 +48,33 @@ static int changes = -1; /* Readable when the table of mounts has changed. */
 
 /* ------------------------------------------------------------------ watching */
 
-static enum driver_outcome claim(struct driver *d, const char *name, const char *property)
+static enum driver_outcome claim_name(struct driver *d, const char *name, const char *property)
 {
     if (claim_take(name))
         return DRIVER_DONE;
     if (errno != EWOULDBLOCK)
         return driver_fail(error_from_errno(errno), "cannot reserve the resource's %s: %s",
                            property, strerror(errno));
-    /* No other node may try, even if the device is not mounted yet. */
+    /* No other node may start the resource, even if the device is not mounted yet. */
     return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
                       "another resource has %s on this node: give each its own %s",
                       driver_text(d, property), property);
 }
 
-static enum driver_outcome claim_both(struct driver *d, const char *point, uint64_t device)
+static enum driver_outcome claim_dir_and_device(struct driver *d, const char *point,
+                                                uint64_t device)
 {
-    enum driver_outcome outcome = claim(d, arena_printf(&d->call, CLAIM_MOUNT, point), "Directory");
+    enum driver_outcome outcome =
+        claim_name(d, arena_printf(&d->call, CLAIM_MOUNT, point), "Directory");
 
     if (outcome != DRIVER_DONE || device == 0)
         return outcome;
-    return claim(d, arena_printf(&d->call, "device %" PRIu64, device), "Device");
+    return claim_name(d, arena_printf(&d->call, "device %" PRIu64, device), "Device");
 }
 
 /* mountinfo reports a change as POLLPRI; the epoll descriptor turns that into POLLIN. If it cannot
  * be made, the cheap check still notices an unmount. */
-static enum driver_outcome begin_watching(struct driver *d)
+static enum driver_outcome watch_mount_table(struct driver *d)
 {
     struct epoll_event event = {.events = EPOLLPRI};
     int mounts = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
@@ -96,23 +98,23 @@ static enum driver_outcome filesystem_check(struct driver *d, bool thorough)
     if (holder_check(d, hold.mount.device, thorough) != DRIVER_DONE ||
         check_mounted(d, &hold) != DRIVER_DONE)
         return driver_no_recheck(thorough);
-    return thorough ? check_working(d, &hold) : DRIVER_DONE;
+    return thorough ? check_read_write(d, &hold) : DRIVER_DONE;
 }
 
 static enum driver_outcome filesystem_find(struct driver *d)
 {
     if (!holds_find(d->holds, HOLD_MOUNT, &hold))
         return driver_fail(ERROR_RESOURCE_FAILED, "the cleanup record of the mount is missing");
-    renumbering_follow(d, &hold);
+    renumbering_follow_device(d, &hold);
     if (driver_in_maintenance())
-        renumbering_vacate(d, &hold);
+        renumbering_drop_missing_device(d, &hold);
     if ((hold.mount.flags & HOLD_MOUNT_VACANT) != 0)
         return driver_fail(ERROR_RESOURCE_FAILED, "%s is not mounted at %s",
                            driver_text(d, "Device"), hold.path);
-    enum driver_outcome outcome = claim_both(d, hold.path, hold.mount.device);
+    enum driver_outcome outcome = claim_dir_and_device(d, hold.path, hold.mount.device);
     if (outcome == DRIVER_DONE)
         outcome = holder_check(d, hold.mount.device, true);
-    return outcome == DRIVER_DONE ? begin_watching(d) : outcome;
+    return outcome == DRIVER_DONE ? watch_mount_table(d) : outcome;
 }
 
 static enum driver_outcome filesystem_resume(struct driver *d)
@@ -144,7 +146,7 @@ static enum driver_outcome filesystem_offline(struct driver *d)
 {
     if (!holds_find(d->holds, HOLD_MOUNT, &hold))
         return DRIVER_DONE; /* No start was attempted. */
-    renumbering_follow(d, &hold);
+    renumbering_follow_device(d, &hold);
     return release_mount(d, &hold, type_get_dword(d->type, d->newest, "StopTimeout"));
 }
 
@@ -152,8 +154,8 @@ static enum driver_outcome filesystem_offline(struct driver *d)
 
 /* Refuse if the source is the machine's own or mounted elsewhere, or if other mounts are in the
  * way. */
-static enum driver_outcome check_others(struct driver *d, const struct mount_table *mounts,
-                                        const struct source *s, const char *point)
+static enum driver_outcome check_other_mounts(struct driver *d, const struct mount_table *mounts,
+                                              const struct source *s, const char *point)
 {
     const struct mount_entry *found = mount_table_at(mounts, point);
 
@@ -170,7 +172,7 @@ static enum driver_outcome check_others(struct driver *d, const struct mount_tab
         const struct mount_entry *m = &mounts->entries[i];
         bool is_within = path_is_within(m->point, point);
 
-        /* No other node may try: it would mount the device a second time. */
+        /* No other node may start the resource: it would mount the device a second time. */
         if (!is_within && mount_is_of(m, s->device))
             return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
                               "%s is mounted at %s on this node: unmount it, and take it out of "
@@ -186,7 +188,7 @@ static enum driver_outcome check_others(struct driver *d, const struct mount_tab
 }
 
 /* Fill in `hold`. */
-static enum driver_outcome describe_hold(const struct source *s, const char *point)
+static enum driver_outcome init_mount_hold(const struct source *s, const char *point)
 {
     uint32_t flags = 0;
 
@@ -204,7 +206,7 @@ static enum driver_outcome describe_hold(const struct source *s, const char *poi
 
 static enum driver_outcome take_hold(struct driver *d, const struct source *s, const char *point)
 {
-    enum driver_outcome outcome = describe_hold(s, point);
+    enum driver_outcome outcome = init_mount_hold(s, point);
 
     if (outcome != DRIVER_DONE || holds_take(d->holds, &hold))
         return outcome;
@@ -212,17 +214,17 @@ static enum driver_outcome take_hold(struct driver *d, const struct source *s, c
 }
 
 /* Return whether the device of `hold` is free, or becomes so within `ms`. */
-static bool becomes_free(uint32_t ms)
+static bool wait_until_device_free(uint32_t ms)
 {
     uint64_t end_ms = clock_boot_ms() + ms;
 
-    for (int pause_ms = PAUSE_MS; hold_mount_is_claimed(&hold); pause_longer(&pause_ms))
+    for (int pause_ms = PAUSE_MS; hold_mount_is_claimed(&hold); sleep_with_backoff(&pause_ms))
         if (clock_boot_ms() >= end_ms)
             return false;
     return true;
 }
 
-static struct hold path_hold(void)
+static struct hold mount_point_hold(void)
 {
     struct hold bare;
 
@@ -230,21 +232,21 @@ static struct hold path_hold(void)
     return bare;
 }
 
-static enum driver_outcome mount_protected(struct driver *d, const struct source *s,
-                                           const char *point)
+static enum driver_outcome mount_write_protected(struct driver *d, const struct source *s,
+                                                 const char *point)
 {
-    enum driver_outcome outcome = protection_begin(d, s->name);
+    enum driver_outcome outcome = protection_set_read_only(d, s->name);
 
     if (outcome == DRIVER_DONE && (outcome = mounting_mount(d, s, point)) != DRIVER_DONE)
         driver_say_more(" (a read-only mount may not replay a journal: if the file system needs "
                         "recovery, start it once without the option ro)");
-    protection_end(d);
+    protection_undo(d);
     return outcome;
 }
 
 static enum driver_outcome mount_device(struct driver *d, const struct source *s, const char *point)
 {
-    const struct hold bare = path_hold();
+    const struct hold bare = mount_point_hold();
     enum driver_outcome outcome = mounting_fsck(d, s);
     struct mount_table mounts;
 
@@ -253,8 +255,8 @@ static enum driver_outcome mount_device(struct driver *d, const struct source *s
     if (!holds_take(d->holds, &bare))
         return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
                            strerror(errno));
-    outcome =
-        fencing_forbids_writes(d) ? mount_protected(d, s, point) : mounting_mount(d, s, point);
+    outcome = fencing_forbids_writes(d) ? mount_write_protected(d, s, point)
+                                        : mounting_mount(d, s, point);
     if (outcome != DRIVER_DONE)
         return outcome;
     if (mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts) &&
@@ -276,7 +278,7 @@ static enum driver_outcome prepare_device(struct driver *d, struct source *s)
     return outcome == DRIVER_DONE ? size_check(d, s) : outcome;
 }
 
-/* A whole disk is refreshed after its take. The disks below a volume were taken by other resources,
+/* A whole disk is rescanned once reserved. Disks below a volume were reserved by other resources,
  * and the guard must cover those to which another node has extended or moved the volume. */
 static enum driver_outcome guard_and_refresh(struct driver *d, struct source *s)
 {
@@ -291,11 +293,11 @@ static enum driver_outcome guard_and_refresh(struct driver *d, struct source *s)
     return outcome == DRIVER_DONE && !is_whole ? fencing_apply(d, s, NULL) : outcome;
 }
 
-static enum driver_outcome mount_fresh(struct driver *d, struct source *s, const char *point)
+static enum driver_outcome prepare_and_mount(struct driver *d, struct source *s, const char *point)
 {
-    enum driver_outcome outcome = describe_hold(s, point);
+    enum driver_outcome outcome = init_mount_hold(s, point);
 
-    if (outcome == DRIVER_DONE && !becomes_free(CLAIM_WAIT_MS))
+    if (outcome == DRIVER_DONE && !wait_until_device_free(CLAIM_WAIT_MS))
         return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
                           "%s is in use on this node, for example by a container, a lazy unmount, "
                           "fsck, LVM or multipath: release the device, or correct Device",
@@ -312,8 +314,8 @@ static enum driver_outcome mount_fresh(struct driver *d, struct source *s, const
 }
 
 /* Refuse a mount that cannot be taken over, or else put its guard in force. */
-static enum driver_outcome check_found(struct driver *d, struct source *s,
-                                       const struct mount_entry *found)
+static enum driver_outcome check_existing_mount(struct driver *d, struct source *s,
+                                                const struct mount_entry *found)
 {
     if (found->read_only && !list_has(driver_text(d, "Options"), "ro"))
         return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
@@ -326,28 +328,28 @@ static enum driver_outcome check_found(struct driver *d, struct source *s,
                           driver_text(d, "Device"), found->point, found->type);
     if (s->device != 0)
         s->type = found->type;
-    /* No other node may try if the mount stays. */
+    /* No other node may start the resource if the mount stays. */
     if (fencing_apply(d, s, found) != DRIVER_DONE)
         return holds_find(d->holds, HOLD_MOUNT, NULL) ? DRIVER_FAILED : DRIVER_NOWHERE;
     return DRIVER_DONE;
 }
 
-static enum driver_outcome take_over(struct driver *d, struct source *s,
-                                     const struct mount_entry *found)
+static enum driver_outcome take_over_mount(struct driver *d, struct source *s,
+                                           const struct mount_entry *found)
 {
-    enum driver_outcome outcome = check_found(d, s, found);
+    enum driver_outcome outcome = check_existing_mount(d, s, found);
 
     return outcome == DRIVER_DONE ? take_hold(d, s, found->point) : outcome;
 }
 
 /* Wait until the fsck or mount of a former driver has either died or succeeded. */
-static void wait_for_former(struct driver *d)
+static void wait_for_former_driver(struct driver *d)
 {
     struct mount_table mounts;
     bool mounted = false;
 
     driver_progress(UNLIMITED_MS, "an fsck or mount started by a previous driver process");
-    while (!mounted && !becomes_free(PAUSE_MS_MAX)) {
+    while (!mounted && !wait_until_device_free(PAUSE_MS_MAX)) {
         struct arena a = {0};
 
         mounted = mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &a, &mounts) &&
@@ -360,7 +362,7 @@ static void wait_for_former(struct driver *d)
 }
 
 /* Return whether the resource's device is in a use that its guardian will not release. */
-static bool is_used_unheld(struct driver *d)
+static bool device_is_used_without_hold(struct driver *d)
 {
     struct hold other;
     const char *node;
@@ -368,11 +370,11 @@ static bool is_used_unheld(struct driver *d)
 
     return !holds_find(d->holds, HOLD_MOUNT, NULL) &&
            mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts) &&
-           (node = source_node(d, &mounts)) != NULL && hold_mount_init(&other, "", node, 0) &&
-           hold_mount_is_claimed(&other);
+           (node = source_block_device(d, &mounts)) != NULL &&
+           hold_mount_init(&other, "", node, 0) && hold_mount_is_claimed(&other);
 }
 
-static enum driver_outcome start(struct driver *d)
+static enum driver_outcome mount_or_take_over(struct driver *d)
 {
     struct source s = {.loop = -1};
     const struct mount_entry *found = NULL;
@@ -381,8 +383,8 @@ static enum driver_outcome start(struct driver *d)
     enum driver_outcome outcome;
 
     if (holds_find(d->holds, HOLD_MOUNT, &hold))
-        wait_for_former(d);
-    protection_end(d);
+        wait_for_former_driver(d);
+    protection_undo(d);
     driver_progress(UNLIMITED_MS, "%s to answer", driver_text(d, "Device"));
     if ((outcome = directory_prepare(d, &point)) != DRIVER_DONE)
         return outcome;
@@ -393,20 +395,20 @@ static enum driver_outcome start(struct driver *d)
         return driver_fail(error_from_errno(errno), "cannot list the mounts: %s", strerror(errno));
     outcome = source_find(d, &mounts, &s);
     if (outcome == DRIVER_DONE)
-        outcome = claim_both(d, point, s.device);
+        outcome = claim_dir_and_device(d, point, s.device);
     if (outcome == DRIVER_DONE)
-        outcome = check_others(d, &mounts, &s, point);
+        outcome = check_other_mounts(d, &mounts, &s, point);
     if (outcome == DRIVER_DONE) {
         found = mount_table_at(&mounts, point);
-        outcome = found != NULL ? take_over(d, &s, found) : mount_fresh(d, &s, point);
+        outcome = found != NULL ? take_over_mount(d, &s, found) : prepare_and_mount(d, &s, point);
     }
     if (s.loop >= 0)
         close(s.loop);
     if (outcome != DRIVER_DONE && s.doubt != NULL)
         driver_say_more("; a likely cause: %s", s.doubt);
-    if (outcome != DRIVER_DONE || (outcome = begin_watching(d)) != DRIVER_DONE)
+    if (outcome != DRIVER_DONE || (outcome = watch_mount_table(d)) != DRIVER_DONE)
         return outcome;
-    const struct hold bare = path_hold();
+    const struct hold bare = mount_point_hold();
     if (s.device != 0)
         holds_drop_one(d->holds, &bare);
     report_suspendable(d);
@@ -421,8 +423,8 @@ static enum driver_outcome filesystem_online(struct driver *d)
         driver_secrets_provide(d, d->type, &(struct credentials_reader){0});
 
     if (outcome == DRIVER_DONE)
-        outcome = start(d);
-    return outcome != DRIVER_DONE && is_used_unheld(d) ? DRIVER_NOWHERE : outcome;
+        outcome = mount_or_take_over(d);
+    return outcome != DRIVER_DONE && device_is_used_without_hold(d) ? DRIVER_NOWHERE : outcome;
 }
 
 static enum driver_outcome filesystem_could_start(struct driver *d)
@@ -432,7 +434,7 @@ static enum driver_outcome filesystem_could_start(struct driver *d)
     struct mount_table mounts;
     struct source s;
 
-    if (directory_foresee(d, options_bind(driver_text(d, "Options"))) != DRIVER_DONE)
+    if (directory_check_creatable(d, options_bind(driver_text(d, "Options"))) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     if (driver_may_be_provided(d, driver_text(d, "Device"))) {
         if (source_locate(d, &s) == DRIVER_DONE)
@@ -446,7 +448,7 @@ static enum driver_outcome filesystem_could_start(struct driver *d)
         outcome = mounting_check_programs(d, &s);
     if (outcome == DRIVER_DONE && !s.is_image &&
         mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts))
-        outcome = check_others(d, &mounts, &s, point != NULL ? point : directory);
+        outcome = check_other_mounts(d, &mounts, &s, point != NULL ? point : directory);
     if (outcome != DRIVER_DONE || s.device == 0)
         return outcome;
     if (!refresh_resizes(s.device, &d->call))
@@ -465,7 +467,7 @@ static enum driver_outcome filesystem_probe(struct driver *d, enum presence *ret
     if (!mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts))
         return driver_fail(error_from_errno(errno), "cannot list the mounts: %s", strerror(errno));
     const struct mount_entry *found = point != NULL ? mount_table_at(&mounts, point) : NULL;
-    *ret = found != NULL || is_used_unheld(d) ? PRESENCE_RUNNING : PRESENCE_STOPPED;
+    *ret = found != NULL || device_is_used_without_hold(d) ? PRESENCE_RUNNING : PRESENCE_STOPPED;
     if (*ret == PRESENCE_STOPPED)
         return DRIVER_DONE;
     if (found == NULL)
@@ -473,8 +475,8 @@ static enum driver_outcome filesystem_probe(struct driver *d, enum presence *ret
                            driver_text(d, "Device"), driver_text(d, "Directory"));
     enum driver_outcome outcome = source_locate(d, &s);
     if (outcome == DRIVER_DONE && !s.is_image)
-        outcome = check_others(d, &mounts, &s, point);
-    return outcome == DRIVER_DONE ? check_found(d, &s, found) : outcome;
+        outcome = check_other_mounts(d, &mounts, &s, point);
+    return outcome == DRIVER_DONE ? check_existing_mount(d, &s, found) : outcome;
 }
 
 static enum driver_outcome filesystem_release(struct driver *d)
@@ -491,7 +493,7 @@ int main(int argc, char **argv)
         .offline = filesystem_offline,
         .check = filesystem_check,
         .wake = filesystem_wake,
-        .clean_up = protection_end,
+        .clean_up = protection_undo,
         .could_start = filesystem_could_start,
         .probe = filesystem_probe,
         .release = filesystem_release,

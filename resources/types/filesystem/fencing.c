@@ -18,8 +18,8 @@ bool fencing_forbids_writes(struct driver *d)
 
 /* A reservation locks all other machines out and outlasts a failed start, so it must not hit a disk
  * that was named by mistake. */
-static enum driver_outcome check_before_take(struct driver *d, struct source *s,
-                                             const struct guard *g, bool fits)
+static enum driver_outcome check_before_reserving(struct driver *d, struct source *s,
+                                                  const struct guard *g, bool fits)
 {
     const char *use = NULL;
 
@@ -59,8 +59,8 @@ enum driver_outcome fencing_apply(struct driver *d, struct source *s,
         return DRIVER_DONE;
     }
     if (g.device != 0 && guard_wants_reservation(d)) {
-        /* Unwritten data of an earlier run must meet the disk while that still refuses this node.
-         * The caller drops the cache again: the former owner can write until the take. */
+        /* Flush dirty data of an earlier run now, while the disk still rejects this node. The
+         * caller drops the cache again: the former owner can write until the disk is reserved. */
         if (mounts && (outcome = source_drop_cache(s)) != DRIVER_DONE)
             return outcome;
         content = content_read(d, s);
@@ -68,7 +68,7 @@ enum driver_outcome fencing_apply(struct driver *d, struct source *s,
     }
     outcome = guard_plan(d, &g);
     if (outcome == DRIVER_DONE && g.takes_disk && mounts)
-        outcome = check_before_take(d, s, &g, content.fits);
+        outcome = check_before_reserving(d, s, &g, content.fits);
     if (outcome == DRIVER_DONE)
         outcome = guard_apply(d, &g);
     s->doubt = g.doubt;

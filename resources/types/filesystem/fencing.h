@@ -8,7 +8,7 @@
  * if it is NULL, the caller has found the device unclaimed. Sets `is_unique` and `doubt` of `s`. */
 enum driver_outcome fencing_apply(struct driver *d, struct source *s,
                                   const struct mount_entry *found);
-/* Return whether only the option "ro" spares the mount its guard, so that it must write nothing. */
+/* Return whether the mount is unguarded only because of the option "ro", so it must not write. */
 bool fencing_forbids_writes(struct driver *d);
 
 #endif

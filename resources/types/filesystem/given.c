@@ -10,7 +10,7 @@ const char *const given_system_directories[] = {
 };
 const char *const given_kernel_directories[] = {"/dev", "/proc", "/sys", NULL};
 
-static bool contains(const char *directory, const char *path)
+static bool directory_contains(const char *directory, const char *path)
 {
     size_t len = strlen(directory);
 
@@ -24,9 +24,9 @@ const char *given_directory_fault(const char *text, struct arena *a)
     bool needed = false;
 
     for (const char *const *one = given_system_directories; *one != NULL; one++)
-        needed |= contains(text, *one);
+        needed |= directory_contains(text, *one);
     for (const char *const *one = given_kernel_directories; *one != NULL; one++)
-        needed |= contains(*one, text);
+        needed |= directory_contains(*one, text);
     return needed ? "a mount here would hide system files; use a directory such as /srv/data"
                   : type_path_fault(text, a);
 }

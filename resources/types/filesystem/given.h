@@ -10,7 +10,7 @@ extern const char *const given_system_directories[], *const given_kernel_directo
 /* Return whether only the file system knows what `device` means, as with a server's export. */
 bool given_device_is_opaque(const char *device, const char *type, const char *options);
 
-/* For `fault` of Directory, of Options and of the type. */
+/* Validate Directory, Options, and the properties together. Each returns an error, or NULL. */
 const char *given_directory_fault(const char *text, struct arena *a);
 const char *given_mount_options_fault(const char *text, struct arena *a);
 const char *given_device_fault(const struct type *t, const struct value *properties,

@@ -27,7 +27,7 @@ static char *search_path(struct driver *d)
     return arena_printf(&d->call, "%s:/usr/sbin:/sbin", path != NULL ? path : "/usr/bin:/bin");
 }
 
-static const char *const *environment(struct driver *d)
+static const char *const *tool_environment(struct driver *d)
 {
     const char **all = arena_alloc(&d->call, 2 * sizeof *all);
 
@@ -67,7 +67,7 @@ enum driver_outcome mounting_check_programs(struct driver *d, const struct sourc
 
 /* Pass on what `e2fsck -C` writes, a line "PASS DONE ALL DEVICE" for each step. Runs in a thread,
  * while the driver waits for e2fsck. */
-static void *show_progress(void *file)
+static void *relay_progress(void *file)
 {
     uint64_t next_ms = 0;
     char line[256];
@@ -88,7 +88,7 @@ static void run_fsck(struct driver *d, const struct source *s, struct program_re
 {
     const char *argv[] = {arena_printf(&d->call, "fsck.%s", s->type), "-p", s->name, NULL, NULL};
     const struct program fsck = {
-        .argv = argv, .environment = environment(d), .limit_ms = UNLIMITED_MS};
+        .argv = argv, .environment = tool_environment(d), .limit_ms = UNLIMITED_MS};
     FILE *progress = NULL;
     pthread_t thread;
     int ends[2];
@@ -99,7 +99,7 @@ static void run_fsck(struct driver *d, const struct source *s, struct program_re
         return;
     }
     progress = fdopen(ends[0], "r");
-    bool shows = progress != NULL && pthread_create(&thread, NULL, show_progress, progress) == 0;
+    bool shows = progress != NULL && pthread_create(&thread, NULL, relay_progress, progress) == 0;
     if (shows) {
         argv[2] = arena_printf(&d->call, "-C%d", ends[1]);
         argv[3] = s->name;
@@ -181,7 +181,7 @@ enum driver_outcome mounting_mount(struct driver *d, const struct source *s, con
     const char *argv[] = {"mount", "-o", options_for(d, s), "--source", s->name, "--target",
                           point,   NULL, s->type,           NULL};
     const struct program mount = {
-        .argv = argv, .environment = environment(d), .limit_ms = UNLIMITED_MS};
+        .argv = argv, .environment = tool_environment(d), .limit_ms = UNLIMITED_MS};
     struct program_result r;
 
     if (s->type[0] != '\0')

@@ -7,8 +7,8 @@
 
 #include "resources/driver/driver.h"
 
-enum driver_outcome protection_begin(struct driver *d, const char *node);
+enum driver_outcome protection_set_read_only(struct driver *d, const char *node);
 /* Undo what this or a former driver has done, if anything. */
-void protection_end(struct driver *d);
+void protection_undo(struct driver *d);
 
 #endif

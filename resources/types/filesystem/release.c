@@ -10,14 +10,14 @@
 
 enum { RELEASE_WAIT_MS = 10000 }; /* For killed users to exit, and for the kernel to let go. */
 
-void pause_longer(int *pause_ms)
+void sleep_with_backoff(int *pause_ms)
 {
     poll(NULL, 0, *pause_ms);
     *pause_ms += *pause_ms < PAUSE_MS_MAX ? *pause_ms / 4 : 0;
 }
 
-static enum driver_outcome say_busy(struct driver *d, const struct hold *hold,
-                                    const struct mount_users *users)
+static enum driver_outcome fail_as_busy(struct driver *d, const struct hold *hold,
+                                        const struct mount_users *users)
 {
     return driver_fail(ERROR_BUSY,
                        "%s cannot be unmounted: %s; release the file system, or reboot the node",
@@ -36,7 +36,7 @@ enum driver_outcome release_mount(struct driver *d, const struct hold *hold, uin
                    users.count, (int)users.one);
     }
     while (users.count > 0 && clock_boot_ms() < end_ms) {
-        pause_longer(&pause_ms);
+        sleep_with_backoff(&pause_ms);
         users = hold_mount_signal_users(hold, 0);
     }
     driver_progress(UNLIMITED_MS, "the unmount of %s", hold->path);
@@ -47,11 +47,11 @@ enum driver_outcome release_mount(struct driver *d, const struct hold *hold, uin
     for (pause_ms = PAUSE_MS; users.count > 0 || !hold_mount_unmount(hold);) {
         if (clock_boot_ms() >= end_ms) {
             hold_mount_flush(hold); /* The guardian shuts it down next. */
-            return say_busy(d, hold, &users);
+            return fail_as_busy(d, hold, &users);
         }
         if (pause_ms > PAUSE_MS && hold_mount_evict(hold))
             break;
-        pause_longer(&pause_ms);
+        sleep_with_backoff(&pause_ms);
         users = hold_mount_signal_users(hold, SIGKILL);
     }
     return DRIVER_DONE;

@@ -12,7 +12,7 @@ static bool is_same_medium(const struct hold *a, const struct hold *b)
     return a->mount.device == b->mount.device && a->mount.disk_sequence == b->mount.disk_sequence;
 }
 
-static void replace(struct driver *d, struct hold *hold, const struct hold *fresh)
+static void replace_hold(struct driver *d, struct hold *hold, const struct hold *fresh)
 {
     if (is_same_medium(hold, fresh) || !holds_take(d->holds, fresh))
         return;
@@ -20,7 +20,7 @@ static void replace(struct driver *d, struct hold *hold, const struct hold *fres
     *hold = *fresh;
 }
 
-static bool is_in_place(const struct mount_table *mounts, const struct hold *hold)
+static bool held_device_is_mounted(const struct mount_table *mounts, const struct hold *hold)
 {
     struct hold now;
 
@@ -29,20 +29,20 @@ static bool is_in_place(const struct mount_table *mounts, const struct hold *hol
             is_same_medium(hold, &now));
 }
 
-void renumbering_vacate(struct driver *d, struct hold *hold)
+void renumbering_drop_missing_device(struct driver *d, struct hold *hold)
 {
     struct mount_table mounts;
     struct hold vacant;
 
     if (hold->mount.device != 0 &&
         mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts) &&
-        mount_table_at(&mounts, hold->path) == NULL && source_node(d, &mounts) == NULL &&
+        mount_table_at(&mounts, hold->path) == NULL && source_block_device(d, &mounts) == NULL &&
         !hold_mount_is_claimed(hold) &&
         hold_mount_init(&vacant, hold->path, NULL, HOLD_MOUNT_VACANT))
-        replace(d, hold, &vacant);
+        replace_hold(d, hold, &vacant);
 }
 
-void renumbering_follow(struct driver *d, struct hold *hold)
+void renumbering_follow_device(struct driver *d, struct hold *hold)
 {
     bool is_vacant = (hold->mount.flags & HOLD_MOUNT_VACANT) != 0;
     struct mount_table mounts;
@@ -50,9 +50,9 @@ void renumbering_follow(struct driver *d, struct hold *hold)
     struct stat s;
 
     if (!mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts) ||
-        (!is_vacant && (hold->mount.device == 0 || is_in_place(&mounts, hold))))
+        (!is_vacant && (hold->mount.device == 0 || held_device_is_mounted(&mounts, hold))))
         return;
-    const char *node = source_node(d, &mounts);
+    const char *node = source_block_device(d, &mounts);
     bool is_image = stat(driver_text(d, "Device"), &s) == 0 && S_ISREG(s.st_mode);
     if (node == NULL || !hold_mount_init(&fresh, hold->path, node, is_image ? HOLD_MOUNT_LOOP : 0))
         return;
@@ -60,5 +60,5 @@ void renumbering_follow(struct driver *d, struct hold *hold)
     if (kind_shuts_down(made != NULL ? made->type : driver_text(d, "Type")))
         fresh.mount.flags |= HOLD_MOUNT_SHUTS_DOWN;
     if (made != NULL || is_vacant)
-        replace(d, hold, &fresh);
+        replace_hold(d, hold, &fresh);
 }

@@ -9,8 +9,8 @@
 #include "resources/driver/driver.h"
 
 /* If the device is gone, hold only the mount point: HOLD_MOUNT_VACANT. */
-void renumbering_vacate(struct driver *d, struct hold *hold);
+void renumbering_drop_missing_device(struct driver *d, struct hold *hold);
 /* Hold the device that Device stands for now, if it has taken the place of the held one. */
-void renumbering_follow(struct driver *d, struct hold *hold);
+void renumbering_follow_device(struct driver *d, struct hold *hold);
 
 #endif

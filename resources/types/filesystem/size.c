@@ -31,7 +31,7 @@ static uint64_t little_endian(const uint8_t *at)
 }
 
 /* Get the size that the superblock in `head` states; 0 if it is of another kind. */
-static uint64_t stated_bytes(const uint8_t *head, const char *type)
+static uint64_t superblock_bytes(const uint8_t *head, const char *type)
 {
     uint64_t shift = little_endian(head + EXT_BLOCK_SHIFT);
     uint64_t blocks = little_endian(head + EXT_BLOCKS_LOW);
@@ -55,7 +55,8 @@ enum driver_outcome size_check(struct driver *d, const struct source *s)
 
     if (fd < 0)
         return DRIVER_DONE; /* The mount reports that. */
-    uint64_t needed = read(fd, head, sizeof head) == HEAD_BYTES ? stated_bytes(head, s->type) : 0;
+    uint64_t needed =
+        read(fd, head, sizeof head) == HEAD_BYTES ? superblock_bytes(head, s->type) : 0;
     uint64_t present = (uint64_t)lseek(fd, 0, SEEK_END);
     close(fd);
     if (needed <= present)

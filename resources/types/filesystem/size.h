@@ -4,8 +4,8 @@
 
 #include "resources/types/filesystem/source.h"
 
-/* Refuse an ext or XFS file system that is larger than this node takes its device to be, as after
- * both were grown on another node. fsck would report it as damaged. */
+/* Refuse an ext or XFS file system that is larger than the device's size as this node sees it, as
+ * after both were grown on another node. fsck would report it as damaged. */
 enum driver_outcome size_check(struct driver *d, const struct source *s);
 
 #endif

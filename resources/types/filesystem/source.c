@@ -79,8 +79,8 @@ static int attach_loop(struct source *s, bool read_only, struct arena *a)
     return error;
 }
 
-static enum driver_outcome use_image(struct driver *d, const struct mount_table *mounts,
-                                     struct source *s)
+static enum driver_outcome find_or_attach_loop(struct driver *d, const struct mount_table *mounts,
+                                               struct source *s)
 {
     const char *node = find_loop(s->name, mounts, &d->call);
     struct stat loop;
@@ -137,10 +137,10 @@ enum driver_outcome source_find(struct driver *d, const struct mount_table *moun
 {
     enum driver_outcome outcome = source_locate(d, ret);
 
-    return outcome == DRIVER_DONE && ret->is_image ? use_image(d, mounts, ret) : outcome;
+    return outcome == DRIVER_DONE && ret->is_image ? find_or_attach_loop(d, mounts, ret) : outcome;
 }
 
-const char *source_node(struct driver *d, const struct mount_table *mounts)
+const char *source_block_device(struct driver *d, const struct mount_table *mounts)
 {
     const char *device = driver_text(d, "Device");
     const char *path =

@@ -18,14 +18,13 @@ struct source {
     int loop;
 };
 
-/* Fill in `ret`, and change nothing: an image gets no device. Returns DRIVER_DONE, or says why not.
- */
+/* Fill in `ret`, or say why not. Changes nothing: an image gets no loop device. */
 enum driver_outcome source_locate(struct driver *d, struct source *ret);
 /* Like source_locate(), and give an image its loop device. `mounts` are those of the machine. */
 enum driver_outcome source_find(struct driver *d, const struct mount_table *mounts,
                                 struct source *ret);
 /* Get the block device that Device stands for now, attaching nothing; NULL if there is none. */
-const char *source_node(struct driver *d, const struct mount_table *mounts);
+const char *source_block_device(struct driver *d, const struct mount_table *mounts);
 /* Return whether `m` is a mount of the source. */
 bool source_is_mounted_as(const struct source *s, const struct mount_entry *m);
 /* Drop what the kernel has cached of the block device, since other nodes have written to it. */

@@ -5,9 +5,9 @@
 #include "resources/types/filesystem/given.h"
 
 enum {
-    /* After a shutdown: for writes that the disk has been given already, and for the unmount. */
+    /* With a shutdown of the file system: time for writes in flight, and for the unmount. */
     SHUTDOWN_MS = 250,
-    UNMOUNT_MS = 60000, /* Without one: for writing all that is in memory. */
+    UNMOUNT_MS = 60000, /* Without a shutdown: time to flush all dirty data. */
 };
 
 static const struct type_property properties[] = {
@@ -46,8 +46,8 @@ static uint32_t ending_ms_for(const struct type *t, const struct value *set)
     return ms;
 }
 
-static struct suspendability suspension(const struct type *t, const struct value *set,
-                                        uint32_t budget_ms)
+static struct suspendability rate_suspension(const struct type *t, const struct value *set,
+                                             uint32_t budget_ms)
 {
     struct arena a = {0};
     bool writes =
@@ -72,6 +72,6 @@ const struct type filesystem_type = {
     .ending_ms = UNMOUNT_MS,
     .ending_ms_for = ending_ms_for,
     .ends_at_once = true,
-    .suspension = suspension,
+    .suspension = rate_suspension,
     .resumes_first = true,
 };

@@ -23,12 +23,12 @@ enum { TOPIC_UNREGISTERED };
 
 /* A process is the driver of one resource, so these are the state of the process. */
 static struct nsupdate nsupdate;
-static char *update;       /* The commands that write the wanted records; NULL: none are wanted. */
+static char *update;       /* The commands that write the desired records; NULL: there are none. */
 static char *verification; /* The commands that succeed only if exactly these records exist. */
 static bool is_registered;
 static unsigned losses; /* How many verifications in a row have failed, each after an update. */
 static unsigned server; /* The position in DnsServers of the present or last attempt. */
-static char *trouble;   /* With the first server, in the present round of attempts. */
+static char *trouble;   /* The first server's error in this round of attempts. */
 static uint64_t due_ms, pause_ms;
 
 static const char *full_name(struct driver *d)
@@ -42,7 +42,7 @@ static const char *full_name(struct driver *d)
     return arena_printf(&d->call, "%s.%s", name, suffix);
 }
 
-static void warn(struct driver *d, const char *why)
+static void warn_dns(struct driver *d, const char *why)
 {
     const char *name = full_name(d);
 
@@ -51,7 +51,7 @@ static void warn(struct driver *d, const char *why)
 }
 
 /* Get the commands for nsupdate. It sends them as one message, which the server applies whole. */
-static char *commands_for(struct driver *d, const char **addresses, bool verifies)
+static char *nsupdate_commands(struct driver *d, const char **addresses, bool verifies)
 {
     const char *name = full_name(d), *text = "";
 
@@ -74,10 +74,10 @@ static char *commands_for(struct driver *d, const char **addresses, bool verifie
     return xstrdup(text);
 }
 
-/* Begin again with these addresses, unless they are the wanted ones already. */
-static void want(struct driver *d, const char **addresses)
+/* Restart the registration with these addresses, unless they are unchanged. */
+static void set_desired_addresses(struct driver *d, const char **addresses)
 {
-    char *commands = addresses[0] != NULL ? commands_for(d, addresses, false) : NULL;
+    char *commands = addresses[0] != NULL ? nsupdate_commands(d, addresses, false) : NULL;
 
     if (commands != NULL && update != NULL && strcmp(commands, update) == 0) {
         free(commands);
@@ -87,41 +87,41 @@ static void want(struct driver *d, const char **addresses)
     free(update);
     free(verification);
     update = commands;
-    verification = commands_for(d, addresses, true);
+    verification = nsupdate_commands(d, addresses, true);
     is_registered = false;
     server = losses = 0;
     due_ms = pause_ms = 0;
 }
 
-static void follow_providers(struct driver *d)
+static void sync_with_providers(struct driver *d)
 {
     struct providers providers;
 
     if (strchr(full_name(d), '.') == NULL) {
-        warn(d, "set DnsName to a name with its domain, and restart the resource");
+        warn_dns(d, "set DnsName to a name with its domain, and restart the resource");
     } else if (providers_read(d, &providers)) {
         if (providers.count == 0)
-            warn(d, "it depends on no address: add one with `holdfast resource depend`");
-        want(d, providers.online);
+            warn_dns(d, "it depends on no address: add one with `holdfast resource depend`");
+        set_desired_addresses(d, providers.online);
     }
 }
 
-static void pause_for_at_most(uint32_t limit_ms)
+static void back_off(uint32_t limit_ms)
 {
     pause_ms = MIN(pause_ms == 0 ? FIRST_PAUSE_MS : 2 * pause_ms, limit_ms);
     due_ms = clock_boot_ms() + pause_ms;
 }
 
-/* `why` NULL: the attempt has succeeded. The next attempt is due at once unless this pauses. */
-static void end_attempt(struct driver *d, const char *why)
+/* Handle nsupdate's result; `why` NULL: success. Without back_off(), it runs again at once. */
+static void finish_attempt(struct driver *d, const char *why)
 {
     const char **servers = driver_strings(d, "DnsServers");
 
     if (why == NULL && !is_registered && losses >= LOSSES_TO_WARN) {
         is_registered = true;
-        warn(d, "the DNS server accepts each update, but does not keep the records: delete the "
-                "name's CNAME record, or stop whatever else registers this name");
-        pause_for_at_most(RETRY_MS_MAX);
+        warn_dns(d, "the DNS server accepts each update, but does not keep the records: delete the "
+                    "name's CNAME record, or stop whatever else registers this name");
+        back_off(RETRY_MS_MAX);
         return;
     }
     if (why == NULL) {
@@ -133,7 +133,7 @@ static void end_attempt(struct driver *d, const char *why)
         }
         is_registered = true;
         driver_drop_notice(TOPIC_UNREGISTERED);
-        pause_for_at_most(driver_number(d, "RefreshInterval"));
+        back_off(driver_number(d, "RefreshInterval"));
         return;
     }
     if (is_registered) { /* An update is the remedy for any failed verification. */
@@ -149,9 +149,9 @@ static void end_attempt(struct driver *d, const char *why)
     }
     if (servers[0] != NULL && servers[++server] != NULL)
         return;
-    warn(d, trouble);
+    warn_dns(d, trouble);
     server = 0;
-    pause_for_at_most(RETRY_MS_MAX);
+    back_off(RETRY_MS_MAX);
 }
 
 static void begin_attempt(struct driver *d)
@@ -166,16 +166,17 @@ static void begin_attempt(struct driver *d)
         script = arena_printf(&d->call, "server %s %u\n%s", to.host, to.port, script);
     if (!nsupdate_start(&nsupdate, arena_printf(&d->call, "%ssend\n", script),
                         driver_strings(d, "Secrets")))
-        end_attempt(d, arena_printf(&d->call, "nsupdate cannot be started: %s", strerror(errno)));
+        finish_attempt(d,
+                       arena_printf(&d->call, "nsupdate cannot be started: %s", strerror(errno)));
 }
 
 static enum driver_outcome name_wake(struct driver *d)
 {
     const char *why;
 
-    if (nsupdate.pid != 0 && nsupdate_has_ended(&nsupdate, &d->call, &why))
-        end_attempt(d, why);
-    follow_providers(d);
+    if (nsupdate.pid != 0 && nsupdate_has_exited(&nsupdate, &d->call, &why))
+        finish_attempt(d, why);
+    sync_with_providers(d);
     /* In maintenance the records are the administrator's. */
     if (nsupdate.pid == 0 && update != NULL && clock_boot_ms() >= due_ms &&
         holds_lease_end_ms(d->holds) == 0 && !driver_in_maintenance())

@@ -20,9 +20,9 @@
 #define REFUSAL "update failed: "
 
 enum { LIMIT_MS = 10000 };
-enum { EXIT_EXPLAINED = 125 }; /* The output is a sentence of become(), not nsupdate's. */
+enum { EXIT_EXPLAINED = 125 }; /* The output is a sentence of exec_nsupdate(), not nsupdate's. */
 
-/* The first entry that nsupdate has printed counts. It goes on without a key that is malformed. */
+/* The first entry that matches nsupdate's output applies. nsupdate skips a malformed key. */
 static const struct {
     const char *printed, *trouble;
 } troubles[] = {
@@ -51,7 +51,7 @@ bool nsupdate_is_installed(struct arena *a)
     return false;
 }
 
-static _Noreturn void give_up(const char *why)
+static _Noreturn void exit_saying(const char *why)
 {
     dprintf(STDERR_FILENO, "%s", why);
     _exit(EXIT_EXPLAINED);
@@ -63,12 +63,12 @@ static const char *file_in_memory(const char *bytes, size_t len, struct arena *a
     int fd = memfd_create("nsupdate", 0);
 
     if (fd < 0 || !file_write_all(fd, bytes, len))
-        give_up(arena_printf(a, "nsupdate cannot be given its input: %s", strerror(errno)));
+        exit_saying(arena_printf(a, "nsupdate cannot be given its input: %s", strerror(errno)));
     return arena_printf(a, "/proc/self/fd/%d", fd);
 }
 
 /* nsupdate uses UDP, so the kernel sends nothing for it once it has died with its driver. */
-static _Noreturn void become(const char *script, const char *const *items, pid_t driver)
+static _Noreturn void exec_nsupdate(const char *script, const char *const *items, pid_t driver)
 {
     struct secrets secrets = {0};
     struct arena a = {0};
@@ -77,7 +77,7 @@ static _Noreturn void become(const char *script, const char *const *items, pid_t
     if (getppid() != driver)
         _exit(EXIT_FAILURE);
     if (!secrets_read_credentials(&secrets, items))
-        give_up(secrets.why);
+        exit_saying(secrets.why);
     const struct secret *key = secrets.first;
     const char *commands = file_in_memory(script, strlen(script), &a);
 
@@ -86,8 +86,8 @@ static _Noreturn void become(const char *script, const char *const *items, pid_t
                commands, NULL);
     else
         execlp("nsupdate", "nsupdate", "-u1", "-r2", commands, NULL);
-    give_up(errno == ENOENT ? NSUPDATE_MISSING
-                            : arena_printf(&a, "nsupdate cannot be run: %s", strerror(errno)));
+    exit_saying(errno == ENOENT ? NSUPDATE_MISSING
+                                : arena_printf(&a, "nsupdate cannot be run: %s", strerror(errno)));
 }
 
 bool nsupdate_start(struct nsupdate *n, const char *script, const char *const *secrets)
@@ -95,7 +95,7 @@ bool nsupdate_start(struct nsupdate *n, const char *script, const char *const *s
     pid_t driver = getpid();
     int ends[2];
 
-    while (waitpid(-1, NULL, WNOHANG) > 0) /* Those of nsupdate_kill(). */
+    while (waitpid(-1, NULL, WNOHANG) > 0) /* Reap what nsupdate_kill() has killed. */
         continue;
     if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0)
         return false;
@@ -103,7 +103,7 @@ bool nsupdate_start(struct nsupdate *n, const char *script, const char *const *s
     if (child == 0) {
         dup2(ends[1], STDOUT_FILENO);
         dup2(ends[1], STDERR_FILENO);
-        become(script, secrets, driver);
+        exec_nsupdate(script, secrets, driver);
     }
     close(ends[1]);
     if (child < 0) {
@@ -115,7 +115,7 @@ bool nsupdate_start(struct nsupdate *n, const char *script, const char *const *s
     return true;
 }
 
-static void forget(struct nsupdate *n)
+static void close_output(struct nsupdate *n)
 {
     driver_unwatch(n->fd);
     close(n->fd);
@@ -128,10 +128,10 @@ void nsupdate_kill(struct nsupdate *n)
     if (n->pid == 0)
         return;
     kill(n->pid, SIGKILL);
-    forget(n);
+    close_output(n);
 }
 
-static const char *explain(const char *output, int status, struct arena *a)
+static const char *explain_failure(const char *output, int status, struct arena *a)
 {
     const char *refusal = strstr(output, REFUSAL);
 
@@ -147,7 +147,7 @@ static const char *explain(const char *output, int status, struct arena *a)
                         (int)strspn(refusal, "ABCDEFGHIJKLMNOPQRSTUVWXYZ()"), refusal);
 }
 
-bool nsupdate_has_ended(struct nsupdate *n, struct arena *a, const char **ret_trouble)
+bool nsupdate_has_exited(struct nsupdate *n, struct arena *a, const char **ret_trouble)
 {
     ssize_t got;
     int status = 0;
@@ -164,7 +164,7 @@ bool nsupdate_has_ended(struct nsupdate *n, struct arena *a, const char **ret_tr
     if (n->len == sizeof n->output - 1) /* nsupdate has not closed its output. */
         kill(n->pid, SIGKILL);
     waitpid(n->pid, &status, 0);
-    forget(n);
-    *ret_trouble = status == 0 ? NULL : explain(n->output, status, a);
+    close_output(n);
+    *ret_trouble = status == 0 ? NULL : explain_failure(n->output, status, a);
     return true;
 }

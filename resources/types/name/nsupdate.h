@@ -11,7 +11,7 @@
 #define NSUPDATE_MISSING \
     "the program nsupdate is missing: install bind9-dnsutils (Debian) or bind-utils (RHEL)"
 
-/* A zeroed struct does not run. */
+/* One run of nsupdate. Zeroed: none is running. */
 struct nsupdate {
     pid_t pid; /* 0: it does not run. */
     int fd;    /* The output of nsupdate, which wakes the driver. */
@@ -21,12 +21,12 @@ struct nsupdate {
 };
 
 bool nsupdate_is_installed(struct arena *a);
-/* Start it with `script`. `secrets` are the items of Secrets; a file among them is read each time,
- * so a corrected key needs no restart. Returns false with errno. */
+/* Start nsupdate with `script`. `secrets` are the items of Secrets; a file among them is read each
+ * time, so a corrected key needs no restart. Returns false with errno. */
 bool nsupdate_start(struct nsupdate *n, const char *script, const char *const *secrets);
-/* Return whether it has exited, or has timed out. Then *ret_trouble is NULL after a success, or
- * else cause and remedy, in `a`. */
-bool nsupdate_has_ended(struct nsupdate *n, struct arena *a, const char **ret_trouble);
+/* Return whether nsupdate has exited, or has timed out. Then *ret_trouble is NULL after a success,
+ * or else cause and remedy, in `a`. */
+bool nsupdate_has_exited(struct nsupdate *n, struct arena *a, const char **ret_trouble);
 void nsupdate_kill(struct nsupdate *n);
 
 #endif

@@ -27,7 +27,8 @@ static bool field_is(const struct value *resource, const char *field, const char
 }
 
 /* Get the address that the resource runs with, which a changed property does not affect yet. */
-static const char *address_of(const struct value *resource, const char *property, struct arena *a)
+static const char *active_address(const struct value *resource, const char *property,
+                                  struct arena *a)
 {
     const char *text = "";
     struct in6_addr bytes;
@@ -57,7 +58,7 @@ bool providers_read(struct driver *d, struct providers *ret)
         for (size_t k = 0; k < COUNT(address_types); k++) {
             if (!field_is(provider, "type", address_types[k].type))
                 continue;
-            const char *address = address_of(provider, address_types[k].property, &d->call);
+            const char *address = active_address(provider, address_types[k].property, &d->call);
 
             ret->count++;
             if (address != NULL && field_is(provider, "state", "Online"))

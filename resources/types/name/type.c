@@ -4,7 +4,7 @@
 
 enum { LABEL_BYTES_MAX = 63, DNS_NAME_BYTES_MAX = 253 };
 
-/* The text becomes a word in a script for nsupdate, so this also keeps other commands out. */
+/* Validate a DNS name. It is put into a script for nsupdate, so this also prevents injection. */
 static const char *dns_name_fault(const char *text, struct arena *a)
 {
     bool is_valid = strlen(text) <= DNS_NAME_BYTES_MAX;

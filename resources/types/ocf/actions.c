@@ -26,7 +26,7 @@ struct variables {
     size_t count;
 };
 
-static void add(struct variables *v, const char *assignment)
+static void add_env(struct variables *v, const char *assignment)
 {
     v->all[v->count++] = assignment;
 }
@@ -57,45 +57,48 @@ static const char *state_dir(struct arena *a)
     return STATE_DIR;
 }
 
-static void add_standard(struct variables *v, const struct instance *in)
+static void add_standard_env(struct variables *v, const struct instance *in)
 {
     struct arena *a = &in->d->call;
     const char *tools = in->tools != NULL ? in->tools : "/nonexistent", *path = getenv("PATH");
 
-    add(v, arena_printf(a, "OCF_ROOT=%s", agent_root()));
-    add(v, "OCF_RA_VERSION_MAJOR=1");
-    add(v, "OCF_RA_VERSION_MINOR=1");
-    add(v, arena_printf(a, "OCF_RESOURCE_INSTANCE=%s", instance_name(in->d)));
-    add(v, arena_printf(a, "OCF_RESOURCE_PROVIDER=%s", in->agent.provider));
-    add(v, arena_printf(a, "OCF_RESOURCE_TYPE=%s", in->agent.name));
-    add(v, "OCF_EXIT_REASON_PREFIX=" REASON_PREFIX);
-    add(v, "OCF_RESKEY_crm_feature_set=3.16.2"); /* As Pacemaker 2.1.5 sets it. */
-    add(v, "HA_debug=0");
-    add(v, "HA_logfacility=none");
-    add(v, arena_printf(a, "HA_RSCTMP=%s", state_dir(a)));
-    add(v, arena_printf(a, "HA_SBIN_DIR=%s", tools));
-    add(v, arena_printf(a, "PATH=%s:%s:/usr/sbin:/sbin", tools, path != NULL ? path : "/usr/bin"));
+    add_env(v, arena_printf(a, "OCF_ROOT=%s", agent_root()));
+    add_env(v, "OCF_RA_VERSION_MAJOR=1");
+    add_env(v, "OCF_RA_VERSION_MINOR=1");
+    add_env(v, arena_printf(a, "OCF_RESOURCE_INSTANCE=%s", instance_name(in->d)));
+    add_env(v, arena_printf(a, "OCF_RESOURCE_PROVIDER=%s", in->agent.provider));
+    add_env(v, arena_printf(a, "OCF_RESOURCE_TYPE=%s", in->agent.name));
+    add_env(v, "OCF_EXIT_REASON_PREFIX=" REASON_PREFIX);
+    add_env(v, "OCF_RESKEY_crm_feature_set=3.16.2"); /* As Pacemaker 2.1.5 sets it. */
+    add_env(v, "HA_debug=0");
+    add_env(v, "HA_logfacility=none");
+    add_env(v, arena_printf(a, "HA_RSCTMP=%s", state_dir(a)));
+    add_env(v, arena_printf(a, "HA_SBIN_DIR=%s", tools));
+    add_env(v,
+            arena_printf(a, "PATH=%s:%s:/usr/sbin:/sbin", tools, path != NULL ? path : "/usr/bin"));
     /* Agents match the English output of programs, and most of them unset LC_ALL. */
-    add(v, "LC_ALL=C");
-    add(v, "LC_MESSAGES=C");
+    add_env(v, "LC_ALL=C");
+    add_env(v, "LC_MESSAGES=C");
 }
 
-static void add_request(struct variables *v, const struct instance *in, const struct request *r)
+static void add_request_env(struct variables *v, const struct instance *in, const struct request *r)
 {
     struct arena *a = &in->d->call;
 
-    add(v, arena_printf(a, META "name=%s", r->name != NULL ? r->name : action_name(r->action)));
-    add(v, arena_printf(a, META "timeout=%" PRIu32, r->agent_ms != 0 ? r->agent_ms : r->limit_ms));
-    add(v, arena_printf(a, META "interval=%" PRIu32, r->recurring ? in->type.looks_alive_ms : 0));
-    add(v, arena_printf(a, META "on_node=%s", in->d->node));
+    add_env(v, arena_printf(a, META "name=%s", r->name != NULL ? r->name : action_name(r->action)));
+    add_env(v,
+            arena_printf(a, META "timeout=%" PRIu32, r->agent_ms != 0 ? r->agent_ms : r->limit_ms));
+    add_env(v,
+            arena_printf(a, META "interval=%" PRIu32, r->recurring ? in->type.looks_alive_ms : 0));
+    add_env(v, arena_printf(a, META "on_node=%s", in->d->node));
     if (r->level != 0)
-        add(v, arena_printf(a, "OCF_CHECK_LEVEL=%" PRIu32, r->level));
+        add_env(v, arena_printf(a, "OCF_CHECK_LEVEL=%" PRIu32, r->level));
     if (r->recurring && (in->role != ROLE_NONE || in->d->copy.promotable))
-        add(v, role_is_held(in) ? META "role=Promoted" : META "role=Unpromoted");
+        add_env(v, role_is_held(in) ? META "role=Promoted" : META "role=Unpromoted");
 }
 
-/* Present the resource as a promotable clone with one copy, in old and new words. */
-static void add_clone(struct variables *v)
+/* Present the resource as a promotable clone with one copy, in old and new variable names. */
+static void add_clone_env(struct variables *v)
 {
     static const char *const clone[] = {
         META "promotable=true",       META "clone=0",      META "clone_max=1",
@@ -105,11 +108,11 @@ static void add_clone(struct variables *v)
     };
 
     for (unsigned i = 0; i < COUNT(clone); i++)
-        add(v, clone[i]);
+        add_env(v, clone[i]);
 }
 
-/* Get the meta values of a copy, as lines. A monitor action is no part of a plan. */
-static char *copy_lines(const struct instance *in, const struct request *r)
+/* Get the meta values of a copy, as lines. A monitor action gets no notification lists. */
+static char *copy_meta_lines(const struct instance *in, const struct request *r)
 {
     const struct copy_terms *copy = &in->d->copy;
     const char *lists = r->lists != NULL ? r->lists : copy->lists;
@@ -136,37 +139,37 @@ static void add_parameters(struct variables *v, const struct instance *in)
         if (type_find_property(d->type, name) != NULL)
             continue;
         if (secret != NULL) /* Agents take parameters in no other way. */
-            add(v, arena_printf(&d->call, "OCF_RESKEY_%s=%s", name, secret));
+            add_env(v, arena_printf(&d->call, "OCF_RESKEY_%s=%s", name, secret));
         else if (pair->value.type == VALUE_UINT)
-            add(v, arena_printf(&d->call, "OCF_RESKEY_%s=%" PRIu64, name, pair->value.uint));
+            add_env(v, arena_printf(&d->call, "OCF_RESKEY_%s=%" PRIu64, name, pair->value.uint));
         else if (pair->value.type == VALUE_STR && pair->value.len > 0)
-            add(v, arena_printf(&d->call, "OCF_RESKEY_%s=%s", name, pair->value.str));
+            add_env(v, arena_printf(&d->call, "OCF_RESKEY_%s=%s", name, pair->value.str));
     }
 }
 
-static const char *const *environment(const struct instance *in, const struct request *r)
+static const char *const *agent_env(const struct instance *in, const struct request *r)
 {
     const char **own = driver_strings(in->d, "Environment");
-    size_t room = FIXED_VARIABLES_MAX + (size_t)in->d->properties->len;
-    char *lines = copy_lines(in, r);
+    size_t capacity = FIXED_VARIABLES_MAX + (size_t)in->d->properties->len;
+    char *lines = copy_meta_lines(in, r);
     struct variables v = {0};
 
     for (const char *c = lines; *c != '\0'; c++)
-        room += *c == '\n';
+        capacity += *c == '\n';
     for (const char **entry = own; *entry != NULL; entry++)
-        room++;
-    v.all = arena_alloc(&in->d->call, room * sizeof *v.all);
-    add_standard(&v, in);
-    add_request(&v, in, r);
+        capacity++;
+    v.all = arena_alloc(&in->d->call, capacity * sizeof *v.all);
+    add_standard_env(&v, in);
+    add_request_env(&v, in, r);
     if (in->role != ROLE_NONE)
-        add_clone(&v);
+        add_clone_env(&v);
     for (const char *line = strsep(&lines, "\n"); lines != NULL; line = strsep(&lines, "\n"))
-        add(&v, arena_printf(&in->d->call, META "%s", line));
+        add_env(&v, arena_printf(&in->d->call, META "%s", line));
     add_parameters(&v, in);
     for (const char **entry = own; *entry != NULL; entry++)
-        add(&v, *entry);
+        add_env(&v, *entry);
     if (in->override != NULL)
-        add(&v, in->override);
+        add_env(&v, in->override);
     return v.all;
 }
 
@@ -174,7 +177,7 @@ const char *action_parameter(const struct instance *in, const char *name)
 {
     const char *prefix = arena_printf(&in->d->call, "OCF_RESKEY_%s=", name), *value = "";
 
-    for (const char *const *entry = environment(in, &(struct request){0}); *entry != NULL; entry++)
+    for (const char *const *entry = agent_env(in, &(struct request){0}); *entry != NULL; entry++)
         if (strncmp(*entry, prefix, strlen(prefix)) == 0)
             value = *entry + strlen(prefix);
     return value;
@@ -186,10 +189,10 @@ struct meaning {
     int status;
     enum driver_outcome outcome;
     uint32_t code;
-    const char *words;
+    const char *text;
 };
 
-static struct meaning meaning_of(const struct program_result *r)
+static struct meaning interpret_exit_status(const struct program_result *r)
 {
     static const struct meaning meanings[] = {
         {OCF_SUCCESS, DRIVER_FAILED, ERROR_RESOURCE_FAILED, "success"},
@@ -217,7 +220,7 @@ static struct meaning meaning_of(const struct program_result *r)
 
 /* Get the best explanation in the agent's output: its exit reason, else the refusal of one of
  * Pacemaker's tools, else its last line. */
-static const char *reason_in(const struct program_result *r, struct arena *a)
+static const char *find_exit_reason(const struct program_result *r, struct arena *a)
 {
     static const char *const prefixes[] = {REASON_PREFIX, TOOLS_REFUSAL_PREFIX, ""};
     const char *line = "";
@@ -227,7 +230,7 @@ static const char *reason_in(const struct program_result *r, struct arena *a)
     return line;
 }
 
-static const char *limit_name(const struct instance *in, enum action action)
+static const char *timeout_property(const struct instance *in, enum action action)
 {
     if (action == ACTION_DEMOTE && in->d->copy.promotable)
         return "DemoteTimeout";
@@ -250,13 +253,13 @@ static const char *action_label(const struct instance *in, const struct request 
     return arena_printf(&in->d->call, "notify (%s %s)", type, operation);
 }
 
-struct ending action_run(const struct instance *in, struct request request)
+struct action_result action_run(const struct instance *in, struct request request)
 {
     struct arena *a = &in->d->call;
-    const char *action = action_name(request.action), *end, *reason;
+    const char *action = action_name(request.action), *summary, *reason;
     const struct program p = {
         .argv = (const char *const[]){in->agent.path, action, NULL},
-        .environment = environment(in, &request),
+        .environment = agent_env(in, &request),
         .limit_ms = request.limit_ms,
         .progress = arena_printf(a, "the agent's %s", action_label(in, &request)),
         .within_budget = request.within_budget ? in->d : NULL,
@@ -265,33 +268,33 @@ struct ending action_run(const struct instance *in, struct request request)
     struct meaning m;
 
     program_run(&p, &r);
-    m = meaning_of(&r);
-    end = arena_printf(a, "%s %s", p.progress, program_describe(&r, a));
+    m = interpret_exit_status(&r);
+    summary = arena_printf(a, "%s %s", p.progress, program_describe(&r, a));
     if (r.timed_out && !r.overtaken)
-        end = arena_printf(a, "%s (%" PRIu32 " ms; see %s)", end, p.limit_ms,
-                           limit_name(in, request.action));
-    else if (m.words != NULL)
-        end = arena_printf(a, "%s (%s)", end, m.words);
+        summary = arena_printf(a, "%s (%" PRIu32 " ms; see %s)", summary, p.limit_ms,
+                               timeout_property(in, request.action));
+    else if (m.text != NULL)
+        summary = arena_printf(a, "%s (%s)", summary, m.text);
     if (!request.recurring)
-        driver_log("%s", end);
-    reason = reason_in(&r, a);
-    return (struct ending){
+        driver_log("%s", summary);
+    reason = find_exit_reason(&r, a);
+    return (struct action_result){
         .status = r.status,
         .outcome = m.outcome,
         .code = m.code,
-        .is_unrun = r.error != 0,
+        .failed_to_exec = r.error != 0,
         .overtaken = r.overtaken,
-        .text = reason[0] != '\0' ? arena_printf(a, "%s: %s", end, reason) : end,
+        .text = reason[0] != '\0' ? arena_printf(a, "%s: %s", summary, reason) : summary,
     };
 }
 
-int action_become(const struct instance *in, const char *name, uint32_t time_ms)
+int action_exec(const struct instance *in, const char *name, uint32_t time_ms)
 {
-    /* An agent's output is no answer, and may hold a secret: it goes to the log, as always. */
+    /* The output is not the reply, and may hold a secret: it goes to the log, as always. */
     dup2(STDERR_FILENO, STDOUT_FILENO);
     driver_log("running the agent's %s action for a control code", name);
     return program_become(&(struct program){
         .argv = (const char *const[]){in->agent.path, name, NULL},
-        .environment = environment(in, &(struct request){.name = name, .limit_ms = time_ms}),
+        .environment = agent_env(in, &(struct request){.name = name, .limit_ms = time_ms}),
     });
 }

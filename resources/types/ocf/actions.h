@@ -32,51 +32,51 @@ struct instance {
     enum role role;      /* The property Role; a copy has none. */
     bool is_killed;      /* This is the clean-up: the guardian has killed all processes. */
     bool expects_demote; /* The copy has had its own `pre demote`, and the demote is to come. */
-    bool role_is_dead;   /* In the clean-up: the role is known to have ended with its processes. */
+    bool role_is_dead;   /* In the clean-up: the role is known to have died with its processes. */
     const char *override; /* Not NULL: an assignment that overrides the agent's other variables. */
     const char *tools;   /* Directory of the substitutes for Pacemaker's tools; NULL: none. */
 };
 
 struct request {
     enum action action;
-    const char *name; /* Not NULL: the action has this name, and `action` does not count. */
+    const char *name; /* Not NULL: the action has this name, and `action` is ignored. */
     uint32_t limit_ms;
     uint32_t agent_ms;  /* The timeout passed to the agent; 0: `limit_ms`. */
     bool within_budget; /* See program.h. */
-    bool recurring;     /* A monitor of something that should run. Any other monitor is a probe. */
+    bool recurring;     /* A monitor of a running resource. Any other monitor is a probe. */
     const char *lists;  /* Not NULL: in place of the lists of the driver's call. */
     uint32_t level;     /* OCF_CHECK_LEVEL; 0: not set. */
 };
 
-struct ending {
+struct action_result {
     int status; /* -1: the agent has not exited on its own. */
     /* The outcome if this action has failed: DRIVER_FAILED, DRIVER_NOT_HERE or DRIVER_NOWHERE. */
     enum driver_outcome outcome;
     uint32_t code;
     const char *text; /* Action, status and the agent's reason. Valid during the call. */
-    bool is_unrun;    /* The agent's program could not be started. */
+    bool failed_to_exec; /* The agent's program could not be started. */
     bool overtaken;   /* The action was killed early, for `within_budget`. */
 };
 
-/* What a monitor action has found. */
-static inline bool ending_runs_promoted(struct ending e)
+/* Interpret the result of a monitor action. */
+static inline bool result_runs_promoted(struct action_result e)
 {
     return e.status == OCF_RUNNING_PROMOTED || e.status == OCF_DEGRADED_PROMOTED;
 }
 
-static inline bool ending_runs(struct ending e)
+static inline bool result_running(struct action_result e)
 {
-    return e.status == OCF_SUCCESS || e.status == OCF_DEGRADED || ending_runs_promoted(e);
+    return e.status == OCF_SUCCESS || e.status == OCF_DEGRADED || result_runs_promoted(e);
 }
 
-static inline bool ending_is_promoted(struct ending e)
+static inline bool result_promoted(struct action_result e)
 {
-    return ending_runs_promoted(e) || e.status == OCF_FAILED_PROMOTED;
+    return result_runs_promoted(e) || e.status == OCF_FAILED_PROMOTED;
 }
 
-struct ending action_run(const struct instance *in, struct request request);
+struct action_result action_run(const struct instance *in, struct request request);
 /* Replace this process by the agent's action `name`, as program_become() does. */
-int action_become(const struct instance *in, const char *name, uint32_t time_ms);
+int action_exec(const struct instance *in, const char *name, uint32_t time_ms);
 /* Get a parameter as the agent gets it; "" if it is not set. Valid during the call. */
 const char *action_parameter(const struct instance *in, const char *name);
 

@@ -21,23 +21,23 @@ const char *agent_root(void)
 }
 
 /* Return whether `part` may name a provider or an agent. It has no slash, and is not "..". */
-static bool is_part(const char *part)
+static bool is_valid_name_part(const char *part)
 {
     size_t len = strspn(part, PLAIN_CHARACTERS);
 
     return len > 0 && len <= PART_BYTES_MAX && part[len] == '\0' && part[0] != '.';
 }
 
-static int is_part_entry(const struct dirent *entry)
+static int entry_has_valid_name(const struct dirent *entry)
 {
-    return is_part(entry->d_name);
+    return is_valid_name_part(entry->d_name);
 }
 
 /* Get the sorted names in `dir` that may be providers or agents, NULL after the last. */
-static const char **parts_in(const char *dir, struct arena *a)
+static const char **list_valid_names(const char *dir, struct arena *a)
 {
     struct dirent **entries = NULL;
-    int count = scandir(dir, &entries, is_part_entry, alphasort);
+    int count = scandir(dir, &entries, entry_has_valid_name, alphasort);
     const char **names = arena_alloc(a, (count > 0 ? (size_t)count + 1 : 1) * sizeof *names);
 
     for (int i = 0; i < count; i++) {
@@ -49,11 +49,11 @@ static const char **parts_in(const char *dir, struct arena *a)
 }
 
 /* Get `part` as it is spelled in `dir`; `part` itself if it is not there. */
-static const char *spelling(const char *dir, const char *part, struct arena *a)
+static const char *spelling_on_disk(const char *dir, const char *part, struct arena *a)
 {
     if (access(arena_printf(a, "%s/%s", dir, part), F_OK) == 0)
         return part;
-    for (const char **name = parts_in(dir, a); *name != NULL; name++)
+    for (const char **name = list_valid_names(dir, a); *name != NULL; name++)
         if (name_equal(*name, part))
             return *name;
     return part;
@@ -66,7 +66,7 @@ static bool is_program(const char *path)
     return stat(path, &s) == 0 && S_ISREG(s.st_mode) && access(path, X_OK) == 0;
 }
 
-static bool split(const char *type_name, struct arena *a, struct agent *ret)
+static bool split_type_name(const char *type_name, struct arena *a, struct agent *ret)
 {
     const char *provider, *colon;
 
@@ -78,7 +78,7 @@ static bool split(const char *type_name, struct arena *a, struct agent *ret)
         return false;
     ret->provider = arena_strndup(a, provider, (size_t)(colon - provider));
     ret->name = arena_printf(a, "%s", colon + 1);
-    return is_part(ret->provider) && is_part(ret->name);
+    return is_valid_name_part(ret->provider) && is_valid_name_part(ret->name);
 }
 
 enum agent_search agent_find(const char *type_name, struct arena *a, struct agent *ret,
@@ -87,16 +87,16 @@ enum agent_search agent_find(const char *type_name, struct arena *a, struct agen
     const char *dir = arena_printf(a, "%s/resource.d", agent_root());
     struct agent found;
 
-    if (!split(type_name, a, &found)) {
+    if (!split_type_name(type_name, a, &found)) {
         *ret_why = arena_printf(a,
                                 FORMAT_BAD_AGENT_NAME ": write ocf:PROVIDER:AGENT, such as "
                                                       "ocf:heartbeat:IPaddr2",
                                 type_name);
         return AGENT_MISNAMED;
     }
-    found.provider = spelling(dir, found.provider, a);
+    found.provider = spelling_on_disk(dir, found.provider, a);
     dir = arena_printf(a, "%s/%s", dir, found.provider);
-    found.name = spelling(dir, found.name, a);
+    found.name = spelling_on_disk(dir, found.name, a);
     found.path = arena_printf(a, "%s/%s", dir, found.name);
     if (!is_program(found.path)) {
         *ret_why = arena_printf(a, "this node has no program %s: install the agent", found.path);
@@ -111,10 +111,10 @@ void agents_list(FILE *out)
     struct arena a = {0};
     const char *top = arena_printf(&a, "%s/resource.d", agent_root());
 
-    for (const char **provider = parts_in(top, &a); *provider != NULL; provider++) {
+    for (const char **provider = list_valid_names(top, &a); *provider != NULL; provider++) {
         const char *dir = arena_printf(&a, "%s/%s", top, *provider);
 
-        for (const char **name = parts_in(dir, &a); *name != NULL; name++)
+        for (const char **name = list_valid_names(dir, &a); *name != NULL; name++)
             if (is_program(arena_printf(&a, "%s/%s", dir, *name)))
                 fprintf(out, FAMILY "%s:%s\n", *provider, *name);
     }

@@ -20,22 +20,22 @@ enum {
 };
 
 /* Get the canonical path that the absolute `path` will have once the agent has created it. */
-static const char *canonical(const char *path, struct arena *a)
+static const char *canonical_path(const char *path, struct arena *a)
 {
     char *real = arena_alloc(a, PATH_MAX);
     const char *name = strrchr(path, '/') + 1, *parent;
 
     if (realpath(path, real) != NULL)
         return real;
-    parent =
-        name - path > 1 ? canonical(arena_strndup(a, path, (size_t)(name - path - 1)), a) : "/";
+    parent = name - path > 1 ? canonical_path(arena_strndup(a, path, (size_t)(name - path - 1)), a)
+                             : "/";
     if (name[0] == '\0')
         return parent;
     return arena_printf(a, "%s/%s", strcmp(parent, "/") == 0 ? "" : parent, name);
 }
 
 /* Turn the options of mount(8) that the agent takes as `device` into tags. */
-static const char *as_tag(const char *device, struct arena *a)
+static const char *device_option_to_tag(const char *device, struct arena *a)
 {
     static const char *const options[][2] = {
         {"-U", "UUID"}, {"--uuid", "UUID"}, {"-L", "LABEL"}, {"--label", "LABEL"}};
@@ -51,10 +51,10 @@ static const char *as_tag(const char *device, struct arena *a)
 }
 
 /* Get the path of the resource's block device; "" if it has none that may be held. */
-static const char *own_device(const struct instance *in)
+static const char *holdable_device(const struct instance *in)
 {
     struct arena *a = &in->d->call;
-    const char *device = as_tag(action_parameter(in, "device"), a), *node;
+    const char *device = device_option_to_tag(action_parameter(in, "device"), a), *node;
     struct stat s;
 
     if (options_bind(action_parameter(in, "options")) ||
@@ -67,19 +67,19 @@ static const char *own_device(const struct instance *in)
     return machine_mounts(s.st_rdev, node, a) ? "" : node;
 }
 
-/* The path of the device follows that of the mount point. */
+/* In `undo->path`, the device's path follows the mount point and its NUL. */
 void agent_mount_prepare(const struct instance *in, struct hold *undo)
 {
     const char *directory = action_parameter(in, "directory");
-    const char *point = directory[0] == '/' ? canonical(directory, &in->d->call) : NULL;
+    const char *point = directory[0] == '/' ? canonical_path(directory, &in->d->call) : NULL;
 
     if (point == NULL || machine_needs(in->d, point) ||
-        snprintf(undo->path, sizeof undo->path, "%s%c%s", point, '\0', own_device(in)) >=
+        snprintf(undo->path, sizeof undo->path, "%s%c%s", point, '\0', holdable_device(in)) >=
             (int)sizeof undo->path)
         memset(undo->path, 0, sizeof undo->path);
 }
 
-static const char *node_of(const struct hold *undo)
+static const char *recorded_device(const struct hold *undo)
 {
     return undo->path + strlen(undo->path) + 1;
 }
@@ -105,10 +105,10 @@ static bool read_mounts(const struct instance *in, struct mount_table *ret)
 }
 
 /* Fill in a hold on the mount at `directory`; false if there is none. */
-static bool find_mounted(const struct instance *in, const struct mount_table *mounts,
-                         const struct hold *undo, struct hold *ret)
+static bool find_mount_hold(const struct instance *in, const struct mount_table *mounts,
+                            const struct hold *undo, struct hold *ret)
 {
-    const char *point = undo->path, *node = node_of(undo);
+    const char *point = undo->path, *node = recorded_device(undo);
     const struct mount_entry *made;
 
     if (!hold_mount_init(ret, point, NULL, 0) || (made = mount_table_find(mounts, ret)) == NULL)
@@ -122,33 +122,33 @@ static bool find_mounted(const struct instance *in, const struct mount_table *mo
 
 /* Fill in a hold on the device, wherever it is mounted. Returns the note that stands for the medium
  * in it, or 0: once a volume is released, another one may get its number. */
-static uint32_t describe_device(const struct hold *undo, struct hold *ret)
+static uint32_t init_device_hold(const struct hold *undo, struct hold *ret)
 {
-    if (!hold_mount_init(ret, undo->path, node_of(undo), HOLD_MOUNT_LOOP))
+    if (!hold_mount_init(ret, undo->path, recorded_device(undo), HOLD_MOUNT_LOOP))
         return 0;
     return (uint32_t)ret->mount.disk_sequence + 1;
 }
 
-void agent_mount_note(const struct instance *in)
+void agent_mount_record_ownership(const struct instance *in)
 {
     struct hold undo, noted, hold;
     struct mount_table mounts;
 
     if (!holds_find(in->d->holds, HOLD_UNDO, &undo) || !read_mounts(in, &mounts) ||
-        !find_mounted(in, &mounts, &undo, &hold) || hold.mount.device == 0)
+        !find_mount_hold(in, &mounts, &undo, &hold) || hold.mount.device == 0)
         return;
     noted = undo;
-    noted.undo.note = describe_device(&undo, &hold);
+    noted.undo.note = init_device_hold(&undo, &hold);
     if (noted.undo.note != undo.undo.note && holds_take(in->d->holds, &noted))
         holds_drop_one(in->d->holds, &undo);
 }
 
-/* Fill in a hold on the device, if agent_mount_note() has found it to be the resource's own and the
- * kernel has not released it. */
-static bool find_claimed(const struct instance *in, const struct mount_table *mounts,
-                         const struct hold *undo, struct hold *ret)
+/* Fill in a hold on the device, if agent_mount_record_ownership() has found it to be the resource's
+ * own and the kernel has not released it. */
+static bool find_device_hold(const struct instance *in, const struct mount_table *mounts,
+                             const struct hold *undo, struct hold *ret)
 {
-    if (undo->undo.note == 0 || describe_device(undo, ret) != undo->undo.note)
+    if (undo->undo.note == 0 || init_device_hold(undo, ret) != undo->undo.note)
         return false;
     for (const struct mount_entry *m = mounts->entries; m < mounts->entries + mounts->count; m++)
         if (mount_is_of(m, ret->mount.device) && machine_needs(in->d, m->point))
@@ -161,7 +161,7 @@ bool agent_mount_find(const struct instance *in, const struct hold *undo, struct
     struct mount_table mounts;
 
     return read_mounts(in, &mounts) &&
-           (find_mounted(in, &mounts, undo, ret) || find_claimed(in, &mounts, undo, ret));
+           (find_mount_hold(in, &mounts, undo, ret) || find_device_hold(in, &mounts, undo, ret));
 }
 
 const char *agent_mount_release(const struct instance *in)
@@ -173,7 +173,7 @@ const char *agent_mount_release(const struct instance *in)
     struct hold undo, hold;
 
     if (!holds_find(in->d->holds, HOLD_UNDO, &undo) || !read_mounts(in, &mounts) ||
-        !find_claimed(in, &mounts, &undo, &hold))
+        !find_device_hold(in, &mounts, &undo, &hold))
         return NULL;
     driver_progress(in->d->budget_ms, "the unmount of other mounts of %s", hold.path);
     while (holds_lease_end_ms(in->d->holds) == 0 && clock_boot_ms() < end_ms) {
@@ -185,12 +185,12 @@ const char *agent_mount_release(const struct instance *in)
     return arena_printf(a,
                         "the agent reports %s as stopped, but %s is not released: %s; release the "
                         "device, or reboot the node",
-                        hold.path, node_of(&undo),
+                        hold.path, recorded_device(&undo),
                         users.one != 0 ? arena_printf(a, "process %d uses it", (int)users.one)
                                        : mount_users_explain(&users, a));
 }
 
-static void say_busy(const struct instance *in, const struct hold *hold)
+static void log_mount_busy(const struct instance *in, const struct hold *hold)
 {
     struct mount_users users = hold_mount_signal_users(hold, 0);
 
@@ -201,7 +201,7 @@ static void say_busy(const struct instance *in, const struct hold *hold)
 
 /* Never call the agent while the guardian may unmount: a stop that finds the directory unmounted
  * between two of its steps kills the users of the file system below, which may be /. */
-void agent_mount_end(const struct instance *in)
+void agent_mount_force_unmount(const struct instance *in)
 {
     uint64_t slow_ms = clock_boot_ms() + SLOW_AFTER_MS;
     struct mount_table mounts;
@@ -218,7 +218,7 @@ void agent_mount_end(const struct instance *in)
     while (!holds_end(in->d->holds, false)) {
         if (!is_slow && clock_boot_ms() >= slow_ms) {
             is_slow = true;
-            say_busy(in, &hold);
+            log_mount_busy(in, &hold);
         }
         poll(NULL, 0, is_slow ? SLOW_PAUSE_MS : PAUSE_MS);
     }

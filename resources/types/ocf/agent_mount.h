@@ -10,12 +10,12 @@
 
 #include "resources/types/ocf/actions.h"
 
-/* Note the mount point and the device in `undo`. Looking them up at the end of the lease could wait
- * for a disk or a server that is cut off, too. */
+/* Record the mount point and the device in `undo`. Looking them up at lease expiry could wait for a
+ * disk or a server that is cut off, too. */
 void agent_mount_prepare(const struct instance *in, struct hold *undo);
-/* Note after a start whether the device is the resource's own. Once `directory` is unmounted, that
- * cannot be found out any more. */
-void agent_mount_note(const struct instance *in);
+/* Record after a start whether the device is the resource's own. Once `directory` is unmounted,
+ * that cannot be found out any more. */
+void agent_mount_record_ownership(const struct instance *in);
 /* Unmount what is left of such a device after the agent's stop, without force. Returns NULL if the
  * kernel has released it, else a text for people. Blocks. */
 const char *agent_mount_release(const struct instance *in);
@@ -23,6 +23,6 @@ const char *agent_mount_release(const struct instance *in);
 bool agent_mount_find(const struct instance *in, const struct hold *undo, struct hold *ret);
 /* Release the mount that is held, if there is one. Blocks until it is gone; if the guardian kills
  * the driver meanwhile, the guardian finishes the release. */
-void agent_mount_end(const struct instance *in);
+void agent_mount_force_unmount(const struct instance *in);
 
 #endif

@@ -14,12 +14,12 @@
 #include "resources/types/ocf/files.h"
 #include "resources/types/ocf/tool_call.h"
 
-static bool is_own(struct attribute_key key)
+static bool is_local_key(struct attribute_key key)
 {
     return key.node != NULL && name_equal(key.node, tool_node());
 }
 
-static const char *store(const char *path, const char *text)
+static const char *store_file(const char *path, const char *text)
 {
     if (path == NULL)
         return strerror(errno);
@@ -31,7 +31,7 @@ static const char *store(const char *path, const char *text)
 
 /* ---------------------------------------------------------- files of this node */
 
-static const char *dir_of(bool lasting, struct arena *a)
+static const char *attribute_dir(bool lasting, struct arena *a)
 {
     const char *own = getenv(ORPHANS_MARK);
 
@@ -41,7 +41,7 @@ static const char *dir_of(bool lasting, struct arena *a)
 }
 
 /* Make a file's name of `name`: other characters, and a dot at the beginning, become %XX. */
-static const char *file_name(const char *name, struct arena *a)
+static const char *encode_file_name(const char *name, struct arena *a)
 {
     const char *encoded = "";
 
@@ -54,36 +54,36 @@ static const char *file_name(const char *name, struct arena *a)
     return encoded;
 }
 
-static const char *own_path(struct attribute_key key, struct arena *a)
+static const char *local_attribute_path(struct attribute_key key, struct arena *a)
 {
-    const char *dir = dir_of(key.lasting, a);
+    const char *dir = attribute_dir(key.lasting, a);
 
-    return dir != NULL ? arena_printf(a, "%s/%s", dir, file_name(key.name, a)) : NULL;
+    return dir != NULL ? arena_printf(a, "%s/%s", dir, encode_file_name(key.name, a)) : NULL;
 }
 
-static const char *read_own(struct attribute_key key, struct arena *a)
+static const char *read_local_file(struct attribute_key key, struct arena *a)
 {
-    const char *path = is_own(key) ? own_path(key, a) : NULL;
+    const char *path = is_local_key(key) ? local_attribute_path(key, a) : NULL;
 
     return path != NULL ? file_read(path, a) : NULL;
 }
 
-static const char *write_own(struct attribute_key key, const char *value, struct arena *a)
+static const char *write_local_file(struct attribute_key key, const char *value, struct arena *a)
 {
-    const char *dir = dir_of(key.lasting, a);
+    const char *dir = attribute_dir(key.lasting, a);
 
     /* The probe of a hand-over changes nothing, but ping exits with the status of its write. */
     if (getenv(ORPHANS_MARK) == NULL && strcmp(either(tool_meta("name", a), ""), "monitor") == 0)
         return NULL;
     if (dir != NULL)
         mkdir(dir, 0700);
-    return store(own_path(key, a), value);
+    return store_file(local_attribute_path(key, a), value);
 }
 
 /* ------------------------------------------------------------- after the lease */
 
 /* The file holds the time at which the lease expired, then "=" and the value unless it is deleted.
- * The time keeps the write from counting after a later lease. */
+ * The time invalidates the write under a later lease. */
 static const char *unsent_path(struct attribute_key key, struct arena *a)
 {
     const char *dir = files_node_dir("ocf-unsent", a);
@@ -104,22 +104,22 @@ static bool read_unsent(struct attribute_key key, struct arena *a, const char **
     return true;
 }
 
-/* Only an action that gives the service up may take an unsent write for a success. The monitor of
- * pgsql, even a probe, marks a standby as stale and then acknowledges commits without it. */
+/* Only a stop or demote may treat an unsent write as a success. The monitor of pgsql, even a probe,
+ * marks a standby as stale and then acknowledges commits without it. */
 static bool may_write_unsent(struct attribute_key key, struct arena *a)
 {
     const char *action = either(tool_meta("name", a), "");
 
     if (strcmp(action, "monitor") == 0)
-        return is_own(key) && strcmp(either(tool_meta("interval", a), ""), "0") == 0;
-    if (strcmp(action, "notify") == 0 && is_own(key))
+        return is_local_key(key) && strcmp(either(tool_meta("interval", a), ""), "0") == 0;
+    if (strcmp(action, "notify") == 0 && is_local_key(key))
         action = either(tool_meta("notify_operation", a), "");
     return strcmp(action, "demote") == 0 || strcmp(action, "stop") == 0;
 }
 
 /* The file lists the temporary attributes of this node that the resource has changed after its
  * lease, one name on each line. */
-static const char *stale_path(struct arena *a)
+static const char *stale_list_path(struct arena *a)
 {
     const char *dir = files_node_dir("ocf-stale", a), *id = tool_variable("OCF_RESOURCE_INSTANCE");
 
@@ -127,19 +127,19 @@ static const char *stale_path(struct arena *a)
                        : NULL;
 }
 
-static void note_stale(const char *name, struct arena *a)
+static void add_to_stale_list(const char *name, struct arena *a)
 {
-    const char *path = stale_path(a);
+    const char *path = stale_list_path(a);
     const char *names = either(path != NULL ? file_read(path, a) : NULL, "\n");
 
     if (strstr(names, arena_printf(a, "\n%s\n", name)) == NULL)
-        store(path, arena_printf(a, "%s%s\n", names, name));
+        store_file(path, arena_printf(a, "%s%s\n", names, name));
 }
 
 struct cluster_view attributes_get_view(struct arena *a)
 {
     const struct cluster_view v = cluster_view_get(VIEW_ATTRIBUTES, a);
-    const char *path = v.kind == VIEW_CURRENT ? stale_path(a) : NULL, *why;
+    const char *path = v.kind == VIEW_CURRENT ? stale_list_path(a) : NULL, *why;
     const char *names = path != NULL ? file_read(path, a) : NULL;
     struct attribute_change deletion = {.key.node = tool_node()};
 
@@ -163,14 +163,14 @@ static const char *write_unsent(struct attribute_key key, const char *value, str
 
     if (!may_write_unsent(key, a))
         return "this node has lost its lease";
-    if (is_own(key) && !key.lasting)
-        note_stale(key.name, a);
-    return store(unsent_path(key, a), text);
+    if (is_local_key(key) && !key.lasting)
+        add_to_stale_list(key.name, a);
+    return store_file(unsent_path(key, a), text);
 }
 
 /* -------------------------------------------------------------- in the cluster */
 
-static bool is_same(const char *one, const char *other)
+static bool values_equal(const char *one, const char *other)
 {
     return one == NULL || other == NULL ? one == other : strcmp(one, other) == 0;
 }
@@ -182,15 +182,15 @@ const char *attribute_write(const struct cluster_view *v, struct attribute_key k
     uint32_t code = 0;
 
     if (v->kind == VIEW_NONE)
-        return write_own(key, value, a);
-    if (v->kind != VIEW_AFTER_LEASE && !is_same(cluster_view_attribute(v, key), value))
+        return write_local_file(key, value, a);
+    if (v->kind != VIEW_AFTER_LEASE && !values_equal(cluster_view_attribute(v, key), value))
         code = cluster_view_commit(&(struct attribute_change){.key = key, .value = value}, a, &why);
     if (cluster_view_lease_end_ms() != 0)
         return write_unsent(key, value, a);
     /* A node that is down would have lost the attribute anyway. pgsql repeats failures forever. */
     if (code != 0 && code != ERROR_CLUSTER_NODE_DOWN)
         return why;
-    return read_own(key, a) != NULL ? write_own(key, NULL, a) : NULL;
+    return read_local_file(key, a) != NULL ? write_local_file(key, NULL, a) : NULL;
 }
 
 const char *attribute_read(const struct cluster_view *v, struct attribute_key key, struct arena *a)
@@ -198,14 +198,14 @@ const char *attribute_read(const struct cluster_view *v, struct attribute_key ke
     const char *value;
 
     if (v->kind == VIEW_NONE)
-        return read_own(key, a);
+        return read_local_file(key, a);
     if (v->kind == VIEW_AFTER_LEASE && read_unsent(key, a, &value))
         return value;
     value = cluster_view_attribute(v, key);
     if (value != NULL)
         return value;
-    value = read_own(key, a);
-    /* An agent does not write what it finds, so the cluster would never get the value. */
+    value = read_local_file(key, a);
+    /* An agent does not rewrite a value that is already set, so move it into the cluster now. */
     if (value != NULL && v->kind == VIEW_CURRENT)
         attribute_write(v, key, value, a);
     return value;

@@ -35,7 +35,7 @@ uint64_t cluster_view_lease_end_ms(void)
     return end_ms;
 }
 
-static bool lease_is_over(void)
+static bool lease_has_expired(void)
 {
     return cluster_view_lease_end_ms() != 0;
 }
@@ -46,14 +46,14 @@ static bool is_copy(void)
 }
 
 /* Releases `params`. */
-static struct daemon_answer call(const char *method, struct message *params, uint32_t limit_ms,
-                                 struct arena *a)
+static struct daemon_answer ask_daemon(const char *method, struct message *params,
+                                       uint32_t limit_ms, struct arena *a)
 {
     const struct daemon_request request = {.socket = tool_variable(DAEMON_SOCKET_VARIABLE),
                                            .method = method,
                                            .params = message_bytes(params),
                                            .limit_ms = limit_ms,
-                                           .gives_up = lease_is_over};
+                                           .gives_up = lease_has_expired};
     struct daemon_answer answer = daemon_call(&request, a);
 
     message_release(params);
@@ -62,7 +62,7 @@ static struct daemon_answer call(const char *method, struct message *params, uin
 
 /* --------------------------------------------------------------------- reading */
 
-static const struct value *list_in(const struct value *answer, const char *field)
+static const struct value *get_list(const struct value *answer, const char *field)
 {
     static const struct value empty = {.type = VALUE_ARRAY};
     const struct value *list = value_get_array(answer, field);
@@ -70,17 +70,17 @@ static const struct value *list_in(const struct value *answer, const char *field
     return list != NULL ? list : &empty;
 }
 
-static struct cluster_view view_of(enum view_kind kind, const struct value *answer)
+static struct cluster_view parse_view(enum view_kind kind, const struct value *answer)
 {
     return (struct cluster_view){.kind = kind,
                                  .index = value_number(answer, "index"),
-                                 .nodes = list_in(answer, "nodes"),
-                                 .attributes = list_in(value_get(answer, "list"), "attributes"),
-                                 .resources = list_in(answer, "resources"),
-                                 .requirements = list_in(answer, "requirements")};
+                                 .nodes = get_list(answer, "nodes"),
+                                 .attributes = get_list(value_get(answer, "list"), "attributes"),
+                                 .resources = get_list(answer, "resources"),
+                                 .requirements = get_list(answer, "requirements")};
 }
 
-static const char *memory_path(enum view_extent extent, struct arena *a)
+static const char *view_cache_path(enum view_extent extent, struct arena *a)
 {
     const char *dir = files_node_dir("ocf-view", a);
 
@@ -89,9 +89,9 @@ static const char *memory_path(enum view_extent extent, struct arena *a)
     return arena_printf(a, "%s/%s", dir, extent == VIEW_ATTRIBUTES ? "attributes" : "resources");
 }
 
-static void remember(enum view_extent extent, const struct value *answer, struct arena *a)
+static void cache_view(enum view_extent extent, const struct value *answer, struct arena *a)
 {
-    const char *path = memory_path(extent, a);
+    const char *path = view_cache_path(extent, a);
     struct message m;
 
     if (path == NULL)
@@ -102,9 +102,9 @@ static void remember(enum view_extent extent, const struct value *answer, struct
     message_release(&m);
 }
 
-static const struct value *recall(enum view_extent extent, struct arena *a)
+static const struct value *load_cached_view(enum view_extent extent, struct arena *a)
 {
-    const char *path = memory_path(extent, a);
+    const char *path = view_cache_path(extent, a);
     struct bytes encoded = BYTES_INIT;
     const struct value *answer;
     bool is_known = path != NULL && file_load(path, 0, VIEW_BYTES_MAX, &encoded) &&
@@ -114,33 +114,33 @@ static const struct value *recall(enum view_extent extent, struct arena *a)
     return is_known ? answer : NULL;
 }
 
-static struct daemon_answer ask(enum view_extent extent, struct arena *a)
+static struct daemon_answer request_view(enum view_extent extent, struct arena *a)
 {
     struct daemon_answer answer;
     struct message params;
 
     sink_kv_bool(message_begin_map(&params), "resources", extent == VIEW_WITH_RESOURCES);
-    answer = call("attribute.view", &params, READ_MS, a);
+    answer = ask_daemon("attribute.view", &params, READ_MS, a);
     if (answer.code == 0)
-        remember(extent, answer.result, a);
+        cache_view(extent, answer.result, a);
     return answer;
 }
 
 void cluster_view_prepare(struct arena *a)
 {
-    if (getenv(DAEMON_SOCKET_VARIABLE) != NULL && !lease_is_over())
-        ask(VIEW_ATTRIBUTES, a);
+    if (getenv(DAEMON_SOCKET_VARIABLE) != NULL && !lease_has_expired())
+        request_view(VIEW_ATTRIBUTES, a);
 }
 
-static struct cluster_view view_from_memory(enum view_extent extent, struct arena *a)
+static struct cluster_view view_from_cache(enum view_extent extent, struct arena *a)
 {
-    const struct value *answer = recall(extent, a);
+    const struct value *answer = load_cached_view(extent, a);
 
     if (answer == NULL)
-        answer = recall(VIEW_ATTRIBUTES, a);
+        answer = load_cached_view(VIEW_ATTRIBUTES, a);
     if (answer == NULL && !is_copy())
-        return view_of(VIEW_NONE, NULL);
-    return view_of(lease_is_over() ? VIEW_AFTER_LEASE : VIEW_REMEMBERED, answer);
+        return parse_view(VIEW_NONE, NULL);
+    return parse_view(lease_has_expired() ? VIEW_AFTER_LEASE : VIEW_CACHED, answer);
 }
 
 struct cluster_view cluster_view_get(enum view_extent extent, struct arena *a)
@@ -148,18 +148,18 @@ struct cluster_view cluster_view_get(enum view_extent extent, struct arena *a)
     uint64_t end_ms = is_copy() ? UINT64_MAX : clock_boot_ms() + READ_MS;
 
     if (getenv(DAEMON_SOCKET_VARIABLE) == NULL) /* COMPAT(level 3): an older monitor. */
-        return view_of(VIEW_NONE, NULL);
-    while (!lease_is_over() && clock_boot_ms() < end_ms) {
-        struct daemon_answer answer = ask(extent, a);
+        return parse_view(VIEW_NONE, NULL);
+    while (!lease_has_expired() && clock_boot_ms() < end_ms) {
+        struct daemon_answer answer = request_view(extent, a);
 
         if (answer.code == 0)
-            return view_of(VIEW_CURRENT, answer.result);
+            return parse_view(VIEW_CURRENT, answer.result);
         if (answer.code == ERROR_CLUSTER_INCOMPATIBLE_VERSIONS ||
             answer.code == ERROR_INVALID_FUNCTION)
-            return view_of(VIEW_NONE, NULL);
+            return parse_view(VIEW_NONE, NULL);
         poll(NULL, 0, AGAIN_MS);
     }
-    return view_from_memory(extent, a);
+    return view_from_cache(extent, a);
 }
 
 const char *cluster_view_text(const struct value *item, const char *field)
@@ -192,8 +192,8 @@ static struct daemon_answer send_change(const struct attribute_change *change, u
     struct message params;
 
     message_begin_map(&params);
-    time = call("cluster.time", &params, READ_MS, a);
-    if (time.code != 0 || lease_is_over())
+    time = ask_daemon("cluster.time", &params, READ_MS, a);
+    if (time.code != 0 || lease_has_expired())
         return (struct daemon_answer){.code = ERROR_TIMEOUT, .message = time.message};
     struct sink *out = message_begin_map(&params);
     sink_kv_str(out, "name", change->key.name);
@@ -209,10 +209,11 @@ static struct daemon_answer send_change(const struct attribute_change *change, u
     sink_kv_uint(out, "seq", 1);
     sink_kv_uint(out, "until_ms", value_number(time.result, "until_ms"));
     sink_kv_uint(out, "timeout_ms", WRITE_MS);
-    return call(change->value != NULL ? "attribute.set" : "attribute.delete", &params, WRITE_MS, a);
+    return ask_daemon(change->value != NULL ? "attribute.set" : "attribute.delete", &params,
+                      WRITE_MS, a);
 }
 
-static bool is_worth_waiting(uint32_t code)
+static bool is_retryable(uint32_t code)
 {
     switch (code) {
     case ERROR_CLUSTER_NO_QUORUM:
@@ -231,7 +232,7 @@ static bool is_worth_waiting(uint32_t code)
     }
 }
 
-static uint64_t new_client(void)
+static uint64_t new_client_id(void)
 {
     uint64_t id;
 
@@ -257,23 +258,23 @@ uint32_t cluster_view_commit(const struct attribute_change *change, struct arena
 {
     uint64_t action_ms = strtoull(either(tool_meta("timeout", a), "20000"), NULL, 10);
     uint64_t end_ms = is_copy() ? UINT64_MAX : clock_boot_ms() + action_ms / 2;
-    uint64_t client = new_client(), incarnation = 0;
+    uint64_t client = new_client_id(), incarnation = 0;
 
     do {
         struct daemon_answer answer = {.code = ERROR_NOT_READY};
 
         if (incarnation == 0)
-            incarnation = value_number(ask(VIEW_ATTRIBUTES, a).result, "incarnation");
+            incarnation = value_number(request_view(VIEW_ATTRIBUTES, a).result, "incarnation");
         if (incarnation != 0)
             answer = send_change(change, client, incarnation, a);
         if (answer.code == 0)
             wait_until_applied(value_number(answer.result, "index"), end_ms);
         *ret_why = answer.message;
-        if (!is_worth_waiting(answer.code))
+        if (!is_retryable(answer.code))
             return answer.code;
         poll(NULL, 0, AGAIN_MS);
-    } while (!lease_is_over() && clock_boot_ms() < end_ms);
-    *ret_why = lease_is_over() ? "this node has lost its lease"
-                               : "the cluster has not confirmed the write in time";
+    } while (!lease_has_expired() && clock_boot_ms() < end_ms);
+    *ret_why = lease_has_expired() ? "this node has lost its lease"
+                                   : "the cluster has not confirmed the write in time";
     return ERROR_TIMEOUT;
 }

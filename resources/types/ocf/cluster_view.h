@@ -20,7 +20,7 @@ enum view_kind {
     VIEW_CURRENT,
     /* The daemon has not answered in time. Never for a copy: its agent decides on data by what it
      * reads, and takes a failed read for an unset attribute. So it waits. */
-    VIEW_REMEMBERED,
+    VIEW_CACHED,
     VIEW_AFTER_LEASE,
     VIEW_NONE, /* COMPAT(level 3): the cluster keeps no attributes. */
 };
@@ -35,7 +35,7 @@ struct cluster_view {
 enum view_extent { VIEW_ATTRIBUTES, VIEW_WITH_RESOURCES };
 
 struct cluster_view cluster_view_get(enum view_extent extent, struct arena *a);
-/* Try once to remember a view, for an agent that calls its first tool after the lease. */
+/* Try once to cache a view, for an agent that calls its first tool after lease expiry. */
 void cluster_view_prepare(struct arena *a);
 /* Get when the lease of this run has expired, by clock_boot_ms(); 0: it has not. */
 uint64_t cluster_view_lease_end_ms(void);

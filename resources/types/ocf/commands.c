@@ -4,7 +4,7 @@
 #include "resources/types/ocf/drbd/drbd.h"
 #include "resources/types/ocf/metadata.h"
 
-static int flushed(void)
+static int flush_output(void)
 {
     if (fflush(stdout) == 0 && !ferror(stdout))
         return 0;
@@ -21,7 +21,7 @@ static void print_type(const struct type *t)
     message_release(&m);
 }
 
-static int describe(const char *type_name)
+static int describe_agent(const char *type_name)
 {
     struct arena a = {0};
     struct metadata *m = arena_alloc(&a, sizeof *m);
@@ -35,7 +35,7 @@ static int describe(const char *type_name)
         struct type t = metadata_describe(m, &agent, &a);
 
         print_type(&t);
-        status = flushed();
+        status = flush_output();
     } else {
         fprintf(stderr, "%s\n", wrong);
     }
@@ -47,10 +47,10 @@ int commands_run(int argc, char **argv)
 {
     if (argc == 2 && strcmp(argv[1], "list") == 0) {
         agents_list(stdout);
-        return flushed();
+        return flush_output();
     }
     if (argc == 3 && strcmp(argv[1], "describe") == 0)
-        return describe(argv[2]);
+        return describe_agent(argv[2]);
     if (argc == 2 && strcmp(argv[1], "drbd-fence-peer") == 0)
         return drbd_fence_peer();
     if (argc == 2 && strcmp(argv[1], "drbd-unfence-peer") == 0)

@@ -5,16 +5,16 @@
 #include "resources/types/ocf/given_agents.h"
 #include "resources/types/ocf/metadata.h"
 
-static uint32_t longer(const struct metadata *m, enum action one, enum action other)
+static uint32_t longer_timeout(const struct metadata *m, enum action one, enum action other)
 {
     return m->timeout_ms[one] > m->timeout_ms[other] ? m->timeout_ms[one] : m->timeout_ms[other];
 }
 
-/* Get the agent's advice for a property of the family; 0 if it has none. */
-static uint32_t advised_ms(const struct metadata *m, const char *property)
+/* Get the timeout that the agent's metadata advises for a property; 0 if none. */
+static uint32_t advised_timeout_ms(const struct metadata *m, const char *property)
 {
     if (name_equal(property, "StartTimeout"))
-        return longer(m, ACTION_START, ACTION_PROMOTE);
+        return longer_timeout(m, ACTION_START, ACTION_PROMOTE);
     if (name_equal(property, "StopTimeout"))
         return m->timeout_ms[ACTION_STOP];
     if (name_equal(property, "DemoteTimeout"))
@@ -22,12 +22,12 @@ static uint32_t advised_ms(const struct metadata *m, const char *property)
     if (name_equal(property, "NotifyTimeout"))
         return m->timeout_ms[ACTION_NOTIFY];
     if (name_equal(property, "MonitorTimeout"))
-        return longer(m, ACTION_MONITOR, ACTION_VALIDATE);
+        return longer_timeout(m, ACTION_MONITOR, ACTION_VALIDATE);
     return 0;
 }
 
 /* Return whether the agent has a parameter that takes the place of `p`, by another spelling. */
-static bool is_displaced(const struct metadata *m, const struct type_property *p)
+static bool is_shadowed_by_parameter(const struct metadata *m, const struct type_property *p)
 {
     for (unsigned i = 0; i < m->parameter_count; i++)
         if (name_equal(m->parameters[i].name, p->name))
@@ -63,10 +63,10 @@ struct type metadata_describe(const struct metadata *m, const struct agent *agen
         if (type_find_property(family, m->parameters[i].name) == NULL)
             all[count++] = m->parameters[i];
     for (unsigned i = 0; i < family->property_count; i++) {
-        if (is_displaced(m, &family->properties[i]))
+        if (is_shadowed_by_parameter(m, &family->properties[i]))
             continue;
         struct type_property *p = &all[count++];
-        uint32_t ms = advised_ms(m, family->properties[i].name);
+        uint32_t ms = advised_timeout_ms(m, family->properties[i].name);
 
         *p = family->properties[i];
         if (ms != 0) {

@@ -2,8 +2,8 @@
  *
  * Only the agent can undo what it has done to the machine; last_resort.h has three exceptions.
  * Invariant: a HOLD_UNDO stands from before the first start or promote, or from the taking over,
- * until the agent has said that nothing is left (is_gone()), at a time when no process of an
- * earlier start can still be at work.
+ * until the agent has said that nothing is left (stop_is_confirmed()), at a time when no process of
+ * an earlier start can still be at work.
  *
  * Validation, the probe and the stop of something that was found failed come before the hold. So a
  * resource that was never started cannot keep its group on the node. If such a resource may be
@@ -42,13 +42,13 @@ enum {
 };
 
 /* A process is the driver of one resource, so these are the state of the process. */
-static struct instance resource; /* `resource.d` is NULL until load() has succeeded. */
-static bool has_started;         /* No action that starts something was cut short. */
+static struct instance resource; /* `resource.d` is NULL until load_agent() has succeeded. */
+static bool has_started;         /* The start has finished; it was not interrupted. */
 static bool is_degraded;
 
 /* ---------------------------------------------------------------- the agent */
 
-static enum driver_outcome load(struct driver *d, bool for_start)
+static enum driver_outcome load_agent(struct driver *d, bool for_start)
 {
     const char *wrong = NULL;
     enum agent_search search;
@@ -81,60 +81,60 @@ static enum driver_outcome load(struct driver *d, bool for_start)
     return DRIVER_DONE;
 }
 
-static uint32_t setting(const char *name)
+static uint32_t get_number(const char *name)
 {
     return type_get_dword(&resource.type, resource.d->newest, name);
 }
 
-static struct ending run(enum action action, uint32_t limit_ms)
+static struct action_result run_action(enum action action, uint32_t limit_ms)
 {
     return action_run(&resource, (struct request){.action = action, .limit_ms = limit_ms});
 }
 
-static struct ending probe(void)
+static struct action_result run_probe(void)
 {
-    return run(ACTION_MONITOR, setting("MonitorTimeout"));
+    return run_action(ACTION_MONITOR, get_number("MonitorTimeout"));
 }
 
-/* A degraded service runs. A code with its success would fail the call: see driver_deviate(). */
-static enum driver_outcome say(enum driver_outcome outcome, struct ending e)
+/* Pass no code with a success, even a degraded one: it would fail the call (driver_deviate()). */
+static enum driver_outcome report_result(enum driver_outcome outcome, struct action_result e)
 {
     return driver_say(outcome, outcome == DRIVER_DONE ? 0 : e.code, "%s", e.text);
 }
 
-/* Return whether the agent has turned down its parameters or this machine. */
-static bool is_refusal(struct ending e)
+/* Return whether the agent has rejected its parameters or this machine. */
+static bool agent_has_refused(struct action_result e)
 {
     return e.outcome != DRIVER_FAILED;
 }
 
 /* ----------------------------------------------------------------- stopping */
 
-struct stop {
-    struct ending stop, probe;
-    const char *left; /* Remains that the agent denies, in words; NULL: none. */
+struct stop_result {
+    struct action_result stop, probe;
+    const char *left; /* Describes leftovers that the agent overlooks; NULL: none. */
 };
 
-/* A stop that has succeeded is believed, unless the probe or `left` contradicts it. */
-static bool is_gone(struct stop s)
+/* A successful stop counts, unless the probe or `left` contradicts it. */
+static bool stop_is_confirmed(struct stop_result s)
 {
     if (s.left != NULL)
         return false;
     if (s.probe.status == OCF_NOT_RUNNING || pgsqlms_is_dead(&resource, s.probe))
         return true;
     if (s.probe.status < 0 && holds_find(resource.d->holds, HOLD_ROLE, NULL))
-        return false; /* The end of a promoted role needs a probe that has answered. */
-    return s.stop.status == OCF_SUCCESS && !ending_runs(s.probe) && !ending_is_promoted(s.probe);
+        return false; /* Only a probe that has answered proves a demotion. */
+    return s.stop.status == OCF_SUCCESS && !result_running(s.probe) && !result_promoted(s.probe);
 }
 
-static uint32_t stop_ms(void)
+static uint32_t stop_timeout_ms(void)
 {
-    return driver_undo_ms(resource.d, setting("StopTimeout"));
+    return driver_undo_ms(resource.d, get_number("StopTimeout"));
 }
 
 /* Run a stop or a demote for `limit_ms`, or for what the budget leaves. Once the budget is used
  * up, the group may run elsewhere: release first what can be released without the agent. */
-static struct ending run_in_budget(enum action action, uint32_t limit_ms)
+static struct action_result run_within_budget(enum action action, uint32_t limit_ms)
 {
     struct request r = {.action = action};
 
@@ -146,7 +146,7 @@ static struct ending run_in_budget(enum action action, uint32_t limit_ms)
     if (driver_is_overdue(resource.d)) {
         r.limit_ms = limit_ms;
         r.agent_ms = limit_ms < DRIVER_HURRY_MS ? limit_ms : DRIVER_HURRY_MS;
-        last_resort_end(&resource);
+        last_resort_release(&resource);
     } else {
         r.within_budget = true;
         r.agent_ms = MIN(r.limit_ms, role_time_left_ms(&resource));
@@ -157,27 +157,27 @@ static struct ending run_in_budget(enum action action, uint32_t limit_ms)
 /* Probe after a stop. A probe that hangs must not use up the budget of a lease that expires
  * meanwhile. Nor must it delay the guardian's kill after a stop that has failed: the rest of the
  * budget is for that kill and a second stop. */
-static struct ending probe_after_stop(struct ending stop)
+static struct action_result probe_after_stop(struct action_result stop)
 {
     struct request r = {.action = ACTION_MONITOR,
-                        .limit_ms = setting("MonitorTimeout"),
+                        .limit_ms = get_number("MonitorTimeout"),
                         .within_budget = holds_lease_end_ms(resource.d->holds) == 0};
 
-    last_resort_end(&resource);
+    last_resort_release(&resource);
     if (stop.status != OCF_SUCCESS)
         holds_note_timely_stop(resource.d->holds, false);
     return action_run(&resource, r);
 }
 
 /* Probe a copy for its role, without using up the budget of a lease that expires meanwhile. */
-static struct ending probe_role(uint32_t limit_ms)
+static struct action_result probe_role(uint32_t limit_ms)
 {
     struct request r = {.action = ACTION_MONITOR,
-                        .limit_ms = MIN(setting("MonitorTimeout"), limit_ms),
+                        .limit_ms = MIN(get_number("MonitorTimeout"), limit_ms),
                         .within_budget = holds_lease_end_ms(resource.d->holds) == 0};
-    struct ending e = action_run(&resource, r);
+    struct action_result e = action_run(&resource, r);
 
-    role_note(&resource, e);
+    role_update(&resource, e);
     return e;
 }
 
@@ -193,10 +193,10 @@ static uint32_t ms_until(uint64_t end_ms)
 static void demote_until(uint64_t end_ms)
 {
     for (;;) {
-        struct ending e = run_in_budget(ACTION_DEMOTE, ms_until(end_ms));
+        struct action_result e = run_within_budget(ACTION_DEMOTE, ms_until(end_ms));
 
         if (!resource.d->copy.promotable || e.status < 0 ||
-            !ending_runs_promoted(probe_role(ms_until(end_ms))) || e.status == OCF_SUCCESS ||
+            !result_runs_promoted(probe_role(ms_until(end_ms))) || e.status == OCF_SUCCESS ||
             ms_until(end_ms) <= AGAIN_MS ||
             (resource.is_killed && holds_lease_end_ms(resource.d->holds) != 0))
             return;
@@ -213,8 +213,8 @@ static void demote_copy(uint32_t limit_ms, uint32_t stop_limit_ms)
     drbd_release_frozen(&resource);
     if (!resource.is_killed || holds_lease_end_ms(d->holds) == 0 ||
         (resource.metadata.has[ACTION_NOTIFY] &&
-         ending_runs_promoted(probe_role(role_time_left_ms(&resource) / 4 + 1))))
-        copy_announce_demote(&resource);
+         result_runs_promoted(probe_role(role_time_left_ms(&resource) / 4 + 1))))
+        copy_notify_demote(&resource);
     resource.expects_demote = false;
     if (holds_lease_end_ms(d->holds) != 0)
         limit_ms = MIN(limit_ms, driver_stop_ms(d, stop_limit_ms) / 2);
@@ -226,7 +226,7 @@ static void demote_copy(uint32_t limit_ms, uint32_t stop_limit_ms)
 static uint32_t demote_for_stop(uint32_t limit_ms)
 {
     if (resource.d->copy.promotable) {
-        demote_copy(driver_undo_ms(resource.d, setting("DemoteTimeout")), limit_ms);
+        demote_copy(driver_undo_ms(resource.d, get_number("DemoteTimeout")), limit_ms);
         return limit_ms;
     }
     uint32_t half_ms = driver_stop_ms(resource.d, limit_ms) / 2;
@@ -241,34 +241,34 @@ static uint32_t demote_for_stop(uint32_t limit_ms)
  *
  * Invariant: a stop that finishes within the timeout that it is given finishes within the budget.
  * Agents plan with that time: VirtualDomain destroys its guest only 5 s before the timeout. So a
- * stop is given no more than the budget leaves, and is restarted if lease expiry makes its time
- * untrue. With `recovers`, the copy has failed, and gets its notifications first. */
-static struct stop stop(bool promoted, bool recovers)
+ * stop is given no more than the budget leaves, and is restarted if lease expiry shortens its time.
+ * With `recovers`, the copy has failed, and gets its notifications first. */
+static struct stop_result stop_service(bool promoted, bool recovers)
 {
-    uint32_t limit_ms = stop_ms();
-    struct stop s = {0};
+    uint32_t limit_ms = stop_timeout_ms();
+    struct stop_result s = {0};
 
     if (promoted && recovers)
-        copy_announce_recovery(&resource, ACTION_DEMOTE);
+        copy_notify_recovery(&resource, ACTION_DEMOTE);
     if (promoted)
         limit_ms = demote_for_stop(limit_ms);
     if (recovers)
-        copy_announce_recovery(&resource, ACTION_STOP);
+        copy_notify_recovery(&resource, ACTION_STOP);
     do {
         do
-            s.stop = run_in_budget(ACTION_STOP, limit_ms);
+            s.stop = run_within_budget(ACTION_STOP, limit_ms);
         while (s.stop.overtaken);
         s.probe = probe_after_stop(s.stop);
     } while (s.probe.overtaken);
-    role_note(&resource, s.probe);
-    s.left = is_gone(s) ? last_resort_check_stop(&resource) : NULL;
+    role_update(&resource, s.probe);
+    s.left = stop_is_confirmed(s) ? last_resort_check_stop(&resource) : NULL;
     if (s.left != NULL && s.stop.status == OCF_SUCCESS)
         driver_log("%s", s.left);
     holds_note_timely_stop(resource.d->holds, false);
     return s;
 }
 
-static const char *why_not_gone(struct stop s)
+static const char *why_stop_is_unconfirmed(struct stop_result s)
 {
     if (s.stop.status != OCF_SUCCESS)
         return s.stop.text;
@@ -286,17 +286,17 @@ static void drop_holds(const struct driver *d)
 
 static enum driver_outcome ocf_offline(struct driver *d)
 {
-    struct stop s;
+    struct stop_result s;
 
     if (!holds_find(d->holds, HOLD_UNDO, NULL))
         return DRIVER_DONE; /* No start was attempted. */
-    if (load(d, false) != DRIVER_DONE)
+    if (load_agent(d, false) != DRIVER_DONE)
         return DRIVER_FAILED;
     tool_warnings_begin_stop(&d->call);
-    s = stop(role_is_held(&resource), false);
+    s = stop_service(role_is_held(&resource), false);
     /* A stop that was killed at its limit may have left more than the probe sees. */
-    if (!is_gone(s) || s.stop.status < 0)
-        return driver_fail(s.stop.code, "%s", why_not_gone(s));
+    if (!stop_is_confirmed(s) || s.stop.status < 0)
+        return driver_fail(s.stop.code, "%s", why_stop_is_unconfirmed(s));
     /* A former driver may have died in a start whose `mount` or `ip` still runs. Then the hold
      * stays for the clean-up, which comes after the guardian has killed all such processes. */
     if (has_started)
@@ -305,34 +305,34 @@ static enum driver_outcome ocf_offline(struct driver *d)
 }
 
 /* Give a failed primary one DemoteTimeout to be recovered and demoted by its agent. Returns false
- * if that was in vain, and the guardian is to kill what the agent has started. */
+ * if that has failed, and the guardian is to kill what the agent has started. */
 static bool recover_primary(void)
 {
-    uint64_t end_ms = clock_boot_ms() + driver_undo_ms(resource.d, setting("DemoteTimeout"));
-    struct ending found = probe_role(stop_ms());
+    uint64_t end_ms = clock_boot_ms() + driver_undo_ms(resource.d, get_number("DemoteTimeout"));
+    struct action_result found = probe_role(stop_timeout_ms());
 
-    /* The kill may have missed a server that was started by hand, and that hangs now. */
+    /* The kill may have missed a server that was started manually, and that hangs now. */
     if (resource.role_is_dead && found.status >= 0 && found.status != OCF_ERR_GENERIC &&
-        !ending_runs_promoted(found) && !pgsqlms_is_up(&resource))
+        !result_runs_promoted(found) && !pgsqlms_is_up(&resource))
         holds_drop(resource.d->holds, HOLD_ROLE);
     if (!role_is_held(&resource) || (found.status < 0 && pgsqlms_is_down(&resource)))
         return true;
     /* On a full disk pgsqlms would start the server, fail to write its shutdown checkpoint, and
      * wait for that until DemoteTimeout. */
     if (!resource.role_is_dead && !pgsqlms_lacks_space(&resource))
-        copy_announce_recovery(&resource, ACTION_DEMOTE);
+        copy_notify_recovery(&resource, ACTION_DEMOTE);
     if (pgsqlms_is_down(&resource))
         return true;
-    demote_copy(ms_until(end_ms), stop_ms());
+    demote_copy(ms_until(end_ms), stop_timeout_ms());
     if (!role_is_held(&resource) || role_reach(&resource) != ROLE_IN_PROCESSES)
         return true;
     driver_log("the failed primary was not demoted: giving up its role once it has been killed");
-    role_note_reach(&resource, ROLE_GIVEN_UP);
+    role_set_reach(&resource, ROLE_GIVEN_UP);
     return role_reach(&resource) != ROLE_GIVEN_UP;
 }
 
-/* At the end of the lease all resources of a group stop at once, so a stop may fail only because
- * another resource still uses this one. Repeat it soon: the group's budget is running. */
+/* At lease expiry all resources of a group stop at once, so a stop may fail only because another
+ * resource still uses this one. Repeat it soon: the group's budget is running. */
 static void ocf_clean_up(struct driver *d)
 {
     uint64_t end_ms = clock_boot_ms();
@@ -340,11 +340,11 @@ static void ocf_clean_up(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_UNDO, NULL))
         return;
-    if (load(d, false) != DRIVER_DONE) {
+    if (load_agent(d, false) != DRIVER_DONE) {
         driver_log("cannot stop the resource: reinstall the agent %s", d->type_name);
         return;
     }
-    end_ms += stop_ms();
+    end_ms += stop_timeout_ms();
     resource.is_killed = true;
     resource.role_is_dead = role_reach(&resource) == ROLE_GIVEN_UP;
     promoted = role_is_held(&resource) && !recovers;
@@ -355,18 +355,19 @@ static void ocf_clean_up(struct driver *d)
         return;
     }
     for (int pause_ms = AGAIN_MS;; pause_ms *= 2) {
-        struct stop s = stop(promoted, recovers);
+        struct stop_result s = stop_service(promoted, recovers);
 
-        if (is_gone(s)) {
+        if (stop_is_confirmed(s)) {
             drop_holds(d);
             return;
         }
         if (s.stop.code == ERROR_RESOURCE_CALL_TIMED_OUT) {
-            driver_undo_timed_out(d, stop_ms());
+            driver_undo_timed_out(d, stop_timeout_ms());
             return; /* The guardian gives the next clean-up the longer time. */
         }
-        promoted = ending_is_promoted(s.probe) ||
-                   ((promoted || holds_find(d->holds, HOLD_ROLE, NULL)) && !ending_runs(s.probe));
+        promoted =
+            result_promoted(s.probe) ||
+            ((promoted || holds_find(d->holds, HOLD_ROLE, NULL)) && !result_running(s.probe));
         recovers = false;
         arena_release(&d->call);
         if (pause_ms > AGAIN_MS_MAX)
@@ -379,8 +380,8 @@ static void ocf_clean_up(struct driver *d)
 
 /* ----------------------------------------------------------------- checking */
 
-/* Tell the cluster of a promotion by hand (groupmgr/rules/sets/last_primary.h). An attribute gets past
- * monitors of any release, and its commit is retried for as long as the lease lasts. */
+/* Notify the cluster of a manual promotion (groupmgr/rules/sets/last_primary.h). An attribute gets
+ * past monitors of any release, and its commit is retried for as long as the lease lasts. */
 static void report_found_promoted(struct driver *d)
 {
     const char *name = arena_printf(&d->call, "found-promoted-%s", d->copy.instance), *why;
@@ -395,11 +396,11 @@ static void report_found_promoted(struct driver *d)
 }
 
 /* Demote a copy that is promoted without the cluster's order. */
-static enum driver_outcome correct_role(struct ending found)
+static enum driver_outcome demote_if_not_granted(struct action_result found)
 {
     struct hold hold;
 
-    role_note(&resource, found);
+    role_update(&resource, found);
     if (!holds_find(resource.d->holds, HOLD_ROLE, &hold) || hold.role.is_granted != 0)
         return DRIVER_DONE;
     driver_log("the service is promoted, but its promotion is not on this node: demoting it");
@@ -417,7 +418,7 @@ static bool process_file_has(pid_t pid, const char *file, const char *text)
 }
 
 /* The guardian is the parent of the driver, and of each daemon that the agent has started. Its
- * checks do not count: a role in the kernel would be taken for one that a kill ends. */
+ * checks do not count: a role in the kernel would seem to be one that a kill removes. */
 static bool service_has_processes(void)
 {
     struct tree tree = {0};
@@ -437,57 +438,57 @@ static bool service_has_processes(void)
 
 /* Many agents validate the service's files in each action. So a file with a typing error fails the
  * check, although the service has not read it, and could not be started again. */
-static enum driver_outcome fail_check(struct ending e, bool thorough)
+static enum driver_outcome fail_check(struct action_result e, bool thorough)
 {
-    say(DRIVER_FAILED, e);
+    report_result(DRIVER_FAILED, e);
     if (has_started && pgsqlms_is_down(&resource))
         return driver_no_recheck(true);
     if (e.status == OCF_NOT_RUNNING || e.status == OCF_FAILED_PROMOTED)
         return driver_no_recheck(thorough);
-    if (!has_started || !(is_refusal(e) || e.is_unrun) || pgsqlms_lacks_data(&resource) ||
-        !(service_has_processes() || pgsqlms_is_up(&resource)))
+    if (!has_started || !(agent_has_refused(e) || e.failed_to_exec) ||
+        pgsqlms_lacks_data(&resource) || !(service_has_processes() || pgsqlms_is_up(&resource)))
         return DRIVER_FAILED;
     driver_report_notice(TOPIC_AGENT, NOTICE_WARNING,
                          "the service runs, but cannot be checked, and may not start again: "
                          "correct its configuration; %s",
                          e.text);
-    return say(DRIVER_DONE, e);
+    return report_result(DRIVER_DONE, e);
 }
 
 static enum driver_outcome ocf_check(struct driver *d, bool thorough)
 {
-    struct ending e;
+    struct action_result e;
 
-    if (load(d, false) != DRIVER_DONE)
+    if (load_agent(d, false) != DRIVER_DONE)
         return DRIVER_FAILED;
     e = action_run(&resource, (struct request){.action = ACTION_MONITOR,
-                                               .limit_ms = setting("MonitorTimeout"),
+                                               .limit_ms = get_number("MonitorTimeout"),
                                                .recurring = true,
-                                               .level = thorough ? setting("CheckLevel") : 0});
-    if (tools_heed_ban(d, DRIVER_DONE) != DRIVER_DONE)
+                                               .level = thorough ? get_number("CheckLevel") : 0});
+    if (tools_apply_ban(d, DRIVER_DONE) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
-    if (!ending_runs(e))
+    if (!result_running(e))
         return fail_check(e, thorough);
     driver_report_notice(TOPIC_AGENT, NOTICE_WARNING, "%s", tool_warning(&resource));
-    if (ending_runs_promoted(e) && pgsqlms_check_space(&resource) != DRIVER_DONE)
+    if (result_runs_promoted(e) && pgsqlms_check_space(&resource) != DRIVER_DONE)
         return driver_no_recheck(true);
     pgsqlms_check_timeline(&resource);
     if (d->copy.promotable)
-        role_note_reach(&resource, service_has_processes() ? ROLE_IN_PROCESSES : ROLE_BEYOND_KILL);
+        role_set_reach(&resource, service_has_processes() ? ROLE_IN_PROCESSES : ROLE_BEYOND_KILL);
     if (d->copy.promotable && has_started) {
-        bool is_stray = ending_runs_promoted(e) && !role_is_held(&resource);
+        bool is_promoted_unordered = result_runs_promoted(e) && !role_is_held(&resource);
 
-        role_note(&resource, e); /* The daemon knows whether an operator may have promoted it. */
-        if (is_stray)
+        role_update(&resource, e); /* The daemon knows whether an operator may have promoted it. */
+        if (is_promoted_unordered)
             report_found_promoted(d);
     } else if (d->copy.promotable) {
-        enum driver_outcome outcome = correct_role(e);
+        enum driver_outcome outcome = demote_if_not_granted(e);
 
         if (outcome != DRIVER_DONE)
             return outcome == DRIVER_ENDED ? outcome : DRIVER_BROKEN;
-    } else if (ending_runs_promoted(e) != (resource.role == ROLE_PROMOTED)) {
+    } else if (result_runs_promoted(e) != (resource.role == ROLE_PROMOTED)) {
         driver_fail(e.code, "the resource should %sbe promoted (Role), but %s",
-                    ending_runs_promoted(e) ? "not " : "", e.text);
+                    result_runs_promoted(e) ? "not " : "", e.text);
         return driver_no_recheck(thorough);
     }
     if (drbd_check(&resource, thorough) != DRIVER_DONE)
@@ -496,18 +497,18 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
         is_degraded = !is_degraded;
         driver_log("%s", e.text);
     }
-    return is_degraded ? say(DRIVER_DONE, e) : DRIVER_DONE;
+    return is_degraded ? report_result(DRIVER_DONE, e) : DRIVER_DONE;
 }
 
 static enum driver_outcome ocf_act(struct driver *d, enum copy_action action)
 {
-    if (load(d, false) != DRIVER_DONE)
+    if (load_agent(d, false) != DRIVER_DONE)
         return DRIVER_FAILED;
     enum driver_outcome outcome = copy_act(&resource, action);
 
     if (outcome == DRIVER_DONE && action == COPY_PROMOTE)
         outcome = drbd_complete_promotion(&resource);
-    return tools_heed_ban(d, outcome);
+    return tools_apply_ban(d, outcome);
 }
 
 static enum driver_outcome ocf_find(struct driver *d)
@@ -541,7 +542,7 @@ static enum driver_outcome check_properties(struct driver *d)
     if (!m->has[ACTION_PROMOTE] || !m->has[ACTION_DEMOTE])
         return driver_say(DRIVER_NOWHERE, ERROR_NOT_SUPPORTED,
                           "%s cannot promote and demote: set Role=none", resource.type.name);
-    if (m->has[ACTION_NOTIFY] && setting("WithoutNotify") == 0)
+    if (m->has[ACTION_NOTIFY] && get_number("WithoutNotify") == 0)
         return driver_say(
             DRIVER_NOWHERE, ERROR_NOT_SUPPORTED,
             "%s synchronizes its replicas through clone notifications, which only copies get: "
@@ -551,11 +552,11 @@ static enum driver_outcome check_properties(struct driver *d)
     return DRIVER_DONE;
 }
 
-/* Validate, if the agent can. Pacemaker does not, so some agents turn down in validate-all what
- * they would run well. */
-static bool is_valid(uint32_t limit_ms, struct ending *ret)
+/* Validate, if the agent can. Pacemaker does not, so some agents reject in validate-all what they
+ * would run well. */
+static bool run_validate_all(uint32_t limit_ms, struct action_result *ret)
 {
-    if (!resource.metadata.has[ACTION_VALIDATE] || setting("Validate") == 0)
+    if (!resource.metadata.has[ACTION_VALIDATE] || get_number("Validate") == 0)
         return true;
     *ret = action_run(&resource,
                       (struct request){.action = ACTION_VALIDATE,
@@ -567,23 +568,23 @@ static bool is_valid(uint32_t limit_ms, struct ending *ret)
     return ret->status == OCF_SUCCESS || ret->status == OCF_ERR_UNIMPLEMENTED;
 }
 
-static bool hold(struct driver *d)
+static bool take_undo_hold(struct driver *d)
 {
     /* The clean-up may begin a last stop and probe just before its StopTimeout is over. */
     uint64_t limit_ms =
-        2 * (uint64_t)setting("StopTimeout") + setting("MonitorTimeout") + DRIVER_PATIENCE_MS;
+        2 * (uint64_t)get_number("StopTimeout") + get_number("MonitorTimeout") + DRIVER_PATIENCE_MS;
     struct hold undo = {.kind = HOLD_UNDO};
 
     if (d->copy.instance != NULL)
-        limit_ms += 2 * (uint64_t)setting("NotifyTimeout");
+        limit_ms += 2 * (uint64_t)get_number("NotifyTimeout");
     if (d->copy.promotable)
-        limit_ms += setting("DemoteTimeout");
+        limit_ms += get_number("DemoteTimeout");
     undo.undo.limit_ms = limit_ms < UINT32_MAX ? (uint32_t)limit_ms : UINT32_MAX;
     last_resort_prepare(&resource, &undo);
     return holds_take(d->holds, &undo);
 }
 
-static enum driver_outcome refuse_crashed_primary(struct ending found)
+static enum driver_outcome refuse_crashed_primary(struct action_result found)
 {
     return driver_say(DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,
                       "the service crashed on this node while it was promoted: if another copy has "
@@ -594,40 +595,40 @@ static enum driver_outcome refuse_crashed_primary(struct ending found)
 
 /* A promoted copy is never left unmanaged, even if it fails validation: another node would be
  * promoted beside it. */
-static enum driver_outcome hold_promoted(struct driver *d, struct ending *found)
+static enum driver_outcome manage_promoted_copy(struct driver *d, struct action_result *found)
 {
     /* A crashed primary has the role only while it recovers, and only if it had no successor. */
-    bool is_granted = ending_runs(*found) ? d->copy.keeps_role : d->copy.recovers;
+    bool is_granted = result_running(*found) ? d->copy.keeps_role : d->copy.recovers;
 
-    if (!hold(d) || !holds_take_role(d->holds, 0, is_granted))
+    if (!take_undo_hold(d) || !holds_take_role(d->holds, 0, is_granted))
         return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
                            strerror(errno));
-    if (ending_runs(*found)) {
-        enum driver_outcome outcome = correct_role(*found);
+    if (result_running(*found)) {
+        enum driver_outcome outcome = demote_if_not_granted(*found);
 
         if (!is_granted)
             report_found_promoted(d);
         if (outcome != DRIVER_ENDED)
             return outcome;
     }
-    struct stop s = stop(!ending_runs(*found), true);
+    struct stop_result s = stop_service(!result_running(*found), true);
 
-    if (!is_gone(s))
-        return driver_fail(s.stop.code, "%s", why_not_gone(s));
+    if (!stop_is_confirmed(s))
+        return driver_fail(s.stop.code, "%s", why_stop_is_unconfirmed(s));
     holds_drop(d->holds, HOLD_ROLE);
     *found = s.probe;
-    if (!ending_is_promoted(s.probe))
+    if (!result_promoted(s.probe))
         return DRIVER_DONE;
     drop_holds(d);
     return refuse_crashed_primary(s.probe);
 }
 
 /* Validate and probe, and stop what is found failed. `*ret_found` then runs, or is not running. */
-static enum driver_outcome look(struct ending *ret_found)
+static enum driver_outcome validate_and_probe(struct action_result *ret_found)
 {
-    struct ending validation;
-    bool valid = is_valid(setting("MonitorTimeout"), &validation);
-    struct ending found = probe();
+    struct action_result validation;
+    bool valid = run_validate_all(get_number("MonitorTimeout"), &validation);
+    struct action_result found = run_probe();
 
     /* The agent holds no election for the last primary. */
     if (resource.d->copy.recovers && pgsqlms_is_restored(&resource))
@@ -640,77 +641,77 @@ static enum driver_outcome look(struct ending *ret_found)
 
         if (outcome != DRIVER_DONE)
             return outcome;
-        found = probe();
+        found = run_probe();
     }
     pgsqlms_keep_limits(&resource);
     *ret_found = found;
-    if (resource.d->copy.promotable && ending_is_promoted(found))
-        return hold_promoted(resource.d, ret_found);
-    if (!valid && (ending_runs(found) || ending_is_promoted(found)))
+    if (resource.d->copy.promotable && result_promoted(found))
+        return manage_promoted_copy(resource.d, ret_found);
+    if (!valid && (result_running(found) || result_promoted(found)))
         return driver_say(DRIVER_NOWHERE, validation.code,
                           "the service already runs here, but is left unmanaged: %s",
                           validation.text);
     if (!valid)
-        return say(validation.outcome, validation);
-    if (is_refusal(found))
-        return say(found.outcome, found);
-    if (!ending_runs(found) && found.status != OCF_NOT_RUNNING) {
-        struct stop s = stop(ending_is_promoted(found), true);
+        return report_result(validation.outcome, validation);
+    if (agent_has_refused(found))
+        return report_result(found.outcome, found);
+    if (!result_running(found) && found.status != OCF_NOT_RUNNING) {
+        struct stop_result s = stop_service(result_promoted(found), true);
 
-        if (!is_gone(s))
+        if (!stop_is_confirmed(s))
             return driver_say(DRIVER_NOWHERE, s.stop.code,
                               "the service was found failed on this node, and may still run: stop "
                               "it manually; %s",
-                              why_not_gone(s));
+                              why_stop_is_unconfirmed(s));
         found = s.probe;
     }
     *ret_found = found;
     return DRIVER_DONE;
 }
 
-/* Report a start that has failed. An agent that turns down start, stop and monitor alike has begun
- * nothing, and would never say that nothing is left. */
-static enum driver_outcome fail_start(struct driver *d, struct ending start)
+/* Report a start that has failed. An agent that rejects start, stop and monitor alike has started
+ * nothing, and would never confirm a stop. */
+static enum driver_outcome fail_start(struct driver *d, struct action_result start)
 {
-    if (is_refusal(start)) {
-        struct stop s = stop(false, false);
+    if (agent_has_refused(start)) {
+        struct stop_result s = stop_service(false, false);
 
-        if (is_refusal(s.stop) && is_refusal(s.probe))
+        if (agent_has_refused(s.stop) && agent_has_refused(s.probe))
             drop_holds(d);
     }
-    return say(start.outcome, start);
+    return report_result(start.outcome, start);
 }
 
 /* Bring the resource from the state `found` to its role, and check it. */
-static enum driver_outcome bring_up(struct driver *d, struct ending found)
+static enum driver_outcome start_in_role(struct driver *d, struct action_result found)
 {
-    struct ending e = {.status = OCF_SUCCESS};
+    struct action_result e = {.status = OCF_SUCCESS};
 
-    if (!ending_runs(found)) {
-        e = run(ACTION_START, setting("StartTimeout"));
+    if (!result_running(found)) {
+        e = run_action(ACTION_START, get_number("StartTimeout"));
         if (e.status != OCF_SUCCESS && e.status != OCF_DEGRADED)
             return fail_start(d, e);
     }
     last_resort_note_start(&resource);
-    if (resource.role == ROLE_PROMOTED && !ending_runs_promoted(found))
-        e = run(ACTION_PROMOTE, setting("StartTimeout"));
-    else if (resource.role != ROLE_PROMOTED && ending_runs_promoted(found) && !d->copy.promotable)
-        e = run(ACTION_DEMOTE, setting("StopTimeout"));
+    if (resource.role == ROLE_PROMOTED && !result_runs_promoted(found))
+        e = run_action(ACTION_PROMOTE, get_number("StartTimeout"));
+    else if (resource.role != ROLE_PROMOTED && result_runs_promoted(found) && !d->copy.promotable)
+        e = run_action(ACTION_DEMOTE, get_number("StopTimeout"));
     if (e.status != OCF_SUCCESS && e.status != OCF_DEGRADED)
-        return say(e.outcome, e);
+        return report_result(e.outcome, e);
     return ocf_check(d, false);
 }
 
 static enum driver_outcome ocf_online(struct driver *d)
 {
     enum driver_outcome outcome;
-    struct ending found = {0};
+    struct action_result found = {0};
 
     /* Processes of the former start may be at work: only the guardian can kill them. */
     if (holds_find(d->holds, HOLD_UNDO, NULL))
         return driver_fail(ERROR_PROCESS_ABORTED,
                            "the resource's driver exited during the agent's start action");
-    outcome = load(d, true);
+    outcome = load_agent(d, true);
     if (outcome == DRIVER_DONE)
         outcome = driver_secrets_provide(d, &resource.type, &(struct credentials_reader){0});
     if (outcome == DRIVER_DONE)
@@ -718,21 +719,21 @@ static enum driver_outcome ocf_online(struct driver *d)
     if (outcome == DRIVER_DONE)
         outcome = drbd_register(&resource);
     if (outcome == DRIVER_DONE)
-        outcome = look(&found);
-    if (outcome == DRIVER_DONE && !ending_runs(found))
+        outcome = validate_and_probe(&found);
+    if (outcome == DRIVER_DONE && !result_running(found))
         outcome = pgsqlms_check_space(&resource);
     if (outcome != DRIVER_DONE)
         return outcome;
-    if (!hold(d))
+    if (!take_undo_hold(d))
         return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
                            strerror(errno));
-    outcome = tools_heed_ban(d, bring_up(d, found));
+    outcome = tools_apply_ban(d, start_in_role(d, found));
     has_started = outcome == DRIVER_DONE;
     if (d->copy.instance != NULL && resource.metadata.has[ACTION_NOTIFY])
         driver_report_listening();
     if (has_started && d->copy.instance != NULL)
-        copy_warn(&resource, ending_runs(found));
-    if (has_started && ending_runs(found))
+        copy_warn(&resource, result_running(found));
+    if (has_started && result_running(found))
         return driver_say(DRIVER_DONE, 0,
                           "taken over: the agent found the service already running");
     return outcome;
@@ -742,25 +743,25 @@ static enum driver_outcome ocf_online(struct driver *d)
  * do not run on a standby. */
 static enum driver_outcome validate_on_standby(struct driver *d)
 {
-    const char *doubt = value_is_true(d->question, "has_providers") ? STANDBY_UNSURE : "";
-    struct ending e;
+    const char *severity_prefix = value_is_true(d->question, "has_providers") ? STANDBY_UNSURE : "";
+    struct action_result e;
 
-    if (load(d, true) != DRIVER_DONE)
+    if (load_agent(d, true) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     const char *unread = driver_secrets_read(d, &resource.type);
     if (unread != NULL)
-        return driver_fail(ERROR_NOT_FOUND, "%s%s", doubt, unread);
+        return driver_fail(ERROR_NOT_FOUND, "%s%s", severity_prefix, unread);
     if (check_properties(d) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
-    const char *harm = ocf_validation_harm(&resource);
-    if (harm != NULL && setting("Validate") != 0)
+    const char *side_effect = ocf_validation_side_effect(&resource);
+    if (side_effect != NULL && get_number("Validate") != 0)
         return driver_fail(ERROR_NOT_SUPPORTED, STANDBY_SKIPPED "the agent's validate-all could %s",
-                           harm);
-    if (is_valid(MIN(setting("MonitorTimeout"), DRIVER_PATIENCE_MS * 4 / 5), &e))
+                           side_effect);
+    if (run_validate_all(MIN(get_number("MonitorTimeout"), DRIVER_PATIENCE_MS * 4 / 5), &e))
         return DRIVER_DONE;
     if (e.code == ERROR_RESOURCE_CALL_TIMED_OUT)
         return driver_fail(e.code, STANDBY_UNCHECKED "the agent's validate-all timed out");
-    return driver_fail(e.code, "%s%s", doubt, e.text);
+    return driver_fail(e.code, "%s%s", severity_prefix, e.text);
 }
 
 /* Agents expect one action at a time, so none is run beside the checks of a running resource. */
@@ -779,24 +780,25 @@ static enum presence presence;
 /* As in Pacemaker, a node that lacks the service's software does not run it. */
 static enum driver_outcome probe_agent(struct driver *d)
 {
-    enum driver_outcome outcome = load(d, true);
+    enum driver_outcome outcome = load_agent(d, true);
 
     if (outcome != DRIVER_DONE)
         return outcome;
     const char *unread = driver_secrets_read(d, &resource.type);
     if (unread != NULL)
         return driver_fail(ERROR_NOT_FOUND, "%s", unread);
-    struct ending e = probe();
+    struct action_result e = run_probe();
     if (e.status == OCF_NOT_RUNNING || e.status == OCF_ERR_INSTALLED || e.status == OCF_ERR_ARGS)
         presence = PRESENCE_STOPPED;
-    if (!ending_runs(e))
-        return say(DRIVER_FAILED, e);
-    presence = ending_runs_promoted(e) ? PRESENCE_PROMOTED : PRESENCE_RUNNING;
+    if (!result_running(e))
+        return report_result(DRIVER_FAILED, e);
+    presence = result_runs_promoted(e) ? PRESENCE_PROMOTED : PRESENCE_RUNNING;
     if (check_properties(d) != DRIVER_DONE)
         return DRIVER_FAILED;
-    if (ocf_validation_harm(&resource) != NULL || is_valid(setting("MonitorTimeout"), &e))
+    if (ocf_validation_side_effect(&resource) != NULL ||
+        run_validate_all(get_number("MonitorTimeout"), &e))
         return DRIVER_DONE;
-    return say(DRIVER_FAILED, e);
+    return report_result(DRIVER_FAILED, e);
 }
 
 static enum driver_outcome ocf_probe(struct driver *d, enum presence *ret)
@@ -817,8 +819,8 @@ static int ocf_control(struct driver *d, uint32_t function, uint32_t time_ms)
     _Static_assert((int)OCF_ERR_UNIMPLEMENTED == (int)CONTROL_STATUS_UNKNOWN, "passed on as it is");
     if (action == NULL)
         return CONTROL_STATUS_UNKNOWN;
-    return load(d, false) == DRIVER_DONE ? action_become(&resource, action, time_ms)
-                                         : OCF_ERR_INSTALLED;
+    return load_agent(d, false) == DRIVER_DONE ? action_exec(&resource, action, time_ms)
+                                               : OCF_ERR_INSTALLED;
 }
 
 int main(int argc, char **argv)
@@ -837,5 +839,5 @@ int main(int argc, char **argv)
         .command = commands_run,
     };
 
-    return tools_has(argv[0]) ? tools_run(argc, argv) : driver_main(argc, argv, &ops);
+    return tools_is_tool_name(argv[0]) ? tools_run(argc, argv) : driver_main(argc, argv, &ops);
 }

@@ -19,7 +19,7 @@ const char *given_control_action(const char *item, uint32_t *ret_function)
 
 /* Return whether the action changes where or in which role the service runs. A control may be
  * killed at any instant, and the cluster would not know of such a change. */
-static bool is_reserved(const char *action)
+static bool is_reserved_action(const char *action)
 {
     static const char *const reserved[] = {"start",  "stop",       "promote",
                                            "demote", "migrate_to", "migrate_from"};
@@ -38,5 +38,5 @@ const char *given_control_action_fault(const char *item, struct arena *a)
     (void)a;
     if (action == NULL)
         return "expected FUNCTION:ACTION, as in 1:reload";
-    return is_reserved(action) ? "only the cluster may run this action" : NULL;
+    return is_reserved_action(action) ? "only the cluster may run this action" : NULL;
 }

@@ -6,7 +6,7 @@
 
 /* Split FUNCTION:ACTION. Returns the action, or NULL if `item` has another form. */
 const char *given_control_action(const char *item, uint32_t *ret_function);
-/* For `fault` of the property. */
+/* Validate one item of ControlActions. */
 const char *given_control_action_fault(const char *item, struct arena *a);
 
 /* The values of the property Role of OCF agents. They are stored: never renumber them. */

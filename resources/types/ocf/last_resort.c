@@ -29,7 +29,7 @@ static bool is_local_qemu(const char *uri)
            begins_with(uri, "qemu+unix:///system");
 }
 
-static void prepare_guest(const struct instance *in, struct hold *undo)
+static void record_guest_name(const struct instance *in, struct hold *undo)
 {
     const char *xml, *name;
 
@@ -57,7 +57,7 @@ static bool find_guest(const struct instance *in, const char *name, struct hold 
 
 /* -------------------------------------------------------------------- IPaddr2 */
 
-static const uint8_t *bytes_of(const struct sockaddr *address)
+static const uint8_t *ip_bytes(const struct sockaddr *address)
 {
     if (address->sa_family == AF_INET)
         return (const uint8_t *)&((const struct sockaddr_in *)(const void *)address)->sin_addr;
@@ -65,13 +65,13 @@ static const uint8_t *bytes_of(const struct sockaddr *address)
 }
 
 /* Get the index of an interface. An IPv4 address may name it with a label, as in "eth0:web". */
-static uint32_t interface_of(const char *label, struct arena *a)
+static uint32_t interface_index(const char *label, struct arena *a)
 {
     return if_nametoindex(arena_strndup(a, label, strcspn(label, ":")));
 }
 
-/* Find the address on `nic`. Without a `nic`, pass over the loopback interface: with lvs_support
- * the agent's stop leaves the address there on purpose. */
+/* Find the address on `nic`. Without a `nic`, skip the loopback interface: with lvs_support the
+ * agent's stop leaves the address there on purpose. */
 static bool find_address(const struct instance *in, struct hold *ret)
 {
     const char *ip = action_parameter(in, "ip"), *nic = action_parameter(in, "nic");
@@ -86,14 +86,14 @@ static bool find_address(const struct instance *in, struct hold *ret)
         return false;
     for (one = all; one != NULL && ret->address.interface == 0; one = one->ifa_next) {
         if (one->ifa_addr == NULL || one->ifa_addr->sa_family != ret->address.family ||
-            memcmp(bytes_of(one->ifa_addr), ret->address.bytes, hold_address_len(ret)) != 0)
+            memcmp(ip_bytes(one->ifa_addr), ret->address.bytes, hold_address_len(ret)) != 0)
             continue;
-        if (nic[0] != '\0' ? interface_of(one->ifa_name, a) != interface_of(nic, a)
+        if (nic[0] != '\0' ? interface_index(one->ifa_name, a) != interface_index(nic, a)
                            : (one->ifa_flags & IFF_LOOPBACK) != 0)
             continue;
-        ret->address.interface = interface_of(one->ifa_name, a);
+        ret->address.interface = interface_index(one->ifa_name, a);
         for (size_t i = 0; i < hold_address_len(ret); i++)
-            ret->address.prefix_len += (uint8_t)__builtin_popcount(bytes_of(one->ifa_netmask)[i]);
+            ret->address.prefix_len += (uint8_t)__builtin_popcount(ip_bytes(one->ifa_netmask)[i]);
     }
     freeifaddrs(all);
     return ret->address.interface != 0;
@@ -109,7 +109,7 @@ bool last_resort_is_slow(const struct instance *in)
 void last_resort_prepare(const struct instance *in, struct hold *undo)
 {
     if (is_agent(in, "VirtualDomain"))
-        prepare_guest(in, undo);
+        record_guest_name(in, undo);
     else if (is_agent(in, "Filesystem"))
         agent_mount_prepare(in, undo);
 }
@@ -117,10 +117,10 @@ void last_resort_prepare(const struct instance *in, struct hold *undo)
 void last_resort_note_start(const struct instance *in)
 {
     if (is_agent(in, "Filesystem"))
-        agent_mount_note(in);
+        agent_mount_record_ownership(in);
 }
 
-static bool find(const struct instance *in, struct hold *ret)
+static bool find_leftover(const struct instance *in, struct hold *ret)
 {
     struct hold undo;
 
@@ -136,7 +136,7 @@ void last_resort_hold(const struct instance *in)
     bool is_first = !holds_find(in->d->holds, HOLD_MOUNT, NULL);
     struct hold hold;
 
-    if (!find(in, &hold) || !holds_take(in->d->holds, &hold) || hold.kind != HOLD_MOUNT)
+    if (!find_leftover(in, &hold) || !holds_take(in->d->holds, &hold) || hold.kind != HOLD_MOUNT)
         return;
     if (is_first) /* The guardian cannot report it, should the driver hang from here on. */
         driver_log("the lease expired: %s will be unmounted by force unless it is released in time",
@@ -145,12 +145,12 @@ void last_resort_hold(const struct instance *in)
     hold_mount_flush(&hold);
 }
 
-void last_resort_end(const struct instance *in)
+void last_resort_release(const struct instance *in)
 {
     struct hold hold;
-    bool found = find(in, &hold) && holds_take(in->d->holds, &hold);
+    bool found = find_leftover(in, &hold) && holds_take(in->d->holds, &hold);
 
-    agent_mount_end(in); /* Also if nothing is found: a detached mount goes on writing. */
+    agent_mount_force_unmount(in); /* Also if nothing is found: a detached mount goes on writing. */
     if (!found || hold.kind == HOLD_MOUNT)
         return;
     holds_end_quickly(in->d->holds);

@@ -14,16 +14,16 @@
  * kernel has to let go. The agent then gets only holds_stop_share_ms() of the budget, and its stop
  * is not noted as timely. The guardian also releases the hold at 3/4 of the budget. */
 bool last_resort_is_slow(const struct instance *in);
-/* Note in `undo`, the HOLD_UNDO that is about to be taken, what cannot be found out later: the end
- * of the lease may unmount the file that has the guest's name. */
+/* Record in `undo`, the HOLD_UNDO that is about to be taken, what cannot be found out later: lease
+ * expiry may unmount the file that has the guest's name. */
 void last_resort_prepare(const struct instance *in, struct hold *undo);
-/* Add to that note after a start or a taking over that has succeeded. */
+/* Complete the record in the HOLD_UNDO after a successful start or adoption. */
 void last_resort_note_start(const struct instance *in);
 /* Hold what the agent has in the machine now, so that the guardian releases it. Does nothing unless
  * the lease has expired and a HOLD_UNDO stands. Blocks while a file system flushes its cache. */
 void last_resort_hold(const struct instance *in);
 /* Like last_resort_hold(), then release at once, writing nothing. Blocks during an unmount. */
-void last_resort_end(const struct instance *in);
+void last_resort_release(const struct instance *in);
 /* Check an agent that says that nothing is left. Returns NULL if that is true, else what is left,
  * for people. VirtualDomain calls a guest stopped whose `config` it cannot read. Filesystem
  * overlooks a detached mount, and copies in other namespaces: idle copies are unmounted here. */

@@ -18,7 +18,7 @@
 
 enum { STREAMS = 3 }; /* Standard input, output and error. */
 
-static const char *identity_of(const char *path, struct arena *a)
+static const char *file_identity(const char *path, struct arena *a)
 {
     struct stat s = {0};
 
@@ -62,8 +62,8 @@ static const char *run_captured(const struct program *p, struct arena *a,
 
 /* Get the XML from the agent. Returns NULL, or what is wrong; `*ret_lacks_action` then says whether
  * the agent does not know the action. */
-static const char *ask(const struct agent *agent, struct arena *a, const char **ret_xml,
-                       bool *ret_lacks_action)
+static const char *run_meta_data(const struct agent *agent, struct arena *a, const char **ret_xml,
+                                 bool *ret_lacks_action)
 {
     const struct program p = {
         .argv = (const char *const[]){agent->path, "meta-data", NULL},
@@ -97,7 +97,7 @@ static const char *ask(const struct agent *agent, struct arena *a, const char **
 }
 
 /* Get the XML of a cached file; NULL if there is none for `identity` ("": for any). */
-static const char *cached(const char *path, const char *identity, struct arena *a)
+static const char *read_cached_xml(const char *path, const char *identity, struct arena *a)
 {
     const char *text = file_read(path, a);
 
@@ -109,19 +109,19 @@ static const char *cached(const char *path, const char *identity, struct arena *
 const char *metadata_load(const struct agent *agent, bool may_be_old, struct arena *a,
                           struct metadata *ret)
 {
-    const char *identity = identity_of(agent->path, a), *dir = files_dir("ocf-metadata", a);
+    const char *identity = file_identity(agent->path, a), *dir = files_dir("ocf-metadata", a);
     const char *path = NULL, *xml = NULL, *wrong;
 
     if (dir != NULL) {
         path = arena_printf(a, "%s/%s-%016" PRIx64, dir, agent->name,
                             digest_bytes(agent->path, strlen(agent->path)));
-        xml = cached(path, may_be_old ? "" : identity, a);
+        xml = read_cached_xml(path, may_be_old ? "" : identity, a);
     }
     if (xml != NULL && metadata_parse(xml, strlen(xml), a, ret) == NULL)
         return NULL;
     xml = "";
     ret->is_absent = false;
-    wrong = ask(agent, a, &xml, &ret->is_absent);
+    wrong = run_meta_data(agent, a, &xml, &ret->is_absent);
     if (wrong == NULL)
         wrong = metadata_parse(xml, strlen(xml), a, ret);
     if (wrong != NULL)

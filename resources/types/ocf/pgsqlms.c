@@ -23,7 +23,7 @@ static bool is_pgsqlms(const struct instance *in)
     return strcmp(in->agent.provider, "heartbeat") == 0 && strcmp(in->agent.name, "pgsqlms") == 0;
 }
 
-static const char *parameter(const struct instance *in, const char *name, const char *otherwise)
+static const char *parameter_or(const struct instance *in, const char *name, const char *otherwise)
 {
     const char *value = action_parameter(in, name);
 
@@ -32,12 +32,12 @@ static const char *parameter(const struct instance *in, const char *name, const 
 
 static const char *config_dir(const struct instance *in)
 {
-    return parameter(in, "pgdata", "/var/lib/pgsql/data");
+    return parameter_or(in, "pgdata", "/var/lib/pgsql/data");
 }
 
 static const char *data_path(const struct instance *in, const char *name)
 {
-    return arena_printf(&in->d->call, "%s/%s", parameter(in, "datadir", config_dir(in)), name);
+    return arena_printf(&in->d->call, "%s/%s", parameter_or(in, "datadir", config_dir(in)), name);
 }
 
 /* ------------------------------------------------------------------ the process */
@@ -61,7 +61,7 @@ static enum server server_state(const struct instance *in)
         return SERVER_UNKNOWN;
     if (kill(pid, 0) != 0 && errno == ESRCH)
         return SERVER_KILLED;
-    /* After a reboot another process may have the number. A server works in its data directory. */
+    /* After a reboot another process may have the PID. A server works in its data directory. */
     if (stat(arena_printf(&in->d->call, "/proc/%d/cwd", (int)pid), &cwd) != 0)
         return SERVER_UNKNOWN;
     return cwd.st_dev == data.st_dev && cwd.st_ino == data.st_ino ? SERVER_RUNS : SERVER_KILLED;
@@ -113,9 +113,9 @@ bool pgsqlms_is_election(const struct instance *in)
            strstr(lists, "notify_type=pre\nnotify_operation=promote\n") != NULL;
 }
 
-bool pgsqlms_is_dead(const struct instance *in, struct ending probe)
+bool pgsqlms_is_dead(const struct instance *in, struct action_result probe)
 {
-    if (!is_pgsqlms(in) || ending_runs(probe))
+    if (!is_pgsqlms(in) || result_running(probe))
         return false;
     /* The agent says "promoted and failed" only after it has found no server process. Before the
      * guardian's kill, a server without a PID file may be just starting. */
@@ -123,7 +123,7 @@ bool pgsqlms_is_dead(const struct instance *in, struct ending probe)
            (in->is_killed ? pgsqlms_is_down(in) : server_state(in) == SERVER_KILLED);
 }
 
-bool pgsqlms_has_crashed(const struct instance *in, struct ending probe)
+bool pgsqlms_has_crashed(const struct instance *in, struct action_result probe)
 {
     return is_pgsqlms(in) &&
            (probe.status == OCF_FAILED_PROMOTED ||
@@ -143,10 +143,10 @@ static void run_script(const struct instance *in, const char *script, const char
 
     program_run(
         &(struct program){.argv = (const char *const[]){"/bin/sh", "-c", text, "sh",
-                                                        parameter(in, "bindir", "/usr/bin"),
+                                                        parameter_or(in, "bindir", "/usr/bin"),
                                                         data_path(in, "."), config_dir(in), NULL},
                           .environment = (const char *const[]){"LC_ALL=C", "db=", NULL},
-                          .user = parameter(in, "system_user", "postgres"),
+                          .user = parameter_or(in, "system_user", "postgres"),
                           .limit_ms = type_get_dword(&in->type, in->d->newest, timeout),
                           .progress = progress},
         ret);

@@ -16,12 +16,12 @@ bool pgsqlms_is_down(const struct instance *in);
 bool pgsqlms_lacks_data(const struct instance *in);
 bool pgsqlms_is_restored(const struct instance *in);
 /* Return whether the running notification is one at which the agent must publish its position. The
- * promoted copy waits for that without end. */
+ * promoted copy waits for that forever. */
 bool pgsqlms_is_election(const struct instance *in);
 /* Return whether the service is known to be dead, although its agent cannot stop it. */
-bool pgsqlms_is_dead(const struct instance *in, struct ending probe);
-/* Return whether `probe` has met a server that has died as a primary. */
-bool pgsqlms_has_crashed(const struct instance *in, struct ending probe);
+bool pgsqlms_is_dead(const struct instance *in, struct action_result probe);
+/* Return whether `probe` has found a server that has died as a primary. */
+bool pgsqlms_has_crashed(const struct instance *in, struct action_result probe);
 /* Run the crash recovery of such a server, which accepts no connection meanwhile, and shut it down.
  * Blocks for StartTimeout at most. */
 enum driver_outcome pgsqlms_recover(const struct instance *in);

@@ -16,16 +16,16 @@ bool role_is_held(const struct instance *in)
     return in->role == ROLE_PROMOTED || holds_find(in->d->holds, HOLD_ROLE, NULL);
 }
 
-void role_note(const struct instance *in, struct ending monitor)
+void role_update(const struct instance *in, struct action_result monitor)
 {
-    /* A role that ends in `pre demote` is not lost, and the agent still needs its demote. */
+    /* A role that is given up in `pre demote` is not lost, and the agent still needs its demote. */
     if (!in->d->copy.promotable || (in->expects_demote && role_is_held(in)))
         return;
-    if (ending_is_promoted(monitor)) {
+    if (result_promoted(monitor)) {
         if (!role_is_held(in) && holds_find(in->d->holds, HOLD_UNDO, NULL) &&
-            (ending_runs(monitor) || !in->role_is_dead))
+            (result_running(monitor) || !in->role_is_dead))
             holds_take_role(in->d->holds, 0, false);
-    } else if (ending_runs(monitor) || (monitor.status == OCF_NOT_RUNNING && in->is_killed)) {
+    } else if (result_running(monitor) || (monitor.status == OCF_NOT_RUNNING && in->is_killed)) {
         holds_drop(in->d->holds, HOLD_ROLE);
     }
 }
@@ -39,7 +39,7 @@ enum role_reach role_reach(const struct instance *in)
                : ROLE_BEYOND_KILL;
 }
 
-void role_note_reach(const struct instance *in, enum role_reach reach)
+void role_set_reach(const struct instance *in, enum role_reach reach)
 {
     struct hold undo, noted;
 
@@ -106,7 +106,7 @@ void copy_warn(const struct instance *in, bool is_adopted)
 
 /* An agent that finds itself in the list `promote` may start its server as a primary. So that list
  * is empty unless the copy recovers, and the cluster has given this node the role. */
-static const char *own_lists(const struct instance *in, enum action action, bool recovers)
+static const char *local_notify_lists(const struct instance *in, enum action action, bool recovers)
 {
     struct driver *d = in->d;
     struct hold hold;
@@ -132,7 +132,7 @@ static const char *own_lists(const struct instance *in, enum action action, bool
 }
 
 /* The action itself gets no lists: pgsql would take an empty `slave` for the whole set's. */
-static void announce(struct instance *in, enum action action, bool recovers)
+static void notify_locally(struct instance *in, enum action action, bool recovers)
 {
     struct driver *d = in->d;
     struct request r = {.action = ACTION_NOTIFY,
@@ -145,20 +145,20 @@ static void announce(struct instance *in, enum action action, bool recovers)
         r.limit_ms = MIN(driver_stop_ms(d, r.limit_ms), role_time_left_ms(in)) / 2 + 1;
     if (recovers && action == ACTION_DEMOTE) /* The demote that follows has the same deadline. */
         r.limit_ms = MIN(r.limit_ms, type_get_dword(&in->type, d->newest, "DemoteTimeout") / 2 + 1);
-    r.lists = own_lists(in, action, recovers);
+    r.lists = local_notify_lists(in, action, recovers);
     in->expects_demote = !action_run(in, r).overtaken && action == ACTION_DEMOTE;
 }
 
-void copy_announce_recovery(struct instance *in, enum action action)
+void copy_notify_recovery(struct instance *in, enum action action)
 {
     if (holds_lease_end_ms(in->d->holds) == 0)
-        announce(in, action, true);
+        notify_locally(in, action, true);
 }
 
-void copy_announce_demote(struct instance *in)
+void copy_notify_demote(struct instance *in)
 {
     if (!in->expects_demote)
-        announce(in, ACTION_DEMOTE, false);
+        notify_locally(in, ACTION_DEMOTE, false);
 }
 
 /* Return whether the cluster's notification is a `pre demote` that names this node. */
@@ -177,45 +177,47 @@ static bool announces_own_demote(struct driver *d)
 
 /* ------------------------------------------------------------------- actions */
 
-static struct ending run(const struct instance *in, enum action action, const char *timeout)
+static struct action_result run_action(const struct instance *in, enum action action,
+                                       const char *timeout)
 {
     uint32_t limit_ms = type_get_dword(&in->type, in->d->newest, timeout);
 
     return action_run(in, (struct request){.action = action, .limit_ms = limit_ms});
 }
 
-static enum driver_outcome promote(const struct instance *in)
+static enum driver_outcome promote_copy(const struct instance *in)
 {
-    struct ending e;
+    struct action_result e;
 
     if (!role_is_held(in))
         return driver_fail(ERROR_INVALID_STATE,
                            "%s was started before it had a promotion: restart it", in->d->resource);
-    if (in->d->copy.keeps_role && ending_runs_promoted(run(in, ACTION_MONITOR, "MonitorTimeout")))
+    if (in->d->copy.keeps_role &&
+        result_runs_promoted(run_action(in, ACTION_MONITOR, "MonitorTimeout")))
         return DRIVER_DONE;
-    e = run(in, ACTION_PROMOTE, "StartTimeout");
+    e = run_action(in, ACTION_PROMOTE, "StartTimeout");
     /* A promote that was killed may still take effect, so the whole copy fails. */
     if (e.status != OCF_SUCCESS && e.status != OCF_DEGRADED)
         return driver_say(e.status < 0 ? DRIVER_BROKEN : DRIVER_FAILED, e.code, "%s", e.text);
-    e = run(in, ACTION_MONITOR, "MonitorTimeout");
-    if (ending_runs_promoted(e))
+    e = run_action(in, ACTION_MONITOR, "MonitorTimeout");
+    if (result_runs_promoted(e))
         return DRIVER_DONE;
     return driver_say(DRIVER_BROKEN, e.code,
                       "the service is not promoted after a successful promote: %s", e.text);
 }
 
-static enum driver_outcome demote(struct instance *in)
+static enum driver_outcome demote_and_verify(struct instance *in)
 {
-    copy_announce_demote(in);
+    copy_notify_demote(in);
     in->expects_demote = false;
     pgsqlms_keep_limits(in);
-    struct ending e = run(in, ACTION_DEMOTE, "DemoteTimeout"), probe;
+    struct action_result e = run_action(in, ACTION_DEMOTE, "DemoteTimeout"), probe;
 
     if (e.status < 0)
         return driver_fail(e.code, "%s", e.text);
-    probe = run(in, ACTION_MONITOR, "MonitorTimeout");
-    role_note(in, probe);
-    if (ending_runs(probe) && !ending_is_promoted(probe))
+    probe = run_action(in, ACTION_MONITOR, "MonitorTimeout");
+    role_update(in, probe);
+    if (result_running(probe) && !result_promoted(probe))
         return DRIVER_DONE;
     if (e.status != OCF_SUCCESS)
         return driver_fail(e.code, "%s", e.text);
@@ -225,11 +227,11 @@ static enum driver_outcome demote(struct instance *in)
         probe.code, "the service may still be promoted after a successful demote: %s", probe.text);
 }
 
-static enum driver_outcome notify(const struct instance *in)
+static enum driver_outcome run_notify(const struct instance *in)
 {
     if (!in->metadata.has[ACTION_NOTIFY])
         return DRIVER_DONE;
-    struct ending e = run(in, ACTION_NOTIFY, "NotifyTimeout");
+    struct action_result e = run_action(in, ACTION_NOTIFY, "NotifyTimeout");
 
     /* The election is held again without a copy that fails. */
     if (e.status != OCF_SUCCESS && e.outcome != DRIVER_FAILED && pgsqlms_is_election(in))
@@ -240,9 +242,9 @@ static enum driver_outcome notify(const struct instance *in)
 enum driver_outcome copy_act(struct instance *in, enum copy_action action)
 {
     if (action == COPY_DEMOTE)
-        return demote(in);
+        return demote_and_verify(in);
     if (holds_lease_end_ms(in->d->holds) != 0)
         return driver_fail(ERROR_CLUSTER_NODE_DOWN, "lease expired");
     in->expects_demote = action == COPY_NOTIFY && announces_own_demote(in->d);
-    return action == COPY_PROMOTE ? promote(in) : notify(in);
+    return action == COPY_PROMOTE ? promote_copy(in) : run_notify(in);
 }

@@ -28,7 +28,7 @@ static bool names_a_file(const char *name)
     return false;
 }
 
-static const char *lack_of_parameters(struct driver *d, const struct agent *agent)
+static const char *find_missing_parameter_file(struct driver *d, const struct agent *agent)
 {
     const char *lack = NULL;
 
@@ -57,12 +57,12 @@ enum driver_outcome ocf_check_files(struct driver *d)
 
     if (agent_find(d->type_name, &d->call, &agent, &lack) == AGENT_FOUND) {
         lack = standby_lacks_program(d->question, agent.path, &d->call);
-        lack = lack != NULL ? lack : lack_of_parameters(d, &agent);
+        lack = lack != NULL ? lack : find_missing_parameter_file(d, &agent);
     }
     return lack == NULL ? DRIVER_DONE : driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND, "%s", lack);
 }
 
-const char *ocf_validation_harm(const struct instance *in)
+const char *ocf_validation_side_effect(const struct instance *in)
 {
     const char *name = in->agent.name, *mode = action_parameter(in, "rep_mode");
 

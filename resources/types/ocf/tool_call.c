@@ -9,7 +9,7 @@
 #include "resources/types/ocf/tools.h"
 
 /* Pacemaker's tools take the word after an option as its optional argument; getopt does not. */
-static const char *argument_of(const struct tool_call *c, int letter, const char *letters)
+static const char *option_argument(const struct tool_call *c, int letter, const char *letters)
 {
     bool is_optional = strstr(letters, (char[]){(char)letter, ':', ':', '\0'}) != NULL;
 
@@ -18,15 +18,15 @@ static const char *argument_of(const struct tool_call *c, int letter, const char
     return either(optarg, "");
 }
 
-bool tool_read_options(struct tool_call *c, const char *letters, const struct option *words)
+bool tool_read_options(struct tool_call *c, const char *letters, const struct option *long_options)
 {
     int letter;
 
     opterr = 0;
-    while ((letter = getopt_long(c->argc, c->argv, letters, words, NULL)) != -1) {
+    while ((letter = getopt_long(c->argc, c->argv, letters, long_options, NULL)) != -1) {
         if (letter == '?')
             return false;
-        c->option[letter] = argument_of(c, letter, letters);
+        c->option[letter] = option_argument(c, letter, letters);
         c->last_option = letter;
     }
     return true;

@@ -21,8 +21,8 @@ struct tool_call {
 };
 
 /* Return false if there is an unknown option. */
-bool tool_read_options(struct tool_call *c, const char *letters, const struct option *words);
-/* These print a message, and return the exit status. A refusal also raises a warning. */
+bool tool_read_options(struct tool_call *c, const char *letters, const struct option *long_options);
+/* Print why a tool fails, and return its exit status. A refusal also raises a warning. */
 int tool_refuse(const struct tool_call *c, const char *reason);
 int tool_refuse_option(const struct tool_call *c);
 int tool_refuse_level(const struct tool_call *c);

@@ -9,13 +9,13 @@
 /* In a tool: note that `call` was refused. The note lasts for the run. That of a stop lasts for the
  * next run, since an offline resource shows no warning. */
 void tool_note_refusal(const char *call, const char *reason, struct arena *a);
-/* In a tool: note that the dampening of `attribute` is not kept; with NULL, that it is. */
+/* In a tool: note that the dampening of `attribute` is ignored; NULL drops the note. */
 void tool_note_dampening(const char *attribute, const char *warning, struct arena *a);
 
 /* In the driver: drop the notes that the beginning of a run, or of its stop, outdates. */
 void tool_warnings_begin_run(struct arena *a);
 void tool_warnings_begin_stop(struct arena *a);
-/* Get the gravest warning, valid during the call; "" if there is none. */
+/* Get the most severe warning, valid during the call; "" if there is none. */
 const char *tool_warning(const struct instance *in);
 
 #endif

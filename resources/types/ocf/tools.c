@@ -18,9 +18,9 @@
 
 static int ha_logger(struct tool_call *c)
 {
-    static const struct option no_words[] = {{NULL, 0, NULL, 0}};
+    static const struct option no_long_options[] = {{NULL, 0, NULL, 0}};
 
-    if (!tool_read_options(c, "+t:D:", no_words))
+    if (!tool_read_options(c, "+t:D:", no_long_options))
         return tool_refuse_option(c);
     fprintf(stderr, "%s:", either(c->option['t'], c->tool));
     for (int i = optind; i < c->argc; i++)
@@ -29,7 +29,7 @@ static int ha_logger(struct tool_call *c)
     return 0;
 }
 
-static int needs_pacemaker(struct tool_call *c)
+static int refuse_needs_pacemaker(struct tool_call *c)
 {
     return tool_refuse(c, "the agent needs Pacemaker's view of the cluster for this command, and "
                           "Holdfast does not provide it");
@@ -41,7 +41,7 @@ static int cibadmin(struct tool_call *c)
      * and be taken for the reason of any failure. */
     if (tool_agent_is("redis") || tool_agent_is("galera"))
         return TOOL_UNIMPLEMENTED;
-    return needs_pacemaker(c);
+    return refuse_needs_pacemaker(c);
 }
 
 /* Agents ask crm_node for the node's name only if this program shows a version. Otherwise they take
@@ -49,7 +49,7 @@ static int cibadmin(struct tool_call *c)
 static int pacemakerd(struct tool_call *c)
 {
     if (c->argc != 2 || (strcmp(c->argv[1], "-$") != 0 && strcmp(c->argv[1], "--version") != 0))
-        return needs_pacemaker(c);
+        return refuse_needs_pacemaker(c);
     puts("Pacemaker 2.1.5 (a substitute, provided by Holdfast)");
     return 0;
 }
@@ -66,12 +66,12 @@ static const struct tool {
     {"ha_logger", ha_logger},
     {"crm_mon", tool_crm_mon},
     {"cibadmin", cibadmin},
-    {"crmadmin", needs_pacemaker},
-    {"crm_simulate", needs_pacemaker},
-    {"crm_standby", needs_pacemaker},
-    {"crm_failcount", needs_pacemaker},
-    {"crm_ticket", needs_pacemaker},
-    {"stonith_admin", needs_pacemaker},
+    {"crmadmin", refuse_needs_pacemaker},
+    {"crm_simulate", refuse_needs_pacemaker},
+    {"crm_standby", refuse_needs_pacemaker},
+    {"crm_failcount", refuse_needs_pacemaker},
+    {"crm_ticket", refuse_needs_pacemaker},
+    {"stonith_admin", refuse_needs_pacemaker},
     {"pacemakerd", pacemakerd},
 };
 
@@ -85,7 +85,7 @@ static const struct tool *tool_find(const char *program)
     return NULL;
 }
 
-bool tools_has(const char *program)
+bool tools_is_tool_name(const char *program)
 {
     return tool_find(program) != NULL;
 }
@@ -101,12 +101,12 @@ int tools_run(int argc, char **argv)
     return status;
 }
 
-static bool link_in(const char *dir, const char *name, const char *target, struct arena *a)
+static bool make_symlink(const char *dir, const char *name, const char *target, struct arena *a)
 {
     return symlink(target, arena_printf(a, "%s/%s", dir, name)) == 0 || errno == EEXIST;
 }
 
-static const char *make_links(bool is_copy, struct arena *a)
+static const char *install_tool_links(bool is_copy, struct arena *a)
 {
     /* The agents nfsnotify and clvm look for these programs in HA_SBIN_DIR, too. */
     static const char *const others[] = {"sm-notify", "clvmd", "cmirrord", "lvmconf"};
@@ -120,10 +120,10 @@ static const char *make_links(bool is_copy, struct arena *a)
                                  digest_bytes(own, strlen(own))),
                     a);
     for (unsigned i = 0; dir != NULL && i < COUNT(tools); i++)
-        if ((is_copy || tools[i].run != pacemakerd) && !link_in(dir, tools[i].name, own, a))
+        if ((is_copy || tools[i].run != pacemakerd) && !make_symlink(dir, tools[i].name, own, a))
             return NULL;
     for (unsigned i = 0; dir != NULL && i < COUNT(others); i++)
-        if (!link_in(dir, others[i], arena_printf(a, "/usr/sbin/%s", others[i]), a))
+        if (!make_symlink(dir, others[i], arena_printf(a, "/usr/sbin/%s", others[i]), a))
             return NULL;
     return dir;
 }
@@ -139,7 +139,7 @@ const char *tools_install(struct driver *d)
     char holds[PATH_MAX] = "";
 
     if (d->question != NULL)
-        return make_links(is_copy, &d->arena);
+        return install_tool_links(is_copy, &d->arena);
     if (readlink(arena_printf(&d->call, "/proc/self/fd/%d", d->holds), holds, sizeof holds - 1) < 0)
         return NULL;
     /* A file that was removed from /run can still be opened through this process. */
@@ -156,7 +156,7 @@ const char *tools_install(struct driver *d)
         tool_warnings_begin_run(&d->call);
         cluster_view_prepare(&d->call);
     }
-    return make_links(is_copy, &d->arena);
+    return install_tool_links(is_copy, &d->arena);
 }
 
 bool tools_note_ban(struct arena *a)
@@ -164,7 +164,7 @@ bool tools_note_ban(struct arena *a)
     return file_replace(ban_path(a), "", 0, (struct file_options){.durability = FILE_SYNC_NOTHING});
 }
 
-enum driver_outcome tools_heed_ban(struct driver *d, enum driver_outcome outcome)
+enum driver_outcome tools_apply_ban(struct driver *d, enum driver_outcome outcome)
 {
     if (d->copy.instance == NULL || unlink(ban_path(&d->call)) != 0)
         return outcome;

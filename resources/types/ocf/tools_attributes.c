@@ -41,7 +41,7 @@ static const char *find_node(const struct cluster_view *v, const char *given)
     return v->kind == VIEW_AFTER_LEASE ? given : NULL;
 }
 
-static long score_of(const char *text)
+static long parse_score(const char *text)
 {
     long score = strtol(text, NULL, 10);
 
@@ -51,16 +51,16 @@ static long score_of(const char *text)
 }
 
 /* Expand "value++" and "value+=N", which add to the present value. */
-static const char *expanded(const char *value, const struct cluster_view *v,
-                            struct attribute_key key, struct arena *a)
+static const char *expand_increment(const char *value, const struct cluster_view *v,
+                                    struct attribute_key key, struct arena *a)
 {
     static const char add[] = "value+=";
     bool is_increment = strcmp(value, "value++") == 0;
 
     if (!is_increment && strncmp(value, add, strlen(add)) != 0)
         return value;
-    long sum = score_of(either(attribute_read(v, key, a), "0")) +
-               (is_increment ? 1 : score_of(value + strlen(add)));
+    long sum = parse_score(either(attribute_read(v, key, a), "0")) +
+               (is_increment ? 1 : parse_score(value + strlen(add)));
     return arena_printf(a, "%ld", MIN(sum, SCORE_INFINITY));
 }
 
@@ -83,14 +83,14 @@ static int write_attribute(const struct tool_call *c, const struct cluster_view 
     if (value != NULL && controls_pacemaker(key))
         return tool_refuse(c, arena_printf(c->a, "setting %s would have no effect", key.name));
     const char *why =
-        attribute_write(v, key, value != NULL ? expanded(value, v, key, c->a) : NULL, c->a);
+        attribute_write(v, key, value != NULL ? expand_increment(value, v, key, c->a) : NULL, c->a);
     if (why != NULL && value != NULL && strlen(value) > VALUE_BYTES_MAX)
         tool_note_refusal(c->tool, why, c->a);
     return why == NULL ? 0 : tool_fail(c, TOOL_ERROR, key.name, why);
 }
 
 /* Get what Pacemaker itself would have stored under `key`; NULL: nothing. */
-static const char *built_in(const struct cluster_view *v, struct attribute_key key)
+static const char *built_in_attribute(const struct cluster_view *v, struct attribute_key key)
 {
     /* Agents choose their way to list the nodes by this. */
     if (key.node == NULL)
@@ -121,7 +121,7 @@ static int access_attribute(const struct tool_call *c, const struct cluster_view
         return tool_fail(c, TOOL_NO_SUCH, x->key.node, "the cluster has no such node");
     if (x->deletes || x->value != NULL)
         return write_attribute(c, v, key, x->deletes ? NULL : x->value);
-    value = either(attribute_read(v, key, c->a), built_in(v, key));
+    value = either(attribute_read(v, key, c->a), built_in_attribute(v, key));
     if (value == NULL && key.node == NULL && controls_pacemaker(key))
         tool_note_refusal(c->tool, arena_printf(c->a, "Holdfast has no option %s", key.name), c->a);
     value = either(value, x->preset);
@@ -145,7 +145,7 @@ static const char *score_name(const struct tool_call *c)
 }
 
 /* Get the section of Pacemaker's configuration that the options mean. */
-static const char *section_of(const struct tool_call *c, const char *node)
+static const char *cib_section(const struct tool_call *c, const char *node)
 {
     const char *const *o = c->option, *given = either(o['l'], o['t']);
 
@@ -163,7 +163,7 @@ static const char *section_of(const struct tool_call *c, const char *node)
 
 int tool_crm_attribute(struct tool_call *c)
 {
-    static const struct option words[] = {
+    static const struct option long_options[] = {
         {"name", 1, NULL, 'n'},       {"attr-name", 1, NULL, 'n'},   {"update", 1, NULL, 'v'},
         {"attr-value", 1, NULL, 'v'}, {"query", 0, NULL, 'G'},       {"get-value", 0, NULL, 'G'},
         {"delete", 0, NULL, 'D'},     {"delete-attr", 0, NULL, 'D'}, {"node", 1, NULL, 'N'},
@@ -176,10 +176,10 @@ int tool_crm_attribute(struct tool_call *c)
     struct cluster_view v;
     struct access x;
 
-    if (!tool_read_options(c, "n:v:GDN:U:l:t:d:qQs:p::r:zV", words))
+    if (!tool_read_options(c, "n:v:GDN:U:l:t:d:qQs:p::r:zV", long_options))
         return tool_refuse_option(c);
     node = either(o['N'], o['U']);
-    section = section_of(c, node);
+    section = cib_section(c, node);
     x = (struct access){.deletes = o['D'] != NULL, .value = o['v'], .preset = o['d']};
     x.key.name = o['p'] != NULL || is_crm_master(c) ? score_name(c) : o['n'];
     x.key.lasting = strcmp(section, "status") != 0;
@@ -232,7 +232,7 @@ static bool any_node_has(const struct cluster_view *v, struct attribute_key key)
 
 /* A write is never delayed: the ConditionDelay of each group that requires the attribute takes the
  * place of dampening. Get a warning if one is too short for that; else NULL. */
-static const char *short_delay(const char *name, uint32_t dampen_ms, struct arena *a)
+static const char *short_delay_warning(const char *name, uint32_t dampen_ms, struct arena *a)
 {
     if (dampen_ms <= CONDITION_DELAY_MS)
         return NULL;
@@ -254,7 +254,7 @@ static const char *short_delay(const char *name, uint32_t dampen_ms, struct aren
 
 int tool_attrd_updater(struct tool_call *c)
 {
-    static const struct option words[] = {
+    static const struct option long_options[] = {
         {"name", 1, NULL, 'n'},    {"update", 1, NULL, 'U'},   {"update-both", 1, NULL, 'B'},
         {"query", 0, NULL, 'Q'},   {"delete", 0, NULL, 'D'},   {"node", 1, NULL, 'N'},
         {"delay", 1, NULL, 'd'},   {"set", 1, NULL, 's'},      {"section", 1, NULL, 'S'},
@@ -266,7 +266,7 @@ int tool_attrd_updater(struct tool_call *c)
     struct cluster_view v;
     struct access x;
 
-    if (!tool_read_options(c, "n:U:v:B:QDN:d:s:S:pl:qARYV", words))
+    if (!tool_read_options(c, "n:U:v:B:QDN:d:s:S:pl:qARYV", long_options))
         return tool_refuse_option(c);
     x = (struct access){.key = {.name = o['n'], .node = either(o['N'], tool_node())},
                         .deletes = o['D'] != NULL,
@@ -275,8 +275,8 @@ int tool_attrd_updater(struct tool_call *c)
     x.before = attrd_prefix(x.key, c->a);
     bool writes = x.deletes || x.value != NULL;
     if (x.key.name != NULL && o['d'] != NULL)
-        tool_note_dampening(x.key.name, short_delay(x.key.name, metadata_time_ms(o['d']), c->a),
-                            c->a);
+        tool_note_dampening(x.key.name,
+                            short_delay_warning(x.key.name, metadata_time_ms(o['d']), c->a), c->a);
     if (!writes && (o['R'] != NULL || o['Y'] != NULL))
         return 0;
     v = attributes_get_view(c->a);
@@ -286,7 +286,7 @@ int tool_attrd_updater(struct tool_call *c)
     return access_attribute(c, &v, &x);
 }
 
-/* Keep what agents of guests note about their size. */
+/* Store the utilization, such as memory and CPUs, that agents of virtual machines report. */
 int tool_resource_utilization(struct tool_call *c)
 {
     const char *const *o = c->option, *name = either(o['g'], either(o['p'], o['d']));

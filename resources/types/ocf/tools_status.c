@@ -1,5 +1,5 @@
-/* The substitutes for crm_node, crm_mon and crm_resource. After the lease they show this node alone
- * and without quorum. */
+/* The substitutes for crm_node, crm_mon and crm_resource. After lease expiry they show this node
+ * alone and without quorum. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -54,14 +54,14 @@ static int print_nodes(const struct tool_call *c)
 
 int tool_crm_node(struct tool_call *c)
 {
-    static const struct option words[] = {
+    static const struct option long_options[] = {
         {"name", 0, NULL, 'n'},      {"quorum", 0, NULL, 'q'},     {"list", 0, NULL, 'l'},
         {"partition", 0, NULL, 'p'}, {"cluster-id", 0, NULL, 'i'}, {NULL, 0, NULL, 0},
     };
     /* A node gets its lease only from a quorum. */
     bool has_quorum = cluster_view_lease_end_ms() == 0;
 
-    if (!tool_read_options(c, "nqlpi", words) || c->last_option == 0)
+    if (!tool_read_options(c, "nqlpi", long_options) || c->last_option == 0)
         return tool_refuse(c, "only -n, -q, -l, -p and -i are supported");
     if (c->last_option == 'n') {
         puts(tool_node());
@@ -82,7 +82,7 @@ static const char *xml_bool(bool value)
 }
 
 /* pgsql uses the output as the format of a printf, so % and \ are escaped, too. */
-static const char *xml_text(const char *text, struct arena *a)
+static const char *xml_escape(const char *text, struct arena *a)
 {
     char *escaped = arena_alloc(a, strlen(text) * strlen("&#00;") + 1), *end = escaped;
 
@@ -95,7 +95,7 @@ static const char *xml_text(const char *text, struct arena *a)
     return escaped;
 }
 
-static const char *role_of(const struct value *resource)
+static const char *pacemaker_role(const struct value *resource)
 {
     if (!value_is_true(resource, "active"))
         return "Stopped";
@@ -110,7 +110,7 @@ static void print_node(const struct cluster_view *v, const struct value *n, stru
 
     printf("    <node name=\"%s\" id=\"%" PRIu64 "\" online=\"%s\" standby=\"%s\" unclean=\"%s\" "
            "type=\"member\"/>\n",
-           xml_text(name_of(n), a), value_number(n, "id"), xml_bool(is_online(v, n)),
+           xml_escape(name_of(n), a), value_number(n, "id"), xml_bool(is_online(v, n)),
            xml_bool(value_is_true(n, "paused")),
            xml_bool(is_unknown || value_is_true(n, "unclean")));
 }
@@ -122,25 +122,25 @@ static void print_resource(const struct cluster_view *v, const struct value *r, 
 
     printf("    <resource id=\"%s\" resource_agent=\"%s\" role=\"%s\" active=\"%s\" "
            "orphaned=\"false\" managed=\"%s\" failed=\"%s\" nodes_running_on=\"%d\"%s>\n",
-           xml_text(name_of(r), a), xml_text(value_text(r, "type"), a), role_of(r),
+           xml_escape(name_of(r), a), xml_escape(value_text(r, "type"), a), pacemaker_role(r),
            xml_bool(is_active), xml_bool(!value_is_true(r, "maintenance")),
            xml_bool(value_is_true(r, "failed")), is_active, is_active ? "" : "/");
     if (is_active)
-        printf("      <node name=\"%s\" id=\"%" PRIu64 "\"/>\n    </resource>\n", xml_text(node, a),
-               node_id(v, node));
+        printf("      <node name=\"%s\" id=\"%" PRIu64 "\"/>\n    </resource>\n",
+               xml_escape(node, a), node_id(v, node));
 }
 
 /* Agents read this with grep: each element has its own line, and Pacemaker's order of fields. */
 int tool_crm_mon(struct tool_call *c)
 {
-    static const struct option words[] = {
+    static const struct option long_options[] = {
         {"one-shot", 0, NULL, '1'}, {"as-xml", 0, NULL, 'X'}, {"output-as", 1, NULL, 'o'},
         {"inactive", 0, NULL, 'r'}, {NULL, 0, NULL, 0},
     };
     struct cluster_view v;
     const char *root;
 
-    if (!tool_read_options(c, "1Xr", words) ||
+    if (!tool_read_options(c, "1Xr", long_options) ||
         (c->option['X'] == NULL && strcmp(either(c->option['o'], ""), "xml") != 0))
         return tool_refuse(c, "only `crm_mon -1 --output-as=xml` is supported");
     v = cluster_view_get(VIEW_WITH_RESOURCES, c->a);
@@ -159,7 +159,7 @@ int tool_crm_mon(struct tool_call *c)
 
 /* ---------------------------------------------------------------- crm_resource */
 
-static int locate(const struct tool_call *c, const char *name)
+static int print_resource_location(const struct tool_call *c, const char *name)
 {
     const struct cluster_view v = cluster_view_get(VIEW_WITH_RESOURCES, c->a);
     /* The agent of drbd-utils 9.22 knows only the old word. */
@@ -199,7 +199,7 @@ static int print_parameter(const struct tool_call *c, const char *name)
 
 int tool_crm_resource(struct tool_call *c)
 {
-    static const struct option words[] = {
+    static const struct option long_options[] = {
         {"resource", 1, NULL, 'r'},
         {"utilization", 0, NULL, 'z'},
         {"meta", 0, NULL, 'm'},
@@ -215,12 +215,12 @@ int tool_crm_resource(struct tool_call *c)
     };
     const char *const *o = c->option;
 
-    if (!tool_read_options(c, "r:zmg:p:d:v:WBN:Q", words) || o['r'] == NULL)
+    if (!tool_read_options(c, "r:zmg:p:d:v:WBN:Q", long_options) || o['r'] == NULL)
         return tool_refuse_option(c);
     if (o['z'] != NULL)
         return tool_resource_utilization(c);
     if (o['W'] != NULL)
-        return locate(c, o['r']);
+        return print_resource_location(c, o['r']);
     if (strcmp(o['r'], tool_variable("OCF_RESOURCE_INSTANCE")) != 0)
         return tool_refuse(c, "agents can only locate other resources");
     if (o['g'] != NULL)

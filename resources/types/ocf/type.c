@@ -33,7 +33,7 @@ static const struct type_property properties[] = {
     CREDENTIALS,
     TEXTS("ControlActions", "actions that control codes run, each FUNCTION:ACTION, as in 1:reload",
           .fault = given_control_action_fault),
-    CHECK_PROBES(5, 5, .is_exact = true), /* Agents had these names to themselves at first. */
+    CHECK_PROBES(5, 5, .is_exact = true), /* An agent's parameters may have these names. */
     CHECK_PATIENCE(4),
 };
 

@@ -22,7 +22,8 @@ static uint64_t digest, former_digest;
 static bool is_damaged;
 
 /* Releases `params`. */
-static struct daemon_answer call(struct instance *in, const char *method, struct message *params)
+static struct daemon_answer ask_daemon(struct instance *in, const char *method,
+                                       struct message *params)
 {
     const char *socket = getenv(DAEMON_SOCKET_VARIABLE);
     const struct daemon_request request = {.socket = socket != NULL ? socket : "",
@@ -30,23 +31,23 @@ static struct daemon_answer call(struct instance *in, const char *method, struct
                                            .params = message_bytes(params),
                                            .limit_ms = CALL_MS};
 
-    account_raise(true);
+    account_become_root(true);
     struct daemon_answer result = daemon_call(&request, &in->arena);
 
-    account_raise(false);
+    account_become_root(false);
     message_release(params);
     return result;
 }
 
-static const char *name_of(struct instance *in, const char *prefix)
+static const char *attribute_name(struct instance *in, const char *prefix)
 {
     return instance_text(in, "%s%s", prefix, in->d->copy.instance);
 }
 
 /* Get an attribute of the answer or of one of its copies; "" if it is missing. */
-static const char *attribute_in(struct instance *in, const struct value *owner, const char *prefix)
+static const char *get_attribute(struct instance *in, const struct value *owner, const char *prefix)
 {
-    return value_text(value_get(owner, "attributes"), name_of(in, prefix));
+    return value_text(value_get(owner, "attributes"), attribute_name(in, prefix));
 }
 
 static const struct value *own_copy(const struct instance *in)
@@ -56,7 +57,7 @@ static const struct value *own_copy(const struct instance *in)
 
 /* ------------------------------------------------------------------ reading */
 
-static struct copy copy_of(struct instance *in, const struct value *item)
+static struct copy parse_copy(struct instance *in, const struct value *item)
 {
     bool runs = value_is_true(item, "runs");
 
@@ -66,14 +67,14 @@ static struct copy copy_of(struct instance *in, const struct value *item)
         .is_wanted = value_is_true(item, "wanted"),
         .runs = runs,
         .is_promoted = value_is_true(item, "promoted"),
-        .has_score = runs && attribute_in(in, item, SCORE_PREFIX)[0] != '\0',
-        .accepts_loss = strtoull(attribute_in(in, item, CONSENT_PREFIX), NULL, 10),
-        .report = report_parse(runs ? attribute_in(in, item, COPY_REPORT_PREFIX) : ""),
+        .has_score = runs && get_attribute(in, item, SCORE_PREFIX)[0] != '\0',
+        .accepts_loss = strtoull(get_attribute(in, item, CONSENT_PREFIX), NULL, 10),
+        .report = report_parse(runs ? get_attribute(in, item, COPY_REPORT_PREFIX) : ""),
     };
 }
 
 /* Keep the properties beyond the view: a stop must know them when the daemon is gone. */
-static void keep_properties(struct instance *in)
+static void save_properties_and_digest(struct instance *in)
 {
     static struct arena kept;
     struct bytes encoded = BYTES_INIT;
@@ -91,16 +92,16 @@ static void keep_properties(struct instance *in)
     bytes_release(&encoded);
 }
 
-static bool take_answer(struct instance *in)
+static bool parse_view(struct instance *in)
 {
     const struct value *copies = value_get_array(answer, "copies");
-    const char *record = attribute_in(in, answer, RECORD_PREFIX);
+    const char *record = get_attribute(in, answer, RECORD_PREFIX);
     struct view *v = &in->view;
 
     if (copies == NULL || copies->len > COPIES_MAX)
         return false;
     for (v->count = 0; v->count < copies->len; v->count++)
-        v->copies[v->count] = copy_of(in, &copies->items[v->count]);
+        v->copies[v->count] = parse_copy(in, &copies->items[v->count]);
     int self = copy_find(v, in->d->node);
 
     v->record = (struct record){0};
@@ -109,20 +110,20 @@ static bool take_answer(struct instance *in)
         return false;
     v->self = (unsigned)self;
     v->copies[self].report = in->report;
-    in->password = attribute_in(in, answer, SECRET_PREFIX);
-    keep_properties(in);
+    in->password = get_attribute(in, answer, SECRET_PREFIX);
+    save_properties_and_digest(in);
     return true;
 }
 
 /* The leader answers a write before this node has applied it. */
-static bool refresh(struct instance *in)
+static bool refresh_view(struct instance *in)
 {
     for (uint64_t begin_ms = clock_boot_ms();; poll(NULL, 0, APPLY_MS)) {
         struct message params;
 
         sink_kv_str(message_begin_map(&params), "copy", in->d->resource);
-        answer = call(in, "attribute.view", &params).result;
-        if (answer != NULL && value_number(answer, "index") >= written_index && take_answer(in))
+        answer = ask_daemon(in, "attribute.view", &params).result;
+        if (answer != NULL && value_number(answer, "index") >= written_index && parse_view(in))
             return true;
         if (answer == NULL || is_damaged || elapsed_ms(begin_ms) > CALL_MS)
             break;
@@ -136,7 +137,7 @@ static bool refresh(struct instance *in)
 bool cluster_read(struct instance *in)
 {
     arena_release(&in->arena);
-    return refresh(in);
+    return refresh_view(in);
 }
 
 bool cluster_record_is_damaged(void)
@@ -151,12 +152,12 @@ bool cluster_has_changed(void)
 
 uint64_t cluster_published_promise(struct instance *in)
 {
-    return report_parse(attribute_in(in, own_copy(in), COPY_REPORT_PREFIX)).fenced;
+    return report_parse(get_attribute(in, own_copy(in), COPY_REPORT_PREFIX)).fenced;
 }
 
-uint64_t cluster_reached(struct instance *in)
+uint64_t cluster_primary_position(struct instance *in)
 {
-    const struct copy_report r = report_parse(attribute_in(in, answer, REACHED_PREFIX));
+    const struct copy_report r = report_parse(get_attribute(in, answer, REACHED_PREFIX));
     bool is_comparable = r.system == in->database.system && r.lineage == in->database.lineage &&
                          r.timeline == in->database.timeline;
 
@@ -175,12 +176,12 @@ static bool commit_attribute(struct instance *in, enum scope scope, const char *
 
     if (answer == NULL || holds_lease_end_ms(in->d->holds) != 0)
         return false;
-    const char *old = attribute_in(in, scope == OF_CLUSTER ? answer : own_copy(in), prefix);
+    const char *old = get_attribute(in, scope == OF_CLUSTER ? answer : own_copy(in), prefix);
 
     if (strcmp(old, value) == 0)
         return true;
     struct sink *out = message_begin_map(&params);
-    sink_kv_str(out, "name", name_of(in, prefix));
+    sink_kv_str(out, "name", attribute_name(in, prefix));
     sink_kv_str(out, "node", scope == OF_CLUSTER ? NULL : in->d->node);
     sink_kv_str(out, "lifetime", scope == OF_INCARNATION ? "reboot" : "forever");
     sink_kv_str(out, "if_value", old);
@@ -190,7 +191,7 @@ static bool commit_attribute(struct instance *in, enum scope scope, const char *
     if (value[0] != '\0')
         sink_kv_str(out, "value", value);
     struct daemon_answer result =
-        call(in, value[0] != '\0' ? "attribute.set" : "attribute.delete", &params);
+        ask_daemon(in, value[0] != '\0' ? "attribute.set" : "attribute.delete", &params);
 
     if (result.code != 0)
         return false;
@@ -209,7 +210,7 @@ static bool write_attribute(struct instance *in, enum scope scope, const char *p
         return is_committed;
     written_index = index;
     in->is_busy = true;
-    return refresh(in);
+    return refresh_view(in);
 }
 
 bool cluster_write_record(struct instance *in, struct record r)
@@ -227,7 +228,7 @@ bool cluster_write_password(struct instance *in, const char *password)
     return write_attribute(in, OF_CLUSTER, SECRET_PREFIX, password);
 }
 
-bool cluster_write_reached(struct instance *in, uint64_t position)
+bool cluster_write_primary_position(struct instance *in, uint64_t position)
 {
     const struct copy_report r = {.role = ROLE_PRIMARY,
                                   .system = in->database.system,
@@ -253,18 +254,18 @@ bool cluster_write_score(struct instance *in, unsigned score)
     bool is_written = write_attribute(in, OF_INCARNATION, SCORE_PREFIX, text);
 
     /* An agent that had this name before may have left a permanent score. */
-    if (answer != NULL && strcmp(attribute_in(in, own_copy(in), SCORE_PREFIX), text) != 0)
+    if (answer != NULL && strcmp(get_attribute(in, own_copy(in), SCORE_PREFIX), text) != 0)
         write_attribute(in, OF_NODE, SCORE_PREFIX, "");
     return is_written;
 }
 
-void cluster_withdraw(struct instance *in)
+void cluster_delete_score_and_report(struct instance *in)
 {
     if (write_attribute(in, OF_INCARNATION, COPY_REPORT_PREFIX, ""))
         cluster_write_score(in, 0);
 }
 
-void cluster_forget_consent(struct instance *in)
+void cluster_delete_consent(struct instance *in)
 {
     write_attribute(in, OF_NODE, CONSENT_PREFIX, "");
 }

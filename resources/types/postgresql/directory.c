@@ -29,7 +29,7 @@ enum {
     CONTROL_MS = 8000,
     QUERY_MS = 2000,
     WAL_READ_MS = 120000,
-    ROOM_BYTES_MIN = 32 << 20, /* Two WAL segments. */
+    FREE_BYTES_MIN = 32 << 20, /* Two WAL segments. */
 };
 
 static bool exists(const char *path)
@@ -37,29 +37,29 @@ static bool exists(const char *path)
     return access(path, F_OK) == 0;
 }
 
-static const char *in_data(struct instance *in, const char *name)
+static const char *data_path(struct instance *in, const char *name)
 {
     return instance_text(in, "%s/%s", in->data, name);
 }
 
-static const char *in_work(struct instance *in, const char *name)
+static const char *work_path(struct instance *in, const char *name)
 {
     return instance_text(in, "%s/%s", in->work, name);
 }
 
-static const char *parent_of(struct instance *in)
+static const char *data_parent(struct instance *in)
 {
     return dirname(instance_text(in, "%s", in->data));
 }
 
-static const char *cannot(struct instance *in, const char *verb, const char *path)
+static const char *file_error(struct instance *in, const char *verb, const char *path)
 {
     return instance_text(in, "%s cannot %s %s: %s", in->user, verb, path, strerror(errno));
 }
 
 /* -------------------------------------------------------------------- paths */
 
-const char *directory_locate(struct instance *in, bool creates)
+const char *directory_init_paths(struct instance *in, bool creates)
 {
     const char *given = driver_text(in->d, "DataDirectory");
     char *path = given[0] != '\0'
@@ -72,12 +72,12 @@ const char *directory_locate(struct instance *in, bool creates)
         path[--len] = '\0';
     in->data = arena_printf(&in->d->arena, "%s", realpath(path, real) != NULL ? real : path);
     in->work = arena_printf(&in->d->arena, "%s.holdfast", in->data);
-    if (stat(parent_of(in), &parent) != 0 || eaccess(parent_of(in), W_OK) != 0)
+    if (stat(data_parent(in), &parent) != 0 || eaccess(data_parent(in), W_OK) != 0)
         return instance_text(in,
                              "%s cannot write to %s, which must have room for clones beside the "
                              "data directory: run `install -d -o %s %s`",
-                             in->user, parent_of(in), shell_word(in->user).text,
-                             shell_path(parent_of(in)).text);
+                             in->user, data_parent(in), shell_word(in->user).text,
+                             shell_path(data_parent(in)).text);
     if (stat(in->data, &data) == 0 && data.st_dev != parent.st_dev)
         return instance_text(
             in,
@@ -85,20 +85,20 @@ const char *directory_locate(struct instance *in, bool creates)
             "a directory below it, and set DataDirectory to that",
             in->data);
     if (creates && mkdir(in->work, 0700) != 0 && errno != EEXIST)
-        return cannot(in, "create", in->work);
+        return file_error(in, "create", in->work);
     return NULL;
 }
 
-static bool has_programs(struct instance *in, const char *dir)
+static bool try_bin_dir(struct instance *in, const char *dir)
 {
     snprintf(in->bin, sizeof in->bin, "%s", dir);
     return exists(instance_text(in, "%s/postgres", dir));
 }
 
-static bool has_packaged_programs(struct instance *in, uint64_t major)
+static bool try_packaged_programs(struct instance *in, uint64_t major)
 {
-    return has_programs(in, instance_text(in, "/usr/lib/postgresql/%" PRIu64 "/bin", major)) ||
-           has_programs(in, instance_text(in, "/usr/pgsql-%" PRIu64 "/bin", major));
+    return try_bin_dir(in, instance_text(in, "/usr/lib/postgresql/%" PRIu64 "/bin", major)) ||
+           try_bin_dir(in, instance_text(in, "/usr/pgsql-%" PRIu64 "/bin", major));
 }
 
 const char *directory_find_programs(struct instance *in, uint64_t major)
@@ -111,16 +111,16 @@ const char *directory_find_programs(struct instance *in, uint64_t major)
                              "the database is of PostgreSQL %" PRIu64 ": upgrade it to %d or later",
                              major, MAJOR_MIN);
     for (uint64_t one = MAJOR_MAX; given[0] == '\0' && !is_found && one >= MAJOR_MIN; one--)
-        is_found = (major == 0 || one == major) && has_packaged_programs(in, one);
+        is_found = (major == 0 || one == major) && try_packaged_programs(in, one);
     if (is_found)
         return NULL;
-    if (!has_programs(in, given[0] != '\0' ? given : "/usr/bin"))
+    if (!try_bin_dir(in, given[0] != '\0' ? given : "/usr/bin"))
         return instance_text(in,
                              "this node lacks the server of PostgreSQL %" PRIu64
                              "%s%s: install its "
                              "package, or set BinDirectory",
                              MAX(major, MAJOR_MIN), given[0] != '\0' ? " in " : "", given);
-    const char *version = strchr(tool_run(in, WORDS("postgres", "-V"), CONTROL_MS).output, ')');
+    const char *version = strchr(tool_run(in, ARGV("postgres", "-V"), CONTROL_MS).output, ')');
     uint64_t found = version != NULL ? strtoull(version + 1, NULL, 10) : 0;
 
     if (major != 0 ? found == major : found >= MAJOR_MIN)
@@ -133,9 +133,9 @@ const char *directory_find_programs(struct instance *in, uint64_t major)
 
 /* --------------------------------------------------------------- inspecting */
 
-const char *directory_control(struct instance *in)
+const char *directory_control_data(struct instance *in)
 {
-    return tool_run(in, WORDS("pg_controldata", in->data), CONTROL_MS).output;
+    return tool_run(in, ARGV("pg_controldata", in->data), CONTROL_MS).output;
 }
 
 const char *control_value(const char *control, const char *label)
@@ -153,7 +153,7 @@ static uint64_t control_timeline(const char *control)
     return strtoull(control_value(control, "Latest checkpoint's TimeLineID"), NULL, 10);
 }
 
-static bool is_empty(const char *path)
+static bool directory_is_empty(const char *path)
 {
     DIR *dir = opendir(path);
     unsigned count = 0;
@@ -168,9 +168,9 @@ static bool is_empty(const char *path)
 
 /* A standby gets the history file of a timeline before any of its WAL. The control file follows
  * only with a checkpoint, and the replay may lag far behind what the standby has acknowledged. */
-void directory_follow_server(struct instance *in)
+void directory_refresh_state(struct instance *in)
 {
-    DIR *dir = opendir(in_data(in, "pg_wal"));
+    DIR *dir = opendir(data_path(in, "pg_wal"));
 
     for (const struct dirent *e = NULL; dir != NULL && (e = readdir(dir)) != NULL;) {
         char *rest = NULL;
@@ -181,7 +181,7 @@ void directory_follow_server(struct instance *in)
     }
     if (dir != NULL)
         closedir(dir);
-    in->database.is_standby = exists(in_data(in, "standby.signal"));
+    in->database.is_standby = exists(data_path(in, "standby.signal"));
 }
 
 const char *directory_inspect(struct instance *in)
@@ -189,9 +189,9 @@ const char *directory_inspect(struct instance *in)
     struct database found = {0};
 
     in->database = found;
-    if (directory_has_mark(in, MARK_REWINDING) || is_empty(in->data))
+    if (directory_has_marker(in, MARKER_REWINDING) || directory_is_empty(in->data))
         return directory_find_programs(in, in->view.record.major);
-    if (!file_read_number(in_data(in, "PG_VERSION"), &found.major))
+    if (!file_read_number(data_path(in, "PG_VERSION"), &found.major))
         return instance_text(in,
                              "%s is neither empty nor a database that %s can read: move it aside, "
                              "or correct DataDirectory",
@@ -200,21 +200,21 @@ const char *directory_inspect(struct instance *in)
 
     if (fault != NULL)
         return fault;
-    const char *control = directory_control(in);
+    const char *control = directory_control_data(in);
 
     found.system = strtoull(control_value(control, "Database system identifier"), NULL, 10);
     if (found.system == 0)
         return instance_text(in,
                              "the database in %s is incomplete (%s): move it aside to get a clone",
-                             in->data, tool_complaint(in, control));
+                             in->data, tool_error_line(in, control));
     found.timeline = control_timeline(control);
-    file_read_number(in_data(in, LINEAGE_FILE), &found.lineage);
+    file_read_number(data_path(in, LINEAGE_FILE), &found.lineage);
     in->database = found;
-    directory_follow_server(in);
+    directory_refresh_state(in);
     return NULL;
 }
 
-const char *directory_check(struct instance *in)
+const char *directory_check_identity(struct instance *in)
 {
     const struct record *r = &in->view.record;
 
@@ -235,7 +235,7 @@ static const char *position_option(struct instance *in, const char *option, uint
                          position & UINT32_MAX);
 }
 
-static const char *segment_of(struct instance *in, const char *control, uint64_t position)
+static const char *wal_segment_name(struct instance *in, const char *control, uint64_t position)
 {
     uint64_t size = MAX(strtoull(control_value(control, "Bytes per WAL segment"), NULL, 10), 1);
 
@@ -243,9 +243,9 @@ static const char *segment_of(struct instance *in, const char *control, uint64_t
                          position >> 32, (position & UINT32_MAX) / size);
 }
 
-bool directory_ends_before(struct instance *in, uint64_t position)
+bool directory_wal_ends_before(struct instance *in, uint64_t position)
 {
-    const char *control = directory_control(in);
+    const char *control = directory_control_data(in);
     uint64_t checkpoint = position_parse(control_value(control, "Latest checkpoint location"));
 
     /* pg_waldump reads only one timeline. */
@@ -254,10 +254,11 @@ bool directory_ends_before(struct instance *in, uint64_t position)
         return false;
     const struct tool_result result = tool_run(
         in,
-        WORDS("pg_waldump", "--quiet", "--path", in_data(in, "pg_wal"), "--timeline",
-              instance_text(in, "%" PRIu64, in->database.timeline),
-              position_option(in, "--start", checkpoint), position_option(in, "--end", position),
-              segment_of(in, control, checkpoint), segment_of(in, control, position - 1)),
+        ARGV("pg_waldump", "--quiet", "--path", data_path(in, "pg_wal"), "--timeline",
+             instance_text(in, "%" PRIu64, in->database.timeline),
+             position_option(in, "--start", checkpoint), position_option(in, "--end", position),
+             wal_segment_name(in, control, checkpoint),
+             wal_segment_name(in, control, position - 1)),
         WAL_READ_MS);
 
     /* pg_waldump of early 15.x reports this error if `position` is inside a record. */
@@ -268,21 +269,22 @@ bool directory_ends_before(struct instance *in, uint64_t position)
                                      strstr(result.output, "could not open file") != NULL);
 }
 
-static bool lacks_room(const char *path)
+static bool lacks_space(const char *path)
 {
     struct statvfs disk;
 
-    return statvfs(path, &disk) == 0 && (uint64_t)disk.f_bavail * disk.f_frsize < ROOM_BYTES_MIN;
+    return statvfs(path, &disk) == 0 && (uint64_t)disk.f_bavail * disk.f_frsize < FREE_BYTES_MIN;
 }
 
 bool directory_is_full(struct instance *in)
 {
-    return lacks_room(in->data) || lacks_room(in_data(in, "pg_wal"));
+    return lacks_space(in->data) || lacks_space(data_path(in, "pg_wal"));
 }
 
 bool directory_is_lost(struct instance *in)
 {
-    return in->database.system != 0 && !exists(in_data(in, "global/pg_control")) && errno == ENOENT;
+    return in->database.system != 0 && !exists(data_path(in, "global/pg_control")) &&
+           errno == ENOENT;
 }
 
 /* ----------------------------------------------------------------- changing */
@@ -291,12 +293,12 @@ static const char *write_file(struct instance *in, const char *path, const char 
 {
     const struct file_options options = {.suffix = ".new", .durability = FILE_SYNC_DIRECTORY};
 
-    return file_replace(path, text, strlen(text), options) ? NULL : cannot(in, "write", path);
+    return file_replace(path, text, strlen(text), options) ? NULL : file_error(in, "write", path);
 }
 
-bool directory_has_mark(struct instance *in, const char *mark)
+bool directory_has_marker(struct instance *in, const char *marker)
 {
-    return exists(in_work(in, mark));
+    return exists(work_path(in, marker));
 }
 
 static const char *move_certificates(struct instance *in, const char *from, const char *to,
@@ -311,40 +313,40 @@ static const char *move_certificates(struct instance *in, const char *from, cons
         const char *target = instance_text(in, "%s%s", to, strrchr(found.gl_pathv[i], '/'));
 
         if ((overwrites || !exists(target)) && rename(found.gl_pathv[i], target) != 0)
-            fault = cannot(in, "move", found.gl_pathv[i]);
+            fault = file_error(in, "move", found.gl_pathv[i]);
     }
     globfree(&found);
-    return fault != NULL || file_sync(to) ? fault : cannot(in, "write", to);
+    return fault != NULL || file_sync(to) ? fault : file_error(in, "write", to);
 }
 
-const char *directory_set_mark(struct instance *in, const char *mark, bool is_set)
+const char *directory_set_marker(struct instance *in, const char *marker, bool is_set)
 {
-    const char *fault = is_set ? write_file(in, in_work(in, mark), "") : NULL;
+    const char *fault = is_set ? write_file(in, work_path(in, marker), "") : NULL;
 
     /* After a rewind that has failed, the data directory may have the primary's certificates. */
-    if (fault == NULL && strcmp(mark, MARK_REWINDING) == 0)
+    if (fault == NULL && strcmp(marker, MARKER_REWINDING) == 0)
         fault = is_set ? move_certificates(in, in->data, in->work, false)
                        : move_certificates(in, in->work, in->data, true);
     if (fault != NULL || is_set)
         return fault;
-    if (unlink(in_work(in, mark)) == 0 ? file_sync(in->work) : errno == ENOENT)
+    if (unlink(work_path(in, marker)) == 0 ? file_sync(in->work) : errno == ENOENT)
         return NULL;
-    return cannot(in, "remove", in_work(in, mark));
+    return file_error(in, "remove", work_path(in, marker));
 }
 
 const char *directory_make_standby(struct instance *in)
 {
-    const char *fault = write_file(in, in_data(in, "standby.signal"), "");
+    const char *fault = write_file(in, data_path(in, "standby.signal"), "");
 
     in->database.is_standby = fault == NULL;
-    return fault != NULL ? fault : directory_set_mark(in, MARK_STARTING, false);
+    return fault != NULL ? fault : directory_set_marker(in, MARKER_STARTING, false);
 }
 
 const char *directory_undo_half_promotion(struct instance *in)
 {
     if (in->database.system == 0 || in->database.is_standby)
         return NULL;
-    const char *control = directory_control(in);
+    const char *control = directory_control_data(in);
 
     return strstr(control, "in archive recovery") != NULL ||
                    strstr(control, "down in recovery") != NULL
@@ -357,7 +359,7 @@ const char *directory_set_lineage(struct instance *in, uint64_t lineage)
     if (lineage == in->database.lineage)
         return NULL;
     const char *fault =
-        write_file(in, in_data(in, LINEAGE_FILE), instance_text(in, "%" PRIu64 "\n", lineage));
+        write_file(in, data_path(in, LINEAGE_FILE), instance_text(in, "%" PRIu64 "\n", lineage));
 
     if (fault == NULL)
         in->database.lineage = lineage;
@@ -378,19 +380,19 @@ static const char *now_text(struct instance *in)
 
 const char *const *directory_discard_command(struct instance *in)
 {
-    char *rest = instance_read(in, in_work(in, TABLESPACES_FILE));
+    char *rest = instance_read(in, work_path(in, TABLESPACES_FILE));
     char wal[PATH_MAX];
 
-    if (!exists(in_work(in, "new")) && rest == NULL)
+    if (!exists(work_path(in, "new")) && rest == NULL)
         return NULL;
-    const char *const *words = words_join(in, WORDS("/bin/rm", "-rf", in_work(in, "new")),
-                                          WORDS(realpath(in_work(in, "new/pg_wal"), wal) != NULL
-                                                    ? instance_text(in, "%s", wal)
-                                                    : NULL));
+    const char *const *argv = argv_join(in, ARGV("/bin/rm", "-rf", work_path(in, "new")),
+                                        ARGV(realpath(work_path(in, "new/pg_wal"), wal) != NULL
+                                                 ? instance_text(in, "%s", wal)
+                                                 : NULL));
 
     while (rest != NULL && *rest != '\0')
-        words = words_join(in, words, WORDS(strsep(&rest, "\n")));
-    return words_join(in, words, WORDS(in_work(in, TABLESPACES_FILE)));
+        argv = argv_join(in, argv, ARGV(strsep(&rest, "\n")));
+    return argv_join(in, argv, ARGV(work_path(in, TABLESPACES_FILE)));
 }
 
 static const char *new_directory_in(struct instance *in, const char *parent)
@@ -406,8 +408,8 @@ static const char *wal_parent(struct instance *in)
     char wal[PATH_MAX];
     struct stat own, above;
 
-    if (given[0] != '\0' || realpath(in_data(in, "pg_wal"), wal) == NULL ||
-        strncmp(wal, in_data(in, ""), strlen(in->data) + 1) == 0)
+    if (given[0] != '\0' || realpath(data_path(in, "pg_wal"), wal) == NULL ||
+        strncmp(wal, data_path(in, ""), strlen(in->data) + 1) == 0)
         return given;
     const char *parent = dirname(instance_text(in, "%s", wal));
     bool fits_beside = stat(wal, &own) == 0 && stat(parent, &above) == 0 &&
@@ -420,8 +422,8 @@ const char *const *directory_new_options(struct instance *in)
 {
     const char *wal = wal_parent(in);
 
-    return words_join(in, WORDS("--pgdata", in_work(in, "new")),
-                      WORDS(wal[0] != '\0' ? "--waldir" : NULL, new_directory_in(in, wal)));
+    return argv_join(in, ARGV("--pgdata", work_path(in, "new")),
+                     ARGV(wal[0] != '\0' ? "--waldir" : NULL, new_directory_in(in, wal)));
 }
 
 /* The primary may be a clone itself, whose paths end with a name from new_directory_in(). */
@@ -431,7 +433,7 @@ static const char tablespaces_query[] =
 
 const char *const *directory_map_tablespaces(struct instance *in, const char *source)
 {
-    const char *const *none = words_join(in, WORDS(NULL), WORDS(NULL)), *const *options = none;
+    const char *const *none = argv_join(in, ARGV(NULL), ARGV(NULL)), *const *options = none;
     const char *list = "";
     struct session s = {0};
     bool has_answered = sql_run(&s, instance_text(in, "%s replication=database", source),
@@ -443,36 +445,37 @@ const char *const *directory_map_tablespaces(struct instance *in, const char *so
         if (exists(path)) /* A listed directory may be deleted, so list only new ones. */
             continue;
         list = instance_text(in, "%s%s\n", list, path);
-        options = words_join(
-            in, options, WORDS("-T", instance_text(in, "%s=%s", sql_text(&s, row, "path"), path)));
+        options = argv_join(
+            in, options, ARGV("-T", instance_text(in, "%s=%s", sql_text(&s, row, "path"), path)));
     }
     sql_close(&s);
-    return list[0] != '\0' && write_file(in, in_work(in, TABLESPACES_FILE), list) == NULL ? options
-                                                                                          : none;
+    return list[0] != '\0' && write_file(in, work_path(in, TABLESPACES_FILE), list) == NULL
+               ? options
+               : none;
 }
 
-const char *directory_install(struct instance *in, bool as_standby)
+const char *directory_install_new(struct instance *in, bool as_standby)
 {
     const char *aside = instance_text(in, "%s.replaced-%s", in->data, now_text(in));
-    const char *fault = as_standby ? write_file(in, in_work(in, "new/standby.signal"), "") : NULL;
+    const char *fault = as_standby ? write_file(in, work_path(in, "new/standby.signal"), "") : NULL;
 
     /* From here on the tablespaces must never be taken for those of an unfinished clone. */
-    fault = fault != NULL ? fault : directory_set_mark(in, TABLESPACES_FILE, false);
-    fault = fault != NULL ? fault : directory_set_mark(in, MARK_REWINDING, true);
+    fault = fault != NULL ? fault : directory_set_marker(in, TABLESPACES_FILE, false);
+    fault = fault != NULL ? fault : directory_set_marker(in, MARKER_REWINDING, true);
     if (fault != NULL)
         return fault;
-    if (!is_empty(in->data)) {
+    if (!directory_is_empty(in->data)) {
         if (rename(in->data, aside) != 0)
-            return cannot(in, "rename", in->data);
+            return file_error(in, "rename", in->data);
         driver_log("the former data directory was moved to %s", aside);
     }
-    if (rename(in_work(in, "new"), in->data) != 0 || !file_sync(parent_of(in)))
-        return cannot(in, "create", in->data);
-    fault = directory_set_mark(in, MARK_REWINDING, false);
+    if (rename(work_path(in, "new"), in->data) != 0 || !file_sync(data_parent(in)))
+        return file_error(in, "create", in->data);
+    fault = directory_set_marker(in, MARKER_REWINDING, false);
     return fault != NULL ? fault : directory_inspect(in);
 }
 
-const char *directory_replaced(struct instance *in)
+const char *directory_describe_replaced(struct instance *in)
 {
     const char *text = NULL;
     glob_t found;

@@ -1,4 +1,4 @@
-/* The data directory of a copy, and the programs that fit it. Blocks while the disk hangs.
+/* The data directory of a copy, and its version's programs. Blocks while the disk hangs.
  *
  * Invariant: no data directory is deleted. A new one is made in DATA.holdfast/new, and renamed when
  * it is whole. The one that it replaces becomes DATA.replaced-TIME. While DATA.holdfast/rewinding
@@ -12,31 +12,31 @@
 #include "resources/types/postgresql/instance.h"
 
 /* Set the paths of `in`. With `creates`, make the directories that are missing around the data. */
-const char *directory_locate(struct instance *in, bool creates);
+const char *directory_init_paths(struct instance *in, bool creates);
 /* Find the programs for a major version; 0: the newest. */
 const char *directory_find_programs(struct instance *in, uint64_t major);
 /* Fill `in->database`, and find the programs for it. */
 const char *directory_inspect(struct instance *in);
 /* Update what a running server changes in `in->database`. */
-void directory_follow_server(struct instance *in);
+void directory_refresh_state(struct instance *in);
 /* Check that the database is the one of the record. */
-const char *directory_check(struct instance *in);
+const char *directory_check_identity(struct instance *in);
 
 /* Get the output of pg_controldata, and a value in it; "" if there is none. */
-const char *directory_control(struct instance *in);
+const char *directory_control_data(struct instance *in);
 const char *control_value(const char *control, const char *label);
 /* Return whether the WAL of a stopped primary is known to end before `position`. */
-bool directory_ends_before(struct instance *in, uint64_t position);
-/* Return whether the disk of the data or of the WAL has hardly any room left. */
+bool directory_wal_ends_before(struct instance *in, uint64_t position);
+/* Return whether the disk of the data or of the WAL has hardly any free space. */
 bool directory_is_full(struct instance *in);
 /* Return whether the database has been removed since directory_inspect() found it. */
 bool directory_is_lost(struct instance *in);
 
-/* Marks are empty files in DATA.holdfast that outlast a power cut. */
-#define MARK_REWINDING "rewinding"
-#define MARK_STARTING "starting" /* From before a start as the primary until it has succeeded. */
-bool directory_has_mark(struct instance *in, const char *mark);
-const char *directory_set_mark(struct instance *in, const char *mark, bool is_set);
+/* Marker files are empty files in DATA.holdfast that outlast a power cut. */
+#define MARKER_REWINDING "rewinding"
+#define MARKER_STARTING "starting" /* While a start as the primary has not succeeded. */
+bool directory_has_marker(struct instance *in, const char *marker);
+const char *directory_set_marker(struct instance *in, const char *marker, bool is_set);
 const char *directory_make_standby(struct instance *in);
 /* Make a standby again of a stopped copy whose promotion was cut short. The server removes
  * standby.signal first, and would then start as a primary on the old timeline. */
@@ -51,8 +51,8 @@ const char *const *directory_new_options(struct instance *in);
  * below its location. So the present data directory stays whole. Blocks for two seconds at most. */
 const char *const *directory_map_tablespaces(struct instance *in, const char *source);
 /* Put the new directory in place. No server may run. */
-const char *directory_install(struct instance *in, bool as_standby);
+const char *directory_install_new(struct instance *in, bool as_standby);
 /* Get the directories that were moved aside, for people; NULL if there is none. */
-const char *directory_replaced(struct instance *in);
+const char *directory_describe_replaced(struct instance *in);
 
 #endif

@@ -1,9 +1,9 @@
 /* The driver of a copy of a replicated PostgreSQL. The copies agree through the cluster's state
- * (cluster.h), by the rules of rules.h. Each driver takes round after round (round.h), and so needs
+ * (cluster.h), by the rules of rules.h. Each driver runs a reconcile loop (round.h), and so needs
  * no notifications: no slow copy can hold up a failover.
  *
- * A copy is Online while its driver looks after it, also when its server does not run: during a
- * clone, or as the last primary that waits for its promotion.
+ * A copy is Online while its driver manages it, also when its server does not run: during a clone,
+ * or as the last primary that waits for its promotion.
  *
  * Invariant: a server runs as a primary only while a HOLD_ROLE stands. Any other start is that of a
  * standby. The hold is dropped when the server has exited, or after the guardian's kill. */
@@ -26,7 +26,7 @@
 
 enum {
     BUSY_MS = 10,
-    LOOK_MS = 100, /* How soon a change in the cluster is seen. */
+    POLL_MS = 100, /* How soon a change in the cluster is seen. */
     ROUND_MS = 500,
     FIRST_VIEW_MS = 8000,
     FIRST_ANSWER_MS = 3000,
@@ -35,22 +35,22 @@ enum {
 
 /* A process is the driver of one copy, so these are the state of the process. */
 static struct instance copy;
-static bool knows_promise; /* The report has what a former driver may have promised. */
+static bool knows_promise; /* The report includes a former driver's promise (`fenced`). */
 static uint64_t round_ms;
 
-static bool is_plain(const char *name)
+static bool is_valid_application_name(const char *name)
 {
     return name[strspn(name, NAME_CHARACTERS)] == '\0' && name[0] != '.' &&
            strlen(name) <= NODE_BYTES_MAX;
 }
 
-static enum driver_outcome not_here(const char *fault)
+static enum driver_outcome refuse_on_fault(const char *fault)
 {
     return fault != NULL ? driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s", fault)
                          : DRIVER_DONE;
 }
 
-static enum driver_outcome load(struct driver *d, bool creates)
+static enum driver_outcome init_instance(struct driver *d, bool creates)
 {
     if (copy.data != NULL)
         return DRIVER_DONE;
@@ -61,15 +61,16 @@ static enum driver_outcome load(struct driver *d, bool creates)
         return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                           "this type replicates, so its group needs Copies. For a database on a "
                           "shared disk, use the type `process`");
-    if (!is_plain(d->node) || !is_plain(d->copy.instance))
-        return not_here("the names of the node and of the resource must have at most 63 letters, "
-                        "digits and _-.");
-    if (!account_enter(&copy))
-        return not_here(instance_text(&copy, "the server cannot run as the user %s: %s", copy.user,
-                                      errno == ENOENT
-                                          ? "install PostgreSQL's server, or correct User"
+    if (!is_valid_application_name(d->node) || !is_valid_application_name(d->copy.instance))
+        return refuse_on_fault(
+            "the names of the node and of the resource must have at most 63 letters, "
+            "digits and _-.");
+    if (!account_switch_to_user(&copy))
+        return refuse_on_fault(
+            instance_text(&copy, "the server cannot run as the user %s: %s", copy.user,
+                          errno == ENOENT ? "install PostgreSQL's server, or correct User"
                                           : "set User to another one"));
-    return not_here(directory_locate(&copy, creates));
+    return refuse_on_fault(directory_init_paths(&copy, creates));
 }
 
 /* ------------------------------------------------------------------- rounds */
@@ -84,21 +85,21 @@ static bool read_cluster(void)
     return true;
 }
 
-static enum driver_outcome plan_next(enum driver_outcome outcome)
+static enum driver_outcome schedule_next_round(enum driver_outcome outcome)
 {
-    driver_wake_in(copy.is_busy ? BUSY_MS : LOOK_MS);
+    driver_wake_in(copy.is_busy ? BUSY_MS : POLL_MS);
     return outcome;
 }
 
-static enum driver_outcome take_round(void)
+static enum driver_outcome run_round(void)
 {
     copy.is_busy = false;
     round_ms = clock_boot_ms();
-    enum driver_outcome outcome = round_take(&copy, NULL);
+    enum driver_outcome outcome = round_reconcile(&copy, NULL);
 
     if (outcome != DRIVER_DONE && driver_in_maintenance()) /* The copy then stays Online. */
         cluster_write_score(&copy, 0);
-    return plan_next(outcome);
+    return schedule_next_round(outcome);
 }
 
 static enum driver_outcome postgresql_wake(struct driver *d)
@@ -107,12 +108,12 @@ static enum driver_outcome postgresql_wake(struct driver *d)
 
     (void)d;
     if (has_changed || copy.is_busy || elapsed_ms(round_ms) >= ROUND_MS || server_is_gone())
-        return take_round();
-    return plan_next(DRIVER_DONE);
+        return run_round();
+    return schedule_next_round(DRIVER_DONE);
 }
 
 /* Checks would fail a copy that clones, recovers, or waits for a primary. HangTimeout applies. */
-static void excuse_from_checks(void)
+static void skip_checks_unless_serving(void)
 {
     if (server_is_recovering() ||
         (copy.report.role != ROLE_PRIMARY && copy.report.role != ROLE_STANDBY &&
@@ -125,26 +126,26 @@ static enum driver_outcome postgresql_check(struct driver *d, bool thorough)
     (void)d;
     (void)thorough;
     read_cluster();
-    enum driver_outcome outcome = take_round();
-    excuse_from_checks();
+    enum driver_outcome outcome = run_round();
+    skip_checks_unless_serving();
     return outcome;
 }
 
 /* ----------------------------------------------------------------- starting */
 
 /* Take over what a former driver, or a former run, has left. */
-static enum driver_outcome look(struct driver *d)
+static enum driver_outcome inspect_existing_state(struct driver *d)
 {
-    enum driver_outcome outcome = load(d, true);
+    enum driver_outcome outcome = init_instance(d, true);
 
     if (outcome != DRIVER_DONE)
         return outcome;
-    if (not_here(directory_inspect(&copy)) != DRIVER_DONE ||
-        not_here(server_find(&copy)) != DRIVER_DONE)
+    if (refuse_on_fault(directory_inspect(&copy)) != DRIVER_DONE ||
+        refuse_on_fault(server_find(&copy)) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
-    if (!server_is_known() && not_here(directory_undo_half_promotion(&copy)) != DRIVER_DONE)
+    if (!server_is_known() && refuse_on_fault(directory_undo_half_promotion(&copy)) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
-    /* A promotion that is cut short kills the copy, so this one has finished. */
+    /* An interrupted promotion kills the copy, so this promotion has finished. */
     if (holds_find(d->holds, HOLD_ROLE, NULL) && !copy.database.is_standby && server_is_known())
         primary_begin(&copy);
     driver_report_suspendable(SUSPEND_BY_DEFAULT, NULL);
@@ -153,22 +154,22 @@ static enum driver_outcome look(struct driver *d)
 
 static enum driver_outcome postgresql_find(struct driver *d)
 {
-    enum driver_outcome outcome = look(d);
+    enum driver_outcome outcome = inspect_existing_state(d);
 
     if (outcome != DRIVER_DONE)
         return outcome;
     if (!server_is_known() && holds_find(d->holds, HOLD_ROLE, NULL))
         return driver_fail(ERROR_RESOURCE_FAILED, "the primary's server has exited");
-    server_reload(); /* The former driver may have written a file just before its end. */
+    server_reload(); /* The former driver may have written a file just before it exited. */
     copy.is_busy = true;
-    return plan_next(DRIVER_DONE);
+    return schedule_next_round(DRIVER_DONE);
 }
 
 static enum driver_outcome postgresql_online(struct driver *d)
 {
     const struct hold undo = {.kind = HOLD_UNDO, .undo.limit_ms = DRIVER_PATIENCE_MS};
     uint64_t begin_ms = clock_boot_ms();
-    enum driver_outcome outcome = look(d);
+    enum driver_outcome outcome = inspect_existing_state(d);
 
     if (outcome != DRIVER_DONE)
         return outcome;
@@ -176,17 +177,17 @@ static enum driver_outcome postgresql_online(struct driver *d)
         return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
                            strerror(errno));
     while (!read_cluster() && elapsed_ms(begin_ms) < FIRST_VIEW_MS)
-        poll(NULL, 0, LOOK_MS);
+        poll(NULL, 0, POLL_MS);
     /* A server that cannot start should fail the start, and an election should know the score. */
     for (begin_ms = clock_boot_ms();; read_cluster()) {
-        outcome = take_round();
+        outcome = run_round();
         if (outcome != DRIVER_DONE || copy.report.role != ROLE_STARTING || !server_is_known() ||
             elapsed_ms(begin_ms) > FIRST_ANSWER_MS)
             break;
         poll(NULL, 0, BUSY_MS);
     }
     if (d->copy.promotable)
-        excuse_from_checks();
+        skip_checks_unless_serving();
     return outcome == DRIVER_BROKEN ? DRIVER_FAILED : outcome;
 }
 
@@ -218,21 +219,21 @@ static enum driver_outcome postgresql_offline(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_UNDO, NULL))
         return DRIVER_DONE; /* No start was attempted. */
-    if (copy.data == NULL && look(d) != DRIVER_DONE)
+    if (copy.data == NULL && inspect_existing_state(d) != DRIVER_DONE)
         return DRIVER_FAILED;
-    const char *lock = driver_heeds_locks(d) ? upkeep_lock(&copy) : NULL;
+    const char *lock = driver_heeds_locks(d) ? upkeep_lock_for_backup(&copy) : NULL;
 
     if (lock != NULL)
         return driver_say(DRIVER_STAYS_ONLINE, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, "%s", lock);
     repair_cancel(&copy);
     if (holds_lease_end_ms(d->holds) == 0 && read_cluster())
-        cluster_withdraw(&copy);
+        cluster_delete_score_and_report(&copy);
     bool is_as_asked = server_stop(&copy, is_instructed ? (enum shutdown_mode)d->instruction->uint
                                                         : SHUTDOWN_FAST);
 
     if (server_is_known())
         return driver_fail(ERROR_RESOURCE_CALL_TIMED_OUT, "the server did not shut down");
-    if (server_has_left_nothing(&copy))
+    if (server_has_exited_cleanly(&copy))
         postgresql_clean_up(d);
     return is_as_asked
                ? DRIVER_DONE
@@ -246,9 +247,9 @@ static enum driver_outcome postgresql_could_start(struct driver *d)
     /* The question may be about the set's resource, or about its copy. */
     if (d->copy.instance == NULL)
         d->copy.instance = arena_strndup(&d->arena, d->resource, strcspn(d->resource, "@"));
-    enum driver_outcome outcome = load(d, false);
+    enum driver_outcome outcome = init_instance(d, false);
 
-    return outcome != DRIVER_DONE ? outcome : not_here(directory_inspect(&copy));
+    return outcome != DRIVER_DONE ? outcome : refuse_on_fault(directory_inspect(&copy));
 }
 
 int main(int argc, char **argv)

@@ -14,7 +14,7 @@ size_t given_setting_length(const char *text)
     return len;
 }
 
-bool given_setting_is_owned(const char *name, size_t len)
+bool given_setting_is_managed(const char *name, size_t len)
 {
     static const char family[] = "recovery_target";
     static const char *const names[] = {
@@ -54,7 +54,7 @@ const char *given_setting_fault(const char *text, struct arena *a)
 
     if (len == 0 || text[len] != '=')
         return "each item must be NAME=VALUE, with the name of a setting of PostgreSQL";
-    if (given_setting_is_owned(text, len))
+    if (given_setting_is_managed(text, len))
         return "Holdfast manages that setting itself; leave it out";
     return given_rule_fault(text, a);
 }

@@ -19,7 +19,7 @@ static struct {
     const char *home;
 } account;
 
-bool account_enter(struct instance *in)
+bool account_switch_to_user(struct instance *in)
 {
     errno = 0;
     const struct passwd *entry = getpwnam(in->user);
@@ -31,18 +31,18 @@ bool account_enter(struct instance *in)
     account.uid = entry->pw_uid;
     account.gid = entry->pw_gid;
     account.home = arena_printf(&in->d->arena, "%s", entry->pw_dir);
-    account_raise(false);
+    account_become_root(false);
     return true;
 }
 
-void account_raise(bool is_raised)
+void account_become_root(bool as_root)
 {
     int error = errno;
 
     if (getuid() != 0)
         return;
-    if (seteuid(0) != 0 || setegid(is_raised ? getgid() : account.gid) != 0 ||
-        (!is_raised && seteuid(account.uid) != 0))
+    if (seteuid(0) != 0 || setegid(as_root ? getgid() : account.gid) != 0 ||
+        (!as_root && seteuid(account.uid) != 0))
         abort();                      /* The driver must not go on as the wrong user. */
     prctl(PR_SET_PDEATHSIG, SIGKILL); /* A change of the user clears it. */
     errno = error;

@@ -2,8 +2,8 @@
  * replaced at any time, so nothing here is needed for safety that the cluster or a file does not
  * have, too.
  *
- * The driver has the effective user of the database, so that no link which that user has made
- * leads root astray. Only calls of the daemon and new processes begin as root. */
+ * The driver has the effective user of the database, so that root never follows a symbolic link of
+ * that user. Only calls of the daemon and new processes begin as root. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_INSTANCE_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_INSTANCE_H
 
@@ -32,7 +32,7 @@ struct instance {
     struct database database;
     struct copy_report report;
     bool is_behind; /* See FITNESS_BEHIND. */
-    bool is_busy;   /* Something is about to change: look again soon. */
+    bool is_busy;   /* Something is about to change: poll again soon. */
 
     /* These are valid from cluster_read() until the next, or the end of the call. */
     struct view view;
@@ -41,9 +41,9 @@ struct instance {
 };
 
 /* Look the user up, and become it. Returns false with errno. */
-bool account_enter(struct instance *in);
+bool account_switch_to_user(struct instance *in);
 /* Become root, or the user again. Does nothing if the monitor does not run as root. */
-void account_raise(bool is_raised);
+void account_become_root(bool as_root);
 const char *account_home(void);
 
 /* Get the newest value of a property that is a number. */

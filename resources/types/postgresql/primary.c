@@ -24,7 +24,7 @@ enum {
 
 /* One row for each WAL sender, or one without. Commits begin to wait only once the checkpointer has
  * read the setting, which it does not while it syncs files. */
-static const char facts_query[] =
+static const char status_query[] =
     "SELECT pg_current_wal_flush_lsn() AS flushed, "
     "current_setting('synchronous_standby_names') AS setting, a.*, r.application_name, "
     "r.state = 'streaming' AS streams, r.flush_lsn, r.sync_priority > 0 AS counts FROM (SELECT "
@@ -35,7 +35,7 @@ static const char facts_query[] =
     "FROM pg_stat_get_activity(NULL)) a LEFT JOIN pg_stat_replication r ON r.state <> 'startup'";
 
 /* pg_rewind needs the functions and a checkpoint. */
-static const char admit_query[] =
+static const char create_user_query[] =
     "DO $$BEGIN CREATE ROLE " REPLICATION_USER "; EXCEPTION WHEN duplicate_object THEN END$$; "
     "GRANT pg_checkpoint TO " REPLICATION_USER "; "
     "GRANT CONNECT ON DATABASE postgres TO " REPLICATION_USER "; "
@@ -66,10 +66,10 @@ static struct {
     uint64_t settled_ms, barrier;
     uint64_t flushed, flowed_ms;      /* The WAL last grew, or had no need to, at that time. */
     uint64_t acknowledged, served_ms; /* Likewise for the standbys' positions. */
-    uint64_t guarded_ms;              /* When the record last had a standby. */
+    uint64_t had_standby_ms;          /* When the record last had a standby. */
 } primary;
 
-static void renew_grace(void)
+static void reset_grace_periods(void)
 {
     for (unsigned i = 0; i < COPIES_MAX; i++)
         primary.streamed_ms[i] = clock_boot_ms();
@@ -79,11 +79,11 @@ static void renew_grace(void)
 
 void primary_begin(struct instance *in)
 {
-    renew_grace();
-    primary.changed_ms = primary.guarded_ms = primary.reached_ms = clock_boot_ms();
+    reset_grace_periods();
+    primary.changed_ms = primary.had_standby_ms = primary.reached_ms = clock_boot_ms();
     primary.promoted_ms = in->database.is_standby ? clock_boot_ms() : 0;
     in->report = (struct copy_report){.role = ROLE_PRIMARY, .restart = in->report.restart};
-    directory_follow_server(in);
+    directory_refresh_state(in);
 }
 
 uint64_t primary_stall_ms(void)
@@ -91,9 +91,9 @@ uint64_t primary_stall_ms(void)
     return elapsed_ms(primary.flowed_ms);
 }
 
-static bool read_facts(struct instance *in, struct facts *ret)
+static bool query_primary_status(struct instance *in, struct facts *ret)
 {
-    const struct session *s = server_query(in, facts_query);
+    const struct session *s = server_query(in, status_query);
 
     if (s == NULL)
         return false;
@@ -130,7 +130,7 @@ static uint64_t standbys_beyond(const struct view *v, const struct facts *f, uin
     return copies;
 }
 
-static struct standbys wanted_standbys(struct instance *in, const struct facts *f)
+static struct standbys desired_standbys(struct instance *in, const struct facts *f)
 {
     enum replication mode = (enum replication)instance_number(in, "Replication");
     uint64_t fit = f->streaming, lag_max = instance_number(in, "MaxLag");
@@ -140,7 +140,7 @@ static struct standbys wanted_standbys(struct instance *in, const struct facts *
     for (unsigned i = 0; i < in->view.count && f->setting.quorum > 0; i++)
         if (elapsed_ms(primary.streamed_ms[i]) < GRACE_MS)
             fit |= f->setting.members & COPY_BIT(i);
-    return rules_wanted(&in->view, mode, f->setting, fit);
+    return rules_desired_standbys(&in->view, mode, f->setting, fit);
 }
 
 static bool record_standbys(struct instance *in, struct standbys standbys)
@@ -151,17 +151,17 @@ static bool record_standbys(struct instance *in, struct standbys standbys)
     return cluster_write_record(in, r);
 }
 
-static const char *change_setting(struct instance *in, const struct facts *f,
-                                  struct standbys wanted)
+static const char *change_standby_setting(struct instance *in, const struct facts *f,
+                                          struct standbys desired)
 {
-    const struct standbys setting = rules_setting(wanted);
-    const char *role = settings_of_primary(in, setting);
+    const struct standbys setting = rules_server_setting(desired);
+    const char *role = settings_primary_conf(in, setting);
     const char *names = setting_format(&in->view, setting, &in->arena);
 
     primary.settled_ms = primary.barrier = 0;
     /* The file may be ahead of the session, so a second change must wait for the first. If that
      * lasts, ALTER SYSTEM overrides the file, or the server ignores reloads. */
-    bool is_known = server_has_role(in, settings_of_primary(in, f->setting));
+    bool is_known = server_has_role(in, settings_primary_conf(in, f->setting));
 
     if (!is_known && elapsed_ms(primary.changed_ms) < BUSY_MS / 4)
         return NULL;
@@ -169,7 +169,7 @@ static const char *change_setting(struct instance *in, const struct facts *f,
         return NULL;
     primary.is_overridden = !is_known;
     if (!record_standbys(in, rules_weakened(in->view.record.standbys,
-                                            is_known ? f->setting : (struct standbys){0}, wanted)))
+                                            is_known ? f->setting : (struct standbys){0}, desired)))
         return NULL;
     primary.changed_ms = clock_boot_ms();
     driver_log("commits now wait for %s", names[0] != '\0' ? names : "no standby");
@@ -178,34 +178,34 @@ static const char *change_setting(struct instance *in, const struct facts *f,
     return server_set_role(in, role);
 }
 
-static void confirm_setting(struct instance *in, const struct facts *f, struct standbys wanted)
+static void record_if_caught_up(struct instance *in, const struct facts *f, struct standbys desired)
 {
-    if (!standbys_equal(primary.confirming, wanted))
+    if (!standbys_equal(primary.confirming, desired))
         primary.settled_ms = primary.barrier = 0;
-    primary.confirming = wanted;
+    primary.confirming = desired;
     if (f->is_settled && primary.settled_ms == 0)
         primary.settled_ms = clock_boot_ms();
     else if (f->is_settled && primary.barrier == 0 && elapsed_ms(primary.settled_ms) >= RELOAD_MS)
         primary.barrier = f->flushed;
-    if (wanted.quorum == 0 ||
+    if (desired.quorum == 0 ||
         (primary.barrier != 0 &&
-         rules_is_confirmed(wanted, f->streaming, standbys_beyond(&in->view, f, primary.barrier))))
-        record_standbys(in, wanted);
+         rules_is_confirmed(desired, f->streaming, standbys_beyond(&in->view, f, primary.barrier))))
+        record_standbys(in, desired);
 }
 
-static const char *tend_standbys(struct instance *in, const struct facts *f)
+static const char *reconcile_standbys(struct instance *in, const struct facts *f)
 {
-    const struct standbys wanted = wanted_standbys(in, f);
+    const struct standbys desired = desired_standbys(in, f);
     /* A file that the session has not read yet may be in force at any moment. */
-    bool is_set = standbys_equal(f->setting, rules_setting(wanted)) &&
-                  server_has_role(in, settings_of_primary(in, f->setting));
+    bool is_set = standbys_equal(f->setting, rules_server_setting(desired)) &&
+                  server_has_role(in, settings_primary_conf(in, f->setting));
 
-    if (is_set && standbys_equal(in->view.record.standbys, wanted))
+    if (is_set && standbys_equal(in->view.record.standbys, desired))
         return NULL;
     in->is_busy |= elapsed_ms(primary.changed_ms) < BUSY_MS;
     if (!is_set)
-        return change_setting(in, f, wanted);
-    confirm_setting(in, f, wanted);
+        return change_standby_setting(in, f, desired);
+    record_if_caught_up(in, f, desired);
     return NULL;
 }
 
@@ -224,7 +224,7 @@ static const char *new_password(struct instance *in)
 }
 
 /* Create the role, or fix it after somebody has changed it. */
-static void admit_copies(struct instance *in)
+static void ensure_replication_user(struct instance *in)
 {
     bool is_needed = in->password[0] == '\0';
 
@@ -244,14 +244,14 @@ static void admit_copies(struct instance *in)
         return;
     primary.admitted_ms = clock_boot_ms();
     driver_log("setting the password and the rights of the role " REPLICATION_USER);
-    server_query(in, instance_text(in, "%s'%s'", admit_query, verifier));
+    server_query(in, instance_text(in, "%s'%s'", create_user_query, verifier));
     PQfreemem(verifier);
     cluster_write_password(in, password);
 }
 
-/* ------------------------------------------------------------------ showing */
+/* ---------------------------------------------------------------- reporting */
 
-static void show(struct instance *in, const struct facts *f)
+static void report_replication_state(struct instance *in, const struct facts *f)
 {
     const struct view *v = &in->view;
     uint64_t acknowledged = 0, members = f->setting.members & f->streaming;
@@ -264,11 +264,11 @@ static void show(struct instance *in, const struct facts *f)
         (!f->commits_wait || acknowledged != primary.acknowledged))
         primary.served_ms = clock_boot_ms();
     if (v->record.standbys.members != 0 || v->count == 1)
-        primary.guarded_ms = clock_boot_ms();
+        primary.had_standby_ms = clock_boot_ms();
     primary.flushed = f->flushed;
     primary.acknowledged = acknowledged;
     in->report.waiting = elapsed_ms(primary.served_ms) > WAITING_MS;
-    if (f->setting.quorum == 0 && elapsed_ms(primary.guarded_ms) > GRACE_MS)
+    if (f->setting.quorum == 0 && elapsed_ms(primary.had_standby_ms) > GRACE_MS)
         driver_report_notice(TOPIC_REPLICATION, NOTICE_WARNING,
                              "no standby is in step, so new commits are only on this node's disk: "
                              "bring a standby back");
@@ -276,25 +276,25 @@ static void show(struct instance *in, const struct facts *f)
         driver_drop_notice(TOPIC_REPLICATION);
 }
 
-/* ------------------------------------------------------------------ tending */
+/* -------------------------------------------------------------- reconciling */
 
 /* Finish the promotion, release the standbys from their promise, or write a record that an operator
  * has deleted. */
-static void keep_record(struct instance *in)
+static void update_record(struct instance *in)
 {
     struct record r = in->view.record;
 
-    if (r.timeline == in->database.timeline && !rules_is_shunned(&in->view))
+    if (r.timeline == in->database.timeline && !rules_has_fenced_standby(&in->view))
         return;
     if (r.version == 0) {
-        r = rules_claim(&in->view, TITLE_FOUNDER);
+        r = rules_claim_record(&in->view, ELIGIBLE_BOOTSTRAP);
         r.major = in->database.major;
     }
     r.timeline = in->database.timeline;
     cluster_write_record(in, r);
 }
 
-enum driver_outcome primary_tend(struct instance *in)
+enum driver_outcome primary_reconcile(struct instance *in)
 {
     const struct view *v = &in->view;
     struct facts f;
@@ -303,31 +303,31 @@ enum driver_outcome primary_tend(struct instance *in)
         return driver_say(DRIVER_BROKEN, ERROR_INVALID_STATE,
                           "%s was promoted in place of this copy",
                           v->copies[v->record.primary].node);
-    /* The standbys go by the record, so the report must be there first. */
+    /* The standbys act on the record, so the report must be there first. */
     if (cluster_write_report(in))
-        keep_record(in);
-    if (v->record.timeline != in->database.timeline || !read_facts(in, &f)) {
-        renew_grace(); /* A server that recovers from a crash has ended all connections. */
+        update_record(in);
+    if (v->record.timeline != in->database.timeline || !query_primary_status(in, &f)) {
+        reset_grace_periods(); /* A server that recovers from a crash has closed all connections. */
         return DRIVER_DONE;
     }
-    const char *fault = tend_standbys(in, &f);
+    const char *fault = reconcile_standbys(in, &f);
 
     if (fault != NULL)
         return driver_say(DRIVER_BROKEN, ERROR_RESOURCE_FAILED, "%s", fault);
     if (v->count == 0) /* A write has lost the view. */
         return DRIVER_DONE;
-    show(in, &f);
-    admit_copies(in);
+    report_replication_state(in, &f);
+    ensure_replication_user(in);
     upkeep_run(in, false);
     /* pg_rewind takes a copy's timeline from its last checkpoint, and the server's own is slow. */
     if (primary.promoted_ms != 0 && elapsed_ms(primary.promoted_ms) > BUSY_MS) {
         primary.promoted_ms = 0;
         server_request_checkpoint(in);
     }
-    /* Without a running standby, only this tells a restored disk from the primary's own. */
+    /* Without a running standby, only this reveals that the primary's disk was restored. */
     if (elapsed_ms(primary.reached_ms) >= REACHED_EVERY_MS) {
         primary.reached_ms = clock_boot_ms();
-        cluster_write_reached(in, f.flushed);
+        cluster_write_primary_position(in, f.flushed);
     }
     return DRIVER_DONE;
 }

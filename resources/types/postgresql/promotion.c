@@ -21,14 +21,14 @@
 #include "resources/types/postgresql/upkeep.h"
 
 enum {
-    LOOK_MS = 5,
-    COMPARE_MS = 3000,  /* A comparison that does not get on for this long is given up. */
+    POLL_MS = 5,
+    COMPARE_MS = 3000,  /* A comparison without progress for this long is abandoned. */
     STRAGGLE_MS = 1000, /* The wait for standbys whose position is good to know, but not needed. */
     INITDB_MS = 300000,
     PROGRESS_EVERY_MS = 1000,
 };
 
-static void announce(const char *what)
+static void report_waiting_for(const char *what)
 {
     static uint64_t last_ms;
 
@@ -38,7 +38,7 @@ static void announce(const char *what)
     driver_progress(0, "%s", what);
 }
 
-static enum driver_outcome refuse(struct instance *in, const char *why)
+static enum driver_outcome refuse_promotion(struct instance *in, const char *why)
 {
     holds_drop(in->d->holds, HOLD_ROLE);
     return driver_fail(ERROR_RESOURCE_FAILED, "%s", why);
@@ -49,11 +49,11 @@ static enum driver_outcome refuse(struct instance *in, const char *why)
 static const char *create_database(struct instance *in)
 {
     const char *const *discard = directory_discard_command(in);
-    const char *const *argv = words_join(
-        in,
-        WORDS("initdb", "--encoding=UTF8", "--locale=C.UTF-8", "--data-checksums",
-              "--auth-local=peer", "--auth-host=scram-sha-256", "--no-instructions"),
-        words_join(in, driver_strings(in->d, "InitdbOptions"), directory_new_options(in)));
+    const char *const *argv =
+        argv_join(in,
+                  ARGV("initdb", "--encoding=UTF8", "--locale=C.UTF-8", "--data-checksums",
+                       "--auth-local=peer", "--auth-host=scram-sha-256", "--no-instructions"),
+                  argv_join(in, driver_strings(in->d, "InitdbOptions"), directory_new_options(in)));
 
     if (discard != NULL)
         tool_run(in, discard, INITDB_MS);
@@ -61,8 +61,8 @@ static const char *create_database(struct instance *in)
     const struct tool_result result = tool_run(in, argv, INITDB_MS);
 
     if (!result.has_succeeded)
-        return instance_text(in, "initdb has failed: %s", tool_complaint(in, result.output));
-    const char *fault = directory_install(in, false);
+        return instance_text(in, "initdb has failed: %s", tool_error_line(in, result.output));
+    const char *fault = directory_install_new(in, false);
 
     in->report.role = fault == NULL ? ROLE_STOPPED : ROLE_EMPTY;
     return fault;
@@ -75,18 +75,18 @@ struct candidacy {
     const char *why; /* Static: what it waits for. */
 };
 
-/* Return whether a copy with `title` may write its claim now. */
-static bool may_claim(struct instance *in, enum title title, struct candidacy *c)
+/* Return whether a copy that is eligible on this `basis` may write its claim now. */
+static bool may_claim(struct instance *in, enum eligibility basis, struct candidacy *c)
 {
     const struct view *v = &in->view;
     const struct comparison compared = rules_compare(v);
-    bool is_needed = title == TITLE_STANDBY;
+    bool is_needed = basis == ELIGIBLE_STANDBY;
     bool may_wait = elapsed_ms(c->begin_ms) < STRAGGLE_MS;
 
     c->source = -1;
-    c->why = title == TITLE_NONE ? "the copies that may have later commits"
-                                 : "the standbys to report their positions";
-    if (title == TITLE_NONE || (is_needed && (!compared.is_enough || in->report.fenced == 0)))
+    c->why = basis == ELIGIBLE_NOT ? "the copies that may have later commits"
+                                   : "the standbys to report their positions";
+    if (basis == ELIGIBLE_NOT || (is_needed && (!compared.is_enough || in->report.fenced == 0)))
         return false;
     if (!compared.is_complete && may_wait && (!is_needed || v->record.standbys.is_lossy != 0))
         return false;
@@ -95,8 +95,8 @@ static bool may_claim(struct instance *in, enum title title, struct candidacy *c
     if (!in->database.is_standby) {
         uint64_t shipped = best != NULL && best->is_exact != 0 ? best->position : 0;
 
-        in->is_behind = title == TITLE_LAST_PRIMARY &&
-                        directory_ends_before(in, MAX(shipped, cluster_reached(in)));
+        in->is_behind = basis == ELIGIBLE_LAST_PRIMARY &&
+                        directory_wal_ends_before(in, MAX(shipped, cluster_primary_position(in)));
         return !in->is_behind;
     }
     if (best == NULL)
@@ -109,60 +109,62 @@ static bool may_claim(struct instance *in, enum title title, struct candidacy *c
     return !is_needed && elapsed_ms(c->advanced_ms) > STRAGGLE_MS;
 }
 
-static bool claim(struct instance *in, enum title title)
+static bool write_claim(struct instance *in, enum eligibility basis)
 {
-    struct record r = rules_claim(&in->view, title);
-    const char *awaited = copies_format(&in->view, rules_awaited(&in->view), "", &in->arena);
+    struct record r = rules_claim_record(&in->view, basis);
+    const char *awaited = copies_format(&in->view, rules_awaited_copies(&in->view), "", &in->arena);
 
     r.major = in->database.major;
-    /* A founder's database may be an older backup of a forgotten one. */
-    if ((title == TITLE_FOUNDER && !cluster_write_reached(in, 0)) || !cluster_write_record(in, r))
+    /* The first primary's database may be an old backup of one whose record was deleted. */
+    if ((basis == ELIGIBLE_BOOTSTRAP && !cluster_write_primary_position(in, 0)) ||
+        !cluster_write_record(in, r))
         return false;
-    if (title == TITLE_FORCED) {
+    if (basis == ELIGIBLE_FORCED) {
         driver_log("this promotion is forced: commits that only %s had are lost; their data "
                    "directories will be moved aside",
                    awaited[0] != '\0' ? awaited : "other nodes");
-        cluster_forget_consent(in);
+        cluster_delete_consent(in);
     }
     return in->view.count > 0;
 }
 
 /* Return DRIVER_DONE once the record names this copy as the primary. */
-static enum driver_outcome win(struct instance *in)
+static enum driver_outcome claim_primary_role(struct instance *in)
 {
     struct candidacy c = {clock_boot_ms(), clock_boot_ms(), 0, -1, "the cluster to answer"};
 
-    if (in->view.count > 0 && rules_title(&in->view) == TITLE_FORCED)
+    if (in->view.count > 0 && rules_eligibility(&in->view) == ELIGIBLE_FORCED)
         in->is_behind = false;
     while (elapsed_ms(c.advanced_ms) < COMPARE_MS && !in->is_behind) {
         cluster_read(in);
         /* A later view must still have the source fenced. */
         bool fetches = c.source >= 0 && c.source == rules_compare(&in->view).best;
-        enum driver_outcome outcome = round_take(in, fetches ? &in->view.copies[c.source] : NULL);
-        enum title title = in->view.count > 0 ? rules_title(&in->view) : TITLE_NONE;
+        enum driver_outcome outcome =
+            round_reconcile(in, fetches ? &in->view.copies[c.source] : NULL);
+        enum eligibility basis = in->view.count > 0 ? rules_eligibility(&in->view) : ELIGIBLE_NOT;
 
         if (outcome != DRIVER_DONE)
             return outcome;
-        if (title == TITLE_FOUNDER && in->database.system == 0) {
+        if (basis == ELIGIBLE_BOOTSTRAP && in->database.system == 0) {
             const char *fault = create_database(in);
 
             if (fault != NULL)
-                return refuse(in, fault);
+                return refuse_promotion(in, fault);
             c.advanced_ms = clock_boot_ms();
-        } else if (in->view.count > 0 && may_claim(in, title, &c) && claim(in, title)) {
+        } else if (in->view.count > 0 && may_claim(in, basis, &c) && write_claim(in, basis)) {
             return DRIVER_DONE;
         }
         if (standby_position() > c.position) {
             c.position = standby_position();
             c.advanced_ms = clock_boot_ms();
         }
-        announce(c.why);
-        poll(NULL, 0, LOOK_MS);
+        report_waiting_for(c.why);
+        poll(NULL, 0, POLL_MS);
     }
-    if (cluster_read(in)) /* The cluster goes by the score when it chooses another node. */
-        round_take(in, NULL);
-    return refuse(in, in->is_behind
-                          ? "the copy lacks WAL that it had as the primary, so its disk was "
+    if (cluster_read(in)) /* The cluster uses the score to choose another node. */
+        round_reconcile(in, NULL);
+    return refuse_promotion(
+        in, in->is_behind ? "the copy lacks WAL that it had as the primary, so its disk was "
                             "restored or has lost writes: another copy must take over"
                           : instance_text(in,
                                           "the copy may lack acknowledged commits: it has "
@@ -190,19 +192,19 @@ static const char readers_query[] =
     "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pg_is_in_recovery() AND "
     "backend_type = 'client backend' AND xact_start IS NOT NULL AND pid <> pg_backend_pid()";
 
-static bool is_primary(struct instance *in)
+static bool server_is_primary(struct instance *in)
 {
     const struct session *s = server_query(in, "SELECT pg_is_in_recovery() AS in_recovery");
 
     return s != NULL && !sql_is_true(s, 0, "in_recovery");
 }
 
-static const char *await_primary(struct instance *in)
+static const char *wait_until_primary(struct instance *in)
 {
     uint64_t signalled_ms = 0;
 
-    while (!is_primary(in)) {
-        if (server_has_exited(LOOK_MS))
+    while (!server_is_primary(in)) {
+        if (server_has_exited(POLL_MS))
             return instance_text(in, "the server has exited: %s", server_diagnose_exit(in));
         if (server_idle_ms(in) > instance_number(in, "HangTimeout"))
             return "the server's recovery has made no progress for HangTimeout: check its disk";
@@ -216,8 +218,8 @@ static const char *await_primary(struct instance *in)
             if (fault != NULL)
                 return fault;
         }
-        announce("the server to finish its recovery");
-        cluster_read(in); /* That frees the texts of this look. */
+        report_waiting_for("the server to finish its recovery");
+        cluster_read(in); /* That frees the texts of this iteration. */
     }
     unlink(instance_text(in, "%s/promote", in->data));
     return NULL;
@@ -226,25 +228,25 @@ static const char *await_primary(struct instance *in)
 static const char *become_primary(struct instance *in)
 {
     enum replication mode = (enum replication)instance_number(in, "Replication");
-    const char *role = settings_of_primary(in, rules_first_setting(&in->view, mode));
+    const char *role = settings_primary_conf(in, rules_first_setting(&in->view, mode));
     const char *fault = directory_set_lineage(in, in->view.record.lineage);
 
     /* Only a recovery in place leaves the standbys a chance. A full disk must not prevent it. */
     if (in->view.record.timeline != 0)
-        directory_set_mark(in, MARK_STARTING, true);
+        directory_set_marker(in, MARKER_STARTING, true);
     if (fault == NULL)
         fault = server_is_known() ? server_set_role(in, role) : server_start(in, role);
     if (fault != NULL)
         return fault;
-    server_expect_work();
-    return await_primary(in);
+    server_reset_idle_time();
+    return wait_until_primary(in);
 }
 
 enum driver_outcome promotion_promote(struct instance *in)
 {
     if (in->report.role == ROLE_PRIMARY)
         return DRIVER_DONE;
-    enum driver_outcome outcome = win(in);
+    enum driver_outcome outcome = claim_primary_role(in);
 
     if (outcome != DRIVER_DONE)
         return outcome;
@@ -257,8 +259,8 @@ enum driver_outcome promotion_promote(struct instance *in)
     if (was_stopped) /* Clients need the rules of Access from the first moment. */
         upkeep_run(in, true);
     cluster_read(in);
-    outcome = round_take(in, NULL);
-    directory_set_mark(in, MARK_STARTING, false);
+    outcome = round_reconcile(in, NULL);
+    directory_set_marker(in, MARKER_STARTING, false);
     return outcome;
 }
 
@@ -270,7 +272,7 @@ enum driver_outcome promotion_demote(struct instance *in, enum shutdown_mode mod
             server_checkpoint(in);
         if (!server_stop(in, mode))
             driver_log("the server did not shut down in time, and was stopped in a harder way");
-        if (server_is_known() || !server_has_left_nothing(in))
+        if (server_is_known() || !server_has_exited_cleanly(in))
             return driver_say(DRIVER_BROKEN, ERROR_RESOURCE_FAILED,
                               "the server did not shut down, and had to be killed");
         in->report.role = ROLE_STOPPED;

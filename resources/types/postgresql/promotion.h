@@ -1,11 +1,11 @@
-/* Promotes and demotes a copy (rules.h has the invariants). Blocks while that gets on. */
+/* Promotes and demotes a copy (rules.h has the invariants). Blocks while that makes progress. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_PROMOTION_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_PROMOTION_H
 
 #include "resources/types/postgresql/instance.h"
 
-/* These do what act() of struct driver_ops does. A demote shuts the server down; a later round
- * starts it as a standby, once another copy has been promoted. */
+/* Promote or demote the copy, as act() of struct driver_ops. A demote shuts the server down; a
+ * later round starts it as a standby, once another copy has been promoted. */
 enum driver_outcome promotion_promote(struct instance *in);
 enum driver_outcome promotion_demote(struct instance *in, enum shutdown_mode mode);
 

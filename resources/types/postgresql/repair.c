@@ -41,14 +41,14 @@ static struct {
     char failure[DRIVER_TEXT_BYTES];
 } repair;
 
-static void run(struct instance *in, enum phase phase, const char *const *argv)
+static void start_phase(struct instance *in, enum phase phase, const char *const *argv)
 {
     repair.phase = phase;
     tool_start(in, &repair.tool, argv);
     holds_note_program(in->d->holds, MAX(repair.tool.pid, 0)); /* pg_basebackup has a child. */
 }
 
-static void fail(const char *what, const char *why)
+static void fail_repair(const char *what, const char *why)
 {
     snprintf(repair.failure, sizeof repair.failure, "%s has failed, and will be tried again: %s",
              what, why);
@@ -58,7 +58,7 @@ static void fail(const char *what, const char *why)
     repair.again_ms = MIN(MAX(2 * repair.again_ms, AGAIN_MS), AGAIN_MS_MAX);
 }
 
-static const char *source(struct instance *in)
+static const char *primary_conninfo(struct instance *in)
 {
     return instance_text(
         in, "%s target_session_attrs=primary connect_timeout=3",
@@ -71,65 +71,65 @@ static void clone_data(struct instance *in)
 
     if (discard != NULL) {
         driver_log("an earlier clone has not finished: removing its part, and beginning again");
-        run(in, PHASE_DISCARD, discard);
+        start_phase(in, PHASE_DISCARD, discard);
         return;
     }
-    run(in, PHASE_CLONE,
-        words_join(
-            in,
-            WORDS("pg_basebackup", "--checkpoint=fast", "--progress", "--no-password",
-                  "--no-manifest", "--dbname", source(in)),
-            words_join(in, directory_map_tablespaces(in, source(in)), directory_new_options(in))));
+    start_phase(in, PHASE_CLONE,
+                argv_join(in,
+                          ARGV("pg_basebackup", "--checkpoint=fast", "--progress", "--no-password",
+                               "--no-manifest", "--dbname", primary_conninfo(in)),
+                          argv_join(in, directory_map_tablespaces(in, primary_conninfo(in)),
+                                    directory_new_options(in))));
 }
 
 static void rewind_data(struct instance *in)
 {
-    const char *fault = directory_set_mark(in, MARK_REWINDING, true);
+    const char *fault = directory_set_marker(in, MARKER_REWINDING, true);
 
     if (fault != NULL) {
-        fail("the rewind", fault);
+        fail_repair("the rewind", fault);
         return;
     }
     repair.has_rewound = true;
     /* A crash recovery by pg_rewind would write records of its own on the old timeline. */
-    run(in, PHASE_REWIND,
-        WORDS("pg_rewind", "--no-ensure-shutdown", "--target-pgdata", in->data, "--source-server",
-              source(in)));
+    start_phase(in, PHASE_REWIND,
+                ARGV("pg_rewind", "--no-ensure-shutdown", "--target-pgdata", in->data,
+                     "--source-server", primary_conninfo(in)));
 }
 
-static void finish(struct instance *in, const char *what, const char *fault)
+static void finish_repair(struct instance *in, const char *what, const char *fault)
 {
     const char *unread = directory_inspect(in);
 
     repair.phase = PHASE_NONE;
     repair.failure[0] = '\0';
     if (fault != NULL || unread != NULL)
-        fail(what, fault != NULL ? fault : unread);
+        fail_repair(what, fault != NULL ? fault : unread);
     else
         driver_log("%s has finished", what);
 }
 
 /* Take the next step, now that the server has stopped or the program has exited. */
-static void advance(struct instance *in, const char *fault)
+static void advance_repair(struct instance *in, const char *fault)
 {
     if (repair.phase == PHASE_REWIND) {
         fault = fault != NULL ? fault : directory_make_standby(in);
-        finish(in, "the rewind",
-               fault != NULL ? fault : directory_set_mark(in, MARK_REWINDING, false));
+        finish_repair(in, "the rewind",
+                      fault != NULL ? fault : directory_set_marker(in, MARKER_REWINDING, false));
     } else if (repair.phase == PHASE_CLONE) {
         repair.has_rewound = false;
         repair.clones += fault == NULL;
-        finish(in, "the clone", fault != NULL ? fault : directory_install(in, true));
+        finish_repair(in, "the clone", fault != NULL ? fault : directory_install_new(in, true));
     } else if (fault != NULL) {
-        fail(repair.kind == REPAIR_CLONE ? "the clone" : "the rewind", fault);
-    } else if (repair.kind == REPAIR_RESTART || !rules_primary_serves(&in->view)) {
+        fail_repair(repair.kind == REPAIR_CLONE ? "the clone" : "the rewind", fault);
+    } else if (repair.kind == REPAIR_RESTART || !rules_primary_is_running(&in->view)) {
         repair.phase = PHASE_NONE;
     } else if (repair.kind == REPAIR_CLONE) {
         clone_data(in);
     } else if (repair.phase == PHASE_STOP) {
-        run(in, PHASE_CHECKPOINT,
-            WORDS("psql", "-Xwq", "-c", "SET statement_timeout = 0", "-c", "CHECKPOINT",
-                  source(in)));
+        start_phase(in, PHASE_CHECKPOINT,
+                    ARGV("psql", "-Xwq", "-c", "SET statement_timeout = 0", "-c", "CHECKPOINT",
+                         primary_conninfo(in)));
     } else {
         rewind_data(in);
     }
@@ -153,7 +153,7 @@ void repair_begin(struct instance *in, enum repair kind, const char *why)
     repair.since_ms = clock_boot_ms();
     driver_log("%s this copy, because %s", verbs[repair.kind], why);
     server_signal(SIGINT);
-    repair_goes_on(in);
+    repair_continue(in);
 }
 
 /* pg_basebackup prints lines such as "1024/4096 kB (25%), 0/1 tablespace". */
@@ -168,7 +168,7 @@ static void note_progress(struct instance *in, const char *output)
             strtoull(strchr(last, '(') + 1, NULL, 10) / PROGRESS_STEP * PROGRESS_STEP;
 }
 
-bool repair_goes_on(struct instance *in)
+bool repair_continue(struct instance *in)
 {
     struct tool_result result;
 
@@ -176,12 +176,12 @@ bool repair_goes_on(struct instance *in)
         return false;
     if (repair.phase == PHASE_STOP) {
         if (server_has_exited(0))
-            advance(in, NULL);
+            advance_repair(in, NULL);
         else if (elapsed_ms(repair.since_ms) > instance_number(in, "HangTimeout"))
             server_signal(SIGQUIT);
-    } else if (tool_has_ended(in, &repair.tool, 0, &result)) {
+    } else if (tool_exited(in, &repair.tool, 0, &result)) {
         holds_note_program(in->d->holds, 0);
-        advance(in, result.has_succeeded ? NULL : tool_complaint(in, result.output));
+        advance_repair(in, result.has_succeeded ? NULL : tool_error_line(in, result.output));
     } else {
         note_progress(in, result.output);
     }
@@ -200,12 +200,12 @@ const char *repair_failure(void)
     return repair.failure[0] != '\0' ? repair.failure : NULL;
 }
 
-bool repair_is_unproved(void)
+bool repair_is_unverified(void)
 {
     return repair.has_rewound;
 }
 
-void repair_has_worked(void)
+void repair_note_streaming(void)
 {
     repair.has_rewound = false;
     repair.clones = 0;

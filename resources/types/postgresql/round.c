@@ -12,7 +12,7 @@
 
 enum { SILENCE_SHOWN_MS = 3000 };
 
-void round_note_database(struct instance *in)
+void round_update_report(struct instance *in)
 {
     in->report.system = in->database.system;
     in->report.lineage = in->database.lineage;
@@ -20,17 +20,17 @@ void round_note_database(struct instance *in)
     in->view.copies[in->view.self].report = in->report;
 }
 
-static enum fitness fitness_of(struct instance *in)
+static enum fitness copy_fitness(struct instance *in)
 {
     if (in->is_behind)
         return FITNESS_BEHIND;
     if (directory_is_full(in))
         return FITNESS_DISK_FULL;
-    return directory_has_mark(in, MARK_STARTING) ? FITNESS_FAILED : FITNESS_GOOD;
+    return directory_has_marker(in, MARKER_STARTING) ? FITNESS_FAILED : FITNESS_GOOD;
 }
 
 /* A standby that is not consistent yet may wait for WAL for any time. */
-static uint64_t hang_ms(struct instance *in)
+static uint64_t server_hang_ms(struct instance *in)
 {
     if (in->report.role == ROLE_PRIMARY)
         return MAX(server_silence_ms(in), in->view.count > 0 ? primary_stall_ms() : 0);
@@ -39,10 +39,10 @@ static uint64_t hang_ms(struct instance *in)
     return server_silence_ms(in);
 }
 
-static enum driver_outcome judge_health(struct instance *in, enum fitness fitness)
+static enum driver_outcome check_server_health(struct instance *in, enum fitness fitness)
 {
-    uint64_t silence_ms = hang_ms(in);
-    const char *replaced = directory_replaced(in), *text = "";
+    uint64_t silence_ms = server_hang_ms(in);
+    const char *replaced = directory_describe_replaced(in), *text = "";
 
     if (silence_ms > instance_number(in, "HangTimeout"))
         return driver_say(DRIVER_BROKEN, ERROR_RESOURCE_CALL_TIMED_OUT,
@@ -74,20 +74,20 @@ static enum driver_outcome judge_health(struct instance *in, enum fitness fitnes
     return DRIVER_DONE;
 }
 
-static enum driver_outcome take_step(struct instance *in, const struct copy *source)
+static enum driver_outcome reconcile_role(struct instance *in, const struct copy *source)
 {
     static uint64_t major; /* For which an empty copy has found its programs. */
-    const char *fault = directory_check(in);
+    const char *fault = directory_check_identity(in);
 
     if (fault == NULL && in->database.system == 0 && major != in->view.record.major)
         fault = directory_find_programs(in, major = in->view.record.major);
     if (fault != NULL)
         return driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s", fault);
-    round_note_database(in);
-    return in->report.role == ROLE_PRIMARY ? primary_tend(in) : standby_tend(in, source);
+    round_update_report(in);
+    return in->report.role == ROLE_PRIMARY ? primary_reconcile(in) : standby_reconcile(in, source);
 }
 
-enum driver_outcome round_take(struct instance *in, const struct copy *source)
+enum driver_outcome round_reconcile(struct instance *in, const struct copy *source)
 {
     enum driver_outcome outcome = DRIVER_DONE;
 
@@ -102,15 +102,15 @@ enum driver_outcome round_take(struct instance *in, const struct copy *source)
                           "the database in %s was removed or unmounted while its server ran",
                           in->data);
     if (in->view.count > 0)
-        outcome = take_step(in, source);
+        outcome = reconcile_role(in, source);
     else if (server_is_known())
         server_query(in, "");
     if (outcome != DRIVER_DONE)
         return outcome;
-    enum fitness fitness = fitness_of(in);
+    enum fitness fitness = copy_fitness(in);
 
-    round_note_database(in);
+    round_update_report(in);
     if (cluster_write_report(in))
         cluster_write_score(in, rules_score(&in->view, fitness));
-    return judge_health(in, fitness);
+    return check_server_health(in, fitness);
 }

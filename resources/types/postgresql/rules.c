@@ -15,7 +15,7 @@ enum {
     SCORE_LAST_RESORT = 1,
 };
 
-static uint64_t count_of(uint64_t copies)
+static uint64_t count_copies(uint64_t copies)
 {
     return (uint64_t)__builtin_popcountll(copies);
 }
@@ -31,12 +31,12 @@ static uint64_t copies_where(const struct view *v,
     return copies;
 }
 
-static const struct copy_report *own(const struct view *v)
+static const struct copy_report *own_report(const struct view *v)
 {
     return &v->copies[v->self].report;
 }
 
-/* Positions can be compared only between copies for which this holds. */
+/* WAL positions can be compared only between copies on the record's timeline. */
 static bool is_on_timeline(const struct view *v, const struct copy *c)
 {
     return c->report.system == v->record.system && c->report.lineage == v->record.lineage &&
@@ -68,7 +68,7 @@ static bool has_data(const struct view *v, const struct copy *c)
 
 /* ----------------------------------------------------------------- standbys */
 
-bool rules_primary_serves(const struct view *v)
+bool rules_primary_is_running(const struct view *v)
 {
     const struct copy *primary = &v->copies[v->record.primary];
 
@@ -77,7 +77,7 @@ bool rules_primary_serves(const struct view *v)
 
 bool rules_may_follow(const struct view *v)
 {
-    return rules_primary_serves(v) && v->record.primary != v->self &&
+    return rules_primary_is_running(v) && v->record.primary != v->self &&
            !has_promised(v, &v->copies[v->self]);
 }
 
@@ -97,66 +97,68 @@ bool rules_is_on_history(const char *history, uint64_t timeline, uint64_t positi
 /* ---------------------------------------------------------------- promotion */
 
 /* Return whether `copies` share a member with each quorum that may have acknowledged a commit. */
-static bool is_enough(struct standbys s, uint64_t copies)
+static bool covers_every_quorum(struct standbys s, uint64_t copies)
 {
     if (s.is_lossy != 0)
         return (s.members & copies) != 0;
-    return count_of(s.members & ~copies) < s.quorum;
+    return count_copies(s.members & ~copies) < s.quorum;
 }
 
-static bool is_silent(const struct view *v, const struct copy *c)
+static bool has_not_reported(const struct view *v, const struct copy *c)
 {
     (void)v;
     return c->is_wanted && c->report.role == ROLE_UNKNOWN;
 }
 
-static bool is_founder(const struct view *v)
+static bool may_bootstrap(const struct view *v)
 {
-    if (copies_where(v, is_silent) != 0)
+    if (copies_where(v, has_not_reported) != 0)
         return false;
     for (unsigned i = 0; i < v->count; i++) {
         const struct copy *other = &v->copies[i];
 
         if (i != v->self && has_data(v, other) &&
-            (own(v)->role != ROLE_STOPPED || other->report.role >= ROLE_STOPPED ||
-             other->report.system != own(v)->system || other->report.timeline > own(v)->timeline))
+            (own_report(v)->role != ROLE_STOPPED || other->report.role >= ROLE_STOPPED ||
+             other->report.system != own_report(v)->system ||
+             other->report.timeline > own_report(v)->timeline))
             return false;
     }
-    return own(v)->role == ROLE_EMPTY || own(v)->role == ROLE_STOPPED;
+    return own_report(v)->role == ROLE_EMPTY || own_report(v)->role == ROLE_STOPPED;
 }
 
 static bool is_last_primary(const struct view *v)
 {
     if (v->record.primary != v->self || !has_data(v, &v->copies[v->self]))
         return false;
-    /* Anything else than the primary's own directory was put there by hand. */
+    /* Any directory other than the primary's own was put there manually. */
     return v->record.timeline == 0 ||
-           (own(v)->role >= ROLE_STOPPED && is_on_timeline(v, &v->copies[v->self]));
+           (own_report(v)->role >= ROLE_STOPPED && is_on_timeline(v, &v->copies[v->self]));
 }
 
-uint64_t rules_consent(const struct view *v)
+uint64_t rules_consent_value(const struct view *v)
 {
     return v->record.version != 0 ? v->record.version : 1;
 }
 
-enum title rules_title(const struct view *v)
+enum eligibility rules_eligibility(const struct view *v)
 {
     const struct copy *self = &v->copies[v->self];
     uint64_t standbys = copies_where(v, is_standby) & v->record.standbys.members;
 
-    if (v->record.version == 0 && is_founder(v))
-        return TITLE_FOUNDER;
-    if ((standbys & COPY_BIT(v->self)) != 0 && is_enough(v->record.standbys, standbys))
-        return TITLE_STANDBY;
-    if (self->accepts_loss == rules_consent(v) && has_data(v, self) && !rules_primary_serves(v))
-        return TITLE_FORCED;
-    return v->record.version != 0 && is_last_primary(v) ? TITLE_LAST_PRIMARY : TITLE_NONE;
+    if (v->record.version == 0 && may_bootstrap(v))
+        return ELIGIBLE_BOOTSTRAP;
+    if ((standbys & COPY_BIT(v->self)) != 0 && covers_every_quorum(v->record.standbys, standbys))
+        return ELIGIBLE_STANDBY;
+    if (self->accepts_loss == rules_consent_value(v) && has_data(v, self) &&
+        !rules_primary_is_running(v))
+        return ELIGIBLE_FORCED;
+    return v->record.version != 0 && is_last_primary(v) ? ELIGIBLE_LAST_PRIMARY : ELIGIBLE_NOT;
 }
 
-uint64_t rules_awaited(const struct view *v)
+uint64_t rules_awaited_copies(const struct view *v)
 {
     if (v->record.version == 0)
-        return copies_where(v, is_silent);
+        return copies_where(v, has_not_reported);
     return COPY_BIT(v->record.primary) |
            (v->record.standbys.members & ~copies_where(v, is_standby));
 }
@@ -165,7 +167,7 @@ struct comparison rules_compare(const struct view *v)
 {
     uint64_t fenced = copies_where(v, is_fenced);
     uint64_t coming = v->record.standbys.members & copies_where(v, has_data);
-    struct comparison c = {.is_enough = is_enough(v->record.standbys, fenced),
+    struct comparison c = {.is_enough = covers_every_quorum(v->record.standbys, fenced),
                            .is_complete = (coming & ~fenced) == 0,
                            .best = -1};
 
@@ -185,12 +187,12 @@ static unsigned standby_score(const struct view *v)
 {
     int best = rules_compare(v).best;
 
-    if (own(v)->role == ROLE_DETACHED && rules_primary_serves(v))
+    if (own_report(v)->role == ROLE_DETACHED && rules_primary_is_running(v))
         return SCORE_DETACHED;
-    if (own(v)->lag_bytes >= SLOW_LAG_BYTES)
+    if (own_report(v)->lag_bytes >= SLOW_LAG_BYTES)
         return SCORE_SLOW;
     if (best >= 0 && has_promised(v, &v->copies[v->self]) &&
-        own(v)->position < v->copies[best].report.position)
+        own_report(v)->position < v->copies[best].report.position)
         return SCORE_OUTRUN;
     return SCORE_STANDBY;
 }
@@ -198,16 +200,16 @@ static unsigned standby_score(const struct view *v)
 unsigned rules_score(const struct view *v, enum fitness fitness)
 {
     /* A primary that gives up its score is stopped, which helps only if another can take over. */
-    if (own(v)->role == ROLE_PRIMARY)
+    if (own_report(v)->role == ROLE_PRIMARY)
         return fitness == FITNESS_DISK_FULL && copies_where(v, has_score) != 0 ? 0 : SCORE_PRIMARY;
-    switch (rules_title(v)) {
-    case TITLE_FORCED:
+    switch (rules_eligibility(v)) {
+    case ELIGIBLE_FORCED:
         return SCORE_FORCED;
-    case TITLE_FOUNDER:
+    case ELIGIBLE_BOOTSTRAP:
         return SCORE_STANDBY;
-    case TITLE_STANDBY:
+    case ELIGIBLE_STANDBY:
         return fitness == FITNESS_DISK_FULL ? 0 : standby_score(v);
-    case TITLE_LAST_PRIMARY:
+    case ELIGIBLE_LAST_PRIMARY:
         if (fitness == FITNESS_BEHIND)
             return 0;
         return fitness == FITNESS_GOOD ? SCORE_PRIMARY : SCORE_LAST_RESORT;
@@ -216,17 +218,17 @@ unsigned rules_score(const struct view *v, enum fitness fitness)
     }
 }
 
-struct record rules_claim(const struct view *v, enum title title)
+struct record rules_claim_record(const struct view *v, enum eligibility basis)
 {
     struct record r = v->record;
 
-    if (title == TITLE_LAST_PRIMARY)
+    if (basis == ELIGIBLE_LAST_PRIMARY)
         return r;
     if (r.version == 0) {
-        r.system = own(v)->system;
-        r.lineage = own(v)->lineage;
+        r.system = own_report(v)->system;
+        r.lineage = own_report(v)->lineage;
     }
-    if (title == TITLE_FORCED)
+    if (basis == ELIGIBLE_FORCED)
         r.lineage = MAX(r.lineage + 1, r.version);
     /* Until standbys have caught up on the new timeline, only this copy is known to have all. Nor
      * may another be promoted meanwhile: it could make a second timeline with the same number. */
@@ -243,29 +245,29 @@ bool standbys_equal(struct standbys a, struct standbys b)
     return a.members == b.members && a.quorum == b.quorum && a.is_lossy == b.is_lossy;
 }
 
-bool rules_is_shunned(const struct view *v)
+bool rules_has_fenced_standby(const struct view *v)
 {
     return (copies_where(v, has_promised) & ~COPY_BIT(v->self)) != 0;
 }
 
-struct standbys rules_wanted(const struct view *v, enum replication mode, struct standbys setting,
-                             uint64_t fit)
+struct standbys rules_desired_standbys(const struct view *v, enum replication mode,
+                                       struct standbys setting, uint64_t fit)
 {
     uint64_t members = fit & copies_where(v, has_data) & ~COPY_BIT(v->self);
 
-    while (count_of(members) > MEMBERS_MAX)
+    while (count_copies(members) > MEMBERS_MAX)
         members &= members - 1;
     if (mode == REPLICATION_ASYNCHRONOUS)
         return (struct standbys){.members = members, .is_lossy = 1};
     if (members == 0 && mode == REPLICATION_STRICT)
         return setting.quorum > 0 ? setting : (struct standbys){.quorum = 1};
     /* With the primary that is a majority, so any majority of the copies can be compared. */
-    return (struct standbys){.members = members, .quorum = (count_of(members) + 1) / 2};
+    return (struct standbys){.members = members, .quorum = (count_copies(members) + 1) / 2};
 }
 
-struct standbys rules_setting(struct standbys wanted)
+struct standbys rules_server_setting(struct standbys desired)
 {
-    return wanted.is_lossy != 0 ? (struct standbys){0} : wanted;
+    return desired.is_lossy != 0 ? (struct standbys){0} : desired;
 }
 
 static bool can_follow_soon(const struct view *v, const struct copy *c)
@@ -278,30 +280,29 @@ struct standbys rules_first_setting(const struct view *v, enum replication mode)
 {
     if (v->record.standbys.quorum > 0)
         return v->record.standbys;
-    /* A former primary may need a rewind first, so commits wait for it only if nobody else is up.
-     */
+    /* A former primary may need a rewind, so commits wait for it only if no other copy is up. */
     uint64_t fit = copies_where(v, can_follow_soon) & ~COPY_BIT(v->self);
 
     if (fit == 0 && v->record.timeline == 0)
         fit = UINT64_MAX;
-    return rules_setting(rules_wanted(v, mode, (struct standbys){0}, fit));
+    return rules_server_setting(rules_desired_standbys(v, mode, (struct standbys){0}, fit));
 }
 
 struct standbys rules_weakened(struct standbys recorded, struct standbys setting,
-                               struct standbys wanted)
+                               struct standbys desired)
 {
-    uint64_t quorum = MIN(recorded.quorum, wanted.quorum);
+    uint64_t quorum = MIN(recorded.quorum, desired.quorum);
     /* Somebody else may have changed the setting. */
     bool was_enforced =
-        setting.quorum >= recorded.quorum + count_of(setting.members & ~recorded.members);
+        setting.quorum >= recorded.quorum + count_copies(setting.members & ~recorded.members);
 
     if (quorum == 0 || !was_enforced)
         return (struct standbys){0};
-    return (struct standbys){.members = recorded.members | wanted.members, .quorum = quorum};
+    return (struct standbys){.members = recorded.members | desired.members, .quorum = quorum};
 }
 
-bool rules_is_confirmed(struct standbys wanted, uint64_t streaming, uint64_t caught_up)
+bool rules_is_confirmed(struct standbys desired, uint64_t streaming, uint64_t caught_up)
 {
-    return (wanted.members & ~streaming) == 0 &&
-           count_of(wanted.members & caught_up) >= wanted.quorum;
+    return (desired.members & ~streaming) == 0 &&
+           count_copies(desired.members & caught_up) >= desired.quorum;
 }

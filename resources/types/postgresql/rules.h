@@ -1,4 +1,4 @@
-/* Decides who may be promoted, and which standbys commits wait for. Pure: the driver and the
+/* Decides which copy may be promoted, and which standbys commits wait for. Pure: the driver and the
  * simulation carry the decisions out.
  *
  * The promise is that no acknowledged commit is lost. It rests on these invariants:
@@ -16,7 +16,7 @@
  *    copy that has run ahead on an older timeline for an acknowledgement.
  * 5. If nobody was promoted since, the last primary recovers in place. If that fails, or makes no
  *    progress for HangTimeout, it is killed and loses its preference.
- * 6. Data is never destroyed to make room (directory.h). A database is created only while there is
+ * 6. Data is never destroyed to free space (directory.h). A database is created only while there is
  *    no record, and no copy has data. After a forced promotion the other copies may have the only
  *    copy of some commits, so they are set aside and not rewound. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_RULES_H
@@ -27,8 +27,8 @@
 
 /* ----------------------------------------------------------------- standbys */
 
-/* Return whether the record's primary runs as that. */
-bool rules_primary_serves(const struct view *v);
+/* Return whether the node that the record names runs as the primary. */
+bool rules_primary_is_running(const struct view *v);
 /* Return whether this copy may connect to the primary, as far as the cluster is concerned. If not,
  * it must stop receiving, and should then report that it is fenced. */
 bool rules_may_follow(const struct view *v);
@@ -39,18 +39,18 @@ bool rules_is_on_history(const char *history, uint64_t timeline, uint64_t positi
 /* ---------------------------------------------------------------- promotion */
 
 /* Why this copy could be promoted. */
-enum title {
-    TITLE_NONE,
-    TITLE_FOUNDER, /* There is no record. The copy has the only database, or nobody has one. */
-    TITLE_LAST_PRIMARY,
-    TITLE_STANDBY, /* Enough recorded standbys run for a comparison. */
-    TITLE_FORCED,
+enum eligibility {
+    ELIGIBLE_NOT,
+    ELIGIBLE_BOOTSTRAP, /* There is no record. The copy has the only database, or nobody has one. */
+    ELIGIBLE_LAST_PRIMARY,
+    ELIGIBLE_STANDBY, /* Enough recorded standbys run for a comparison. */
+    ELIGIBLE_FORCED,
 };
-enum title rules_title(const struct view *v);
+enum eligibility rules_eligibility(const struct view *v);
 /* Get the value of `accepts_loss` that forces a promotion. It is valid for one record only. */
-uint64_t rules_consent(const struct view *v);
-/* Get the copies whose absence keeps the others from having a title. */
-uint64_t rules_awaited(const struct view *v);
+uint64_t rules_consent_value(const struct view *v);
+/* Get the copies whose absence keeps the others from being eligible for promotion. */
+uint64_t rules_awaited_copies(const struct view *v);
 
 struct comparison {
     bool is_enough;   /* One of the compared copies has every acknowledged commit. */
@@ -65,32 +65,32 @@ enum fitness {
     FITNESS_DISK_FULL, /* It would fail soon. */
     FITNESS_BEHIND,    /* The last primary lacks WAL that it had: its disk was restored. */
 };
-/* Get this copy's score; 0: none. It only steers the cluster's choice: the promotion checks. */
+/* Get this copy's score; 0: none. It only guides the cluster; the promotion checks again. */
 unsigned rules_score(const struct view *v, enum fitness fitness);
 
 /* Get the record that this copy must write before it becomes the primary, but for a new `version`.
  * A standby must first have as much WAL as the best of a comparison that is enough. */
-struct record rules_claim(const struct view *v, enum title title);
+struct record rules_claim_record(const struct view *v, enum eligibility basis);
 /* Get the setting with which this copy begins as the primary, once it has written its claim. */
 struct standbys rules_first_setting(const struct view *v, enum replication mode);
 
 /* ------------------------------------------------------------------ primary */
 
 /* Return whether a standby's promise keeps it from following, until the record is written again. */
-bool rules_is_shunned(const struct view *v);
+bool rules_has_fenced_standby(const struct view *v);
 /* Get the standbys that the record should have. `fit` are those that stream, or are in `setting`
  * and have streamed a moment ago. */
-struct standbys rules_wanted(const struct view *v, enum replication mode, struct standbys setting,
-                             uint64_t fit);
-/* Get the server's setting for such a record. */
-struct standbys rules_setting(struct standbys wanted);
+struct standbys rules_desired_standbys(const struct view *v, enum replication mode,
+                                       struct standbys setting, uint64_t fit);
+/* Get the server's synchronous_standby_names for the desired standbys. */
+struct standbys rules_server_setting(struct standbys desired);
 /* Get the standbys to record before the server goes from `setting` to that for `wanted`. Write them
  * even if they are recorded already: that defeats an earlier write which is still on its way. */
 struct standbys rules_weakened(struct standbys recorded, struct standbys setting,
-                               struct standbys wanted);
+                               struct standbys desired);
 /* Return whether `wanted` may be recorded. `caught_up` are the standbys that have flushed all that
  * the primary had when its setting took effect. */
-bool rules_is_confirmed(struct standbys wanted, uint64_t streaming, uint64_t caught_up);
+bool rules_is_confirmed(struct standbys desired, uint64_t streaming, uint64_t caught_up);
 bool standbys_equal(struct standbys a, struct standbys b);
 
 #endif

@@ -24,10 +24,10 @@
 
 enum {
     QUERY_MS = 1000,
-    KNOCK_EVERY_MS = 5000, /* A new connection shows that the postmaster works. */
+    PROBE_EVERY_MS = 5000, /* A new connection shows that the postmaster works. */
     QUIT_MS = 6000,        /* The postmaster kills its processes after five seconds. */
     ARCHIVE_S = 5,         /* A shutdown waits this long for each WAL file to be archived. */
-    LOOK_MS = 200,
+    POLL_MS = 200,
     /* Lines of postmaster.pid. */
     LINE_PID = 1,
     LINE_SOCKET_DIR = 5,
@@ -39,23 +39,23 @@ static struct {
     pid_t pid; /* 0: none is known. */
     int process;
     off_t log_from;
-    struct session session, knock;
-    uint64_t alive_ms, knocked_ms, worked_ms;
-    uint64_t work; /* See work_done(). */
+    struct session session, probe;
+    uint64_t alive_ms, probed_ms, worked_ms;
+    uint64_t work; /* See progress_counter(). */
     bool is_recovering, refuses;
     bool is_untried; /* This driver has started the server, which has not answered yet. */
 } server;
 
 /* ------------------------------------------------------------- the process */
 
-static const char *lock_path(struct instance *in)
+static const char *pid_file_path(struct instance *in)
 {
     return instance_text(in, "%s/postmaster.pid", in->data);
 }
 
-static const char *lock_line(struct instance *in, unsigned number)
+static const char *pid_file_line(struct instance *in, unsigned number)
 {
-    char *rest = instance_read(in, lock_path(in));
+    char *rest = instance_read(in, pid_file_path(in));
     const char *line = NULL;
 
     while (number-- > 0)
@@ -63,18 +63,18 @@ static const char *lock_line(struct instance *in, unsigned number)
     return line != NULL ? line : "";
 }
 
-static void adopt(pid_t pid, int process)
+static void track_server(pid_t pid, int process)
 {
     server.pid = pid;
     server.process = process;
-    server.alive_ms = server.knocked_ms = server.worked_ms = clock_boot_ms();
+    server.alive_ms = server.probed_ms = server.worked_ms = clock_boot_ms();
     server.is_recovering = true;
     server.refuses = false;
     driver_watch(process);
     driver_report_pid(pid);
 }
 
-static bool works_in(struct instance *in, pid_t pid)
+static bool runs_in_data_directory(struct instance *in, pid_t pid)
 {
     struct stat data, current;
 
@@ -85,17 +85,17 @@ static bool works_in(struct instance *in, pid_t pid)
 
 const char *server_find(struct instance *in)
 {
-    pid_t pid = (pid_t)labs(strtol(lock_line(in, LINE_PID), NULL, 10));
+    pid_t pid = (pid_t)labs(strtol(pid_file_line(in, LINE_PID), NULL, 10));
     int process = pid > 1 ? pidfd_of(pid) : -1;
 
     if (process < 0)
         return NULL;
     const char *options = instance_read(in, instance_text(in, "%s/postmaster.opts", in->data));
-    bool is_server = works_in(in, pid);
+    bool is_server = runs_in_data_directory(in, pid);
 
     if (is_server && options != NULL && strstr(options, in->work) != NULL) {
         server.log_from = program_log_size();
-        adopt(pid, process);
+        track_server(pid, process);
         return NULL;
     }
     close(process);
@@ -104,7 +104,7 @@ const char *server_find(struct instance *in)
                              "a server that Holdfast has not started runs in %s (process %d): stop "
                              "it, and disable its systemd unit",
                              in->data, pid);
-    unlink(lock_path(in)); /* Since a reboot another process has that id, which misleads a start. */
+    unlink(pid_file_path(in)); /* Since a reboot the PID was reused, which misleads a start. */
     return NULL;
 }
 
@@ -114,7 +114,7 @@ const char *server_start(struct instance *in, const char *role)
     const char *fault = server_find(in);
 
     if (fault == NULL && server.pid == 0)
-        fault = settings_prepare(in, role, &argv);
+        fault = settings_prepare_start(in, role, &argv);
     if (fault != NULL || argv == NULL)
         return fault != NULL ? fault : server_set_role(in, role);
     server.log_from = program_log_size();
@@ -123,7 +123,7 @@ const char *server_start(struct instance *in, const char *role)
 
     if (process < 0)
         return instance_text(in, "the server cannot be started: %s", strerror(errno));
-    adopt(pid, process);
+    track_server(pid, process);
     server.is_untried = true;
     return NULL;
 }
@@ -136,7 +136,7 @@ bool server_is_known(void)
 static void close_sessions(void)
 {
     sql_close(&server.session);
-    sql_close(&server.knock);
+    sql_close(&server.probe);
 }
 
 static bool exits_within(uint32_t wait_ms)
@@ -168,9 +168,9 @@ const char *server_diagnose_exit(struct instance *in)
 {
     char tail[PROGRAM_TAIL_BYTES] = "";
 
-    account_raise(true);
+    account_become_root(true);
     program_read_log(server.log_from, tail);
-    account_raise(false);
+    account_become_root(false);
     if (strstr(tail, "Address already in use") != NULL || strstr(tail, ".lock\" already") != NULL)
         return instance_text(in,
                              "another server uses the port %" PRIu32
@@ -183,12 +183,12 @@ const char *server_diagnose_exit(struct instance *in)
         return "its log has no error, so it was probably killed or shut down";
     if (server.is_untried)
         settings_note_start(in, false);
-    return tool_complaint(in, tail);
+    return tool_error_line(in, tail);
 }
 
-bool server_has_left_nothing(struct instance *in)
+bool server_has_exited_cleanly(struct instance *in)
 {
-    return access(lock_path(in), F_OK) != 0 && errno == ENOENT;
+    return access(pid_file_path(in), F_OK) != 0 && errno == ENOENT;
 }
 
 /* A postmaster that has only just begun has no handlers yet, and would die of any signal. */
@@ -244,7 +244,7 @@ const char *server_set_role(struct instance *in, const char *role)
 
 /* ---------------------------------------------------------------- progress */
 
-static uint64_t counter(struct instance *in, pid_t pid, const char *file, const char *prefix)
+static uint64_t proc_counter(struct instance *in, pid_t pid, const char *file, const char *prefix)
 {
     char line[128] = "";
 
@@ -254,12 +254,12 @@ static uint64_t counter(struct instance *in, pid_t pid, const char *file, const 
 
 uint64_t server_child_reads(struct instance *in, pid_t pid)
 {
-    return counter(in, pid, "io", "syscr:");
+    return proc_counter(in, pid, "io", "syscr:");
 }
 
-/* Get a number that changes while a recovery or a checkpoint gets on. Small writes and a little
- * processor time do not count: a standby that only waits for WAL has those, too. */
-static uint64_t work_done(struct instance *in)
+/* Get a number that changes while a recovery or a checkpoint makes progress. Small writes and a
+ * little CPU time do not count: a standby that only waits for WAL has those, too. */
+static uint64_t progress_counter(struct instance *in)
 {
     struct tree tree = {0};
     uint64_t work = 0;
@@ -270,21 +270,21 @@ static uint64_t work_done(struct instance *in)
         char title[256];
 
         file_read_start(instance_text(in, "/proc/%d/cmdline", pid), title, sizeof title);
-        /* A standby lets nobody in while its primary has a transaction with many savepoints. */
+        /* A standby refuses logins while its primary has a transaction with many savepoints. */
         if (tree.processes[i].below && server.is_recovering &&
             strstr(title, ": walreceiver streaming") != NULL)
             work += clock_boot_ms();
         if (tree.processes[i].below &&
             (strstr(title, ": startup") != NULL || strstr(title, ": checkpointer") != NULL))
-            work += counter(in, pid, "io", "read_bytes:") +
-                    counter(in, pid, "io", "write_bytes:") / (1 << 20) +
-                    counter(in, pid, "schedstat", "") / 200000000;
+            work += proc_counter(in, pid, "io", "read_bytes:") +
+                    proc_counter(in, pid, "io", "write_bytes:") / (1 << 20) +
+                    proc_counter(in, pid, "schedstat", "") / 200000000;
     }
     tree_release(&tree);
     return work;
 }
 
-void server_expect_work(void)
+void server_reset_idle_time(void)
 {
     server.worked_ms = clock_boot_ms();
 }
@@ -292,7 +292,7 @@ void server_expect_work(void)
 uint64_t server_idle_ms(struct instance *in)
 {
     if (elapsed_ms(server.worked_ms) >= QUERY_MS) {
-        uint64_t work = work_done(in);
+        uint64_t work = progress_counter(in);
 
         if (work != server.work)
             server.worked_ms = clock_boot_ms();
@@ -302,28 +302,28 @@ uint64_t server_idle_ms(struct instance *in)
 }
 
 /* Get the time since the last answer or work. */
-static uint64_t quiet_ms(struct instance *in)
+static uint64_t ms_without_activity(struct instance *in)
 {
     uint64_t unanswered_ms = elapsed_ms(server.alive_ms);
 
     return unanswered_ms < QUERY_MS ? unanswered_ms : MIN(unanswered_ms, server_idle_ms(in));
 }
 
-static bool gets_on(struct instance *in, const char *what)
+static bool is_progressing(struct instance *in, const char *what)
 {
     driver_progress(0, "%s", what);
-    return quiet_ms(in) < instance_number(in, "HangTimeout");
+    return ms_without_activity(in) < instance_number(in, "HangTimeout");
 }
 
 /* ----------------------------------------------------------------- queries */
 
 /* NULL: the server does not listen yet. */
-static const char *conninfo(struct instance *in)
+static const char *local_conninfo(struct instance *in)
 {
-    const char *dir = lock_line(in, LINE_SOCKET_DIR);
+    const char *dir = pid_file_line(in, LINE_SOCKET_DIR);
 
-    if (strtol(lock_line(in, LINE_PID), NULL, 10) != server.pid ||
-        lock_line(in, LINE_STATUS)[0] == '\0')
+    if (strtol(pid_file_line(in, LINE_PID), NULL, 10) != server.pid ||
+        pid_file_line(in, LINE_STATUS)[0] == '\0')
         return NULL;
     return instance_text(in,
                          "host='%s' port=%" PRIu32 " user='%s' dbname=postgres connect_timeout=2 "
@@ -338,11 +338,11 @@ static const char *conninfo(struct instance *in)
 
 struct session *server_query(struct instance *in, const char *query)
 {
-    const char *target = server.session.conn != NULL ? "" : conninfo(in);
+    const char *target = server.session.conn != NULL ? "" : local_conninfo(in);
 
     /* Each refused connection would write a line to the server's log. */
     if (target == NULL ||
-        (target[0] != '\0' && strncmp(lock_line(in, LINE_STATUS), "starting", 8) == 0))
+        (target[0] != '\0' && strncmp(pid_file_line(in, LINE_STATUS), "starting", 8) == 0))
         return NULL;
     enum sql_outcome outcome = sql_run(&server.session, target, query, QUERY_MS);
     PGPing ping =
@@ -372,28 +372,28 @@ bool server_is_recovering(void)
 
 uint64_t server_silence_ms(struct instance *in)
 {
-    uint64_t unheard_ms = elapsed_ms(server.knocked_ms);
+    uint64_t unprobed_ms = elapsed_ms(server.probed_ms);
 
-    if (unheard_ms < KNOCK_EVERY_MS)
-        return quiet_ms(in);
-    const char *target = server.is_recovering ? NULL : conninfo(in);
+    if (unprobed_ms < PROBE_EVERY_MS)
+        return ms_without_activity(in);
+    const char *target = server.is_recovering ? NULL : local_conninfo(in);
 
-    /* Any end of the attempt will do, a refusal too. */
-    if (target != NULL && sql_run(&server.knock, target, "", LOOK_MS) == SQL_SILENT &&
-        server.knock.polling != PGRES_POLLING_OK)
-        return MAX(unheard_ms - KNOCK_EVERY_MS, quiet_ms(in));
-    sql_close(&server.knock);
-    server.knocked_ms = clock_boot_ms();
-    return quiet_ms(in);
+    /* Any result of the attempt will do, a refusal too. */
+    if (target != NULL && sql_run(&server.probe, target, "", POLL_MS) == SQL_SILENT &&
+        server.probe.polling != PGRES_POLLING_OK)
+        return MAX(unprobed_ms - PROBE_EVERY_MS, ms_without_activity(in));
+    sql_close(&server.probe);
+    server.probed_ms = clock_boot_ms();
+    return ms_without_activity(in);
 }
 
 void server_request_checkpoint(struct instance *in)
 {
-    const char *target = conninfo(in);
+    const char *target = local_conninfo(in);
     struct session once = {0};
 
     if (target != NULL)
-        sql_run(&once, target, "CHECKPOINT", LOOK_MS);
+        sql_run(&once, target, "CHECKPOINT", POLL_MS);
     sql_close(&once);
 }
 
@@ -401,13 +401,13 @@ void server_checkpoint(struct instance *in)
 {
     if (server_query(in, "CHECKPOINT") != NULL)
         return;
-    while (gets_on(in, "a checkpoint") && sql_await(&server.session, QUERY_MS) == SQL_SILENT)
+    while (is_progressing(in, "a checkpoint") && sql_await(&server.session, QUERY_MS) == SQL_SILENT)
         continue;
 }
 
 /* ---------------------------------------------------------------- stopping */
 
-/* Return whether the shutdown waits only for an archive_command that does not get on. */
+/* Return whether the shutdown waits only for an archive_command that makes no progress. */
 static bool archiver_hangs(struct instance *in)
 {
     struct stat status;
@@ -418,7 +418,7 @@ static bool archiver_hangs(struct instance *in)
         glob(instance_text(in, "%s/*.ready", path), 0, NULL, &waiting) != 0)
         return false;
     globfree(&waiting);
-    if (strstr(directory_control(in), " shut down") == NULL)
+    if (strstr(directory_control_data(in), " shut down") == NULL)
         return false;
     driver_log("archive_command hangs, so the shutdown goes on without it. The archive lacks WAL: "
                "fix the command, and take a new base backup");
@@ -433,7 +433,7 @@ bool server_stop(struct instance *in, enum shutdown_mode mode)
     close_sessions();
     if (mode == SHUTDOWN_SMART) {
         server_signal(SIGTERM);
-        while (!server_has_exited(LOOK_MS) &&
+        while (!server_has_exited(POLL_MS) &&
                elapsed_ms(begin_ms) < instance_number(in, "StopTimeout"))
             driver_progress(0, "the sessions to end");
         is_as_asked = server.pid == 0;
@@ -441,7 +441,7 @@ bool server_stop(struct instance *in, enum shutdown_mode mode)
     }
     if (mode != SHUTDOWN_IMMEDIATE) {
         server_signal(SIGINT);
-        while (!server_has_exited(LOOK_MS) && gets_on(in, "the server to shut down") &&
+        while (!server_has_exited(POLL_MS) && is_progressing(in, "the server to shut down") &&
                !archiver_hangs(in))
             continue;
         is_as_asked = is_as_asked && server.pid == 0;

@@ -40,13 +40,13 @@ static const char required[] = "listen_addresses = '*'\n"
 
 /* ------------------------------------------------------- the node's own files */
 
-static bool sets(const char *line, const char *name)
+static bool line_is(const char *line, const char *name)
 {
     return given_setting_length(line) == strlen(name) && strncasecmp(line, name, strlen(name)) == 0;
 }
 
 /* Get the value of a line whose value has no quote inside. */
-static const char *value_of(struct instance *in, const char *line)
+static const char *line_value(struct instance *in, const char *line)
 {
     line += given_setting_length(line);
     line += strspn(line, " \t=");
@@ -73,13 +73,13 @@ static void read_settings(struct instance *in, struct reading *r, const char *pa
 static void read_included(struct instance *in, struct reading *r, const char *line,
                           const char *from, unsigned depth)
 {
-    const char *path = value_of(in, line);
+    const char *path = line_value(in, line);
     glob_t found;
 
     if (path[0] != '/')
         path = instance_text(in, "%s/%s", dirname(instance_text(in, "%s", from)), path);
-    if (!sets(line, "include_dir")) {
-        if (sets(line, "include") || access(path, F_OK) == 0)
+    if (!line_is(line, "include_dir")) {
+        if (line_is(line, "include") || access(path, F_OK) == 0)
             read_settings(in, r, path, depth);
     } else if (glob(instance_text(in, "%s/*.conf", path), 0, NULL, &found) == 0) {
         for (size_t i = 0; i < found.gl_pathc; i++)
@@ -88,7 +88,7 @@ static void read_included(struct instance *in, struct reading *r, const char *li
     }
 }
 
-/* Append the lines of a file and of those that it includes, but for comments and what is owned. */
+/* Append the lines of a file and of those that it includes, but no comment or managed setting. */
 static void read_settings(struct instance *in, struct reading *r, const char *path, unsigned depth)
 {
     char *rest = depth <= INCLUDE_DEPTH_MAX ? instance_read(in, path) : NULL;
@@ -97,18 +97,19 @@ static void read_settings(struct instance *in, struct reading *r, const char *pa
         r->fault = instance_text(in, "%s cannot be read: %s", path,
                                  strerror(depth <= INCLUDE_DEPTH_MAX ? errno : ELOOP));
     for (const char *line = NULL; r->fault == NULL && (line = next_line(&rest)) != NULL;) {
-        if (sets(line, "include") || sets(line, "include_if_exists") || sets(line, "include_dir"))
+        if (line_is(line, "include") || line_is(line, "include_if_exists") ||
+            line_is(line, "include_dir"))
             read_included(in, r, line, path, depth + 1);
-        else if (sets(line, "hba_file"))
-            r->access_file = value_of(in, line);
+        else if (line_is(line, "hba_file"))
+            r->access_file = line_value(in, line);
         else if (*line != '\0' && *line != '#' &&
-                 !given_setting_is_owned(line, given_setting_length(line)))
+                 !given_setting_is_managed(line, given_setting_length(line)))
             bytes_printf(&r->text, "%s # %s\n", line, path);
     }
 }
 
 /* The caller releases the text. */
-static struct reading read_own_files(struct instance *in)
+static struct reading read_node_settings(struct instance *in)
 {
     struct reading r = {.access_file = instance_text(in, "%s/pg_hba.conf", in->data)};
     const char *path = instance_text(in, "%s/postgresql.conf", in->data);
@@ -124,7 +125,7 @@ static struct reading read_own_files(struct instance *in)
 
 /* --------------------------------------------------------- postgresql.conf */
 
-static const char *path_of(struct instance *in, const char *name)
+static const char *work_path(struct instance *in, const char *name)
 {
     return instance_text(in, "%s/%s", in->work, name);
 }
@@ -142,13 +143,13 @@ static const char *write_text(struct instance *in, const char *path, const char 
 const char *settings_write(struct instance *in, const char *name, const char *text,
                            bool *ret_changed)
 {
-    const char *old = instance_read(in, path_of(in, name));
+    const char *old = instance_read(in, work_path(in, name));
 
     if (old != NULL && strcmp(old, text) == 0)
         return NULL;
     *ret_changed = true;
     /* A failover waits for role.conf, and each start writes it again. */
-    return write_text(in, path_of(in, name), text,
+    return write_text(in, work_path(in, name), text,
                       strcmp(name, "role.conf") == 0 ? FILE_SYNC_NOTHING : FILE_SYNC_CONTENTS);
 }
 
@@ -174,7 +175,7 @@ static bool is_kept_in_cluster(struct instance *in, const char *line)
     for (const char **item = newest_strings(in, "Settings"); *item != NULL; item++)
         if (len > 0 && strncasecmp(*item, line, len) == 0 && (*item)[len] == '=')
             return true;
-    return given_setting_is_owned(line, len);
+    return given_setting_is_managed(line, len);
 }
 
 /* The file of ALTER SYSTEM would override Holdfast's. */
@@ -196,43 +197,43 @@ static const char *undo_alter_system(struct instance *in, bool *ret_changed)
     return has_dropped ? write_text(in, path, kept, FILE_SYNC_DIRECTORY) : NULL;
 }
 
-/* Say what the parser has found, with the line in place of its number in Holdfast's file. */
+/* Describe the parser's error, with the line in place of its number in Holdfast's file. */
 static const char *explain_refusal(struct instance *in, const char *output, const char *text)
 {
-    static const char mark[] = "new.conf\" line ";
-    const char *number = strstr(output, mark), *said = strstr(output, "LOG:  ");
+    static const char line_prefix[] = "new.conf\" line ";
+    const char *number = strstr(output, line_prefix), *said = strstr(output, "LOG:  ");
     char *rest = instance_text(in, "%s", text);
     const char *line = NULL;
 
-    for (long n = number != NULL ? strtol(number + strlen(mark), NULL, 10) : 0; n > 0; n--)
+    for (long n = number != NULL ? strtol(number + strlen(line_prefix), NULL, 10) : 0; n > 0; n--)
         line = next_line(&rest);
     if (line != NULL)
         return instance_text(in, "PostgreSQL does not accept the line \"%s\"", line);
     return said != NULL ? arena_strndup(&in->arena, said + 6, strcspn(said + 6, "\n"))
-                        : tool_complaint(in, output);
+                        : tool_error_line(in, output);
 }
 
-static const char *check(struct instance *in, const char *text)
+static const char *validate_settings(struct instance *in, const char *text)
 {
     static uint64_t refused_digest;
     static char refusal[DRIVER_TEXT_BYTES];
-    const char *path = path_of(in, "new.conf"), *fault = NULL;
-    const char *failed = instance_read(in, path_of(in, "refused.conf"));
+    const char *path = work_path(in, "new.conf"), *fault = NULL;
+    const char *failed = instance_read(in, work_path(in, "refused.conf"));
     uint64_t digest = digest_bytes(text, strlen(text));
 
     if (failed != NULL && strcmp(failed, text) == 0)
         return instance_text(in,
                              "it did not start with the new one (see its log; removing %s allows "
                              "another try)",
-                             path_of(in, "refused.conf"));
+                             work_path(in, "refused.conf"));
     if (digest == refused_digest)
         return refusal;
     fault = write_text(in, path, text, FILE_SYNC_NOTHING);
     if (fault != NULL)
         return fault;
     const struct tool_result result = tool_run(in,
-                                               WORDS("postgres", "-C", "port", "-D", in->data, "-c",
-                                                     instance_text(in, "config_file=%s", path)),
+                                               ARGV("postgres", "-C", "port", "-D", in->data, "-c",
+                                                    instance_text(in, "config_file=%s", path)),
                                                CHECK_MS);
 
     unlink(path);
@@ -246,8 +247,8 @@ static const char *check(struct instance *in, const char *text)
 
 const char *settings_update(struct instance *in, bool *ret_changed)
 {
-    struct reading r = read_own_files(in);
-    const char *old = instance_read(in, path_of(in, "postgresql.conf"));
+    struct reading r = read_node_settings(in);
+    const char *old = instance_read(in, work_path(in, "postgresql.conf"));
     const char *fault = undo_alter_system(in, ret_changed);
 
     bytes_printf(&r.text, "%s", required);
@@ -258,13 +259,13 @@ const char *settings_update(struct instance *in, bool *ret_changed)
     bytes_release(&r.text);
     fault = fault != NULL ? fault : r.fault;
     if (fault == NULL && (old == NULL || strcmp(old, text) != 0))
-        fault = check(in, text);
+        fault = validate_settings(in, text);
     return fault != NULL ? fault : settings_write(in, "postgresql.conf", text, ret_changed);
 }
 
 /* ------------------------------------------------------------- pg_hba.conf */
 
-static const char *own_access(struct instance *in)
+static const char *holdfast_access_rules(struct instance *in)
 {
     return instance_text(in,
                          HEADING "local postgres \"%s\" peer\n"
@@ -273,10 +274,10 @@ static const char *own_access(struct instance *in)
                          in->user);
 }
 
-const char *settings_access(struct instance *in)
+const char *settings_hba_text(struct instance *in)
 {
-    struct reading r = read_own_files(in);
-    const char *text = own_access(in), *file = instance_read(in, r.access_file);
+    struct reading r = read_node_settings(in);
+    const char *text = holdfast_access_rules(in), *file = instance_read(in, r.access_file);
 
     bytes_release(&r.text);
     if (r.fault != NULL) /* The file's name may be in the part that was not read. */
@@ -288,9 +289,9 @@ const char *settings_access(struct instance *in)
 
 /* --------------------------------------------------------------- role.conf */
 
-const char *settings_of_standby(struct instance *in, const char *conninfo)
+const char *settings_standby_conf(struct instance *in, const char *conninfo)
 {
-    /* A standby that is promoted by hand must not commit. Each retry writes a line to the log. */
+    /* A standby that is promoted manually must not commit. Each retry writes a line to the log. */
     return instance_text(in,
                          HEADING "# timeline %" PRIu64 "\nprimary_conninfo = '%s'\n"
                                  "wal_retrieve_retry_interval = %s\n"
@@ -300,7 +301,7 @@ const char *settings_of_standby(struct instance *in, const char *conninfo)
                          setting_format(&in->view, (struct standbys){.quorum = 1}, &in->arena));
 }
 
-const char *settings_of_primary(struct instance *in, struct standbys setting)
+const char *settings_primary_conf(struct instance *in, struct standbys setting)
 {
     return instance_text(in, HEADING "synchronous_standby_names = '%s'\n",
                          setting_format(&in->view, setting, &in->arena));
@@ -313,7 +314,7 @@ const char *settings_conninfo(struct instance *in, const struct copy *copy, uint
                    &(bool){false});
     const char *file = "";
 
-    for (const char *c = path_of(in, "pgpass"); *c != '\0'; c++)
+    for (const char *c = work_path(in, "pgpass"); *c != '\0'; c++)
         file = instance_text(in, "%s%s%c", file, *c == ' ' ? "\\" : "", *c);
     return instance_text(in,
                          "host=%s port=%" PRIu32 " user=" REPLICATION_USER " dbname=postgres "
@@ -325,9 +326,9 @@ const char *settings_conninfo(struct instance *in, const struct copy *copy, uint
 /* ---------------------------------------------------------------- the start */
 
 /* Get the number that the files give a setting. */
-static uint64_t configured(struct instance *in, const struct limit *limit)
+static uint64_t configured_limit(struct instance *in, const struct limit *limit)
 {
-    const char *const files[] = {path_of(in, "postgresql.conf"),
+    const char *const files[] = {work_path(in, "postgresql.conf"),
                                  instance_text(in, "%s/postgresql.auto.conf", in->data)};
     uint64_t number = limit->preset;
 
@@ -335,53 +336,53 @@ static uint64_t configured(struct instance *in, const struct limit *limit)
         char *rest = instance_read(in, files[i]);
 
         for (const char *line = NULL; (line = next_line(&rest)) != NULL;)
-            if (sets(line, limit->name))
-                number = strtoull(value_of(in, line), NULL, 0);
+            if (line_is(line, limit->name))
+                number = strtoull(line_value(in, line), NULL, 0);
     }
     return number;
 }
 
 /* A standby does not start with less than its primary last had. */
-static const char *const *with_limits(struct instance *in, const char *const *options)
+static const char *const *add_limit_options(struct instance *in, const char *const *options)
 {
-    const char *control = directory_control(in);
+    const char *control = directory_control_data(in);
 
     for (const struct limit *l = settings_limits; l < settings_limits + LIMIT_COUNT; l++) {
         uint64_t needed = strtoull(control_value(control, l->label), NULL, 10);
 
-        if (needed > configured(in, l))
-            options = words_join(in, options,
-                                 WORDS("-c", instance_text(in, "%s=%" PRIu64, l->name, needed)));
+        if (needed > configured_limit(in, l))
+            options = argv_join(in, options,
+                                ARGV("-c", instance_text(in, "%s=%" PRIu64, l->name, needed)));
     }
     return options;
 }
 
-const char *settings_prepare(struct instance *in, const char *role, const char *const **ret)
+const char *settings_prepare_start(struct instance *in, const char *role, const char *const **ret)
 {
-    const char *conf = path_of(in, "postgresql.conf"), *rules = path_of(in, "pg_hba.conf");
+    const char *conf = work_path(in, "postgresql.conf"), *rules = work_path(in, "pg_hba.conf");
     bool changed = false;
     const char *fault = settings_write(in, "role.conf", role, &changed);
 
     if (fault == NULL && access(rules, F_OK) != 0)
-        fault = settings_write(in, "pg_hba.conf", own_access(in), &changed);
+        fault = settings_write(in, "pg_hba.conf", holdfast_access_rules(in), &changed);
     if (fault != NULL)
         return fault;
     fault = settings_update(in, &changed);
     if (fault != NULL && access(conf, F_OK) != 0) /* Otherwise the last good one will do. */
         return fault;
-    *ret = words_join(in, WORDS("postgres", "-D", in->data),
-                      WORDS("-c", instance_text(in, "config_file=%s", conf), "-c",
-                            instance_text(in, "hba_file=%s", rules), "-p",
-                            instance_text(in, "%" PRIu32, driver_number(in->d, "Port"))));
+    *ret = argv_join(in, ARGV("postgres", "-D", in->data),
+                     ARGV("-c", instance_text(in, "config_file=%s", conf), "-c",
+                          instance_text(in, "hba_file=%s", rules), "-p",
+                          instance_text(in, "%" PRIu32, driver_number(in->d, "Port"))));
     if (in->database.is_standby)
-        *ret = with_limits(in, *ret);
+        *ret = add_limit_options(in, *ret);
     return NULL;
 }
 
 void settings_note_start(struct instance *in, bool has_answered)
 {
-    const char *tried = instance_read(in, path_of(in, "postgresql.conf"));
-    const char *good = instance_read(in, path_of(in, "started.conf"));
+    const char *tried = instance_read(in, work_path(in, "postgresql.conf"));
+    const char *good = instance_read(in, work_path(in, "started.conf"));
     bool changed = false;
 
     if (tried != NULL && has_answered)

@@ -29,15 +29,15 @@ extern const struct limit settings_limits[LIMIT_COUNT];
  * *ret_changed if the server must reload. */
 const char *settings_update(struct instance *in, bool *ret_changed);
 /* Get the text that pg_hba.conf should have. Only a running server can check it. */
-const char *settings_access(struct instance *in);
+const char *settings_hba_text(struct instance *in);
 /* Write a file of DATA.holdfast, if its text differs, and then set *ret_changed. */
 const char *settings_write(struct instance *in, const char *name, const char *text,
                            bool *ret_changed);
 /* Get the text of role.conf for a standby that follows `conninfo`, which may be "". */
-const char *settings_of_standby(struct instance *in, const char *conninfo);
-const char *settings_of_primary(struct instance *in, struct standbys setting);
+const char *settings_standby_conf(struct instance *in, const char *conninfo);
+const char *settings_primary_conf(struct instance *in, struct standbys setting);
 /* Write all files for a start with this role.conf, and get the server's options in *ret. */
-const char *settings_prepare(struct instance *in, const char *role, const char *const **ret);
+const char *settings_prepare_start(struct instance *in, const char *role, const char *const **ret);
 
 /* Note whether the server has got as far as to answer. Some settings pass the parser and still
  * prevent a start, such as a missing library. The next start then has the last text that did. */

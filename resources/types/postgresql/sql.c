@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 
-static bool is_ready(const struct session *s, short events, uint64_t end_ms)
+static bool wait_for_socket(const struct session *s, short events, uint64_t end_ms)
 {
     uint64_t now_ms = clock_boot_ms();
 
@@ -24,7 +24,7 @@ static void note_error(struct session *s, const char *text)
     snprintf(s->error, sizeof s->error, "%.*s", (int)strcspn(text, "\n"), text);
 }
 
-static enum sql_outcome lose(struct session *s)
+static enum sql_outcome close_after_error(struct session *s)
 {
     note_error(s, PQerrorMessage(s->conn));
     sql_close(s);
@@ -37,7 +37,7 @@ static void ignore_notice(void *data, const char *text)
     (void)text;
 }
 
-static enum sql_outcome connect_by(struct session *s, const char *conninfo, uint64_t end_ms)
+static enum sql_outcome connect_until(struct session *s, const char *conninfo, uint64_t end_ms)
 {
     if (s->conn == NULL) {
         s->conn = PQconnectStart(conninfo);
@@ -47,22 +47,22 @@ static enum sql_outcome connect_by(struct session *s, const char *conninfo, uint
     }
     while (s->polling != PGRES_POLLING_OK) {
         if (s->polling == PGRES_POLLING_FAILED)
-            return lose(s);
-        if (!is_ready(s, s->polling == PGRES_POLLING_READING ? POLLIN : POLLOUT, end_ms))
+            return close_after_error(s);
+        if (!wait_for_socket(s, s->polling == PGRES_POLLING_READING ? POLLIN : POLLOUT, end_ms))
             return SQL_SILENT;
         s->polling = PQconnectPoll(s->conn);
     }
     return SQL_DONE;
 }
 
-static enum sql_outcome await_by(struct session *s, uint64_t end_ms)
+static enum sql_outcome await_result_until(struct session *s, uint64_t end_ms)
 {
     for (;;) {
         while (PQisBusy(s->conn) != 0) {
-            if (!is_ready(s, POLLIN, end_ms))
+            if (!wait_for_socket(s, POLLIN, end_ms))
                 return SQL_SILENT;
             if (PQconsumeInput(s->conn) == 0)
-                return lose(s);
+                return close_after_error(s);
         }
         PGresult *next = PQgetResult(s->conn);
 
@@ -72,7 +72,7 @@ static enum sql_outcome await_by(struct session *s, uint64_t end_ms)
         s->result = next;
     }
     if (PQstatus(s->conn) != CONNECTION_OK)
-        return lose(s);
+        return close_after_error(s);
     s->answered_ms = clock_boot_ms();
     if (PQresultStatus(s->result) != PGRES_FATAL_ERROR)
         return SQL_DONE;
@@ -87,7 +87,7 @@ static bool is_in_query(const struct session *s)
 
 enum sql_outcome sql_await(struct session *s, uint32_t limit_ms)
 {
-    return is_in_query(s) ? await_by(s, clock_boot_ms() + limit_ms) : SQL_FAILED;
+    return is_in_query(s) ? await_result_until(s, clock_boot_ms() + limit_ms) : SQL_FAILED;
 }
 
 enum sql_outcome sql_run(struct session *s, const char *conninfo, const char *query,
@@ -95,11 +95,11 @@ enum sql_outcome sql_run(struct session *s, const char *conninfo, const char *qu
 {
     uint64_t end_ms = clock_boot_ms() + limit_ms;
     enum sql_outcome outcome =
-        is_in_query(s) ? await_by(s, end_ms) : connect_by(s, conninfo, end_ms);
+        is_in_query(s) ? await_result_until(s, end_ms) : connect_until(s, conninfo, end_ms);
 
     if (outcome == SQL_SILENT || outcome == SQL_UNREACHED)
         return outcome;
-    return PQsendQuery(s->conn, query) != 0 ? await_by(s, end_ms) : lose(s);
+    return PQsendQuery(s->conn, query) != 0 ? await_result_until(s, end_ms) : close_after_error(s);
 }
 
 void sql_close(struct session *s)

@@ -17,14 +17,14 @@
 #include "resources/types/postgresql/upkeep.h"
 
 enum {
-    /* The primary gives a connection up sooner than its standby does. So it does not count one
+    /* The primary drops a dead connection sooner than its standby does. So it does not count one
      * standby twice, by a dead connection and by a new one. */
     STREAM_TIMEOUT_MS = 3000,
     PROBE_MS = 500,
     PROBE_EVERY_MS = 500,
     STUCK_PROBES = 40,
-    PATIENCE_MS = 3000, /* A trouble that lasts this long is shown. */
-    BUSY_MS = 2000,     /* For this long after a change, the driver looks more often. */
+    PATIENCE_MS = 3000, /* A problem that lasts this long is reported. */
+    BUSY_MS = 2000,     /* For this long after a change, the driver polls more often. */
     LAG_EVERY_MS = 5000,
     LAG_BYTES_MIN = 64 << 10,
 };
@@ -32,7 +32,7 @@ enum {
     "-c wal_sender_timeout=5s -c tcp_user_timeout=2500 -c tcp_keepalives_idle=1 -c " \
     "tcp_keepalives_interval=1"
 
-static const char facts_query[] =
+static const char status_query[] =
     "SELECT pg_is_in_recovery() AS in_recovery, pg_last_wal_receive_lsn() AS received, "
     "pg_last_wal_replay_lsn() AS replayed, current_setting('primary_conninfo') = '' AS is_cut_off, "
     "CASE WHEN pg_is_in_recovery() THEN pg_get_wal_replay_pause_state() = 'paused' END AS paused, "
@@ -60,7 +60,7 @@ static struct {
     struct {
         pid_t startup;
         uint64_t received, reads;
-    } woken; /* See has_read_again(). */
+    } woken; /* See has_reread_wal(). */
     uint64_t stuck_at, stuck_probes;
     struct session probe;
     char trouble[DRIVER_TEXT_BYTES];
@@ -71,9 +71,9 @@ uint64_t standby_position(void)
     return standby.facts.position;
 }
 
-/* When its receiver ends, the server may sleep before it reads the last of what that has written.
- * So wake it, and see it read, before its sleep is taken for the end of the WAL. */
-static bool has_read_again(struct instance *in, pid_t startup, uint64_t received, uint64_t reads)
+/* When its WAL receiver exits, the server may sleep before it reads the last of what that has
+ * written. So wake it, and see it read, before its sleep is taken for the end of the WAL. */
+static bool has_reread_wal(struct instance *in, pid_t startup, uint64_t received, uint64_t reads)
 {
     if (standby.woken.startup == startup && standby.woken.received == received)
         return reads != standby.woken.reads;
@@ -84,10 +84,10 @@ static bool has_read_again(struct instance *in, pid_t startup, uint64_t received
     return false;
 }
 
-static struct facts read_facts(struct instance *in)
+static struct facts query_standby_status(struct instance *in)
 {
     uint64_t reads = server_child_reads(in, standby.woken.startup);
-    const struct session *s = server_query(in, facts_query);
+    const struct session *s = server_query(in, status_query);
 
     if (s == NULL)
         return (struct facts){0};
@@ -107,7 +107,7 @@ static struct facts read_facts(struct instance *in)
     bool sleeps = f.receiver == 0 && strcmp(wait, "RecoveryRetrieveRetryInterval") == 0;
 
     f.is_idle =
-        sleeps && (f.replayed >= received || has_read_again(in, f.startup, received, reads));
+        sleeps && (f.replayed >= received || has_reread_wal(in, f.startup, received, reads));
     f.is_quiet =
         sleeps || (f.receiver == 0 && received != 0 && (f.replayed < received || f.is_paused) &&
                    strcmp(wait, "RecoveryWalStream") != 0);
@@ -119,9 +119,9 @@ static struct facts read_facts(struct instance *in)
 
 /* ------------------------------------------------------------------ fencing */
 
-static const char *cut_off(struct instance *in)
+static const char *stop_receiving(struct instance *in)
 {
-    const char *role = settings_of_standby(in, "");
+    const char *role = settings_standby_conf(in, "");
     const struct facts *f = &standby.facts;
 
     if (!server_has_role(in, role)) {
@@ -137,29 +137,29 @@ static const char *cut_off(struct instance *in)
     return NULL;
 }
 
-/* Stop receiving. Returns whether the facts were read when that was certain to last. */
-static bool is_cut_off(struct instance *in, const char **ret_fault)
+/* Stop receiving WAL. Returns true if the last status was read after that was certain to last. */
+static bool ensure_cut_off(struct instance *in, const char **ret_fault)
 {
     const struct facts *f = &standby.facts;
     bool was_alerted = f->are_known && standby.alerted == f->startup &&
-                       server_has_role(in, settings_of_standby(in, ""));
-    bool is_alerted = f->is_cut_off && server_has_role(in, settings_of_standby(in, ""));
+                       server_has_role(in, settings_standby_conf(in, ""));
+    bool is_alerted = f->is_cut_off && server_has_role(in, settings_standby_conf(in, ""));
 
-    *ret_fault = cut_off(in);
+    *ret_fault = stop_receiving(in);
     if (is_alerted)
         standby.alerted = f->startup;
     in->is_busy |= !(was_alerted && f->is_idle) && elapsed_ms(standby.cut_ms) < BUSY_MS;
     return was_alerted && f->is_quiet;
 }
 
-static const char *fence(struct instance *in)
+static const char *fence_standby(struct instance *in)
 {
     const struct facts *f = &standby.facts;
     const char *fault = NULL;
 
     sql_close(&standby.probe);
     snprintf(standby.trouble, sizeof standby.trouble, "see the server's log");
-    if (is_cut_off(in, &fault)) {
+    if (ensure_cut_off(in, &fault)) {
         in->report.fenced = in->view.record.version;
         in->report.position = f->is_idle ? f->replayed : f->position;
         in->report.is_exact = f->is_idle;
@@ -180,12 +180,12 @@ static const char *role_to_follow(struct instance *in, const struct copy *copy, 
 
     for (const char *c = conninfo; *c != '\0'; c++)
         quoted = instance_text(in, "%s%.*s%c", quoted, *c == '\'' || *c == '\\', c, *c);
-    return settings_of_standby(in, quoted);
+    return settings_standby_conf(in, quoted);
 }
 
 /* Ask the primary for its history and its oldest WAL segment, as a WAL sender: clients may have
  * taken all other connections. Returns NULL if there is no answer now. */
-static const struct session *probe(struct instance *in)
+static const struct session *probe_primary(struct instance *in)
 {
     const struct copy *primary = &in->view.copies[in->view.record.primary];
     struct session *s = &standby.probe;
@@ -218,7 +218,7 @@ static const struct session *probe(struct instance *in)
     return NULL;
 }
 
-static bool lacks_wal(const struct session *s)
+static bool primary_lacks_needed_wal(const struct session *s)
 {
     const struct facts *f = &standby.facts;
     uint64_t needed = (f->position >> 32 << 32) | (f->position & UINT32_MAX) / f->segment_bytes;
@@ -228,7 +228,7 @@ static bool lacks_wal(const struct session *s)
 
 /* Count a probe that the primary has answered while the replay stood still. A primary whose disk
  * was restored while no standby ran has written other WAL on the same timeline. */
-static bool is_stuck(void)
+static bool replay_is_stuck(void)
 {
     standby.stuck_probes =
         standby.facts.replayed == standby.stuck_at ? standby.stuck_probes + 1 : 0;
@@ -237,12 +237,12 @@ static bool is_stuck(void)
 }
 
 /* Follow the primary from an older timeline, once it is known where this copy's WAL ends. */
-static const char *catch_up(struct instance *in, const char *role)
+static const char *follow_new_timeline(struct instance *in, const char *role)
 {
     const struct session *s = NULL;
     const char *fault = NULL;
 
-    if (!is_cut_off(in, &fault) || !standby.facts.is_idle || (s = probe(in)) == NULL)
+    if (!ensure_cut_off(in, &fault) || !standby.facts.is_idle || (s = probe_primary(in)) == NULL)
         return fault;
     bool is_on_history = rules_is_on_history(sql_text(s, 0, "history"), in->database.timeline,
                                              standby.facts.replayed);
@@ -254,7 +254,7 @@ static const char *catch_up(struct instance *in, const char *role)
     return NULL;
 }
 
-static const char *follow(struct instance *in)
+static const char *follow_primary(struct instance *in)
 {
     const char *role = role_to_follow(in, &in->view.copies[in->view.record.primary], true);
     const struct facts *f = &standby.facts;
@@ -267,22 +267,23 @@ static const char *follow(struct instance *in)
         repair_begin(in, REPAIR_REWIND, "its recovery does not reach a consistent state");
     } else if (!server_has_role(in, role)) {
         return in->database.timeline == in->view.record.timeline ? server_set_role(in, role)
-                                                                 : catch_up(in, role);
-    } else if (!f->streams && elapsed_ms(standby.well_ms) > BUSY_MS && (s = probe(in)) != NULL) {
-        if (f->are_known && lacks_wal(s))
+                                                                 : follow_new_timeline(in, role);
+    } else if (!f->streams && elapsed_ms(standby.well_ms) > BUSY_MS &&
+               (s = probe_primary(in)) != NULL) {
+        if (f->are_known && primary_lacks_needed_wal(s))
             repair_begin(in, REPAIR_CLONE, "the primary no longer has the WAL that it lacks");
-        else if (f->is_idle && is_stuck())
+        else if (f->is_idle && replay_is_stuck())
             repair_begin(in, REPAIR_CLONE, "its WAL does not fit that of the primary");
         sql_close(&standby.probe);
     }
     return NULL;
 }
 
-static void get_data(struct instance *in)
+static void clone_when_possible(struct instance *in)
 {
     in->report.role = ROLE_EMPTY;
-    if (!rules_primary_serves(&in->view) || in->view.record.primary == in->view.self ||
-        driver_in_maintenance() || probe(in) == NULL)
+    if (!rules_primary_is_running(&in->view) || in->view.record.primary == in->view.self ||
+        driver_in_maintenance() || probe_primary(in) == NULL)
         return;
     sql_close(&standby.probe);
     repair_begin(in, REPAIR_CLONE, "it has no usable data");
@@ -291,7 +292,7 @@ static void get_data(struct instance *in)
 /* The server pauses its replay when the primary has raised a limit beyond the server's own. */
 static void restart_for_limits(struct instance *in)
 {
-    const char *control = directory_control(in), *query = "SELECT false";
+    const char *control = directory_control_data(in), *query = "SELECT false";
 
     for (const struct limit *l = settings_limits; l < settings_limits + LIMIT_COUNT; l++)
         query = instance_text(in, "%s OR current_setting('%s')::int < %llu", query, l->name,
@@ -302,15 +303,15 @@ static void restart_for_limits(struct instance *in)
         repair_begin(in, REPAIR_RESTART, "the primary has raised a limit such as max_connections");
 }
 
-/* ------------------------------------------------------------------ showing */
+/* ---------------------------------------------------------------- reporting */
 
 static const char *why_no_primary(struct instance *in)
 {
     const struct view *v = &in->view;
-    const char *awaited = copies_format(v, rules_awaited(v), "", &in->arena);
+    const char *awaited = copies_format(v, rules_awaited_copies(v), "", &in->arena);
     const char *record = instance_text(in, RECORD_PREFIX "%s", in->d->copy.instance);
-    const char *consent =
-        instance_text(in, CONSENT_PREFIX "%s=%" PRIu64, in->d->copy.instance, rules_consent(v));
+    const char *consent = instance_text(in, CONSENT_PREFIX "%s=%" PRIu64, in->d->copy.instance,
+                                        rules_consent_value(v));
     const char *force = instance_text(in, "`holdfast attribute set %s`",
                                       shell_operand_with(consent, "--node", in->d->node).text);
 
@@ -342,7 +343,7 @@ static const char *why_no_primary(struct instance *in)
                          awaited, awaited, force);
 }
 
-static void show(struct instance *in)
+static void report_replication_problem(struct instance *in)
 {
     const struct view *v = &in->view;
     const char *text = NULL;
@@ -350,11 +351,11 @@ static void show(struct instance *in)
 
     for (unsigned i = 0; i < v->count; i++)
         can_promote |= v->copies[i].has_score || v->copies[i].is_promoted;
-    if (in->report.role == ROLE_STANDBY || (can_promote && !rules_primary_serves(v)) ||
+    if (in->report.role == ROLE_STANDBY || (can_promote && !rules_primary_is_running(v)) ||
         (in->report.role != ROLE_EMPTY && in->report.role != ROLE_DETACHED && can_promote))
         standby.well_ms = clock_boot_ms();
     if (elapsed_ms(standby.well_ms) > PATIENCE_MS)
-        text = !rules_primary_serves(v)
+        text = !rules_primary_is_running(v)
                    ? why_no_primary(in)
                    : instance_text(in, "this copy does not replicate from %s: %s",
                                    v->copies[v->record.primary].node, standby.trouble);
@@ -362,7 +363,7 @@ static void show(struct instance *in)
     driver_report_notice(TOPIC_REPLICATION, NOTICE_WARNING, "%s", text != NULL ? text : "");
 }
 
-/* The lag is rounded and seldom renewed, because each change is written to the cluster's log. */
+/* The lag is rounded and seldom renewed, because each change is written to the Raft log. */
 static void note_lag(struct instance *in, uint64_t bytes)
 {
     if (bytes < LAG_BYTES_MIN) {
@@ -373,27 +374,27 @@ static void note_lag(struct instance *in, uint64_t bytes)
     }
 }
 
-/* ------------------------------------------------------------------ tending */
+/* -------------------------------------------------------------- reconciling */
 
-static const char *start(struct instance *in)
+static const char *start_standby(struct instance *in)
 {
     const char *fault = in->database.is_standby ? NULL : directory_make_standby(in);
 
     in->is_behind = false;
     in->is_busy = true;
     standby.cut_ms = standby.well_ms = clock_boot_ms();
-    return fault != NULL ? fault : server_start(in, settings_of_standby(in, ""));
+    return fault != NULL ? fault : server_start(in, settings_standby_conf(in, ""));
 }
 
-static const char *tend_server(struct instance *in, const struct copy *source)
+static const char *reconcile_running_standby(struct instance *in, const struct copy *source)
 {
     const struct facts *f = &standby.facts;
     const struct record *r = &in->view.record;
 
-    standby.facts = read_facts(in);
+    standby.facts = query_standby_status(in);
     if (f->are_known && !f->in_recovery)
         return "the standby was promoted without the cluster: use `holdfast group move` instead";
-    directory_follow_server(in);
+    directory_refresh_state(in);
     in->report.role = !f->are_known ? ROLE_STARTING : f->streams ? ROLE_STANDBY : ROLE_DETACHED;
     in->report.synchronous =
         r->standbys.quorum > 0 && (r->standbys.members & COPY_BIT(in->view.self)) != 0;
@@ -401,7 +402,7 @@ static const char *tend_server(struct instance *in, const struct copy *source)
     if (f->streams) {
         in->report.refused = 0;
         sql_close(&standby.probe);
-        repair_has_worked();
+        repair_note_streaming();
     }
     if (f->are_known) {
         note_lag(in, f->lag_bytes);
@@ -409,50 +410,50 @@ static const char *tend_server(struct instance *in, const struct copy *source)
     }
     if (f->is_paused && !driver_in_maintenance())
         restart_for_limits(in);
-    if (repair_goes_on(in))
+    if (repair_continue(in))
         return NULL;
     if (source != NULL)
         return server_set_role(in, role_to_follow(in, source, false));
-    return rules_may_follow(&in->view) ? follow(in) : fence(in);
+    return rules_may_follow(&in->view) ? follow_primary(in) : fence_standby(in);
 }
 
-static const char *tend(struct instance *in, const struct copy *source)
+static const char *reconcile_standby(struct instance *in, const struct copy *source)
 {
     const struct record *r = &in->view.record;
 
     standby.facts = (struct facts){0};
-    if (repair_goes_on(in))
+    if (repair_continue(in))
         return NULL;
     if (server_is_known() && server_has_exited(0)) {
-        if (!repair_is_unproved() || !rules_primary_serves(&in->view))
+        if (!repair_is_unverified() || !rules_primary_is_running(&in->view))
             return instance_text(in, "the standby has exited: %s", server_diagnose_exit(in));
         repair_begin(in, REPAIR_CLONE, "it does not start after its rewind");
     } else if (server_is_known()) {
-        return tend_server(in, source);
+        return reconcile_running_standby(in, source);
     } else if (in->database.system == 0) {
-        get_data(in);
+        clone_when_possible(in);
     } else if (r->version == 0 || (r->primary == in->view.self && !in->database.is_standby)) {
         in->report.role = in->database.is_standby ? ROLE_STARTING : ROLE_STOPPED;
     } else {
         in->report.role = ROLE_STARTING;
-        return driver_in_maintenance() ? NULL : start(in);
+        return driver_in_maintenance() ? NULL : start_standby(in);
     }
     return NULL;
 }
 
-enum driver_outcome standby_tend(struct instance *in, const struct copy *source)
+enum driver_outcome standby_reconcile(struct instance *in, const struct copy *source)
 {
     if (standby.well_ms == 0)
         standby.well_ms = clock_boot_ms();
     if (in->report.fenced != in->view.record.version)
         in->report.fenced = in->report.position = in->report.is_exact = 0;
     in->report.waiting = in->report.synchronous = 0;
-    const char *fault = tend(in, source);
+    const char *fault = reconcile_standby(in, source);
 
     if (fault != NULL)
         return driver_say(DRIVER_BROKEN, ERROR_RESOURCE_FAILED, "%s", fault);
     if (!server_is_known())
-        upkeep_forget(in);
-    show(in);
+        upkeep_clear_notices(in);
+    report_replication_problem(in);
     return DRIVER_DONE;
 }

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 
-/* No node has this name, so commits never end. */
+/* No node has this name, so commits wait forever. */
 #define NOBODY "\"no standby yet\""
 
 struct field {
@@ -49,7 +49,7 @@ static const char *const role_names[] = {
 /* ------------------------------------------------------------------- words */
 
 /* Get what follows "KEY=" in `text`, up to the end of the text; "" if the key is missing. */
-static const char *after_key(const char *text, const char *key)
+static const char *value_after_key(const char *text, const char *key)
 {
     size_t len = strlen(key);
 
@@ -77,7 +77,7 @@ static const char *append_fields(const char *text, const struct field *fields, c
 static void read_fields(const char *text, const struct field *fields, void *object)
 {
     for (const struct field *f = fields; f->key != NULL; f++) {
-        uint64_t number = strtoull(after_key(text, f->key), NULL, 10);
+        uint64_t number = strtoull(value_after_key(text, f->key), NULL, 10);
 
         memcpy((char *)object + f->offset, &number, sizeof number);
     }
@@ -143,7 +143,7 @@ const char *report_format(const struct copy_report *r, struct arena *a)
 
 struct copy_report report_parse(const char *text)
 {
-    const char *role = after_key(text, "role");
+    const char *role = value_after_key(text, "role");
     size_t len = strcspn(role, " ");
     struct copy_report r = {0};
 
@@ -169,8 +169,8 @@ bool record_parse(struct view *v, const char *text, struct arena *a)
 
     read_fields(text, record_fields, &r);
     if (r.version == 0 || r.system == 0 ||
-        !read_nodes(v, after_key(text, "primary"), a, &primary) ||
-        !read_nodes(v, after_key(text, "standbys"), a, &r.standbys.members) ||
+        !read_nodes(v, value_after_key(text, "primary"), a, &primary) ||
+        !read_nodes(v, value_after_key(text, "standbys"), a, &r.standbys.members) ||
         __builtin_popcountll(primary) != 1 ||
         r.standbys.quorum > (uint64_t)__builtin_popcountll(r.standbys.members))
         return false;

@@ -41,7 +41,7 @@ enum copy_role {
     ROLE_PRIMARY,
 };
 
-/* What a copy says of itself. */
+/* The status that a copy publishes. */
 struct copy_report {
     enum copy_role role;
     uint64_t system, lineage, timeline;
@@ -50,7 +50,7 @@ struct copy_report {
     uint64_t fenced;
     uint64_t position; /* With `fenced`: the end of its WAL. */
     uint64_t is_exact; /* `position` is the end of a whole WAL record. */
-    uint64_t refused;  /* The primary does not let the copy in. */
+    uint64_t refused;  /* The primary rejects the copy's connections. */
     /* These are only shown. */
     uint64_t lag_bytes, progress, restart, waiting, synchronous;
 };
@@ -61,7 +61,7 @@ struct copy {
     bool is_wanted, runs;
     bool is_promoted; /* The promotion is on its node, perhaps starting or stopping. */
     bool has_score;
-    uint64_t accepts_loss;     /* The operator's consent: see rules_consent(). */
+    uint64_t accepts_loss;     /* The operator's consent: see rules_consent_value(). */
     struct copy_report report; /* All zero unless the copy runs. */
 };
 

@@ -17,7 +17,7 @@
 
 enum { OUTPUT_BYTES = 8192 };
 
-static size_t count_words(const char *const *words)
+static size_t count_arguments(const char *const *words)
 {
     size_t count = 0;
 
@@ -26,10 +26,10 @@ static size_t count_words(const char *const *words)
     return count;
 }
 
-const char *const *words_join(struct instance *in, const char *const *first,
-                              const char *const *second)
+const char *const *argv_join(struct instance *in, const char *const *first,
+                             const char *const *second)
 {
-    size_t count = count_words(first), more = count_words(second);
+    size_t count = count_arguments(first), more = count_arguments(second);
     const char **all = (const char **)arena_alloc(&in->arena, (count + more + 1) * sizeof *all);
 
     for (size_t i = 0; i < count + more; i++)
@@ -41,7 +41,7 @@ pid_t tool_spawn(struct instance *in, const char *const *argv, int output, bool 
 {
     const char *path =
         strchr(argv[0], '/') != NULL ? argv[0] : instance_text(in, "%s/%s", in->bin, argv[0]);
-    const char *const *words = words_join(in, WORDS(path), argv + 1);
+    const char *const *words = argv_join(in, ARGV(path), argv + 1);
     pid_t pid = fork();
 
     if (pid != 0)
@@ -50,7 +50,7 @@ pid_t tool_spawn(struct instance *in, const char *const *argv, int output, bool 
     signal(SIGPIPE, SIG_DFL);
     dup2(output, STDOUT_FILENO);
     dup2(output, STDERR_FILENO);
-    account_raise(true);
+    account_become_root(true);
     setenv("HOME", account_home(), 1);
     if (is_tool)
         setenv("LC_ALL", "C", 1);
@@ -70,7 +70,7 @@ void tool_start(struct instance *in, struct tool *t, const char *const *argv)
         dprintf(t->output, "error: %s cannot be run: %s\n", argv[0], strerror(errno));
 }
 
-bool tool_has_ended(struct instance *in, struct tool *t, uint32_t wait_ms, struct tool_result *ret)
+bool tool_exited(struct instance *in, struct tool *t, uint32_t wait_ms, struct tool_result *ret)
 {
     struct pollfd process = {.fd = t->pid > 0 ? pidfd_of(t->pid) : -1, .events = POLLIN};
     char *output = arena_alloc(&in->arena, OUTPUT_BYTES + 1);
@@ -96,10 +96,10 @@ void tool_kill(struct tool *t)
 {
     if (t->pid <= 0)
         return;
-    account_raise(true); /* The process may not have changed its user yet, nor its group. */
+    account_become_root(true); /* The process may not have changed its user yet, nor its group. */
     kill(-t->pid, SIGKILL);
     kill(t->pid, SIGKILL);
-    account_raise(false);
+    account_become_root(false);
     waitpid(t->pid, NULL, 0);
     close(t->output);
     t->pid = 0;
@@ -112,25 +112,25 @@ struct tool_result tool_run(struct instance *in, const char *const *argv, uint32
 
     driver_progress(limit_ms, "%s", argv[0]);
     tool_start(in, &t, argv);
-    if (!tool_has_ended(in, &t, limit_ms, &result)) {
+    if (!tool_exited(in, &t, limit_ms, &result)) {
         tool_kill(&t);
         result.output = "it has timed out";
     }
     return result;
 }
 
-const char *tool_complaint(struct instance *in, const char *output)
+const char *tool_error_line(struct instance *in, const char *output)
 {
-    static const char *const marks[] = {"error:", "FATAL:", "PANIC:"};
+    static const char *const prefixes[] = {"error:", "FATAL:", "PANIC:"};
     const char *last = "it has printed nothing", *error = NULL;
 
     for (const char *at = output; *at != '\0'; at += strspn(at, "\r\n")) {
         size_t len = strcspn(at, "\r\n");
 
         last = arena_strndup(&in->arena, at, len);
-        for (size_t i = 0; i < COUNT(marks); i++)
-            if (strstr(last, marks[i]) != NULL)
-                error = strstr(last, marks[i]) + strlen(marks[i]);
+        for (size_t i = 0; i < COUNT(prefixes); i++)
+            if (strstr(last, prefixes[i]) != NULL)
+                error = strstr(last, prefixes[i]) + strlen(prefixes[i]);
         at += len;
     }
     return error != NULL ? error + strspn(error, " ") : last;

@@ -1,12 +1,12 @@
-/* Runs PostgreSQL's programs as the user of the database, in the background or to their end. Unlike
- * resources/driver/program.h, this keeps their output out of the resource's log. */
+/* Runs PostgreSQL's programs as the user of the database, in the background or to completion.
+ * Unlike resources/driver/program.h, this keeps their output out of the resource's log. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_TOOL_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_TOOL_H
 
 #include "resources/types/postgresql/instance.h"
 
-/* A list of words, NULL after the last. */
-#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+/* A list of arguments, NULL after the last. */
+#define ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 struct tool {
     pid_t pid; /* 0: none runs. */
@@ -15,12 +15,12 @@ struct tool {
 
 struct tool_result {
     bool has_succeeded;
-    const char *output; /* Its end; in the instance's arena. */
+    const char *output; /* The last part of the output; in the instance's arena. */
 };
 
-/* Join two lists of words. */
-const char *const *words_join(struct instance *in, const char *const *first,
-                              const char *const *second);
+/* Join two lists of arguments. */
+const char *const *argv_join(struct instance *in, const char *const *first,
+                             const char *const *second);
 /* Fork a process that executes `argv`, and writes to `output`. A program without a slash is one of
  * PostgreSQL's. The process outlives the driver, unless `is_tool`. Returns -1 with errno. */
 pid_t tool_spawn(struct instance *in, const char *const *argv, int output, bool is_tool);
@@ -28,11 +28,11 @@ pid_t tool_spawn(struct instance *in, const char *const *argv, int output, bool 
 /* Start a program. If that fails, its result says so. */
 void tool_start(struct instance *in, struct tool *t, const char *const *argv);
 /* Wait up to `wait_ms`, and return whether the program has exited. `ret` gets the output so far. */
-bool tool_has_ended(struct instance *in, struct tool *t, uint32_t wait_ms, struct tool_result *ret);
+bool tool_exited(struct instance *in, struct tool *t, uint32_t wait_ms, struct tool_result *ret);
 void tool_kill(struct tool *t);
-/* Run a program to its end, or kill it after `limit_ms`. */
+/* Run a program to completion, or kill it after `limit_ms`. */
 struct tool_result tool_run(struct instance *in, const char *const *argv, uint32_t limit_ms);
 /* Get the line of `output` that says what went wrong: the last error, or else the last line. */
-const char *tool_complaint(struct instance *in, const char *output);
+const char *tool_error_line(struct instance *in, const char *output);
 
 #endif

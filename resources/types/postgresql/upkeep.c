@@ -39,7 +39,7 @@ static const char *update_access(struct instance *in, bool *ret_changed)
 {
     static uint64_t refused_digest;
     static char refusal[DRIVER_TEXT_BYTES];
-    const char *text = settings_access(in);
+    const char *text = settings_hba_text(in);
     const char *old = instance_read(in, instance_text(in, "%s/pg_hba.conf", in->work));
 
     if (text == NULL || old == NULL || strcmp(old, text) == 0)
@@ -67,7 +67,7 @@ static const char *update_access(struct instance *in, bool *ret_changed)
     return refusal;
 }
 
-static void show_settings(struct instance *in, const char *fault)
+static void report_settings_problems(struct instance *in, const char *fault)
 {
     const struct session *s = server_query(in, pending_query);
 
@@ -113,7 +113,7 @@ static void show_settings(struct instance *in, const char *fault)
         driver_drop_notice(TOPIC_SETTINGS);
 }
 
-const char *upkeep_lock(struct instance *in)
+const char *upkeep_lock_for_backup(struct instance *in)
 {
     const struct session *s = server_is_known() ? server_query(in, backup_query) : NULL;
     const char *reason = s != NULL && PQntuples(s->result) > 0 ? "a base backup is running" : NULL;
@@ -133,12 +133,12 @@ void upkeep_run(struct instance *in, bool is_urgent)
 
     if (changed)
         server_reload();
-    last_ms = changed ? 0 : clock_boot_ms(); /* The next look sees what the reload has done. */
-    show_settings(in, fault != NULL ? fault : access_fault);
-    upkeep_lock(in);
+    last_ms = changed ? 0 : clock_boot_ms(); /* The next call sees what the reload has done. */
+    report_settings_problems(in, fault != NULL ? fault : access_fault);
+    upkeep_lock_for_backup(in);
 }
 
-void upkeep_forget(struct instance *in)
+void upkeep_clear_notices(struct instance *in)
 {
     in->report.restart = 0;
     driver_drop_notice(TOPIC_SETTINGS);

@@ -5,11 +5,11 @@
 
 #include "resources/types/postgresql/instance.h"
 
-/* Call it for a server that answers. Unless `is_urgent`, it does its work every few seconds. */
+/* Update a running server's configuration and notices: every few seconds, or now if `is_urgent`. */
 void upkeep_run(struct instance *in, bool is_urgent);
 /* Lock the copy while a base backup reads from it. Returns the reason, or NULL. */
-const char *upkeep_lock(struct instance *in);
-/* Take back what was shown of a server that has stopped. */
-void upkeep_forget(struct instance *in);
+const char *upkeep_lock_for_backup(struct instance *in);
+/* Drop the notices and the lock of a server that has stopped. */
+void upkeep_clear_notices(struct instance *in);
 
 #endif

@@ -16,7 +16,8 @@ uint32_t process_stop_timeout_ms(const struct handler *h)
     return type_get_dword(h->context->type, h->context->newest, "StopTimeout");
 }
 
-static void status(const struct handler *h, enum handler_status s, uint32_t code, const char *text)
+static void send_status(const struct handler *h, enum handler_status s, uint32_t code,
+                        const char *text)
 {
     h->context->events->status(s, code, text, h->context->data);
 }
@@ -28,10 +29,10 @@ static void fail_as(struct handler *h, enum handler_status how, uint32_t code, c
         return;
     h->state = PROCESS_FAILED;
     uv_timer_stop(&h->timer);
-    status(h, how, code, text);
+    send_status(h, how, code, text);
 }
 
-static void fail(struct handler *h, uint32_t code, const char *text)
+static void report_failure(struct handler *h, uint32_t code, const char *text)
 {
     fail_as(h, HANDLER_FAILED, code, text);
 }
@@ -44,7 +45,7 @@ const char *process_with_status(const struct handler *h, const char *text, struc
                                 : text;
 }
 
-static const char *process_describe(struct arena *a, const char *who, int wait_status)
+static const char *describe_exit(struct arena *a, const char *who, int wait_status)
 {
     if (WIFSIGNALED(wait_status))
         return arena_printf(a, "%skilled by signal %d", who, WTERMSIG(wait_status));
@@ -68,8 +69,9 @@ static void await_readiness(struct handler *h)
 {
     h->state = h->awaits_notice ? PROCESS_WAITING : PROCESS_ONLINE;
     if (!h->awaits_notice)
-        status(h, HANDLER_ONLINE, 0,
-               h->status[0] != '\0' ? arena_printf(&h->arena, "online: %s", h->status) : "online");
+        send_status(h, HANDLER_ONLINE, 0,
+                    h->status[0] != '\0' ? arena_printf(&h->arena, "online: %s", h->status)
+                                         : "online");
 }
 
 static void on_started(pid_t pid, void *data)
@@ -99,8 +101,8 @@ static bool is_backgrounded(const struct handler *h, int wait_status)
            clock_boot_ms() - h->started_ms < SOON_MS;
 }
 
-/* Note the first reason why the stop that is under way does not go as requested. */
-static void note_cut(struct handler *h, uint32_t code, const char *text)
+/* Record the first way in which the running stop deviates from the request. */
+static void note_deviation(struct handler *h, uint32_t code, const char *text)
 {
     if (h->state != PROCESS_STOPPING || h->kills || h->cut_code != 0)
         return;
@@ -128,7 +130,7 @@ static bool has_crashed(const struct handler *h, int wait_status)
 static void on_exited(int wait_status, void *data)
 {
     struct handler *h = data;
-    const char *text = process_describe(&h->arena, "", wait_status);
+    const char *text = describe_exit(&h->arena, "", wait_status);
 
     if (wait_status != 0 && WIFEXITED(wait_status))
         text = arena_printf(&h->arena, "%s%s", text,
@@ -149,10 +151,10 @@ static void on_exited(int wait_status, void *data)
                             "foreground",
                             text);
     if (has_crashed(h, wait_status))
-        note_cut(h, ERROR_PROCESS_ABORTED,
-                 arena_printf(&h->arena, "the graceful stop was interrupted: %s", text));
+        note_deviation(h, ERROR_PROCESS_ABORTED,
+                       arena_printf(&h->arena, "the graceful stop was interrupted: %s", text));
     if (h->state != PROCESS_STOPPING)
-        fail(h, ERROR_RESOURCE_FAILED, process_with_status(h, text, &h->arena));
+        report_failure(h, ERROR_RESOURCE_FAILED, process_with_status(h, text, &h->arena));
 }
 
 static void on_exited_behind_shell(int wait_status, void *data)
@@ -160,22 +162,23 @@ static void on_exited_behind_shell(int wait_status, void *data)
     struct handler *h = data;
 
     if (has_crashed(h, wait_status))
-        note_cut(h, ERROR_PROCESS_ABORTED,
-                 process_describe(&h->arena, "the graceful stop was interrupted: ", wait_status));
+        note_deviation(
+            h, ERROR_PROCESS_ABORTED,
+            describe_exit(&h->arena, "the graceful stop was interrupted: ", wait_status));
 }
 
 /* Send the stop signal, because StopCommand has failed. Exit status 1 is how a command asks for the
  * signal; any other failure means that the service is not stopped as configured. */
 static void stop_by_signal(struct handler *h, int wait_status)
 {
-    const char *failure = process_describe(&h->arena, "StopCommand ", wait_status);
+    const char *failure = describe_exit(&h->arena, "StopCommand ", wait_status);
     bool is_meant = WIFEXITED(wait_status) && WEXITSTATUS(wait_status) == 1;
     const char *name = h->plan.stop_signal == SIGTERM ? "SIGTERM" : "its StopSignal";
 
     log_warn("process", "%s: %s; sending %s", h->context->resource, failure, name);
     if (h->context->was_ready && !h->exited && !is_meant)
-        note_cut(h, ERROR_RESOURCE_FAILED,
-                 arena_printf(&h->arena, "%s, so the service got %s instead", failure, name));
+        note_deviation(h, ERROR_RESOURCE_FAILED,
+                       arena_printf(&h->arena, "%s, so the service got %s instead", failure, name));
     guardian_stop(h->guardian, true);
 }
 
@@ -191,14 +194,14 @@ static void on_ran(enum guardian_command command, int wait_status, void *data)
     h->stop_status = wait_status;
     if (h->plan.one_shot && !good) {
         log_warn("process", "%s: %s", h->context->resource,
-                 process_describe(&h->arena, "StopCommand ", wait_status));
+                 describe_exit(&h->arena, "StopCommand ", wait_status));
     } else if (h->state == PROCESS_STOPPING && !h->killed && !good) {
         stop_by_signal(h, wait_status);
     } else if (!good) {
         /* The service has exited, so StopCommand may have found nothing to stop. */
-        log_info("process", "%s: %s", h->context->resource,
-                 process_describe(&h->arena, "the service had already exited; StopCommand ",
-                                  wait_status));
+        log_info(
+            "process", "%s: %s", h->context->resource,
+            describe_exit(&h->arena, "the service had already exited; StopCommand ", wait_status));
     }
 }
 
@@ -266,18 +269,18 @@ static void on_stalled(void *data)
     snprintf(text, sizeof text,
              "the service hangs: no WATCHDOG=1 in WatchdogTimeout (%" PRIu32 " ms)",
              h->plan.watchdog_ms);
-    fail(h, ERROR_RESOURCE_FAILED, process_with_status(h, text, &h->arena));
+    report_failure(h, ERROR_RESOURCE_FAILED, process_with_status(h, text, &h->arena));
 }
 
 static void on_exceeded(const char *text, void *data)
 {
-    fail(data, ERROR_RESOURCE_FAILED, text);
+    report_failure(data, ERROR_RESOURCE_FAILED, text);
 }
 
 static void on_expired(void *data)
 {
-    note_cut(data, ERROR_CLUSTER_NODE_DOWN,
-             "killed: still running when the lease and TerminateBudget expired");
+    note_deviation(data, ERROR_CLUSTER_NODE_DOWN,
+                   "killed: still running when the lease and TerminateBudget expired");
 }
 
 static void on_suspension(enum suspension_news news, const char *text, void *data)
@@ -294,7 +297,7 @@ static void on_lost(void *data)
     h->context->events->pid(0, h->context->data);
     h->lost = true;
     h->hurried |= h->context->suspended; /* The group may run elsewhere. */
-    fail(h, ERROR_RESOURCE_FAILED, "the resource's guardian process was killed");
+    report_failure(h, ERROR_RESOURCE_FAILED, "the resource's guardian process was killed");
 }
 
 static void report_gone(struct handler *h)
@@ -304,21 +307,22 @@ static void report_gone(struct handler *h)
 
     h->state = PROCESS_GONE;
     if (is_left)
-        status(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
-               process_describe(&h->arena, "the service may still be active: StopCommand ",
-                                h->stop_status));
+        send_status(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
+                    describe_exit(&h->arena, "the service may still be active: StopCommand ",
+                                  h->stop_status));
     else if (h->misinstructed)
-        status(h, HANDLER_FAILED, ERROR_INVALID_DATA,
-               "the stop instructions cannot be read; the service was stopped in the default way");
+        send_status(
+            h, HANDLER_FAILED, ERROR_INVALID_DATA,
+            "the stop instructions cannot be read; the service was stopped in the default way");
     else if (h->killed) /* A StopTimeout of 0 asks for the kill. */
-        status(h, HANDLER_OFFLINE,
-               process_stop_timeout_ms(h) != 0 ? ERROR_RESOURCE_CALL_TIMED_OUT : 0,
-               arena_printf(&h->arena, "did not stop in StopTimeout (%" PRIu32 " ms): killed",
-                            process_stop_timeout_ms(h)));
+        send_status(h, HANDLER_OFFLINE,
+                    process_stop_timeout_ms(h) != 0 ? ERROR_RESOURCE_CALL_TIMED_OUT : 0,
+                    arena_printf(&h->arena, "did not stop in StopTimeout (%" PRIu32 " ms): killed",
+                                 process_stop_timeout_ms(h)));
     else if (h->cut_code != 0)
-        status(h, HANDLER_OFFLINE, h->cut_code, h->cut);
+        send_status(h, HANDLER_OFFLINE, h->cut_code, h->cut);
     else
-        status(h, HANDLER_OFFLINE, 0, "offline");
+        send_status(h, HANDLER_OFFLINE, 0, "offline");
 }
 
 void process_on_late_gone(uv_timer_t *timer)
@@ -353,11 +357,11 @@ static void on_gone(void *data)
         uv_timer_start(&h->timer, process_on_late_gone, h->plan.budget_ms, 0);
         return;
     }
-    /* If the service ended without an order to stop, terminate() follows, and finds no guardian. */
+    /* If the service exits without an order to stop, terminate() follows, and finds no guardian. */
     if (h->state == PROCESS_STOPPING || h->state == PROCESS_TERMINATING)
         report_gone(h);
     else
-        fail(h, ERROR_RESOURCE_FAILED, "the service's processes are gone");
+        report_failure(h, ERROR_RESOURCE_FAILED, "the service's processes are gone");
 }
 
 const struct guardian_events process_guardian_events = {

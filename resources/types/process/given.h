@@ -1,4 +1,4 @@
-/* The `fault` of each property of a process: see struct type_property. Pure. */
+/* Validates the properties of a process: see `fault` in struct type_property. Pure. */
 #ifndef HOLDFAST_RESOURCES_TYPES_PROCESS_GIVEN_H
 #define HOLDFAST_RESOURCES_TYPES_PROCESS_GIVEN_H
 
@@ -6,12 +6,12 @@
 
 const char *given_rlimit_fault(const char *text, struct arena *a);
 const char *given_environment_file_fault(const char *text, struct arena *a);
-/* For the name of a user or of a group. */
+/* Validate the name of a user or of a group. */
 const char *given_account_fault(const char *text, struct arena *a);
-/* For a path that no shell reads. It may be relative. */
+/* Validate a path that no shell reads. It may be relative. */
 const char *given_literal_path_fault(const char *text, struct arena *a);
-/* For a command of /bin/sh. This finds only a first line that is certainly incomplete: the shell
- * differs between nodes, and runs the lines before a wrong one. (given_shell.c) */
+/* Validate a command for /bin/sh. This finds only a first line that is certainly incomplete: the
+ * shell differs between nodes, and runs the lines before a wrong one. (given_shell.c) */
 const char *given_shell_command_fault(const char *text, struct arena *a);
 
 #endif

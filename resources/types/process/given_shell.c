@@ -4,7 +4,7 @@
 
 #include "resources/types/process/given.h"
 
-static bool begins(const char *text, const char *prefix)
+static bool starts_with(const char *text, const char *prefix)
 {
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
@@ -12,14 +12,14 @@ static bool begins(const char *text, const char *prefix)
 /* Return whether a construct with its own rules for quotes begins at `at`. */
 static bool is_beyond_scan(const char *at, bool in_quotes)
 {
-    if (*at == '`' || begins(at, "\\\n") || begins(at, "$["))
+    if (*at == '`' || starts_with(at, "\\\n") || starts_with(at, "$["))
         return true;
-    if (begins(at, "${"))
+    if (starts_with(at, "${"))
         return at[2 + strcspn(at + 2, "}'\"\\`$()")] != '}';
     if (in_quotes)
-        return begins(at, "$(");
-    return *at == '\n' || *at == '#' || begins(at, "<<") || begins(at, "$'") || begins(at, "[[") ||
-           begins(at, "((");
+        return starts_with(at, "$(");
+    return *at == '\n' || *at == '#' || starts_with(at, "<<") || starts_with(at, "$'") ||
+           starts_with(at, "[[") || starts_with(at, "((");
 }
 
 const char *given_shell_command_fault(const char *text, struct arena *a)
@@ -32,8 +32,8 @@ const char *given_shell_command_fault(const char *text, struct arena *a)
         if (is_beyond_scan(at, in_quotes))
             return NULL;
         if (*at != ' ' && *at != '\t')
-            awaits_command = *at == '|' || begins(at, "&&");
-        if ((*at == '\\' && at[1] != '\0') || begins(at, "&&"))
+            awaits_command = *at == '|' || starts_with(at, "&&");
+        if ((*at == '\\' && at[1] != '\0') || starts_with(at, "&&"))
             at++;
         else if (*at == '"')
             in_quotes = !in_quotes;

@@ -54,7 +54,7 @@ const char *process_make_plan(struct handler *h);
 
 /* events.c */
 
-/* Get the newest value, which may have been set while the resource ran. */
+/* Get the newest StopTimeout, which may have been set while the resource ran. */
 uint32_t process_stop_timeout_ms(const struct handler *h);
 void process_on_late_gone(uv_timer_t *timer);
 /* Get a hint that begins with "; " if `command` may have failed for the PID namespace; else "". */

@@ -12,26 +12,26 @@ struct inquiry {
     struct arena a;
 };
 
-static const char *text(struct inquiry *q, const char *name)
+static const char *text_property(struct inquiry *q, const char *name)
 {
     return type_get_text(q->type, q->properties, name, &q->a);
 }
 
-static const char *lack_of_account(struct inquiry *q)
+static const char *find_missing_account(struct inquiry *q)
 {
-    const char *group = text(q, "Group");
+    const char *group = text_property(q, "Group");
 
     if (group[0] != '\0' && getgrnam(group) == NULL)
         return arena_printf(&q->a, "the user group %s does not exist", group);
-    return standby_lacks_user(text(q, "User"), &q->a);
+    return standby_lacks_user(text_property(q, "User"), &q->a);
 }
 
 /* An optional file begins with "-", so it is no absolute path and lacks nothing. */
-static const char *lack_of_files(struct inquiry *q)
+static const char *find_missing_file(struct inquiry *q)
 {
     const char **file = type_get_strings(q->type, q->properties, "EnvironmentFiles", &q->a);
-    const char *lack =
-        standby_lacks_file(q->question, "the directory", text(q, "CurrentDirectory"), &q->a);
+    const char *lack = standby_lacks_file(q->question, "the directory",
+                                          text_property(q, "CurrentDirectory"), &q->a);
 
     for (; lack == NULL && *file != NULL; file++)
         lack = standby_lacks_file(q->question, "the environment file", *file, &q->a);
@@ -48,8 +48,8 @@ int process_could_start(void)
         return 2;
     }
     q.properties = value_get_map(q.question, "properties");
-    const char *lack = lack_of_account(&q);
-    lack = lack != NULL ? lack : lack_of_files(&q);
+    const char *lack = find_missing_account(&q);
+    lack = lack != NULL ? lack : find_missing_file(&q);
     lack = lack != NULL ? lack : standby_lacks_command(q.question, "CommandLine", &q.a);
     lack = standby_with_checks(q.question, lack, &q.a);
     if (lack != NULL)

@@ -85,8 +85,8 @@ static const struct type_property properties[] = {
     CHECK_PATIENCE(4),
 };
 
-static struct suspendability suspension(const struct type *t, const struct value *set,
-                                        uint32_t budget_ms)
+static struct suspendability rate_suspension(const struct type *t, const struct value *set,
+                                             uint32_t budget_ms)
 {
     if (type_get_dword(t, set, "OneShot") != 0)
         return (struct suspendability){SUSPEND_NEVER,
@@ -104,7 +104,7 @@ const struct type process_type = {
     .is_alive_ms = 60000,
     .properties = properties,
     .property_count = COUNT(properties),
-    .suspension = suspension,
+    .suspension = rate_suspension,
     .instruction_max = 1,
     .instruction = {.words = kill_or_stop},
     .ready_property = "ReadyNotify OneShot",

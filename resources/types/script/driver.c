@@ -15,7 +15,7 @@
 #include "resources/driver/secrets.h"
 #include "resources/driver/standby_question.h"
 
-static const char *const *environment(struct driver *d, const char *verb, uint32_t time_ms)
+static const char *const *script_environment(struct driver *d, const char *verb, uint32_t time_ms)
 {
     bool stops = strcmp(verb, "offline") == 0;
     /* Any other verb would get the instruction of the start, which is not meant for it. */
@@ -39,9 +39,9 @@ static const char *const *environment(struct driver *d, const char *verb, uint32
     return all;
 }
 
-/* Get the time that `verb` really has. After the end of the lease the guardian kills offline at
- * three quarters of the budget, and terminate has the rest. */
-static uint32_t time_for(const struct driver *d, const char *verb, uint32_t limit_ms)
+/* Get the time that `verb` really has. After lease expiry the guardian kills offline at three
+ * quarters of the budget, and terminate has the rest. */
+static uint32_t effective_timeout_ms(const struct driver *d, const char *verb, uint32_t limit_ms)
 {
     uint64_t now_ms = clock_boot_ms(), due_ms = driver_due_ms(d), kill_ms;
 
@@ -58,13 +58,13 @@ static uint32_t time_for(const struct driver *d, const char *verb, uint32_t limi
 }
 
 /* Run the script with `verb`. Returns whether it has succeeded. */
-static bool run_for(struct driver *d, const char *verb, uint32_t limit_ms,
-                    struct program_result *ret)
+static bool run_verb_for(struct driver *d, const char *verb, uint32_t limit_ms,
+                         struct program_result *ret)
 {
     const char *user = driver_text(d, "User");
     const struct program script = {
         .argv = (const char *const[]){driver_text(d, "ScriptFilepath"), verb, NULL},
-        .environment = environment(d, verb, time_for(d, verb, limit_ms)),
+        .environment = script_environment(d, verb, effective_timeout_ms(d, verb, limit_ms)),
         .user = user[0] != '\0' ? user : NULL,
         .limit_ms = limit_ms,
         .progress = arena_printf(&d->call, "the script's %s", verb),
@@ -74,14 +74,15 @@ static bool run_for(struct driver *d, const char *verb, uint32_t limit_ms,
     return ret->status == 0;
 }
 
-/* Like run_for(), for as long as the property `timeout` allows. */
-static bool run(struct driver *d, const char *verb, const char *timeout, struct program_result *ret)
+/* Like run_verb_for(), for as long as the property `timeout` allows. */
+static bool run_verb(struct driver *d, const char *verb, const char *timeout,
+                     struct program_result *ret)
 {
-    return run_for(d, verb, type_get_dword(d->type, d->newest, timeout), ret);
+    return run_verb_for(d, verb, type_get_dword(d->type, d->newest, timeout), ret);
 }
 
-static enum driver_outcome say(struct driver *d, enum driver_outcome outcome, const char *verb,
-                               const struct program_result *r)
+static enum driver_outcome report_exit(struct driver *d, enum driver_outcome outcome,
+                                       const char *verb, const struct program_result *r)
 {
     const char *line = program_last_line(r, "", &d->call);
 
@@ -93,7 +94,7 @@ static enum driver_outcome say(struct driver *d, enum driver_outcome outcome, co
 /* Return whether is-alive has said that nothing runs. A script that was broken by an edit fails,
  * too, with a status that shells keep for their own errors. Such a status counts only if is-alive
  * gave it before the start: a script that never worked must not keep its group forever. */
-static bool says_gone(const struct driver *d, const struct program_result *r)
+static bool reports_stopped(const struct driver *d, const struct program_result *r)
 {
     enum { SYNTAX_ERROR = 2, NOT_EXECUTABLE = 126, NOT_FOUND = 127 };
     struct hold undo = {0};
@@ -120,13 +121,13 @@ static enum driver_outcome script_online(struct driver *d)
                           driver_text(d, "ScriptFilepath"));
     if (driver_secrets_provide(d, d->type, &reader) != DRIVER_DONE)
         return DRIVER_FAILED;
-    runs = run(d, "is-alive", "CheckTimeout", &r);
+    runs = run_verb(d, "is-alive", "CheckTimeout", &r);
     if (r.error != 0)
         return driver_say(DRIVER_NOT_HERE, error_from_errno(r.error), "%s %s%s",
                           driver_text(d, "ScriptFilepath"), program_describe(&r, &d->call),
                           reader.user != NULL ? "; or its User is unknown here" : "");
     if (r.status < 0) /* The service may run already, and must not be started twice. */
-        return say(d, DRIVER_FAILED, "is-alive", &r);
+        return report_exit(d, DRIVER_FAILED, "is-alive", &r);
     /* The clean-up may have to run two verbs. */
     uint64_t limit_ms =
         (uint64_t)driver_number(d, "StopTimeout") + driver_number(d, "CheckTimeout");
@@ -138,7 +139,8 @@ static enum driver_outcome script_online(struct driver *d)
     if (runs)
         return driver_say(DRIVER_DONE, 0,
                           "taken over: the script's is-alive found the service already running");
-    return run(d, "online", "StartTimeout", &r) ? DRIVER_DONE : say(d, DRIVER_FAILED, "online", &r);
+    return run_verb(d, "online", "StartTimeout", &r) ? DRIVER_DONE
+                                                     : report_exit(d, DRIVER_FAILED, "online", &r);
 }
 
 static enum driver_outcome script_check(struct driver *d, bool thorough)
@@ -146,7 +148,8 @@ static enum driver_outcome script_check(struct driver *d, bool thorough)
     const char *verb = thorough ? "is-alive" : "looks-alive";
     struct program_result r;
 
-    return run(d, verb, "CheckTimeout", &r) ? DRIVER_DONE : say(d, DRIVER_FAILED, verb, &r);
+    return run_verb(d, verb, "CheckTimeout", &r) ? DRIVER_DONE
+                                                 : report_exit(d, DRIVER_FAILED, verb, &r);
 }
 
 static enum driver_outcome script_find(struct driver *d)
@@ -161,9 +164,10 @@ static enum driver_outcome script_offline(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_UNDO, NULL))
         return DRIVER_DONE; /* No start was attempted. */
-    if (!run(d, "offline", "StopTimeout", &r))
-        return say(d, r.status == EX_TEMPFAIL ? DRIVER_STAYS_ONLINE : DRIVER_FAILED, "offline", &r);
-    if (run(d, "is-alive", "CheckTimeout", &r))
+    if (!run_verb(d, "offline", "StopTimeout", &r))
+        return report_exit(d, r.status == EX_TEMPFAIL ? DRIVER_STAYS_ONLINE : DRIVER_FAILED,
+                           "offline", &r);
+    if (run_verb(d, "is-alive", "CheckTimeout", &r))
         return driver_fail(
             ERROR_RESOURCE_FAILED,
             "the script's offline succeeded, but is-alive still reports the service as running");
@@ -182,15 +186,15 @@ static void script_clean_up(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_UNDO, NULL))
         return;
-    terminated = run_for(d, "terminate", limit_ms, &r);
+    terminated = run_verb_for(d, "terminate", limit_ms, &r);
     if (r.timed_out)
         driver_undo_timed_out(d, limit_ms);
     if (!terminated)
         driver_log("the script's terminate %s", program_describe(&r, &d->call));
-    if (run(d, "is-alive", "CheckTimeout", &r))
+    if (run_verb(d, "is-alive", "CheckTimeout", &r))
         driver_log(
             "the script's is-alive still succeeds after terminate: the service is still running");
-    else if (terminated || says_gone(d, &r))
+    else if (terminated || reports_stopped(d, &r))
         holds_drop(d->holds, HOLD_UNDO);
 }
 
@@ -201,7 +205,7 @@ static int script_control(struct driver *d, uint32_t function, uint32_t time_ms)
 
     return program_become(&(struct program){
         .argv = (const char *const[]){driver_text(d, "ScriptFilepath"), "control", number, NULL},
-        .environment = environment(d, "control", time_ms),
+        .environment = script_environment(d, "control", time_ms),
         .user = user[0] != '\0' ? user : NULL,
     });
 }
@@ -222,12 +226,12 @@ static enum driver_outcome script_probe(struct driver *d, enum presence *ret)
 {
     struct program_result r;
 
-    if (run(d, "is-alive", "CheckTimeout", &r)) {
+    if (run_verb(d, "is-alive", "CheckTimeout", &r)) {
         *ret = PRESENCE_RUNNING;
         return DRIVER_DONE;
     }
-    *ret = r.error == ENOENT || says_gone(d, &r) ? PRESENCE_STOPPED : PRESENCE_UNKNOWN;
-    return say(d, DRIVER_FAILED, "is-alive", &r);
+    *ret = r.error == ENOENT || reports_stopped(d, &r) ? PRESENCE_STOPPED : PRESENCE_UNKNOWN;
+    return report_exit(d, DRIVER_FAILED, "is-alive", &r);
 }
 
 int main(int argc, char **argv)

@@ -23,17 +23,17 @@ static enum driver_outcome fail_call(const char *what)
     return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot %s: %s", what, manager.error);
 }
 
-/* Returns false after noting why the driver has failed. */
+/* Load and read a unit. Returns false after driver_fail(). */
 static bool read_unit(struct driver *d, const char *name, struct service *ret)
 {
-    if (manager_order(&manager, "LoadUnit", "s", name) >= 0 &&
+    if (manager_invoke(&manager, "LoadUnit", "s", name) >= 0 &&
         service_read(&manager, name, &d->call, ret) >= 0)
         return true;
     fail_call("read the unit");
     return false;
 }
 
-static const char *own_name(struct driver *d)
+static const char *unit_name(struct driver *d)
 {
     return given_unit_name(driver_text(d, "ServiceName"), &d->call);
 }
@@ -56,8 +56,8 @@ static int remove_files(const char *pattern)
     return count;
 }
 
-/* Count the units that drivers have reserved with gate_reserve(). */
-static unsigned count_reserved(void)
+/* Count the units that drivers have reserved with gate_reserve_unit(). */
+static unsigned count_reserved_units(void)
 {
     unsigned count = 0;
     glob_t found;
@@ -79,22 +79,22 @@ static unsigned count_reserved(void)
 /* The drop-ins of all units go at once, also those of former resources: that takes one reload. The
  * permits go afterwards. They would let a unit past the drop-in of a later adoption.
  *
- * Invariant: nothing is removed while another driver manages a unit, since the release may be given
- * up. The last driver removes the files, or else the probe that ends the release. */
+ * Invariant: nothing is removed while another driver manages a unit, since the release may be
+ * cancelled. The last driver removes the files, or else the probe that finishes the release. */
 static enum driver_outcome remove_gates(struct driver *d, unsigned own_reservations)
 {
     struct service s;
 
-    if (count_reserved() > own_reservations)
+    if (count_reserved_units() > own_reservations)
         return DRIVER_DONE;
     int removed = remove_files(RUNTIME_UNITS "/*.d/zz-holdfast*.conf");
     if (removed < 0)
         return DRIVER_FAILED;
     driver_progress(ANSWER_MS, "systemd to forget the drop-ins");
-    manager_allow(&manager, ANSWER_MS);
-    if (!read_unit(d, own_name(d), &s))
+    manager_set_timeout(&manager, ANSWER_MS);
+    if (!read_unit(d, unit_name(d), &s))
         return DRIVER_FAILED;
-    if ((removed > 0 || s.need_daemon_reload) && manager_order(&manager, "Reload", "") < 0)
+    if ((removed > 0 || s.need_daemon_reload) && manager_invoke(&manager, "Reload", "") < 0)
         return fail_call("reload systemd");
     if (remove_files(PERMITS "/*.start") < 0 || remove_files(PERMITS "/*.exec") < 0 ||
         remove_files(PERMITS "/*.fifo") < 0)
@@ -108,8 +108,8 @@ enum driver_outcome unit_release(struct driver *d)
 }
 
 /* An init script that does not redirect to systemctl runs its daemon while its unit is inactive. */
-static enum driver_outcome probe_script(struct driver *d, const struct service *s,
-                                        enum presence *ret)
+static enum driver_outcome probe_init_script(struct driver *d, const struct service *s,
+                                             enum presence *ret)
 {
     const char *script =
         arena_printf(&d->call, "/etc/init.d/%.*s", (int)(strrchr(s->id, '.') - s->id), s->id);
@@ -135,21 +135,21 @@ enum driver_outcome unit_probe(struct driver *d, enum presence *ret)
 {
     struct service s, triggered;
 
-    if (refusal_of_machine() != DRIVER_DONE) {
+    if (refusal_check_machine() != DRIVER_DONE) {
         *ret = geteuid() == 0 ? PRESENCE_STOPPED : PRESENCE_UNKNOWN;
         return DRIVER_FAILED;
     }
     if (value_is_true(d->question, "released") && remove_gates(d, 0) != DRIVER_DONE)
         return DRIVER_STAYS_ONLINE;
-    manager_allow(&manager, ANSWER_MS);
-    if (!read_unit(d, own_name(d), &s))
+    manager_set_timeout(&manager, ANSWER_MS);
+    if (!read_unit(d, unit_name(d), &s))
         return DRIVER_FAILED;
     if (service_is_down(&s))
-        return probe_script(d, &s, ret);
+        return probe_init_script(d, &s, ret);
     if (!service_is_up(&s))
         return driver_fail(ERROR_INVALID_STATE, "%s is %s", s.id, s.active_state);
     *ret = PRESENCE_RUNNING;
-    if (!service_is_named(s.id, ".timer"))
+    if (!service_has_suffix(s.id, ".timer"))
         return refusal_check(d, &manager, &s);
     if (!read_unit(d, s.triggers, &triggered))
         return DRIVER_FAILED;

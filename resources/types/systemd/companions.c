@@ -25,7 +25,7 @@ void companions_release(struct companions *c)
 }
 
 /* Returns false if another driver has the lock. Other errors show when the gate is opened. */
-static bool lock(struct companions *c, struct driver *d, const char *unit)
+static bool try_lock_start(struct companions *c, struct driver *d, const char *unit)
 {
     int fd = gate_lock_start(d, unit);
 
@@ -35,15 +35,15 @@ static bool lock(struct companions *c, struct driver *d, const char *unit)
     return true;
 }
 
-static bool lock_all(struct companions *c, struct driver *d, const char *own)
+static bool try_lock_all_starts(struct companions *c, struct driver *d, const char *own)
 {
     for (const struct pulled *p = c->pulled; p != NULL; p = p->next)
-        if (p->verdict == PULLED_ALLOWED && !lock(c, d, p->unit.id))
+        if (p->verdict == PULLED_ALLOWED && !try_lock_start(c, d, p->unit.id))
             return false;
-    return lock(c, d, own);
+    return try_lock_start(c, d, own);
 }
 
-static const struct pulled *find_obstacle(const struct companions *c)
+static const struct pulled *find_blocked_requirement(const struct companions *c)
 {
     for (const struct pulled *p = c->pulled; p != NULL; p = p->next)
         if (p->is_required && p->why != NULL)
@@ -51,7 +51,7 @@ static const struct pulled *find_obstacle(const struct companions *c)
     return NULL;
 }
 
-static enum driver_outcome refuse(const struct service *s, const struct pulled *p)
+static enum driver_outcome refuse_for_required_unit(const struct service *s, const struct pulled *p)
 {
     enum driver_outcome outcome = p->verdict == PULLED_ELSEWHERE ? DRIVER_NOT_HERE : DRIVER_FAILED;
 
@@ -64,8 +64,8 @@ static enum driver_outcome refuse(const struct service *s, const struct pulled *
                       value_text(p->resource, "name"), p->why);
 }
 
-enum driver_outcome companions_await(struct companions *c, struct driver *d, struct manager *m,
-                                     const struct service *s)
+enum driver_outcome companions_wait_until_startable(struct companions *c, struct driver *d,
+                                                    struct manager *m, const struct service *s)
 {
     bool has_reported = false;
 
@@ -73,14 +73,14 @@ enum driver_outcome companions_await(struct companions *c, struct driver *d, str
         if (pulled_find(d, m, s, &c->arena, &c->pulled) < 0)
             return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot check what %s pulls in: %s",
                                s->id, m->error);
-        const struct pulled *obstacle = find_obstacle(c);
-        if (obstacle == NULL && lock_all(c, d, s->id))
+        const struct pulled *obstacle = find_blocked_requirement(c);
+        if (obstacle == NULL && try_lock_all_starts(c, d, s->id))
             return DRIVER_DONE;
         if (obstacle == NULL || (obstacle->verdict == PULLED_LATER && obstacle->unit.job != 0))
             jobs_extend_start(d, m, obstacle != NULL ? obstacle->unit.id : s->id);
         bool is_late = clock_boot_ms() + (uint64_t)wait_ms * 2 >= m->deadline_ms;
         if (obstacle != NULL && (is_late || obstacle->verdict != PULLED_LATER))
-            return refuse(s, obstacle);
+            return refuse_for_required_unit(s, obstacle);
         if (is_late)
             return driver_fail(ERROR_RESOURCE_CALL_TIMED_OUT,
                                "%s still waits for the start of another resource's unit after "
@@ -106,7 +106,7 @@ static int update_gate(struct driver *d, struct manager *m, struct pulled *p)
         return rc;
     bool has_gate = gate_is_loaded(s, &d->call);
     if (!is_resource)
-        return has_gate && gate_remove(d, s->id) ? manager_order(m, "Reload", "") : 0;
+        return has_gate && gate_remove(d, s->id) ? manager_invoke(m, "Reload", "") : 0;
     if (has_gate
             ? p->verdict != PULLED_ALLOWED
             : strcmp(s->standard_input, "null") != 0 || strcmp(s->unit_file_state, "enabled") == 0)
@@ -114,17 +114,17 @@ static int update_gate(struct driver *d, struct manager *m, struct pulled *p)
     return gate_load(d, m, s, p->verdict == PULLED_ALLOWED ? GATE_PLAIN : GATE_ANY);
 }
 
-static bool admit(struct driver *d, const char *own, const struct service *s)
+static bool hold_and_lend_permit(struct driver *d, const char *own, const struct service *s)
 {
     struct hold undo = {.kind = HOLD_UNDO};
 
     undo.undo.limit_ms = driver_number(d, "StopTimeout");
     undo.undo.note = UNDO_OF_COMPANIONS;
     return (!service_needs_undo(s) || holds_take(d->holds, &undo)) &&
-           unit_cgroup_hold(d, s, CGROUP_OF_COMPANION) && gate_lend(d, own, s->id);
+           unit_cgroup_hold(d, s, CGROUP_OF_COMPANION) && gate_lend_permits(d, own, s->id);
 }
 
-enum driver_outcome companions_admit(struct companions *c, struct driver *d, struct manager *m)
+enum driver_outcome companions_permit(struct companions *c, struct driver *d, struct manager *m)
 {
     for (struct pulled *p = c->pulled; p != NULL; p = p->next) {
         const char *unit = p->unit.id;
@@ -135,8 +135,8 @@ enum driver_outcome companions_admit(struct companions *c, struct driver *d, str
         if (p->verdict != PULLED_ALLOWED || service_is_idle(&p->unit) ||
             !gate_is_loaded(&p->unit, &d->call))
             continue;
-        manager_order(m, "ResetFailedUnit", "s", unit); /* Clears the unit's start count. */
-        if (!admit(d, m->unit, &p->unit) && p->is_required)
+        manager_invoke(m, "ResetFailedUnit", "s", unit); /* Clears the unit's start count. */
+        if (!hold_and_lend_permit(d, m->unit, &p->unit) && p->is_required)
             return driver_fail(
                 error_from_errno(errno),
                 "cannot start %s along with %s (%s): add a dependency on resource %s", unit,
@@ -152,12 +152,12 @@ bool companions_are_busy(struct driver *d, struct manager *m)
     struct hold hold;
 
     for (unsigned at = 0; unit_cgroup_next(d, CGROUP_OF_COMPANION, &at, &hold);)
-        if (service_read(m, unit_cgroup_unit(&hold), &d->call, &s) < 0 || s.job != 0)
+        if (service_read(m, unit_cgroup_unit_name(&hold), &d->call, &s) < 0 || s.job != 0)
             return true;
     return false;
 }
 
-static void drop_undo(struct driver *d)
+static void drop_companion_undo_holds(struct driver *d)
 {
     struct hold hold;
 
@@ -166,13 +166,13 @@ static void drop_undo(struct driver *d)
             holds_drop_one(d->holds, &hold);
 }
 
-bool companions_hand_over(struct driver *d)
+bool companions_drop_taken_over(struct driver *d)
 {
     bool any_taken = false, any_left = false;
     struct hold hold;
 
     for (unsigned at = 0; unit_cgroup_next(d, CGROUP_OF_COMPANION, &at, &hold);) {
-        if (gate_is_lent(d, unit_cgroup_unit(&hold))) {
+        if (gate_is_lent(d, unit_cgroup_unit_name(&hold))) {
             any_left = true;
         } else {
             holds_drop_one(d->holds, &hold);
@@ -180,7 +180,7 @@ bool companions_hand_over(struct driver *d)
         }
     }
     if (any_taken && !any_left)
-        drop_undo(d);
+        drop_companion_undo_holds(d);
     return any_left;
 }
 
@@ -192,14 +192,14 @@ static bool cancel_start(struct driver *d, struct manager *m, const char *unit)
     while (service_read(m, unit, &d->call, &s) == 0) {
         if (strcmp(s.active_state, "activating") != 0)
             return true;
-        manager_order(m, "StopUnit", "ss", unit, "ignore-dependencies");
+        manager_invoke(m, "StopUnit", "ss", unit, "ignore-dependencies");
         poll(NULL, 0, POLL_MS);
     }
     return false;
 }
 
 /* Returns whether the unit is down. */
-static bool stop(struct driver *d, struct manager *m, const char *unit)
+static bool stop_companion(struct driver *d, struct manager *m, const char *unit)
 {
     struct service s;
 
@@ -207,22 +207,21 @@ static bool stop(struct driver *d, struct manager *m, const char *unit)
         if (service_is_down(&s))
             return gate_end_loan(d, unit);
         if (service_is_up(&s)) {
-            gate_allow_commands(d, m->unit); /* The companion's permit leads there. */
-            manager_order(m, "StopUnit", "ss", unit,
-                          handover_has_begun(m, &d->call) ? "ignore-dependencies" : "replace");
+            gate_allow_commands(d, m->unit); /* The companion's permit is a link to this one. */
+            manager_invoke(m, "StopUnit", "ss", unit,
+                           handover_has_begun(m, &d->call) ? "ignore-dependencies" : "replace");
         }
         poll(NULL, 0, POLL_MS);
     }
     return false;
 }
 
-/* The guardian has dropped the holds on cgroups before a clean-up, so the permits name the units.
- */
+/* In a clean-up the cgroup holds are already dropped, so find the units by their permits. */
 void companions_stop(struct driver *d, struct manager *m)
 {
     bool are_down = true;
 
-    companions_hand_over(d);
+    companions_drop_taken_over(d);
     if (m->unit[0] == '\0') /* systemd has not answered yet. */
         return;
     const char **units = gate_borrowers(d, m->unit);
@@ -233,7 +232,7 @@ void companions_stop(struct driver *d, struct manager *m)
         if (!cancel_start(d, m, *unit))
             return;
     for (const char **unit = units; *unit != NULL; unit++)
-        are_down &= stop(d, m, *unit);
+        are_down &= stop_companion(d, m, *unit);
     if (are_down)
-        drop_undo(d);
+        drop_companion_undo_holds(d);
 }

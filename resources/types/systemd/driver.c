@@ -29,11 +29,11 @@
 #include "resources/types/systemd/unit_cgroup.h"
 
 enum {
-    GREETING_MS = 15000, /* A systemd that is silent for this long is not asked to start a unit. */
-    LOOK_MS = 1000,      /* Time for an answer about a running unit, and between two polls. */
-    AFTERMATH_MS = 1000, /* Time for the ExecStopPost of a unit that has failed. */
+    CONTACT_MS = 15000,  /* A systemd that is silent for this long is not asked to start a unit. */
+    POLL_MS = 1000,      /* Time for an answer about a running unit, and between two polls. */
+    STOP_POST_MS = 1000, /* Time for the ExecStopPost of a unit that has failed. */
     COMPANION_MS = 100,  /* Time between two polls of companions, which send no signals here. */
-    GLANCE_MS = 300,     /* Time for an answer in a clean-up that may have nothing to do. */
+    BRIEF_MS = 300,      /* Time for an answer in a clean-up that may have nothing to do. */
     CRASH_JOURNAL_MS = 20,      /* Time for journald after a crash, whose recovery must not wait. */
     JOB_JOURNAL_MS = 500,       /* Time for journald after a failed start or stop. */
     EXTEND_AHEAD_MS = 20000,    /* A stop gets more time this long before its deadline. */
@@ -43,7 +43,7 @@ enum {
 enum { TOPIC_STRAY };
 
 /* A process is the driver of one resource, so these are the state of the process. */
-static struct manager manager = {.hear_change = jobs_hear_change, .heeds_job = parts_may_include};
+static struct manager manager = {.on_change = jobs_on_change, .is_job_relevant = parts_may_include};
 static struct {
     bool reserved;
     bool is_ordered;   /* The order of the unit at a shutdown was checked. */
@@ -52,12 +52,12 @@ static struct {
     bool has_unheld;   /* A process that has left the cgroup could not be held. */
     bool restarts;     /* A job has taken the unit down, and is not over. */
     uint64_t since_ms; /* When the unit was first seen to stop; 0: it was not. */
-    uint64_t stop_ms;  /* When stop() last began. */
+    uint64_t stop_ms;  /* When stop_unit() last began. */
     uint32_t pid;
     int pid_fd; /* Readable once `pid` has exited; -1: none. */
 } seen = {.pid_fd = -1};
 
-static const char *given_name(struct driver *d)
+static const char *unit_name(struct driver *d)
 {
     return given_unit_name(driver_text(d, "ServiceName"), &d->call);
 }
@@ -82,7 +82,7 @@ static int read_unit(struct driver *d, struct service *ret)
     int rc;
 
     manager.changed = false;
-    rc = service_read(&manager, manager.unit[0] != '\0' ? manager.unit : given_name(d), &d->call,
+    rc = service_read(&manager, manager.unit[0] != '\0' ? manager.unit : unit_name(d), &d->call,
                       ret);
     if (rc == 0 && manager.unit[0] == '\0') {
         snprintf(manager.unit, sizeof manager.unit, "%s", ret->id);
@@ -94,7 +94,7 @@ static int read_unit(struct driver *d, struct service *ret)
 static enum driver_outcome fail_call(struct driver *d, int rc, const char *verb)
 {
     return driver_fail(rc == -ETIMEDOUT ? ERROR_SERVICE_REQUEST_TIMEOUT : ERROR_RESOURCE_FAILED,
-                       "cannot %s %s: %s", verb, given_name(d), manager.error);
+                       "cannot %s %s: %s", verb, unit_name(d), manager.error);
 }
 
 /* ------------------------------------------------------------------ watching */
@@ -124,9 +124,8 @@ static void hold_strays(struct driver *d, const struct service *s, bool orphans)
 }
 
 /* Keep the gate open in maintenance, and tie it afterwards or when a job was signalled. This needs
- * no answer from systemd. A new driver learns the unit's name in its first poll, and polls again.
- */
-static void follow_maintenance(struct driver *d)
+ * no answer from systemd. A new driver polls again once it knows the unit's name. */
+static void update_gate_for_maintenance(struct driver *d)
 {
     if (manager.unit[0] == '\0')
         return;
@@ -136,27 +135,26 @@ static void follow_maintenance(struct driver *d)
             driver_log("cannot permit manual starts: %s", strerror(errno));
     } else if (holds_find(d->holds, HOLD_PERMIT, NULL) &&
                (!manager.is_idle || gate_is_open(d, manager.unit))) {
-        gate_tie(d, manager.unit, true);
+        gate_tie_to_driver(d, manager.unit, true);
     }
 }
 
-/* Permit restarts while the unit is up. Once it is down without a job, only the cluster starts it.
- */
-static void follow_gate(struct driver *d, const struct service *s)
+/* Permit restarts while the unit is up. Once it is down with no job, only Holdfast starts it. */
+static void update_gate_for_state(struct driver *d, const struct service *s)
 {
     if (!manager.changed) /* Otherwise a signal may be newer than `s`. */
         manager.is_idle = service_is_idle(s);
     if (driver_in_maintenance() || (!service_is_up(s) && !holds_find(d->holds, HOLD_PERMIT, NULL)))
         return;
-    gate_tie(d, s->id, !manager.is_idle || !service_runs_command_after_kill(s));
+    gate_tie_to_driver(d, s->id, !manager.is_idle || !service_runs_command_after_kill(s));
     if (!service_is_up(s) && s->job == 0 && gate_close(d, s->id))
         holds_drop(d->holds, HOLD_PERMIT);
 }
 
 /* Watch the main process too: a systemd that hangs does not report its exit. */
-static void follow(struct driver *d, const struct service *s)
+static void track_unit_state(struct driver *d, const struct service *s)
 {
-    seen.reserved = seen.reserved || gate_reserve(d, s->id);
+    seen.reserved = seen.reserved || gate_reserve_unit(d, s->id);
     seen.had_daemon |= strcmp(s->type, "forking") == 0 && strcmp(s->sub_state, "running") == 0;
     bool has_restarted = seen.restarts && service_is_up(s);
     if (manager.scope_changed || s->main_pid != seen.pid || has_restarted)
@@ -164,11 +162,11 @@ static void follow(struct driver *d, const struct service *s)
     seen.restarts = !service_is_up(s) && s->job != 0 && !manager.has_exited;
     if (!service_is_down(s) || seen.restarts) {
         unit_cgroup_hold(d, s, CGROUP_OF_UNIT); /* A restart may bring another slice. */
-        parts_hold(d, s);
+        parts_update_hold(d, s);
         journal_follow(d, s->id);
     }
-    follow_gate(d, s);
-    freezing_report(d, s, seen.has_unheld);
+    update_gate_for_state(d, s);
+    freezing_report_unit(d, s, seen.has_unheld);
     if (s->main_pid == seen.pid)
         return;
     forget_main_process();
@@ -188,7 +186,7 @@ static bool is_up_again(struct driver *d)
 
 /* Evaluate a unit that is not up. The guardian kills what is left of a failed resource, so a stop
  * that is under way gets its time first. */
-static enum driver_outcome evaluate_stopped(struct driver *d, const struct service *s)
+static enum driver_outcome evaluate_stopped_unit(struct driver *d, const struct service *s)
 {
     bool clean = strcmp(s->result, "success") == 0;
 
@@ -196,16 +194,16 @@ static enum driver_outcome evaluate_stopped(struct driver *d, const struct servi
         seen.since_ms = clock_boot_ms();
     if (strcmp(s->active_state, "deactivating") == 0 &&
         clock_boot_ms() - seen.since_ms <
-            (clean ? driver_number(d, "StopTimeout") : AFTERMATH_MS)) {
-        driver_wake_in(LOOK_MS);
+            (clean ? driver_number(d, "StopTimeout") : STOP_POST_MS)) {
+        driver_wake_in(POLL_MS);
         return DRIVER_DONE;
     }
-    if (!service_was_cut_short(s) && pulled_down_by_cluster(d, &manager, s)) {
+    if (!service_was_interrupted(s) && pulled_down_by_cluster(d, &manager, s)) {
         manager.has_exited = false;
-        driver_wake_in(LOOK_MS);
+        driver_wake_in(POLL_MS);
         return DRIVER_DONE;
     }
-    manager_listen(&manager);
+    manager_dispatch(&manager);
     if (manager.changed && is_up_again(d))
         return DRIVER_DONE;
     if (clean)
@@ -215,7 +213,7 @@ static enum driver_outcome evaluate_stopped(struct driver *d, const struct servi
             "restarted; to stop it, use `holdfast resource offline` or maintenance",
             s->id);
     return driver_fail(ERROR_RESOURCE_FAILED, "%s has failed: %s%s", s->id,
-                       service_describe_end(s, &d->call), journal_finish(d, CRASH_JOURNAL_MS));
+                       service_describe_result(s, &d->call), journal_finish(d, CRASH_JOURNAL_MS));
 }
 
 /* Evaluate the unit by its cgroup alone. */
@@ -225,14 +223,14 @@ static enum driver_outcome evaluate_without_systemd(struct driver *d)
         driver_log("%s; the unit counts as running while it has processes", manager.error);
     seen.silent = true;
     if (!has_own_undo(d) && unit_cgroup_is_empty(d))
-        return driver_fail(ERROR_RESOURCE_FAILED, "%s has no process left, and %s", given_name(d),
+        return driver_fail(ERROR_RESOURCE_FAILED, "%s has no process left, and %s", unit_name(d),
                            manager.error);
-    driver_wake_in(LOOK_MS);
+    driver_wake_in(POLL_MS);
     return DRIVER_DONE;
 }
 
-/* Take back a unit that is up: an administrator or another resource may have started it. */
-static void reclaim(struct driver *d, const struct service *s)
+/* Resume managing a unit that is up: an administrator or another resource may have started it. */
+static void adopt_running_unit(struct driver *d, const struct service *s)
 {
     seen.since_ms = 0;
     /* COMPAT(level 3): an earlier version of the driver has ordered the unit before Holdfast
@@ -240,26 +238,26 @@ static void reclaim(struct driver *d, const struct service *s)
     if (!seen.is_ordered) {
         struct service copy = *s;
 
-        seen.is_ordered =
-            handover_follows(s, &d->call) || gate_load(d, &manager, &copy, GATE_OWN) != -ETIMEDOUT;
+        seen.is_ordered = handover_is_ordered_after(s, &d->call) ||
+                          gate_load(d, &manager, &copy, GATE_OWN) != -ETIMEDOUT;
     }
 }
 
-static enum driver_outcome systemd_look(struct driver *d)
+static enum driver_outcome poll_unit(struct driver *d)
 {
     struct service s;
     enum driver_outcome outcome;
 
-    manager_allow(&manager, LOOK_MS);
-    follow_maintenance(d);
-    if (companions_hand_over(d))
+    manager_set_timeout(&manager, POLL_MS);
+    update_gate_for_maintenance(d);
+    if (companions_drop_taken_over(d))
         driver_wake_in(COMPANION_MS);
     if (read_unit(d, &s) < 0)
         return evaluate_without_systemd(d);
     seen.silent = false;
     if (service_is_up(&s))
-        reclaim(d, &s);
-    follow(d, &s);
+        adopt_running_unit(d, &s);
+    track_unit_state(d, &s);
     outcome = jobs_follow_restart(d, &s, seen.restarts);
     bool runs = service_is_up(&s) || strcmp(s.active_state, "activating") == 0;
     if (manager.has_exited && runs && !manager.changed)
@@ -267,9 +265,9 @@ static enum driver_outcome systemd_look(struct driver *d)
                               "%s has exited, and was started again outside of the cluster%s", s.id,
                               journal_finish(d, 0));
     else if (seen.restarts || (manager.has_exited && runs))
-        driver_wake_in(LOOK_MS);
+        driver_wake_in(POLL_MS);
     else if (!service_is_up(&s))
-        outcome = evaluate_stopped(d, &s);
+        outcome = evaluate_stopped_unit(d, &s);
     else if (seen.had_daemon && strcmp(s.sub_state, "exited") == 0)
         outcome = driver_fail(ERROR_RESOURCE_FAILED, "%s has no process left", s.id);
     if (manager.changed)
@@ -280,7 +278,7 @@ static enum driver_outcome systemd_look(struct driver *d)
 static enum driver_outcome systemd_check(struct driver *d, bool thorough)
 {
     manager.scope_changed |= thorough; /* A process can change its cgroup without systemd, too. */
-    enum driver_outcome outcome = systemd_look(d);
+    enum driver_outcome outcome = poll_unit(d);
     if (seen.since_ms != 0 || seen.restarts)
         driver_report_unproved();
     return outcome;
@@ -296,15 +294,15 @@ static enum driver_outcome systemd_wake(struct driver *d)
 {
     struct pollfd process = {.fd = seen.pid_fd, .events = POLLIN};
 
-    manager_listen(&manager);
+    manager_dispatch(&manager);
     if (poll(&process, 1, 0) == 1) {
         forget_main_process();
         manager.changed = true;
     }
     if (manager.changed || seen.silent || seen.restarts || seen.since_ms != 0 ||
         driver_in_maintenance() != gate_is_open(d, manager.unit))
-        return systemd_look(d);
-    if (companions_hand_over(d))
+        return poll_unit(d);
+    if (companions_drop_taken_over(d))
         driver_wake_in(COMPANION_MS);
     return DRIVER_DONE; /* The signals were about other units. */
 }
@@ -312,12 +310,12 @@ static enum driver_outcome systemd_wake(struct driver *d)
 /* ------------------------------------------------------------------ starting */
 
 /* Take all holds, and open the gate. `s` is read again. */
-static enum driver_outcome prepare(struct driver *d, struct service *s)
+static enum driver_outcome take_holds_and_open_gate(struct driver *d, struct service *s)
 {
     struct hold undo = {.kind = HOLD_UNDO};
     int rc;
 
-    seen.reserved = gate_reserve(d, s->id);
+    seen.reserved = gate_reserve_unit(d, s->id);
     if (!seen.reserved && errno == EWOULDBLOCK)
         return driver_say(DRIVER_NOWHERE, ERROR_ALREADY_EXISTS,
                           "another resource runs %s on this node: delete one of the two", s->id);
@@ -354,7 +352,7 @@ static enum driver_outcome fail_start(struct driver *d, const struct service *s)
     if (strcmp(manager.job_result, "dependency") == 0)
         why = "a required unit has failed";
     else if (strcmp(s->result, "success") != 0)
-        why = service_describe_end(s, &d->call);
+        why = service_describe_result(s, &d->call);
     else if (strcmp(manager.job_result, "canceled") == 0)
         why = "the unit was stopped outside of the cluster";
     return driver_fail(ERROR_RESOURCE_FAILED, "%s did not start: %s%s", s->id, why,
@@ -362,22 +360,22 @@ static enum driver_outcome fail_start(struct driver *d, const struct service *s)
 }
 
 /* If the unit is up or starting already, systemd merges the job, and nothing starts twice. */
-static enum driver_outcome start(struct driver *d, struct service *s)
+static enum driver_outcome start_unit(struct driver *d, struct service *s)
 {
     int rc;
 
-    parts_hold(d, s);
+    parts_update_hold(d, s);
     journal_begin(d);
     journal_follow(d, s->id);
     /* Clear systemd's count of starts: the resource's restart policy sets the limit. */
-    manager_order(&manager, "ResetFailedUnit", "s", manager.unit);
-    rc = manager_order(&manager, "StartUnit", "ss", manager.unit, "replace");
+    manager_invoke(&manager, "ResetFailedUnit", "s", manager.unit);
+    rc = manager_invoke(&manager, "StartUnit", "ss", manager.unit, "replace");
     while (rc == 0 && (rc = read_unit(d, s)) == 0 &&
            (s->job != 0 || companions_are_busy(d, &manager))) {
         if (manager.scope_changed)
             hold_strays(d, s, false);
         jobs_extend_start(d, &manager, s->id);
-        if (!manager_wait(&manager, s->job != 0 ? LOOK_MS : COMPANION_MS))
+        if (!manager_wait(&manager, s->job != 0 ? POLL_MS : COMPANION_MS))
             return driver_fail(ERROR_RESOURCE_CALL_TIMED_OUT,
                                "%s is still %s (%s) after StartTimeout: see `systemctl list-jobs`",
                                s->id, s->active_state, s->sub_state);
@@ -402,14 +400,14 @@ static enum driver_outcome start(struct driver *d, struct service *s)
 static enum driver_outcome start_with_companions(struct driver *d, struct service *s)
 {
     static struct companions companions;
-    enum driver_outcome outcome = companions_await(&companions, d, &manager, s);
+    enum driver_outcome outcome = companions_wait_until_startable(&companions, d, &manager, s);
 
     if (outcome == DRIVER_DONE)
-        outcome = prepare(d, s);
+        outcome = take_holds_and_open_gate(d, s);
     if (outcome == DRIVER_DONE)
-        outcome = companions_admit(&companions, d, &manager);
+        outcome = companions_permit(&companions, d, &manager);
     if (outcome == DRIVER_DONE)
-        outcome = start(d, s);
+        outcome = start_unit(d, s);
     /* After a failure the locks stay until the guardian kills this process and the companions. */
     if (outcome == DRIVER_DONE)
         companions_release(&companions);
@@ -420,20 +418,20 @@ static enum driver_outcome systemd_could_start(struct driver *d)
 {
     struct service s;
 
-    if (refusal_of_machine() != DRIVER_DONE)
+    if (refusal_check_machine() != DRIVER_DONE)
         return DRIVER_NOT_HERE;
-    manager_allow(&manager, DRIVER_PATIENCE_MS / 2);
-    if (manager_order(&manager, "LoadUnit", "s", given_name(d)) < 0 || read_unit(d, &s) < 0)
+    manager_set_timeout(&manager, DRIVER_PATIENCE_MS / 2);
+    if (manager_invoke(&manager, "LoadUnit", "s", unit_name(d)) < 0 || read_unit(d, &s) < 0)
         return standby_is_thorough(d->question)
                    ? driver_fail(ERROR_NOT_READY, STANDBY_UNCHECKED "systemd did not describe %s",
-                                 given_name(d))
+                                 unit_name(d))
                    : DRIVER_DONE;
-    enum driver_outcome outcome = refusal_foresee(d, &manager, &s);
+    enum driver_outcome outcome = refusal_predict(d, &manager, &s);
     if (outcome == DRIVER_DONE && value_is_true(d->question, "guards"))
-        gate_guard_standby(d, &manager, &s);
+        gate_install_on_standby(d, &manager, &s);
     if (outcome == DRIVER_DONE)
         outcome = unit_check_needs(d, &manager, &s);
-    return outcome == DRIVER_DONE ? freezing_foresee(d, &s) : outcome;
+    return outcome == DRIVER_DONE ? freezing_check_watchdog(d, &s) : outcome;
 }
 
 static enum driver_outcome systemd_online(struct driver *d)
@@ -444,12 +442,12 @@ static enum driver_outcome systemd_online(struct driver *d)
     bool was_up;
     int rc;
 
-    if (refusal_of_machine() != DRIVER_DONE)
+    if (refusal_check_machine() != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     driver_wake_for_maintenance();
-    driver_progress(GREETING_MS, "an answer from systemd");
-    manager_allow(&manager, limit_ms < GREETING_MS ? limit_ms : GREETING_MS);
-    rc = manager_order(&manager, "LoadUnit", "s", given_name(d));
+    driver_progress(CONTACT_MS, "an answer from systemd");
+    manager_set_timeout(&manager, limit_ms < CONTACT_MS ? limit_ms : CONTACT_MS);
+    rc = manager_invoke(&manager, "LoadUnit", "s", unit_name(d));
     if (rc == -EINVAL)
         return driver_say(DRIVER_NOWHERE, ERROR_INVALID_NAME, "correct ServiceName: %s",
                           manager.error);
@@ -458,13 +456,13 @@ static enum driver_outcome systemd_online(struct driver *d)
         return fail_call(d, rc, "load");
     was_up = service_is_up(&s) && !gate_is_lent(d, s.id);
     driver_progress(limit_ms, "systemd to start %s", s.id);
-    manager_allow(&manager, limit_ms);
+    manager_set_timeout(&manager, limit_ms);
     outcome = refusal_check(d, &manager, &s);
     if (outcome == DRIVER_DONE)
         outcome = start_with_companions(d, &s);
     if (outcome != DRIVER_DONE)
         return outcome;
-    follow(d, &s);
+    track_unit_state(d, &s);
     driver_wake_in(0);
     /* systemd calls these units active as soon as their process exists. */
     if (!was_up && list_has("simple,exec,idle", s.type))
@@ -476,7 +474,7 @@ static enum driver_outcome systemd_online(struct driver *d)
 
 /* Move the deadline of a stop towards the unit's own TimeoutStopSec. Each step is progress for
  * PendingTimeout, and needs a systemd that answers. */
-static void extend_stop(const struct service *s, uint64_t began_ms)
+static void extend_stop_deadline(const struct service *s, uint64_t began_ms)
 {
     uint64_t own_ms = s->timeout_stop_us / 1000;
     uint64_t end_ms = began_ms + (own_ms < UNIT_STOP_MS_MAX ? own_ms : UNIT_STOP_MS_MAX);
@@ -484,12 +482,12 @@ static void extend_stop(const struct service *s, uint64_t began_ms)
     if (manager.deadline_ms >= end_ms || clock_boot_ms() + EXTEND_AHEAD_MS < manager.deadline_ms)
         return;
     driver_progress(2 * EXTEND_AHEAD_MS, "systemd to stop %s, within its TimeoutStopSec", s->id);
-    manager_allow(&manager, 2 * EXTEND_AHEAD_MS);
+    manager_set_timeout(&manager, 2 * EXTEND_AHEAD_MS);
 }
 
 /* Stop the unit, and wait until it is down. If `patient`, a longer TimeoutStopSec replaces the
  * manager's deadline. Returns as manager_call(). */
-static int stop(struct driver *d, bool patient, struct service *s)
+static int stop_unit(struct driver *d, bool patient, struct service *s)
 {
     int rc = read_unit(d, s);
 
@@ -502,15 +500,15 @@ static int stop(struct driver *d, bool patient, struct service *s)
     if (service_is_up(s)) /* The guardian may have aborted a start in its last moment. */
         gate_allow_commands(d, s->id);
     if (strcmp(s->freezer_state, "frozen") == 0) /* systemd 257 refuses to stop such a unit. */
-        manager_order(&manager, "ThawUnit", "s", manager.unit);
-    rc = manager_order(&manager, "StopUnit", "ss", manager.unit, "replace");
+        manager_invoke(&manager, "ThawUnit", "s", manager.unit);
+    rc = manager_invoke(&manager, "StopUnit", "ss", manager.unit, "replace");
     while (rc == 0 && (rc = read_unit(d, s)) == 0 && !service_is_down(s)) {
         /* The drop-in orders this job after the handover, which in turn waits for it. */
         if (service_is_up(s) && handover_has_begun(&manager, &d->call))
-            rc = manager_order(&manager, "StopUnit", "ss", manager.unit, "ignore-dependencies");
+            rc = manager_invoke(&manager, "StopUnit", "ss", manager.unit, "ignore-dependencies");
         if (patient)
-            extend_stop(s, seen.stop_ms);
-        if (!manager_wait(&manager, LOOK_MS)) {
+            extend_stop_deadline(s, seen.stop_ms);
+        if (!manager_wait(&manager, POLL_MS)) {
             snprintf(manager.error, sizeof manager.error,
                      "the unit is still %s (%s) after StopTimeout", s->active_state, s->sub_state);
             return -ETIMEDOUT;
@@ -521,9 +519,9 @@ static int stop(struct driver *d, bool patient, struct service *s)
 
 /* Report how a stop has gone. systemd's own job succeeds however the unit went down. Its timeout is
  * part of the unit's way to stop, unless a process is left, or the stop was to undo something. */
-static enum driver_outcome report_stop(struct driver *d, const struct service *s)
+static enum driver_outcome report_stop_result(struct driver *d, const struct service *s)
 {
-    const char *end = service_describe_end(s, &d->call);
+    const char *end = service_describe_result(s, &d->call);
     bool is_clean = strcmp(s->result, "success") == 0;
 
     if (is_clean && clock_boot_ms() - seen.stop_ms < s->timeout_stop_us / 1000)
@@ -536,7 +534,7 @@ static enum driver_outcome report_stop(struct driver *d, const struct service *s
                           "service only waits for slow clients, or raise it if it needs the time",
                           end);
     }
-    if (service_was_cut_short(s))
+    if (service_was_interrupted(s))
         return driver_deviate(ERROR_PROCESS_ABORTED, "the graceful stop was interrupted: %s", end);
     if (s->exec_stop.failed)
         return driver_deviate(ERROR_RESOURCE_FAILED, "the unit's ExecStop has failed: %s%s", end,
@@ -547,7 +545,7 @@ static enum driver_outcome report_stop(struct driver *d, const struct service *s
 /* Stop a unit that has a HOLD_UNDO. systemd cannot repeat an ExecStop that has failed, so then the
  * hold stays until an administrator has cleaned up and reset the unit. A unit whose file is gone
  * would be stopped without its ExecStop. */
-static enum driver_outcome undo(struct driver *d, bool patient)
+static enum driver_outcome stop_with_undo(struct driver *d, bool patient)
 {
     struct service s;
     int rc = read_unit(d, &s);
@@ -559,7 +557,7 @@ static enum driver_outcome undo(struct driver *d, bool patient)
                  s.id);
         return driver_fail(ERROR_RESOURCE_FAILED, "%s", manager.error);
     }
-    rc = rc < 0 ? rc : stop(d, patient, &s);
+    rc = rc < 0 ? rc : stop_unit(d, patient, &s);
     if (rc < 0)
         return fail_call(d, rc, "stop");
     if (strcmp(s.type, "oneshot") == 0 && strcmp(s.active_state, "failed") == 0 &&
@@ -574,7 +572,7 @@ static enum driver_outcome undo(struct driver *d, bool patient)
     }
     for (struct hold hold; find_own_undo(d, &hold);)
         holds_drop_one(d->holds, &hold);
-    return report_stop(d, &s);
+    return report_stop_result(d, &s);
 }
 
 /* The hold on the cgroup stays, so that the guardian kills what KillMode= has spared. */
@@ -587,16 +585,16 @@ static enum driver_outcome systemd_offline(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_CGROUP, NULL))
         return DRIVER_DONE; /* No start was attempted. */
-    driver_progress(limit_ms, "systemd to stop %s", given_name(d));
-    manager_allow(&manager, limit_ms);
+    driver_progress(limit_ms, "systemd to stop %s", unit_name(d));
+    manager_set_timeout(&manager, limit_ms);
     if (has_own_undo(d))
-        outcome = undo(d, patient);
-    else if (stop(d, patient, &s) < 0)
+        outcome = stop_with_undo(d, patient);
+    else if (stop_unit(d, patient, &s) < 0)
         outcome = driver_deviate(ERROR_PROCESS_ABORTED, "killed: %s", manager.error);
     else
-        outcome = report_stop(d, &s);
+        outcome = report_stop_result(d, &s);
     if (read_unit(d, &s) == 0) {
-        parts_hold(d, &s);
+        parts_update_hold(d, &s);
         parts_stop(d, &manager, &s);
     }
     companions_stop(d, &manager);
@@ -610,18 +608,18 @@ static void systemd_clean_up(struct driver *d)
 
     /* With the hold, the guardian repeats a clean-up that needs more time. A unit that was refused
      * has no gate, is still up, or is reserved by another resource. */
-    manager_allow(&manager, GLANCE_MS);
-    if (refusal_of_machine() == DRIVER_DONE && read_unit(d, &s) == 0 && !service_is_up(&s) &&
-        gate_is_loaded(&s, &d->call) && gate_reserve(d, s.id))
-        parts_hold(d, &s);
-    manager_allow(&manager, driver_number(d, "StopTimeout"));
-    if (has_own_undo(d) && undo(d, false) != DRIVER_DONE)
+    manager_set_timeout(&manager, BRIEF_MS);
+    if (refusal_check_machine() == DRIVER_DONE && read_unit(d, &s) == 0 && !service_is_up(&s) &&
+        gate_is_loaded(&s, &d->call) && gate_reserve_unit(d, s.id))
+        parts_update_hold(d, &s);
+    manager_set_timeout(&manager, driver_number(d, "StopTimeout"));
+    if (has_own_undo(d) && stop_with_undo(d, false) != DRIVER_DONE)
         driver_log("%s", manager.error);
     if (holds_find(d->holds, HOLD_UNDO, NULL) && read_unit(d, &s) == 0) {
         parts_stop(d, &manager, &s);
         companions_stop(d, &manager);
     }
-    journal_follow(d, manager.unit[0] != '\0' ? manager.unit : given_name(d));
+    journal_follow(d, manager.unit[0] != '\0' ? manager.unit : unit_name(d));
     journal_finish(d, 0);
 }
 

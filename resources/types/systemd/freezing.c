@@ -11,8 +11,8 @@
 /* A service notifies twice in each WatchdogSec, so this outlasts the default SuspendTimeout. */
 enum { LONG_WATCHDOG_US = 60 * 1000 * 1000 };
 
-static const char *obstacle(const struct driver *d, const struct service *s,
-                            bool has_unheld_process)
+static const char *why_never_suspendable(const struct driver *d, const struct service *s,
+                                         bool has_unheld_process)
 {
     if (!service_is_up(s))
         return "the unit is not active";
@@ -27,7 +27,7 @@ static const char *obstacle(const struct driver *d, const struct service *s,
     return NULL;
 }
 
-static const char *price(const struct service *s)
+static const char *why_only_on_request(const struct service *s)
 {
     if (service_runs_command_after_kill(s))
         return "the unit's stop commands could run after another node has taken over";
@@ -40,18 +40,18 @@ static const char *price(const struct service *s)
     return NULL;
 }
 
-void freezing_report(struct driver *d, const struct service *s, bool has_unheld_process)
+void freezing_report_unit(struct driver *d, const struct service *s, bool has_unheld_process)
 {
-    struct suspendability r = {SUSPEND_NEVER, obstacle(d, s, has_unheld_process)};
+    struct suspendability r = {SUSPEND_NEVER, why_never_suspendable(d, s, has_unheld_process)};
 
     if (r.why == NULL)
-        r = (struct suspendability){SUSPEND_ON_REQUEST, price(s)};
+        r = (struct suspendability){SUSPEND_ON_REQUEST, why_only_on_request(s)};
     if (r.why == NULL)
         r = shared_storage_rate(s->main_pid != 0 ? (pid_t)s->main_pid : getpid(), &d->call);
     driver_report_suspendable(r.rating, r.why);
 }
 
-enum driver_outcome freezing_foresee(const struct driver *d, const struct service *s)
+enum driver_outcome freezing_check_watchdog(const struct driver *d, const struct service *s)
 {
     uint64_t safe_s = s->watchdog_us / 2 / 1000000;
 

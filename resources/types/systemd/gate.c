@@ -16,9 +16,9 @@
 
 #define DROP_IN "zz-holdfast.conf" /* Drop-ins apply in the order of their names. */
 
-static const char *permit_path(struct driver *d, const char *unit, const char *ending)
+static const char *permit_path(struct driver *d, const char *unit, const char *suffix)
 {
-    return arena_printf(&d->call, PERMITS "/%s.%s", unit, ending);
+    return arena_printf(&d->call, PERMITS "/%s.%s", unit, suffix);
 }
 
 static const char *drop_in_dir(const char *unit, struct arena *a)
@@ -43,7 +43,7 @@ static int lock_file(const char *path)
 }
 
 /* The descriptor stays open until the process exits. */
-bool gate_reserve(struct driver *d, const char *unit)
+bool gate_reserve_unit(struct driver *d, const char *unit)
 {
     return lock_file(permit_path(d, unit, "lock")) >= 0;
 }
@@ -93,7 +93,7 @@ bool gate_exists(const char *unit, struct arena *a)
 
 /* With the session class "none", pam_systemd leaves su, runuser and sudo in the unit's cgroup. A
  * logind that does not know the class refuses the session, with the same effect. */
-static bool install(struct driver *d, const char *unit, enum gate_drop_in kind)
+static bool write_drop_in(struct driver *d, const char *unit, enum gate_drop_in kind)
 {
     const char *path = drop_in_path(unit, &d->call);
     const char *text =
@@ -122,11 +122,11 @@ static bool install(struct driver *d, const char *unit, enum gate_drop_in kind)
 int gate_load(struct driver *d, struct manager *m, struct service *s, enum gate_drop_in kind)
 {
     const char *unit = s->id;
-    int rc = kind == GATE_ANY ? 0 : handover_arm(m, &d->call);
+    int rc = kind == GATE_ANY ? 0 : handover_start_unit(m, &d->call);
 
     if (rc < 0)
         return rc;
-    if (!install(d, unit, kind)) {
+    if (!write_drop_in(d, unit, kind)) {
         snprintf(m->error, sizeof m->error, "cannot write the unit's drop-in: %s", strerror(errno));
         return -EIO;
     }
@@ -136,12 +136,12 @@ int gate_load(struct driver *d, struct manager *m, struct service *s, enum gate_
         (kind == GATE_ANY && gate_is_overridden(s, &d->call)))
         return rc;
     driver_log("reloading systemd to apply the drop-in of %s", unit);
-    rc = manager_order(m, "Reload", "");
+    rc = manager_invoke(m, "Reload", "");
     return rc < 0 ? rc : service_read(m, unit, &d->call, s);
 }
 
 /* A unit with its own StandardInput= is refused, which the drop-in would hide. */
-void gate_guard_standby(struct driver *d, struct manager *m, const struct service *s)
+void gate_install_on_standby(struct driver *d, struct manager *m, const struct service *s)
 {
     if (!service_is_down(s) || strcmp(s->load_state, "loaded") != 0 ||
         strcmp(s->standard_input, "null") != 0)
@@ -208,10 +208,10 @@ static bool set_link(const char *path, const char *target, struct arena *a)
     return symlink(target, draft) == 0 && rename(draft, path) == 0;
 }
 
-/* List the units whose file with `ending` is a link to that of `unit`. */
-static const char **linked_to(struct driver *d, const char *unit, const char *ending)
+/* List the units whose file with `suffix` is a link to that of `unit`. */
+static const char **list_linked_units(struct driver *d, const char *unit, const char *suffix)
 {
-    const char *own = permit_path(d, unit, ending);
+    const char *own = permit_path(d, unit, suffix);
     struct dirent **entries = NULL;
     int count = scandir(PERMITS, &entries, NULL, NULL);
     const char **units = arena_alloc(&d->call, (count > 0 ? (size_t)count + 1 : 1) * sizeof *units);
@@ -219,7 +219,7 @@ static const char **linked_to(struct driver *d, const char *unit, const char *en
     for (int i = 0, found = 0; i < count; i++) {
         const char *name = entries[i]->d_name, *dot = strrchr(name, '.');
 
-        if (dot != NULL && strcmp(dot + 1, ending) == 0 &&
+        if (dot != NULL && strcmp(dot + 1, suffix) == 0 &&
             strcmp(link_target(arena_printf(&d->call, PERMITS "/%s", name), &d->call), own) == 0)
             units[found++] = arena_strndup(&d->call, name, (size_t)(dot - name));
         free(entries[i]);
@@ -244,7 +244,7 @@ bool gate_is_open(struct driver *d, const char *unit)
     return strcmp(link_target(permit_path(d, unit, "start"), &d->call), "/dev/null") == 0;
 }
 
-bool gate_tie(struct driver *d, const char *unit, bool ties_commands)
+bool gate_tie_to_driver(struct driver *d, const char *unit, bool ties_commands)
 {
     static int devices = -1;
     const char *start = permit_path(d, unit, "start");
@@ -262,7 +262,7 @@ bool gate_tie(struct driver *d, const char *unit, bool ties_commands)
 
 bool gate_close(struct driver *d, const char *unit)
 {
-    for (const char **borrower = linked_to(d, unit, "start"); *borrower != NULL; borrower++)
+    for (const char **borrower = list_linked_units(d, unit, "start"); *borrower != NULL; borrower++)
         unlink(permit_path(d, *borrower, "start"));
     return unlink(permit_path(d, unit, "start")) == 0 || errno == ENOENT;
 }
@@ -272,7 +272,7 @@ bool gate_allow_commands(struct driver *d, const char *unit)
     return set_link(permit_path(d, unit, "exec"), "/dev/null", &d->call);
 }
 
-bool gate_lend(struct driver *d, const char *unit, const char *borrower)
+bool gate_lend_permits(struct driver *d, const char *unit, const char *borrower)
 {
     return set_link(permit_path(d, borrower, "exec"), permit_path(d, unit, "exec"), &d->call) &&
            set_link(permit_path(d, borrower, "start"), permit_path(d, unit, "start"), &d->call);
@@ -290,5 +290,5 @@ bool gate_is_lent(struct driver *d, const char *borrower)
 
 const char **gate_borrowers(struct driver *d, const char *unit)
 {
-    return linked_to(d, unit, "exec");
+    return list_linked_units(d, unit, "exec");
 }

@@ -6,7 +6,7 @@
 
 /* Get the name with its suffix, as systemctl would complete it: `text` itself, or a text in `a`. */
 const char *given_unit_name(const char *text, struct arena *a);
-/* For `fault` of the property. systemd.unit(5) has the rules for names. */
+/* Validate ServiceName. systemd.unit(5) has the rules for names. */
 const char *given_unit_fault(const char *text, struct arena *a);
 
 #endif

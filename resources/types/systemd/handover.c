@@ -37,7 +37,7 @@ const char *handover_node_unit(struct arena *a)
     const char *name = "";
     char *unit = NULL;
 
-    if (sd_pid_get_unit(0, &unit) >= 0 && service_is_named(unit, ".service"))
+    if (sd_pid_get_unit(0, &unit) >= 0 && service_has_suffix(unit, ".service"))
         name = arena_printf(a, "%s", unit);
     free(unit);
     return name;
@@ -50,7 +50,7 @@ const char *handover_unit(struct arena *a)
     return node[0] != '\0' ? arena_printf(a, PREFIX "%s", node) : "";
 }
 
-int handover_arm(struct manager *m, struct arena *a)
+int handover_start_unit(struct manager *m, struct arena *a)
 {
     const char *unit = handover_unit(a);
     struct service s;
@@ -65,10 +65,10 @@ int handover_arm(struct manager *m, struct arena *a)
     if (rc < 0 || !service_is_down(&s))
         return rc;
     /* An ordinary job would wait for the start of each unit that is ordered before this one. */
-    return manager_order(m, "StartUnit", "ss", unit, "ignore-dependencies");
+    return manager_invoke(m, "StartUnit", "ss", unit, "ignore-dependencies");
 }
 
-bool handover_follows(const struct service *s, struct arena *a)
+bool handover_is_ordered_after(const struct service *s, struct arena *a)
 {
     const char *unit = handover_unit(a);
 

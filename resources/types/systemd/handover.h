@@ -14,9 +14,9 @@ const char *handover_node_unit(struct arena *a);
 /* Get the name of the handover unit; "" if Holdfast runs in no service. */
 const char *handover_unit(struct arena *a);
 /* Write and start the handover unit. Returns as manager_call(). */
-int handover_arm(struct manager *m, struct arena *a);
+int handover_start_unit(struct manager *m, struct arena *a);
 /* Return whether `s` is ordered before the handover unit, or there is no such unit. */
-bool handover_follows(const struct service *s, struct arena *a);
+bool handover_is_ordered_after(const struct service *s, struct arena *a);
 /* Return whether systemd is stopping Holdfast, or is about to. */
 bool handover_has_begun(struct manager *m, struct arena *a);
 

@@ -18,11 +18,11 @@ void jobs_extend_start(struct driver *d, struct manager *m, const char *unit)
         return;
     due_ms = now_ms + PROGRESS_MS;
     if (!type_has(d->type, d->properties, "StartTimeout"))
-        manager_allow(m, driver_number(d, "StartTimeout"));
+        manager_set_timeout(m, driver_number(d, "StartTimeout"));
     driver_progress((uint32_t)(m->deadline_ms - now_ms), "systemd to start %s", unit);
 }
 
-void jobs_hear_change(struct manager *m, sd_bus_message *signal)
+void jobs_on_change(struct manager *m, sd_bus_message *signal)
 {
     struct arena a = {0};
     struct service s;

@@ -42,7 +42,7 @@ struct copy {
     char lines[QUOTED_LINES][QUOTED_BYTES]; /* The unit's own last lines, the newest last. */
 };
 
-static void reopen(struct copy *c, struct arena *a)
+static void reopen_journal(struct copy *c, struct arena *a)
 {
     sd_journal_close(c->journal);
     if (sd_journal_open(&c->journal, SD_JOURNAL_LOCAL_ONLY | SD_JOURNAL_ALL_NAMESPACES) < 0)
@@ -55,7 +55,7 @@ static void reopen(struct copy *c, struct arena *a)
     sd_journal_add_match(c->journal, "_UID=0", strlen("_UID=0")); /* Any user can set UNIT. */
 }
 
-static const char *field(const struct copy *c, const char *name, struct arena *a)
+static const char *journal_field(const struct copy *c, const char *name, struct arena *a)
 {
     size_t len, skip = strlen(name) + 1;
     const void *data;
@@ -68,8 +68,8 @@ static const char *field(const struct copy *c, const char *name, struct arena *a
 /* Returns the number of bytes written. */
 static int copy_entry(struct copy *c, struct arena *a)
 {
-    char *text = driver_secrets_struck(field(c, "MESSAGE", a), false), when[32];
-    const char *pid = field(c, "_PID", a);
+    char *text = driver_secrets_struck(journal_field(c, "MESSAGE", a), false), when[32];
+    const char *pid = journal_field(c, "_PID", a);
     uint64_t at_us = 0;
     struct tm parts;
 
@@ -81,15 +81,15 @@ static int copy_entry(struct copy *c, struct arena *a)
         memmove(c->lines[0], c->lines[1], sizeof c->lines - sizeof c->lines[0]);
         snprintf(c->lines[QUOTED_LINES - 1], QUOTED_BYTES, "%.*s", (int)strcspn(text, "\n"), text);
     }
-    c->has_failed |= field(c, "UNIT_RESULT", a)[0] != '\0';
+    c->has_failed |= journal_field(c, "UNIT_RESULT", a)[0] != '\0';
     strftime(when, sizeof when, "%FT%T", gmtime_r(&(time_t){(time_t)(at_us / 1000000)}, &parts));
     int len = dprintf(STDERR_FILENO, "%s.%03uZ %s[%s]: %s\n", when, (unsigned)(at_us / 1000 % 1000),
-                      field(c, "SYSLOG_IDENTIFIER", a), pid, text);
+                      journal_field(c, "SYSLOG_IDENTIFIER", a), pid, text);
     free(text);
     return len > 0 ? len : 1;
 }
 
-static void note_position(struct copy *c)
+static void save_cursor(struct copy *c)
 {
     char *cursor = NULL;
 
@@ -98,13 +98,13 @@ static void note_position(struct copy *c)
     free(cursor);
 }
 
-static void copy_round(struct copy *c, bool reopens)
+static void copy_new_entries(struct copy *c, bool reopens)
 {
     struct arena a = {0};
     int bytes = 0;
 
     if (reopens)
-        reopen(c, &a);
+        reopen_journal(c, &a);
     if (c->position[0] == '@')
         sd_journal_seek_realtime_usec(c->journal, strtoull(c->position + 1, NULL, 10));
     else
@@ -113,12 +113,12 @@ static void copy_round(struct copy *c, bool reopens)
         if (bytes == 0 && sd_journal_test_cursor(c->journal, c->position) > 0)
             continue;
         bytes += copy_entry(c, &a);
-        note_position(c);
+        save_cursor(c);
     }
     if (bytes >= ROUND_BYTES_MAX && sd_journal_seek_tail(c->journal) >= 0 &&
         sd_journal_previous_skip(c->journal, LINES_AFTER_SKIP + 1) > 0) {
         driver_log("lines are left out here: see `journalctl -u %s`", shell_word(c->unit).text);
-        note_position(c);
+        save_cursor(c);
     }
     if (bytes > 0)
         runtime_file_write(c->position_path, c->position, &a);
@@ -126,22 +126,22 @@ static void copy_round(struct copy *c, bool reopens)
 }
 
 /* Standard input is the link to the driver, which sends the `wait_ms` of journal_finish(). */
-static _Noreturn void copy_until_asked(struct copy *c)
+static _Noreturn void copy_until_finish(struct copy *c)
 {
     struct pollfd link = {.fd = STDIN_FILENO, .events = POLLIN};
     unsigned round = 0;
     uint32_t wait_ms = 0;
 
     do
-        copy_round(c, round++ % ROUNDS_PER_OPEN == 0);
+        copy_new_entries(c, round++ % ROUNDS_PER_OPEN == 0);
     while (poll(&link, 1, ROUND_MS) <= 0);
     recv(link.fd, &wait_ms, sizeof wait_ms, 0);
-    copy_round(c, false);
+    copy_new_entries(c, false);
     for (uint64_t end_ms = clock_boot_ms() + wait_ms; !c->has_failed && clock_boot_ms() < end_ms;) {
         uint64_t last_us = c->last_us;
 
         poll(NULL, 0, RETRY_MS);
-        copy_round(c, true);
+        copy_new_entries(c, true);
         /* systemd may log elsewhere, so a pause after the unit's own lines suffices. */
         if (c->last_us == last_us && c->lines[QUOTED_LINES - 1][0] != '\0')
             break;
@@ -180,10 +180,10 @@ void journal_follow(struct driver *d, const char *unit)
     child.pid = fork();
     if (child.pid == 0) {
         dup2(ends[1], STDIN_FILENO);
-        close_range(STDERR_FILENO + 1, ~0U, 0); /* The locks of the gate end with the driver. */
+        close_range(STDERR_FILENO + 1, ~0U, 0); /* The gate's locks must die with the driver. */
         if (!file_read_line(c.position_path, c.position, sizeof c.position))
             snprintf(c.position, sizeof c.position, "@%" PRIu64 "000", clock_wall_ms());
-        copy_until_asked(&c);
+        copy_until_finish(&c);
     }
     close(ends[1]);
     if (child.link >= 0)

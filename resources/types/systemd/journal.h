@@ -1,7 +1,7 @@
 /* Copies what a unit and systemd write to the journal into the resource's log.
  *
  * A child process does that, so that a hung disk or a damaged journal does not cost the resource
- * its driver. The child ends with the driver. The next one goes on where it has stopped. */
+ * its driver. The child exits with the driver. The next child continues at the saved cursor. */
 #ifndef HOLDFAST_RESOURCES_SYSTEMD_JOURNAL_H
 #define HOLDFAST_RESOURCES_SYSTEMD_JOURNAL_H
 

@@ -11,12 +11,12 @@
 
 enum { RECONNECT_MS = 50 };
 
-void manager_allow(struct manager *m, uint32_t ms)
+void manager_set_timeout(struct manager *m, uint32_t ms)
 {
     m->deadline_ms = clock_boot_ms() + ms;
 }
 
-static uint64_t left_us(const struct manager *m)
+static uint64_t time_left_us(const struct manager *m)
 {
     uint64_t now_ms = clock_boot_ms();
 
@@ -31,7 +31,7 @@ static void disconnect(struct manager *m)
     m->is_idle = false;
 }
 
-static void hear(struct manager *m, sd_bus_message *signal)
+static void handle_signal(struct manager *m, sd_bus_message *signal)
 {
     const char *job, *unit, *result, *path = sd_bus_message_get_path(signal);
     char *name = NULL;
@@ -47,28 +47,28 @@ static void hear(struct manager *m, sd_bus_message *signal)
             m->changed = true;
         }
     } else if (sd_bus_message_is_signal(signal, MANAGER_INTERFACE, "JobNew") > 0) {
-        if (m->heeds_job != NULL && sd_bus_message_read(signal, "uos", &id, &job, &unit) > 0)
-            m->changed |= m->heeds_job(unit);
+        if (m->is_job_relevant != NULL && sd_bus_message_read(signal, "uos", &id, &job, &unit) > 0)
+            m->changed |= m->is_job_relevant(unit);
     } else if (path != NULL && sd_bus_path_decode(path, MANAGER_PATH "/unit", &name) > 0) {
         bool is_own = strcmp(name, m->unit) == 0;
 
         m->changed |= is_own;
-        if (is_own && m->hear_change != NULL &&
+        if (is_own && m->on_change != NULL &&
             sd_bus_message_is_signal(signal, MANAGER_PROPERTIES, "PropertiesChanged") > 0)
-            m->hear_change(m, signal);
+            m->on_change(m, signal);
         free(name);
     }
 }
 
 /* On this socket systemd sends all its signals without a subscription. */
-void manager_listen(struct manager *m)
+void manager_dispatch(struct manager *m)
 {
     for (int rc = 1; m->bus != NULL && rc > 0;) {
         sd_bus_message *message = NULL;
 
         rc = sd_bus_process(m->bus, &message);
         if (message != NULL)
-            hear(m, message);
+            handle_signal(m, message);
         sd_bus_message_unref(message);
         if (rc < 0 || sd_bus_is_open(m->bus) <= 0)
             disconnect(m);
@@ -91,16 +91,16 @@ static void begin_connecting(struct manager *m)
 /* Wait for the handshake here: sd_bus_call() would wait for it without regard to its timeout. */
 static bool connect_in_time(struct manager *m)
 {
-    while (left_us(m) > 0) {
+    while (time_left_us(m) > 0) {
         if (m->bus == NULL)
             begin_connecting(m);
-        manager_listen(m);
+        manager_dispatch(m);
         if (m->bus == NULL)
             poll(NULL, 0, RECONNECT_MS);
         else if (sd_bus_is_ready(m->bus) > 0)
             return true;
         else
-            sd_bus_wait(m->bus, left_us(m));
+            sd_bus_wait(m->bus, time_left_us(m));
     }
     return false;
 }
@@ -119,12 +119,12 @@ int manager_call(struct manager *m, const char *path, const char *interface, con
             rc = sd_bus_message_appendv(call, types, arguments);
         va_end(arguments);
         if (rc >= 0) /* A timeout of 0 would mean the library's default. */
-            rc = sd_bus_call(m->bus, call, left_us(m) + 1, &error, ret_reply);
+            rc = sd_bus_call(m->bus, call, time_left_us(m) + 1, &error, ret_reply);
         snprintf(m->error, sizeof m->error, "%s",
                  error.message != NULL ? error.message : strerror(rc < 0 ? -rc : 0));
         sd_bus_error_free(&error);
         sd_bus_message_unref(call);
-        manager_listen(m); /* Signals that the call has queued do not make the socket readable. */
+        manager_dispatch(m); /* Signals that the call has queued do not make the socket readable. */
         if (rc >= 0)
             return 0;
         if (m->bus != NULL && rc != -ETIMEDOUT)
@@ -142,7 +142,7 @@ bool manager_wait(struct manager *m, uint32_t ms)
         until_ms = m->deadline_ms;
     while (!m->changed && m->bus != NULL && (now_ms = clock_boot_ms()) < until_ms) {
         sd_bus_wait(m->bus, (until_ms - now_ms) * 1000);
-        manager_listen(m);
+        manager_dispatch(m);
     }
-    return left_us(m) > 0;
+    return time_left_us(m) > 0;
 }

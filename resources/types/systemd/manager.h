@@ -23,15 +23,15 @@ struct manager {
     char job_result[32];  /* How the unit's last job has finished, such as "dependency". */
     char error[256];      /* Why the last call has failed. */
     /* Gets each PropertiesChanged of the unit. May be NULL. */
-    void (*hear_change)(struct manager *m, sd_bus_message *signal);
+    void (*on_change)(struct manager *m, sd_bus_message *signal);
     /* Returns whether a new job of another unit sets `changed`. May be NULL. */
-    bool (*heeds_job)(const char *unit);
-    bool is_idle;    /* The unit was last heard to be up without a job; false if unknown. */
+    bool (*is_job_relevant)(const char *unit);
+    bool is_idle;    /* The unit was last seen to be up without a job; false if unknown. */
     bool has_exited; /* The unit has gone down while it was idle; reset by the caller. */
 };
 
 /* Set the deadline to `ms` from now. */
-void manager_allow(struct manager *m, uint32_t ms);
+void manager_set_timeout(struct manager *m, uint32_t ms);
 
 /* Call a method; `types` has an "s" for each text, or a "u". The method must be safe to
  * repeat. `ret_reply` may be NULL; the caller unrefs the reply. Returns 0, -ETIMEDOUT if systemd
@@ -39,11 +39,11 @@ void manager_allow(struct manager *m, uint32_t ms);
  * if it has refused. */
 int manager_call(struct manager *m, const char *path, const char *interface, const char *method,
                  sd_bus_message **ret_reply, const char *types, ...);
-#define manager_order(m, method, ...) \
+#define manager_invoke(m, method, ...) \
     manager_call(m, MANAGER_PATH, MANAGER_INTERFACE, method, NULL, __VA_ARGS__)
 
-/* Take in the signals that have arrived. Does not block. */
-void manager_listen(struct manager *m);
+/* Handle the signals that have arrived. Does not block. */
+void manager_dispatch(struct manager *m);
 /* Wait until `changed` is set, for `ms` at most. Returns false if the deadline has passed. */
 bool manager_wait(struct manager *m, uint32_t ms);
 

@@ -42,7 +42,7 @@ static const char *part_at(const struct service *s, unsigned at)
     return NULL;
 }
 
-void parts_hold(struct driver *d, const struct service *s)
+void parts_update_hold(struct driver *d, const struct service *s)
 {
     const struct hold hold = undo_of_parts(d);
     struct service counted = *s;
@@ -66,7 +66,7 @@ bool parts_are_held(const struct driver *d)
 
 /* Wait for the units that systemd passes the job on to as well: a target stops before its own
  * parts. Returns false if the deadline has passed. */
-static bool await(struct driver *d, struct manager *m, const char *part, unsigned depth)
+static bool await_part_stop(struct driver *d, struct manager *m, const char *part, unsigned depth)
 {
     enum { DEPTH_MAX = 3 }; /* Units may be parts of each other. */
     struct service s;
@@ -77,7 +77,7 @@ static bool await(struct driver *d, struct manager *m, const char *part, unsigne
     if (rc < 0 || depth == DEPTH_MAX)
         return rc != -ETIMEDOUT;
     for (unsigned at = 0; (part = part_at(&s, at)) != NULL; at++)
-        if (!await(d, m, part, depth + 1))
+        if (!await_part_stop(d, m, part, depth + 1))
             return false;
     return true;
 }
@@ -93,10 +93,10 @@ void parts_stop(struct driver *d, struct manager *m, const struct service *s)
     const char *mode = handover_has_begun(m, &d->call) ? "ignore-dependencies" : "replace";
     for (unsigned at = 0; (part = part_at(s, at)) != NULL; at++)
         /* A part with RefuseManualStop= takes only a job that is passed on. */
-        if (manager_order(m, "StopUnit", "ss", part, mode) < 0)
-            manager_order(m, "StopUnit", "ss", s->id, mode);
+        if (manager_invoke(m, "StopUnit", "ss", part, mode) < 0)
+            manager_invoke(m, "StopUnit", "ss", s->id, mode);
     for (unsigned at = 0; (part = part_at(s, at)) != NULL; at++) {
-        if (!await(d, m, part, 0)) {
+        if (!await_part_stop(d, m, part, 0)) {
             driver_log("%s or one of its parts has not stopped with %s: see `systemctl list-jobs`",
                        part, s->id);
             return;

@@ -10,14 +10,14 @@ struct walk {
     int rc;
 };
 
-static void add(struct walk *w, const char **names, bool is_required)
+static void add_units(struct walk *w, const char **names, bool is_required)
 {
     for (; w->rc >= 0 && *names != NULL; names++) {
         struct pulled *p = &w->first;
 
         while (strcmp(p->unit.id, *names) != 0 && p->next != NULL)
             p = p->next;
-        if (strcmp(p->unit.id, *names) == 0 || service_is_named(*names, ".slice"))
+        if (strcmp(p->unit.id, *names) == 0 || service_has_suffix(*names, ".slice"))
             continue;
         p->next = arena_alloc(w->arena, sizeof *p);
         p->next->is_required = is_required;
@@ -25,18 +25,17 @@ static void add(struct walk *w, const char **names, bool is_required)
     }
 }
 
-/* Active targets and mounts would lead to all units of the boot, and none of those is a resource.
- */
-static bool leads_on(const struct pulled *p)
+/* Active targets and mounts would lead to all units of the boot, which are no resources. */
+static bool should_follow_dependencies(const struct pulled *p)
 {
-    return service_is_named(p->unit.id, ".service") || !service_is_up(&p->unit);
+    return service_has_suffix(p->unit.id, ".service") || !service_is_up(&p->unit);
 }
 
 /* Leave only services in the list, and find their resources. False if there is nothing to check. */
-static bool identify(struct walk *w, struct driver *d, struct roster *roster)
+static bool find_resources(struct walk *w, struct driver *d, struct roster *roster)
 {
     for (struct pulled *p = &w->first; p->next != NULL;) {
-        if (service_is_named(p->next->unit.id, ".service") &&
+        if (service_has_suffix(p->next->unit.id, ".service") &&
             strcmp(p->next->unit.load_state, "loaded") == 0)
             p = p->next;
         else
@@ -61,7 +60,8 @@ static void forbid(struct pulled *p, enum pulled_verdict verdict, const char *wh
     p->why = why;
 }
 
-static void check(struct walk *w, struct driver *d, const struct roster *roster, struct pulled *p)
+static void decide_verdict(struct walk *w, struct driver *d, const struct roster *roster,
+                           struct pulled *p)
 {
     const struct value *r = p->resource;
     /* A unit that another one has taken down with it is still Online. */
@@ -73,8 +73,8 @@ static void check(struct walk *w, struct driver *d, const struct roster *roster,
         p->verdict = PULLED_RUNS;
         return;
     }
-    if (!roster_shares(roster, r, "group"))
-        forbid(p, is_due && roster_shares(roster, r, "owner") ? PULLED_LATER : PULLED_ELSEWHERE,
+    if (!roster_same_field(roster, r, "group"))
+        forbid(p, is_due && roster_same_field(roster, r, "owner") ? PULLED_LATER : PULLED_ELSEWHERE,
                "is in another group: move both resources into one group");
     else if (roster_state_is(r, "OfflinePending"))
         forbid(p, PULLED_LATER, "is stopping");
@@ -131,22 +131,22 @@ int pulled_find(struct driver *d, struct manager *m, const struct service *s, st
 
     for (unsigned pass = 0; pass < 2; pass++) {
         for (const struct pulled *p = &w.first; p != NULL; p = p->next) {
-            if (!leads_on(p))
+            if (!should_follow_dependencies(p))
                 continue;
-            add(&w, p->unit.required, pass == 0);
-            add(&w, p->unit.binds_to, pass == 0);
+            add_units(&w, p->unit.required, pass == 0);
+            add_units(&w, p->unit.binds_to, pass == 0);
             if (pass == 0)
                 continue;
-            add(&w, p->unit.wants, false);
-            add(&w, p->unit.upholds, false);
+            add_units(&w, p->unit.wants, false);
+            add_units(&w, p->unit.upholds, false);
         }
     }
     *ret = NULL;
-    if (!identify(&w, d, &roster))
+    if (!find_resources(&w, d, &roster))
         return w.rc;
     for (struct pulled *p = w.first.next; p != NULL; p = p->next)
         if (p->resource != NULL)
-            check(&w, d, &roster, p);
+            decide_verdict(&w, d, &roster, p);
     while (postpone_one(&w, &roster))
         continue;
     *ret = w.first.next;
@@ -159,13 +159,13 @@ bool pulled_down_by_cluster(struct driver *d, struct manager *m, const struct se
     struct roster roster;
 
     for (const struct pulled *p = &w.first; p != NULL; p = p->next) {
-        if (!leads_on(p))
+        if (!should_follow_dependencies(p))
             continue;
-        add(&w, p->unit.required, true);
-        add(&w, p->unit.binds_to, true);
-        add(&w, p->unit.part_of, true);
+        add_units(&w, p->unit.required, true);
+        add_units(&w, p->unit.binds_to, true);
+        add_units(&w, p->unit.part_of, true);
     }
-    if (!identify(&w, d, &roster))
+    if (!find_resources(&w, d, &roster))
         return w.rc == -ETIMEDOUT; /* The next poll decides. */
     for (const struct pulled *p = w.first.next; p != NULL; p = p->next)
         if (p->resource != NULL && (roster_state_is(roster.self, "OfflinePending") ||

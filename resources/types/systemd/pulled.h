@@ -1,5 +1,4 @@
-/* Finds the services that a unit pulls in, and what the cluster allows for each. Changes nothing.
- */
+/* Finds the services that a unit pulls in, and whether each may start. Changes nothing. */
 #ifndef HOLDFAST_RESOURCES_SYSTEMD_PULLED_H
 #define HOLDFAST_RESOURCES_SYSTEMD_PULLED_H
 
@@ -20,7 +19,7 @@ struct pulled {
     bool is_required;             /* The start fails without this unit. */
     const struct value *resource; /* Of the roster; NULL: none. */
     enum pulled_verdict verdict;
-    const char *why; /* Goes on from "resource NAME", for a verdict that forbids the start. */
+    const char *why; /* Follows "resource NAME", for a verdict that forbids the start. */
 };
 
 /* List the services that a start of `s` pulls in, also through other units, the required ones

@@ -10,7 +10,7 @@
 #include "resources/types/systemd/gate.h"
 #include "resources/types/systemd/handover.h"
 
-enum driver_outcome refusal_of_machine(void)
+enum driver_outcome refusal_check_machine(void)
 {
     if (sd_booted() > 0 && geteuid() == 0)
         return DRIVER_DONE;
@@ -19,7 +19,7 @@ enum driver_outcome refusal_of_machine(void)
         "systemd resources need a machine that runs systemd, and holdfastd must run as root");
 }
 
-static const char *fault_of_settings(struct driver *d, const struct service *s)
+static const char *find_settings_fault(struct driver *d, const struct service *s)
 {
     if (s->pam_name[0] != '\0')
         return "has PAMName=, which moves its processes out of its cgroup: remove that setting";
@@ -29,7 +29,7 @@ static const char *fault_of_settings(struct driver *d, const struct service *s)
 }
 
 /* Get why no node can run the unit as a resource; NULL if nothing speaks against it. */
-static const char *fault_of_kind(struct driver *d, const struct service *s)
+static const char *find_unit_kind_fault(struct driver *d, const struct service *s)
 {
     const char *kind = strrchr(s->id, '.');
     bool oneshot = strcmp(s->type, "oneshot") == 0;
@@ -48,12 +48,12 @@ static const char *fault_of_kind(struct driver *d, const struct service *s)
     if (service_needs_undo(s) && d->budget_ms == 0)
         return "has RemainAfterExit=yes, so only its ExecStop stops it: set the resource's "
                "TerminateBudget to the time that ExecStop needs";
-    return fault_of_settings(d, s);
+    return find_settings_fault(d, s);
 }
 
 struct starter {
     const char *unit; /* NULL: nothing starts the service at boot. */
-    bool is_enabled;  /* Otherwise it is the target that the machine boots into. */
+    bool is_enabled;  /* Otherwise `unit` is the target that the machine boots into. */
 };
 
 /* Append the units that start `s` to `names`, unless they are there already. */
@@ -78,8 +78,8 @@ static void add_starters(struct bytes *names, const struct service *s)
 /* Find the nearest unit that starts `s` at boot, or by socket, timer or path, also through others.
  * Being disabled proves nothing: packages and generators link units into targets, too. Returns as
  * manager_call(). */
-static int find_starter(struct driver *d, struct manager *m, const struct service *s,
-                        struct starter *ret)
+static int find_autostart(struct driver *d, struct manager *m, const struct service *s,
+                          struct starter *ret)
 {
     struct bytes names = BYTES_INIT;
     struct service boot, unit = *s;
@@ -115,8 +115,8 @@ static enum driver_outcome refuse_unloaded(const struct service *s, enum driver_
                       s->load_state, shell_word(s->id).text);
 }
 
-static enum driver_outcome check_starter(const struct driver *d, const struct service *s,
-                                         struct starter starter, enum driver_outcome here)
+static enum driver_outcome check_autostart(const struct driver *d, const struct service *s,
+                                           struct starter starter, enum driver_outcome here)
 {
     /* The advice must not stop a service that is about to be adopted. */
     bool keeps_running = value_is_true(d->question, "probe") && starter.unit != NULL &&
@@ -145,17 +145,17 @@ enum driver_outcome refusal_check(struct driver *d, struct manager *m, const str
 
     if (strcmp(s->load_state, "loaded") != 0)
         return refuse_unloaded(s, here);
-    const char *fault = fault_of_kind(d, s);
+    const char *fault = find_unit_kind_fault(d, s);
     if (fault != NULL)
         return driver_say(DRIVER_NOWHERE, code, "%s %s", s->id, fault);
-    if (find_starter(d, m, s, &starter) < 0)
+    if (find_autostart(d, m, s, &starter) < 0)
         return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot check what else starts %s: %s",
                            s->id, m->error);
-    return check_starter(d, s, starter, here);
+    return check_autostart(d, s, starter, here);
 }
 
 /* Return whether the unit's file is a link to storage that the group brings along. */
-static bool comes_with_group(struct driver *d, const char *unit)
+static bool is_on_group_storage(struct driver *d, const char *unit)
 {
     char target[PATH_MAX] = "";
     const char *link = arena_printf(&d->call, "/etc/systemd/system/%s", unit);
@@ -163,31 +163,31 @@ static bool comes_with_group(struct driver *d, const char *unit)
     return readlink(link, target, sizeof target - 1) > 0 && driver_may_be_provided(d, target);
 }
 
-enum driver_outcome refusal_foresee(struct driver *d, struct manager *m, const struct service *s)
+enum driver_outcome refusal_predict(struct driver *d, struct manager *m, const struct service *s)
 {
     struct starter starter;
 
-    if (strcmp(s->load_state, "not-found") == 0 && comes_with_group(d, s->id))
+    if (strcmp(s->load_state, "not-found") == 0 && is_on_group_storage(d, s->id))
         return DRIVER_DONE;
     if (strcmp(s->load_state, "loaded") != 0)
         return refuse_unloaded(s, DRIVER_NOT_HERE);
-    const char *fault = fault_of_kind(d, s);
+    const char *fault = find_unit_kind_fault(d, s);
     if (fault != NULL)
         return driver_say(DRIVER_NOT_HERE, code, "%s %s", s->id, fault);
-    if (find_starter(d, m, s, &starter) < 0)
+    if (find_autostart(d, m, s, &starter) < 0)
         return DRIVER_DONE;
-    return check_starter(d, s, starter, DRIVER_NOT_HERE);
+    return check_autostart(d, s, starter, DRIVER_NOT_HERE);
 }
 
 enum driver_outcome refusal_check_timer(struct driver *d, struct manager *m,
                                         const struct service *timer, const struct service *s)
 {
     enum driver_outcome here = service_is_down(s) ? DRIVER_NOT_HERE : DRIVER_NOWHERE;
-    const char *fault = fault_of_settings(d, s);
+    const char *fault = find_settings_fault(d, s);
     struct starter starter;
 
     if (d->question != NULL && strcmp(s->load_state, "not-found") == 0 &&
-        comes_with_group(d, s->id))
+        is_on_group_storage(d, s->id))
         return DRIVER_DONE;
     if (strcmp(timer->load_state, "loaded") != 0)
         return refuse_unloaded(timer, DRIVER_NOT_HERE);
@@ -198,16 +198,16 @@ enum driver_outcome refusal_check_timer(struct driver *d, struct manager *m,
                           timer->id, s->id);
     if (strcmp(s->load_state, "loaded") != 0)
         return refuse_unloaded(s, here);
-    if (!service_is_named(s->id, ".service"))
+    if (!service_has_suffix(s->id, ".service"))
         fault = "is not a service, so it cannot be killed without systemd: name one with Unit=";
     else if (s->remain_after_exit)
         fault = "has RemainAfterExit=yes, so its first run would never end: remove that setting";
     if (fault != NULL)
         return driver_say(DRIVER_NOWHERE, code, "%s triggers %s, which %s", timer->id, s->id,
                           fault);
-    if (find_starter(d, m, timer, &starter) < 0 ||
-        (starter.unit == NULL && find_starter(d, m, s, &starter) < 0))
+    if (find_autostart(d, m, timer, &starter) < 0 ||
+        (starter.unit == NULL && find_autostart(d, m, s, &starter) < 0))
         return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot check what else starts %s: %s",
                            s->id, m->error);
-    return check_starter(d, s, starter, here);
+    return check_autostart(d, s, starter, here);
 }

@@ -1,4 +1,4 @@
-/* Which units cannot be kept to one node, and why. */
+/* Refuses units that Holdfast could not confine to one node, and says why. */
 #ifndef HOLDFAST_RESOURCES_SYSTEMD_REFUSAL_H
 #define HOLDFAST_RESOURCES_SYSTEMD_REFUSAL_H
 
@@ -12,8 +12,8 @@ enum driver_outcome refusal_check(struct driver *d, struct manager *m, const str
 enum driver_outcome refusal_check_timer(struct driver *d, struct manager *m,
                                         const struct service *timer, const struct service *s);
 /* Return DRIVER_DONE if this machine can run units at all; otherwise say why not. */
-enum driver_outcome refusal_of_machine(void);
-/* For could_start(): say what refusal_check() would hold against this node. */
-enum driver_outcome refusal_foresee(struct driver *d, struct manager *m, const struct service *s);
+enum driver_outcome refusal_check_machine(void);
+/* For could_start(): say why refusal_check() would refuse the unit on this node. */
+enum driver_outcome refusal_predict(struct driver *d, struct manager *m, const struct service *s);
 
 #endif

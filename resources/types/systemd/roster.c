@@ -10,7 +10,7 @@ enum { ANSWER_MS = 3000, PAGE_ITEMS = 200 };
 
 static const struct value *read_page(const char *after, struct arena *a)
 {
-    /* COMPAT(level 3): an older monitor does not pass it on. */
+    /* COMPAT(level 3): an older monitor does not set the variable. */
     const char *path = getenv(DAEMON_SOCKET_VARIABLE);
     struct message params;
     struct sink *out = message_begin_map(&params);
@@ -60,7 +60,7 @@ bool roster_state_is(const struct value *resource, const char *state)
     return strcmp(value_text(resource, "state"), state) == 0;
 }
 
-bool roster_shares(const struct roster *r, const struct value *resource, const char *field)
+bool roster_same_field(const struct roster *r, const struct value *resource, const char *field)
 {
     return strcmp(value_text(resource, field), value_text(r->self, field)) == 0;
 }
@@ -96,9 +96,9 @@ const struct value *roster_find_unit(const struct roster *r, const struct driver
             !(names_unit(d->type, value_get(resource, "properties"), unit, a) ||
               names_unit(d->type, value_get(resource, "pending_properties"), unit, a)))
             continue;
-        if (roster_shares(r, resource, "group"))
+        if (roster_same_field(r, resource, "group"))
             return resource;
-        if (found == NULL || roster_shares(r, resource, "owner"))
+        if (found == NULL || roster_same_field(r, resource, "owner"))
             found = resource;
     }
     return found;

@@ -18,7 +18,7 @@ bool roster_read(const struct driver *d, struct arena *a, struct roster *ret);
 
 bool roster_state_is(const struct value *resource, const char *state);
 /* Return whether the resource has the same "group" or "owner" as the driver's own. */
-bool roster_shares(const struct roster *r, const struct value *resource, const char *field);
+bool roster_same_field(const struct roster *r, const struct value *resource, const char *field);
 /* Find a resource by its name; NULL if there is none. */
 const struct value *roster_find(const struct roster *r, const char *name);
 /* Find the resource that runs `unit`; NULL if there is none. Of several, prefer that of the own

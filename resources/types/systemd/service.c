@@ -95,11 +95,11 @@ static const struct field {
     {NULL, NULL, 0},
 };
 
-bool service_is_named(const char *name, const char *ending)
+bool service_has_suffix(const char *name, const char *suffix)
 {
     const char *dot = strrchr(name, '.');
 
-    return dot != NULL && strcmp(dot, ending) == 0;
+    return dot != NULL && strcmp(dot, suffix) == 0;
 }
 
 static int read_id(sd_bus_message *reply, sd_id128_t *id)
@@ -195,7 +195,7 @@ static int read_conditions(sd_bus_message *reply, struct arena *a, struct servic
 }
 
 /* Skip an array of `item`, and set `*any` unless it is empty. */
-static int note_any(sd_bus_message *reply, const char *item, bool *any)
+static int skip_array_noting_items(sd_bus_message *reply, const char *item, bool *any)
 {
     int rc = sd_bus_message_enter_container(reply, 'a', item);
 
@@ -222,8 +222,8 @@ static int read_value(sd_bus_message *reply, const char *signature, struct arena
     if (strcmp(signature, CONDITIONS) == 0)
         return read_conditions(reply, a, to);
     if (signature[0] == 'a')
-        return note_any(reply, signature + 1, to);
-    if (strcmp(signature, "s") != 0) /* A number; of a job, its path is passed over. */
+        return skip_array_noting_items(reply, signature + 1, to);
+    if (strcmp(signature, "s") != 0) /* A number; of a job, its path is skipped. */
         return sd_bus_message_read(reply, signature, to, NULL);
     rc = sd_bus_message_read(reply, "s", &text);
     *(const char **)to = arena_printf(a, "%s", text);
@@ -317,9 +317,8 @@ bool service_runs_command_after_kill(const struct service *s)
     return s->exec_stop_post.any || (s->exec_stop.any && s->main_pid == 0);
 }
 
-/* Many services exit with a status other than 0 when they are asked to stop, or die of the signal.
- */
-bool service_was_cut_short(const struct service *s)
+/* Many services exit with a nonzero status when asked to stop, or die of the signal. */
+bool service_was_interrupted(const struct service *s)
 {
     if (strcmp(s->result, "signal") == 0 || strcmp(s->result, "core-dump") == 0)
         return (s->main_code == CLD_KILLED || s->main_code == CLD_DUMPED) &&
@@ -332,7 +331,7 @@ bool service_needs_undo(const struct service *s)
     return s->remain_after_exit && service_has_stop_command(s);
 }
 
-const char *service_describe_end(const struct service *s, struct arena *a)
+const char *service_describe_result(const struct service *s, struct arena *a)
 {
     if (s->main_code == 0 || s->main_status == 0)
         return arena_printf(a, "result %s", s->result);

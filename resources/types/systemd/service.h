@@ -52,7 +52,7 @@ struct service {
 };
 
 /* Return whether a unit's name has a suffix such as ".scope". */
-bool service_is_named(const char *name, const char *ending);
+bool service_has_suffix(const char *name, const char *suffix);
 
 /* Read the unit `name`; texts are in `a`. Returns as manager_call(). A unit that does not exist is
  * no error: see `load_state`. */
@@ -67,10 +67,10 @@ bool service_has_stop_command(const struct service *s); /* ExecStop or ExecStopP
 /* Return whether systemd runs one of these commands after the unit was killed. */
 bool service_runs_command_after_kill(const struct service *s);
 /* Return whether a timeout, a limit, a crash or a kill has stopped the unit, which is down. */
-bool service_was_cut_short(const struct service *s);
+bool service_was_interrupted(const struct service *s);
 /* Return whether the unit is active without a process, until a command undoes its start. */
 bool service_needs_undo(const struct service *s);
 /* Describe the stop, such as "result exit-code; its main process exited with status 3". */
-const char *service_describe_end(const struct service *s, struct arena *a);
+const char *service_describe_result(const struct service *s, struct arena *a);
 
 #endif

@@ -18,25 +18,26 @@
 #include "resources/os/environment_file.h"
 #include "resources/types/systemd/gate.h"
 
-/* A check has one answer: the first finding of the gravest kind. */
-enum finding { FINDING_LACK, FINDING_DOUBT, FINDING_SKIPPED, FINDING_COUNT };
+/* A check has one answer: the first finding of the most severe kind. */
+enum finding { FINDING_MISSING, FINDING_UNSURE, FINDING_SKIPPED, FINDING_COUNT };
 static const char *findings[FINDING_COUNT];
 
-static void note(struct driver *d, const struct service *s, enum finding kind, const char *text)
+static void note_finding(struct driver *d, const struct service *s, enum finding kind,
+                         const char *text)
 {
     static const char *const prefixes[] = {"", STANDBY_UNSURE, STANDBY_SKIPPED};
 
-    if (kind == FINDING_LACK && s->need_daemon_reload) /* A start would reload the unit first. */
-        kind = FINDING_DOUBT;
+    if (kind == FINDING_MISSING && s->need_daemon_reload) /* A start would reload the unit first. */
+        kind = FINDING_UNSURE;
     if (text != NULL && findings[kind] == NULL &&
-        (kind == FINDING_LACK || standby_is_thorough(d->question)))
+        (kind == FINDING_MISSING || standby_is_thorough(d->question)))
         findings[kind] =
             arena_printf(&d->call, "%sin the unit %s, %s", prefixes[kind], s->id, text);
 }
 
-static void note_lack(struct driver *d, const struct service *s, const char *lack, bool is_sure)
+static void note_missing(struct driver *d, const struct service *s, const char *lack, bool is_sure)
 {
-    note(d, s, is_sure ? FINDING_LACK : FINDING_DOUBT, lack);
+    note_finding(d, s, is_sure ? FINDING_MISSING : FINDING_UNSURE, lack);
 }
 
 static bool is_name(const char *account)
@@ -44,26 +45,26 @@ static bool is_name(const char *account)
     return account[strspn(account, "0123456789")] != '\0';
 }
 
-static const char *lack_of_group(const char *group, struct arena *a)
+static const char *find_missing_group(const char *group, struct arena *a)
 {
     if (!is_name(group) || getgrnam(group) != NULL)
         return NULL;
     return arena_printf(a, "the user group %s does not exist", group);
 }
 
-static const char *lack_of_accounts(const struct service *s, struct arena *a)
+static const char *find_missing_account(const struct service *s, struct arena *a)
 {
     const char *lack = !s->dynamic_user && is_name(s->user) ? standby_lacks_user(s->user, a) : NULL;
 
     if (lack == NULL && !s->dynamic_user)
-        lack = lack_of_group(s->group, a);
+        lack = find_missing_group(s->group, a);
     for (const char **group = s->supplementary_groups; lack == NULL && *group != NULL; group++)
-        lack = lack_of_group(*group, a);
+        lack = find_missing_group(*group, a);
     return lack;
 }
 
 /* systemd searches fixed directories, not PATH. A missing program is reported in the last one. */
-static const char *locate(const struct service *s, const char *program, struct arena *a)
+static const char *resolve_program(const struct service *s, const char *program, struct arena *a)
 {
     static const char *const fixed[] = {"/usr/local/sbin", "/usr/local/bin", "/sbin", "/bin",
                                         "/usr/sbin",       "/usr/bin",       NULL};
@@ -83,8 +84,8 @@ static bool has_provider(const struct service *s)
 
     for (size_t i = 0; i < COUNT(lists); i++)
         for (const char **name = lists[i]; *name != NULL; name++)
-            if (service_is_named(*name, ".service") ||
-                (service_is_named(*name, ".mount") && strcmp(*name, "-.mount") != 0 &&
+            if (service_has_suffix(*name, ".service") ||
+                (service_has_suffix(*name, ".mount") && strcmp(*name, "-.mount") != 0 &&
                  strcmp(*name, "tmp.mount") != 0)) /* PrivateTmp= adds it. */
                 return true;
     return false;
@@ -95,12 +96,12 @@ static void check_program(struct driver *d, const struct service *s,
 {
     if (commands->program == NULL)
         return;
-    const char *path = locate(s, commands->program, &d->call);
+    const char *path = resolve_program(s, commands->program, &d->call);
     bool is_sure =
         !(may_appear || commands->has_optional_before) || standby_is_system_program(path);
 
-    note_lack(d, s, standby_lacks_program(d->question, path, &d->call),
-              is_sure && !s->has_own_mounts);
+    note_missing(d, s, standby_lacks_program(d->question, path, &d->call),
+                 is_sure && !s->has_own_mounts);
 }
 
 static bool is_made_by_systemd(const struct service *s, const char *path)
@@ -129,26 +130,27 @@ static void check_files(struct driver *d, const struct service *s, bool may_appe
         if (glob(*file, 0, NULL, &found) == 0)
             globfree(&found);
         else
-            note_lack(d, s, standby_lacks_file(q, "the environment file", *file, &d->call),
-                      !may_appear);
+            note_missing(d, s, standby_lacks_file(q, "the environment file", *file, &d->call),
+                         !may_appear);
     }
     if (has_own_root(s)) {
-        note(d, s, FINDING_SKIPPED, "only a start can check the files in its own root directory");
+        note_finding(d, s, FINDING_SKIPPED,
+                     "only a start can check the files in its own root directory");
         return;
     }
     if (!is_made_by_systemd(s, s->working_directory))
-        note_lack(d, s,
-                  standby_lacks_file(q, "the working directory", s->working_directory, &d->call),
-                  !may_appear && !s->has_own_mounts);
+        note_missing(d, s,
+                     standby_lacks_file(q, "the working directory", s->working_directory, &d->call),
+                     !may_appear && !s->has_own_mounts);
     check_program(d, s, &s->exec_start_pre, may_appear);
     check_program(d, s, &s->exec_start, may_appear || s->exec_start_pre.any);
 }
 
 /* Get the path that must appear for systemd to load `unit`. A mount needs no file: its unit exists
  * while the directory that its name spells is mounted. */
-static const char *origin_of(const char *unit, struct arena *a)
+static const char *unit_source_path(const char *unit, struct arena *a)
 {
-    if (!service_is_named(unit, ".mount"))
+    if (!service_has_suffix(unit, ".mount"))
         return arena_printf(a, "/etc/systemd/system/%s", unit);
     char *path = arena_printf(a, "/%.*s", (int)(strrchr(unit, '.') - unit), unit), *to = path;
     for (const char *from = path; *from != '\0'; from++) {
@@ -171,33 +173,35 @@ static void check_unit(struct driver *d, struct manager *m, const struct service
     struct arena *a = &d->call;
     struct service other;
 
-    note_lack(d, s, lack_of_accounts(s, a), true);
+    note_missing(d, s, find_missing_account(s, a), true);
     check_files(d, s, depth > 0 || has_provider(s));
     for (size_t i = 0; depth < DEPTH_MAX && i < COUNT(lists); i++) {
         for (const char **name = lists[i]; *name != NULL; name++) {
             const char *lack = arena_printf(a, "the required unit %s", *name);
 
             if (service_read(m, *name, a, &other) < 0)
-                note(d, s, FINDING_SKIPPED, arena_printf(a, "%s was not checked", lack));
+                note_finding(d, s, FINDING_SKIPPED, arena_printf(a, "%s was not checked", lack));
             else if (strcmp(other.load_state, "loaded") != 0)
-                note_lack(d, s, arena_printf(a, "%s cannot be loaded (%s)", lack, other.load_state),
-                          !driver_may_be_provided(d, origin_of(*name, a)));
+                note_missing(d, s,
+                             arena_printf(a, "%s cannot be loaded (%s)", lack, other.load_state),
+                             !driver_may_be_provided(d, unit_source_path(*name, a)));
             else if (service_is_up(&other))
                 continue;
-            else if (lists[i] == s->requisite || service_is_named(*name, ".device"))
-                note_lack(d, s, arena_printf(a, "%s is not active", lack), false);
+            else if (lists[i] == s->requisite || service_has_suffix(*name, ".device"))
+                note_missing(d, s, arena_printf(a, "%s is not active", lack), false);
             else
                 check_unit(d, m, &other, depth + 1);
         }
     }
 }
 
-static const char *spell(const struct service_condition *c, bool is_negated, struct arena *a)
+static const char *condition_text(const struct service_condition *c, bool is_negated,
+                                  struct arena *a)
 {
     return arena_printf(a, "%s=%s%s", c->name, is_negated ? "!" : "", c->parameter);
 }
 
-static bool is_met(const char *condition)
+static bool condition_is_met(const char *condition)
 {
     const struct program test = {
         .argv = (const char *const[]){"systemd-analyze", "condition", condition, NULL},
@@ -209,10 +213,10 @@ static bool is_met(const char *condition)
     return result.status == 0;
 }
 
-/* Get what a condition that may fail amounts to; FINDING_COUNT if it is met. The tool exits with 1
- * for its own errors too, so a condition fails only if its opposite is met. */
-static enum finding judge_condition(struct driver *d, const struct service *s,
-                                    const struct service_condition *c)
+/* Get the kind of finding for a condition; FINDING_COUNT if it is met. The tool exits with 1 for
+ * its own errors too, so a condition fails only if its opposite is met. */
+static enum finding evaluate_condition(struct driver *d, const struct service *s,
+                                       const struct service_condition *c)
 {
     bool is_path = c->parameter[0] == '/';
 
@@ -222,51 +226,51 @@ static enum finding judge_condition(struct driver *d, const struct service *s,
         strstr(c->name, "Credential") != NULL ||
         (is_path && driver_may_be_provided(d, c->parameter)))
         return FINDING_SKIPPED;
-    if (is_met(spell(c, c->is_negated, &d->call)))
+    if (condition_is_met(condition_text(c, c->is_negated, &d->call)))
         return FINDING_COUNT;
-    if (!is_met(spell(c, !c->is_negated, &d->call)))
+    if (!condition_is_met(condition_text(c, !c->is_negated, &d->call)))
         return FINDING_SKIPPED;
-    return is_path && has_provider(s) ? FINDING_DOUBT : FINDING_LACK;
+    return is_path && has_provider(s) ? FINDING_UNSURE : FINDING_MISSING;
 }
 
-static void note_condition(struct driver *d, const struct service *s,
-                           const struct service_condition *c, enum finding kind)
+static void add_condition_finding(struct driver *d, const struct service *s,
+                                  const struct service_condition *c, enum finding kind)
 {
     if (c != NULL && kind != FINDING_COUNT)
-        note(d, s, kind,
-             arena_printf(&d->call, "%s %s", spell(c, c->is_negated, &d->call),
-                          kind == FINDING_SKIPPED ? "can be checked only by a start"
-                                                  : "is not met"));
+        note_finding(d, s, kind,
+                     arena_printf(&d->call, "%s %s", condition_text(c, c->is_negated, &d->call),
+                                  kind == FINDING_SKIPPED ? "can be checked only by a start"
+                                                          : "is not met"));
 }
 
 /* Check the conditions or the asserts. Of those with "|", one must be met, so the best counts. */
 static void check_conditions(struct driver *d, const struct service *s, const char *prefix)
 {
     const struct service_condition *trigger = NULL;
-    enum finding best = FINDING_LACK;
+    enum finding best = FINDING_MISSING;
 
     for (const struct service_condition *c = s->conditions; c != NULL; c = c->next) {
         if (strncmp(c->name, prefix, strlen(prefix)) != 0)
             continue;
-        enum finding kind = judge_condition(d, s, c);
+        enum finding kind = evaluate_condition(d, s, c);
         if (!c->is_trigger) {
-            note_condition(d, s, c, kind);
+            add_condition_finding(d, s, c, kind);
         } else if (kind >= best) {
             best = kind;
             trigger = c;
         }
     }
-    note_condition(d, s, trigger, best);
+    add_condition_finding(d, s, trigger, best);
 }
 
 static const struct server {
     const char *name, *option;
-    const char *mark; /* Of a line with a fatal error. */
+    const char *error_tag; /* Of a line with a fatal error. */
 } servers[] = {{"nginx", "-t", "[emerg]"}, {"haproxy", "-c", "[ALERT]"}, {NULL, NULL, NULL}};
 
 /* Expand `$NAME` and `${NAME}` as whole words. Returns NULL if the unit uses `$` in another way. */
-static const char **test_command(const struct service *s, const char *program, const char *option,
-                                 struct arena *a)
+static const char **config_test_command(const struct service *s, const char *program,
+                                        const char *option, struct arena *a)
 {
     enum { WORDS_MAX = 64 };
     const char **words = arena_alloc(a, (WORDS_MAX + 1) * sizeof *words);
@@ -291,7 +295,7 @@ static const char **test_command(const struct service *s, const char *program, c
 }
 
 /* As slaves, the mounts keep no disk mounted that the machine unmounts meanwhile. */
-static bool isolate(void)
+static bool enter_read_only_namespace(void)
 {
     struct mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY, .propagation = MS_SLAVE};
     int output = memfd_create("test", MFD_CLOEXEC);
@@ -303,7 +307,8 @@ static bool isolate(void)
 
 /* Return whether a start could get past the server's `complaint`: something may write the
  * configuration first, or the unit may find files that the test has not. */
-static bool may_be_cured(const struct driver *d, const struct service *s, const char *complaint)
+static bool start_may_succeed(const struct driver *d, const struct service *s,
+                              const char *complaint)
 {
     const struct service_commands *before = &s->exec_start_pre;
     const struct value *mounts = value_get_array(d->question, "mounts");
@@ -319,23 +324,23 @@ static bool may_be_cured(const struct driver *d, const struct service *s, const 
 }
 
 /* nginx has read its whole configuration when it first fails to write. */
-static void judge_test(struct driver *d, const struct service *s, const char *mark,
-                       const struct program_result *r)
+static void evaluate_config_test(struct driver *d, const struct service *s, const char *error_tag,
+                                 const struct program_result *r)
 {
-    const char *line = strstr(r->tail, mark);
+    const char *line = strstr(r->tail, error_tag);
 
     line = line != NULL ? arena_strndup(&d->call, line, strcspn(line, "\n"))
                         : program_describe(r, &d->call);
     if (r->status != 0 && strstr(line, strerror(EROFS)) == NULL)
-        note_lack(d, s, arena_printf(&d->call, "the configuration test fails: %s", line),
-                  r->status > 0 && !may_be_cured(d, s, line));
+        note_missing(d, s, arena_printf(&d->call, "the configuration test fails: %s", line),
+                     r->status > 0 && !start_may_succeed(d, s, line));
 }
 
 /* ExecStartPre may do anything, so it is never run. A server that is known to have a test mode gets
  * that option and the arguments of ExecStart. Its mounts are read-only: it may create log files. */
 static void check_configuration(struct driver *d, const struct service *s)
 {
-    const char *program = locate(s, s->exec_start.program, &d->call);
+    const char *program = resolve_program(s, s->exec_start.program, &d->call);
     const struct server *server = servers;
     struct program_result result;
     char problem[200];
@@ -348,12 +353,12 @@ static void check_configuration(struct driver *d, const struct service *s)
         putenv((char *)(uintptr_t)*entry);
     for (const char **file = s->environment_files; *file != NULL; file++)
         environment_file_load(*file + (**file == '-'), problem, sizeof problem);
-    const struct program test = {.argv = test_command(s, program, server->option, &d->call),
+    const struct program test = {.argv = config_test_command(s, program, server->option, &d->call),
                                  .user = s->user[0] != '\0' ? s->user : NULL,
                                  .limit_ms = DRIVER_PATIENCE_MS / 2};
     int answer = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
 
-    if (test.argv == NULL || s->dynamic_user || answer < 0 || !isolate()) {
+    if (test.argv == NULL || s->dynamic_user || answer < 0 || !enter_read_only_namespace()) {
         findings[FINDING_SKIPPED] = arena_printf(
             &d->call, STANDBY_SKIPPED "the configuration of %s can be tested only by a start",
             s->id);
@@ -362,19 +367,19 @@ static void check_configuration(struct driver *d, const struct service *s)
     dup2(STDERR_FILENO, STDOUT_FILENO);
     program_run(&test, &result);
     dup2(answer, STDOUT_FILENO);
-    judge_test(d, s, server->mark, &result);
+    evaluate_config_test(d, s, server->error_tag, &result);
 }
 
 enum driver_outcome unit_check_needs(struct driver *d, struct manager *m, const struct service *s)
 {
     if (gate_is_overridden(s, &d->call))
-        note_lack(d, s, "another file overrides zz-holdfast.conf: see `systemctl cat`", true);
+        note_missing(d, s, "another file overrides zz-holdfast.conf: see `systemctl cat`", true);
     check_unit(d, m, s, 0);
     check_conditions(d, s, "Condition");
     check_conditions(d, s, "Assert");
     if (s->exec_condition.any)
-        note(d, s, FINDING_SKIPPED, "ExecCondition= is run only by a start");
-    if (findings[FINDING_LACK] == NULL && standby_is_thorough(d->question) && !has_own_root(s) &&
+        note_finding(d, s, FINDING_SKIPPED, "ExecCondition= is run only by a start");
+    if (findings[FINDING_MISSING] == NULL && standby_is_thorough(d->question) && !has_own_root(s) &&
         s->exec_start.program != NULL)
         check_configuration(d, s);
     for (unsigned kind = 0; kind < FINDING_COUNT; kind++)

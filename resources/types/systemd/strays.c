@@ -20,7 +20,7 @@ struct search {
 };
 
 /* Free the slots of strays that have exited. */
-static void drop_exited(struct driver *d)
+static void drop_exited_strays(struct driver *d)
 {
     struct hold hold;
 
@@ -39,7 +39,7 @@ static void drop_exited(struct driver *d)
 
 /* Get the scope around the cgroup `path`, if it was made after the unit began to start; else NULL.
  * An older one may be an administrator's login, from which a daemon was started. */
-static const char *new_scope(struct search *s, const char *path)
+static const char *find_new_scope(struct search *s, const char *path)
 {
     struct arena *a = &s->driver->call;
     const char *end = strstr(path + strlen(s->top), ".scope");
@@ -57,7 +57,7 @@ static const char *new_scope(struct search *s, const char *path)
 
 /* Return whether `stray` has joined the cgroup of older processes, as after `podman exec`. A
  * session is always made for the process that opens it. */
-static bool has_joined(const struct hold *stray, const char *cgroup, struct arena *a)
+static bool is_in_old_cgroup(const struct hold *stray, const char *cgroup, struct arena *a)
 {
     struct hold other;
     bool found = false;
@@ -87,7 +87,7 @@ static void hold_if_stray(struct search *s, pid_t pid)
     free(cgroup);
     if (unit_cgroup_covers(d, path) || !hold_process_init(&hold, pid))
         return;
-    const char *scope = has_joined(&hold, path, &d->call) ? NULL : new_scope(s, path);
+    const char *scope = is_in_old_cgroup(&hold, path, &d->call) ? NULL : find_new_scope(s, path);
     if (scope != NULL && unit_cgroup_hold_path(d, scope, CGROUP_OF_STRAYS))
         driver_log(
             "process %d has left the unit's cgroup for %s, which will be killed with the unit",
@@ -96,7 +96,7 @@ static void hold_if_stray(struct search *s, pid_t pid)
         s->unheld = pid;
 }
 
-static void search_below(struct search *s, pid_t root)
+static void search_descendants(struct search *s, pid_t root)
 {
     struct tree tree = {0};
 
@@ -140,7 +140,7 @@ static void search_cgroup(struct search *s, const char *cgroup, const char *vari
 
         if (pid != (pid_t)s->unit->main_pid && tree_parent(pid) == 1 &&
             (variable == NULL || has_variable(pid, variable, a)))
-            search_below(s, pid);
+            search_descendants(s, pid);
     }
     fclose(file);
 }
@@ -161,14 +161,15 @@ static void search_sessions(struct search *s)
 
 pid_t strays_hold(struct driver *d, struct manager *m, const struct service *s, bool orphans)
 {
-    struct search search = {.driver = d, .manager = m, .unit = s, .top = unit_cgroup_top(&d->call)};
+    struct search search = {
+        .driver = d, .manager = m, .unit = s, .top = unit_cgroup_root(&d->call)};
     struct hold own;
 
     if (search.top == NULL)
         return 0;
-    drop_exited(d);
-    search_below(&search, (pid_t)s->control_pid);
-    search_below(&search, (pid_t)s->main_pid);
+    drop_exited_strays(d);
+    search_descendants(&search, (pid_t)s->control_pid);
+    search_descendants(&search, (pid_t)s->main_pid);
     for (unsigned at = 0; unit_cgroup_next(d, CGROUP_OF_UNIT, &at, &own);)
         search_cgroup(&search, own.path, NULL);
     if (orphans)

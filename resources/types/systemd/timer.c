@@ -47,13 +47,13 @@ static struct schedule schedule;
 static bool
     was_open; /* The gate, just before `service` was read: the start may pass it any time. */
 static struct {
-    bool is_new;          /* The timer may have elapsed while no driver attended the gate. */
+    bool is_new;          /* The timer may have elapsed while no driver served the gate. */
     bool has_proposed;    /* A run is due, and the outcome of its write is unknown. */
     uint64_t admitted_us; /* When the admitted run began, which may be long after its write. */
     uint64_t resumed_us;  /* The last schedule_resume_us() that was acted on. */
     uint64_t stuck_ms;    /* Since when all polls have met an obstacle; 0: the last has not. */
     uint64_t poll_ms;     /* When the next poll is due without a signal; 0: never. */
-    bool has_ended;       /* The admitted run is over, and `end` is still to be stored. */
+    bool is_done;         /* The admitted run is over, and `end` is still to be stored. */
     char end[200];        /* "": it has succeeded. */
 } seen;
 
@@ -82,7 +82,7 @@ static void poll_in(uint32_t ms)
     driver_wake_in(ms);
 }
 
-static bool is_admitted(const struct driver *d)
+static bool run_is_admitted(const struct driver *d)
 {
     return holds_find(d->holds, HOLD_PERMIT, NULL);
 }
@@ -90,7 +90,7 @@ static bool is_admitted(const struct driver *d)
 /* ------------------------------------------------------------------ systemd */
 
 /* Add the timer's OnCalendar= entries to the schedule, or else its other ones. */
-static int read_entries(const char *path, bool of_calendar)
+static int read_timer_entries(const char *path, bool of_calendar)
 {
     const char *item = of_calendar ? "(sst)" : "(stt)", *base;
     sd_bus_message *reply = NULL;
@@ -134,8 +134,8 @@ static int read_units(struct driver *d)
                                  .read_us = read_us,
                                  .has_run = service.inactive_exit_us >= timer.active_enter_us};
     rc = rc < 0 ? rc : sd_bus_path_encode(MANAGER_PATH "/unit", name, &path);
-    rc = rc < 0 ? rc : read_entries(path, true);
-    rc = rc < 0 ? rc : read_entries(path, false);
+    rc = rc < 0 ? rc : read_timer_entries(path, true);
+    rc = rc < 0 ? rc : read_timer_entries(path, false);
     free(path);
     return rc;
 }
@@ -145,7 +145,7 @@ static int run_job(struct driver *d, const char *method, const char *unit)
 {
     /* The drop-ins order a stop after the handover, which in turn waits for it. */
     const char *mode = handover_has_begun(&manager, &d->call) ? "ignore-dependencies" : "replace";
-    int rc = manager_order(&manager, method, "ss", unit, mode);
+    int rc = manager_invoke(&manager, method, "ss", unit, mode);
     struct service s;
 
     for (int wait_ms = 1;
@@ -156,7 +156,7 @@ static int run_job(struct driver *d, const char *method, const char *unit)
 }
 
 /* Start the timer from the cluster's record. systemd reads its stamp only at a start. */
-static int arm(struct driver *d)
+static int arm_timer(struct driver *d)
 {
     const struct timespec at = {.tv_sec = (time_t)(stored.record.until_us / 1000000),
                                 .tv_nsec = (long)(stored.record.until_us % 1000000) * 1000};
@@ -174,21 +174,21 @@ static int arm(struct driver *d)
                  strerror(errno));
         return -EIO;
     }
-    manager_order(&manager, "ResetFailedUnit", "s", timer.id);
+    manager_invoke(&manager, "ResetFailedUnit", "s", timer.id);
     return rc < 0 ? rc : run_job(d, "StartUnit", timer.id);
 }
 
 /* Stop the gate's unit if no start waits for it any more. */
-static void dismiss_gate_unit(struct driver *d)
+static void stop_admission_unit(struct driver *d)
 {
-    manager_order(&manager, "StopUnit", "ss", timer_gate_unit(d, service.id), "replace");
+    manager_invoke(&manager, "StopUnit", "ss", timer_gate_unit(d, service.id), "replace");
 }
 
 /* ------------------------------------------------------------------ runs */
 
-/* The functions here take one step each. They return what keeps the job from running, or NULL. */
+/* Each function below takes one step of a run, and returns why the job cannot run, or NULL. */
 
-static const char *store(struct driver *d, const struct run_record *r)
+static const char *store_record(struct driver *d, const struct run_record *r)
 {
     if (!record_write(d, &stored, r))
         return arena_printf(&d->call, "the cluster does not store its runs (%s)", stored.error);
@@ -196,7 +196,8 @@ static const char *store(struct driver *d, const struct run_record *r)
     return NULL;
 }
 
-static void note_end(struct driver *d, struct run_record *r, const char *node, const char *end)
+static void set_run_result(struct driver *d, struct run_record *r, const char *node,
+                           const char *end)
 {
     run_record_finish(r);
     r->trouble[0] = '\0';
@@ -205,7 +206,7 @@ static void note_end(struct driver *d, struct run_record *r, const char *node, c
                  time_text(d, r->last_us), node, end);
 }
 
-static const char *describe_end(struct driver *d)
+static const char *describe_run_result(struct driver *d)
 {
     bool has_begun = !timer_gate_is_open(d, service.id);
     const char *result = has_begun ? service.result : manager.job_result;
@@ -213,12 +214,12 @@ static const char *describe_end(struct driver *d)
     /* A condition of the unit may skip a run. */
     if (result[0] == '\0' || strstr("success exec-condition done", result) != NULL)
         return "";
-    return has_begun
-               ? arena_printf(&d->call, "has failed: %s", service_describe_end(&service, &d->call))
-               : arena_printf(&d->call, "did not start: result %s", result);
+    return has_begun ? arena_printf(&d->call, "has failed: %s",
+                                    service_describe_result(&service, &d->call))
+                     : arena_printf(&d->call, "did not start: result %s", result);
 }
 
-static bool run_lasts(void)
+static bool run_is_in_progress(void)
 {
     return !service_is_down(&service) || (service.job != 0 && was_open);
 }
@@ -228,30 +229,30 @@ static const char *finish_run(struct driver *d, const char *end)
     struct run_record r = stored.record;
 
     /* After a run that has begun, the gate's unit can only be that of the next start. */
-    if (service.job == 0 && (!is_admitted(d) || timer_gate_is_open(d, service.id)))
-        dismiss_gate_unit(d);
-    if (!seen.has_ended)
+    if (service.job == 0 && (!run_is_admitted(d) || timer_gate_is_open(d, service.id)))
+        stop_admission_unit(d);
+    if (!seen.is_done)
         snprintf(seen.end, sizeof seen.end, "%s", end);
-    seen.has_ended = true;
+    seen.is_done = true;
     manager.job_result[0] = '\0';
-    timer_gate_shut(d);
-    if (is_admitted(d))
+    timer_gate_remove_permits(d);
+    if (run_is_admitted(d))
         r.until_us = MAX(r.until_us, seen.admitted_us);
     if (service.job == 0)
         r.until_us = MAX(r.until_us, schedule_served_us(&schedule));
-    note_end(d, &r, d->node, seen.end);
-    const char *obstacle = store(d, &r);
+    set_run_result(d, &r, d->node, seen.end);
+    const char *obstacle = store_record(d, &r);
     if (obstacle != NULL)
         return obstacle;
     holds_drop(d->holds, HOLD_PERMIT);
-    seen.has_ended = false;
+    seen.is_done = false;
     return NULL;
 }
 
-/* Return whether the cluster has seen the end of the last lock, and still wants the timer here. A
- * drain or move that waits for the lock has begun by then, even if the runs leave no gap.
+/* Return whether the cluster has seen the release of the last lock, and still wants the timer here.
+ * A drain or move that waits for the lock has begun by then, even if the runs leave no gap.
  * `obstacle` is set if such a move waits for another timer, and this one has to wait with it. */
-static bool is_wanted(struct driver *d, const char **obstacle)
+static bool cluster_allows_run(struct driver *d, const char **obstacle)
 {
     struct roster roster;
 
@@ -266,7 +267,7 @@ static bool is_wanted(struct driver *d, const char **obstacle)
     return other[0] == '\0';
 }
 
-static void report_run(struct driver *d, bool lasts)
+static void report_run_lock(struct driver *d, bool lasts)
 {
     const char *why = lasts ? arena_printf(&d->call, "%s is running", service.id) : NULL;
 
@@ -276,16 +277,16 @@ static void report_run(struct driver *d, bool lasts)
     driver_report_suspendable(why != NULL ? SUSPEND_NEVER : SUSPEND_BY_DEFAULT, why);
 }
 
-static const char *admit(struct driver *d)
+static const char *admit_run(struct driver *d)
 {
     seen.has_proposed = false;
     seen.admitted_us = now_us(CLOCK_REALTIME);
     manager.job_result[0] = '\0';
     manager.changed = true;
-    report_run(d, true);
-    seen.has_ended =
+    report_run_lock(d, true);
+    seen.is_done =
         !unit_cgroup_hold(d, &service, CGROUP_OF_UNIT) || !timer_gate_admit(d, service.id);
-    if (!seen.has_ended)
+    if (!seen.is_done)
         return NULL;
     snprintf(seen.end, sizeof seen.end, "could not be given its permit (%s)", strerror(errno));
     return arena_printf(&d->call, "it %s", seen.end);
@@ -302,20 +303,20 @@ static const char *begin_run(struct driver *d)
     if (gate.job != 0 && strcmp(timer.sub_state, "running") == 0 &&
         !schedule_trigger_is_new(&schedule, &r)) {
         driver_log("%s is not started: its last run stands for this one", service.id);
-        if (manager_order(&manager, "CancelJob", "u", service.job) == 0)
-            dismiss_gate_unit(d);
+        if (manager_invoke(&manager, "CancelJob", "u", service.job) == 0)
+            stop_admission_unit(d);
         return NULL;
     }
     const char *obstacle = NULL;
-    if (gate.job == 0 || (!seen.has_proposed && !is_wanted(d, &obstacle))) {
+    if (gate.job == 0 || (!seen.has_proposed && !cluster_allows_run(d, &obstacle))) {
         poll_in(RETRY_MS);
         return obstacle;
     }
     seen.has_proposed = true;
     r.running_us = now_us(CLOCK_REALTIME);
     r.run = d->run;
-    obstacle = store(d, &r);
-    return obstacle != NULL ? obstacle : admit(d);
+    obstacle = store_record(d, &r);
+    return obstacle != NULL ? obstacle : admit_run(d);
 }
 
 static bool stored_run_is_own(const struct driver *d)
@@ -325,7 +326,7 @@ static bool stored_run_is_own(const struct driver *d)
 }
 
 /* Get the record as it should be while no run is admitted here. Returns whether that differs. */
-static bool settle(struct driver *d, struct run_record *ret)
+static bool compute_idle_record(struct driver *d, struct run_record *ret)
 {
     *ret = stored.record;
     if (ret->until_us == 0) /* As systemd does, count from the first start. */
@@ -335,20 +336,20 @@ static bool settle(struct driver *d, struct run_record *ret)
     else if (stored_run_is_own(d))
         ret->running_us = ret->run = 0;
     else
-        note_end(d, ret, stored.writer, "was interrupted, and is not repeated");
+        set_run_result(d, ret, stored.writer, "was interrupted, and is not repeated");
     return true;
 }
 
-static const char *step_while_idle(struct driver *d)
+static const char *reconcile_idle_timer(struct driver *d)
 {
     uint64_t resume_us = schedule_resume_us(&schedule, &stored.record);
     struct run_record r;
 
     if (service.job != 0 && seen.has_proposed && stored_run_is_own(d))
-        return admit(d); /* The write has succeeded after all. */
-    if (settle(d, &r)) {
+        return admit_run(d); /* The write has succeeded after all. */
+    if (compute_idle_record(d, &r)) {
         seen.has_proposed = false;
-        return store(d, &r);
+        return store_record(d, &r);
     }
     if (service.job != 0)
         return begin_run(d);
@@ -359,7 +360,7 @@ static const char *step_while_idle(struct driver *d)
     }
     if ((seen.is_new || strcmp(manager.job_result, "assert") == 0) && service_is_up(&timer) &&
         schedule.catches_up && schedule.trigger_us > r.until_us) {
-        if (arm(d) < 0)
+        if (arm_timer(d) < 0)
             return manager.error;
         manager.changed = true;
     }
@@ -370,16 +371,16 @@ static const char *step_while_idle(struct driver *d)
     uint64_t at_us = now_us(CLOCK_REALTIME);
     if (resume_us > at_us)
         poll_in((uint32_t)MIN((resume_us - at_us) / 1000 + 1, (uint64_t)INT32_MAX));
-    else if (manager_order(&manager, "StartUnit", "ss", service.id, "replace") == 0)
+    else if (manager_invoke(&manager, "StartUnit", "ss", service.id, "replace") == 0)
         seen.resumed_us = resume_us;
     return NULL;
 }
 
-static const char *step(struct driver *d)
+static const char *reconcile_timer(struct driver *d)
 {
-    bool has_ended = is_admitted(d) && (seen.has_ended || !run_lasts());
+    bool is_done = run_is_admitted(d) && (seen.is_done || !run_is_in_progress());
 
-    if (is_admitted(d) && !has_ended) {
+    if (run_is_admitted(d) && !is_done) {
         if (service_is_down(&service)) /* The job may already be that of the next start. */
             poll_in(RETRY_MS);
         strays_hold(d, &manager, &service, false);
@@ -387,13 +388,13 @@ static const char *step(struct driver *d)
     }
     if (!record_read(d, &stored))
         return arena_printf(&d->call, "its last run cannot be read (%s)", stored.error);
-    return has_ended ? finish_run(d, describe_end(d)) : step_while_idle(d);
+    return is_done ? finish_run(d, describe_run_result(d)) : reconcile_idle_timer(d);
 }
 
 /* ------------------------------------------------------------------ watching */
 
 /* Get when the next run is due; 0: none is. */
-static uint64_t next_us(void)
+static uint64_t next_run_us(void)
 {
     uint64_t monotonic_us = timer.next_monotonic_us, first_us = UINT64_MAX;
     const uint64_t times[] = {schedule_resume_us(&schedule, &stored.record), timer.next_realtime_us,
@@ -411,13 +412,13 @@ static void report_times(struct driver *d)
 {
     const struct run_record *r = &stored.record;
 
-    if (is_admitted(d) && r->running_us != 0)
+    if (run_is_admitted(d) && r->running_us != 0)
         driver_report_notice(TOPIC_TIMES, NOTICE_INFO, "running since %s",
                              time_text(d, r->running_us));
     else if (service.job == 0)
         driver_report_notice(TOPIC_TIMES, NOTICE_INFO, "last run %s, next run %s",
                              r->last_us != 0 ? time_text(d, r->last_us) : "never",
-                             next_us() != 0 ? time_text(d, next_us()) : "not scheduled");
+                             next_run_us() != 0 ? time_text(d, next_run_us()) : "not scheduled");
     if (r->trouble[0] == '\0')
         driver_drop_notice(TOPIC_TROUBLE);
     else
@@ -459,35 +460,35 @@ static enum driver_outcome fail_for_errno(const char *what)
                       errno == ENOTSUP ? "cgroup v2 and Linux 5.14 are required" : strerror(errno));
 }
 
-static bool take_gate(struct driver *d)
+static bool reserve_and_serve_gate(struct driver *d)
 {
     static bool is_reserved;
 
-    is_reserved = is_reserved || gate_reserve(d, service.id);
-    return is_reserved && timer_gate_attend(d, service.id);
+    is_reserved = is_reserved || gate_reserve_unit(d, service.id);
+    return is_reserved && timer_gate_serve(d, service.id);
 }
 
 static enum driver_outcome timer_check(struct driver *d, bool thorough)
 {
     (void)thorough;
     seen.poll_ms = 0;
-    manager_allow(&manager, ANSWER_MS);
+    manager_set_timeout(&manager, ANSWER_MS);
     if (read_units(d) < 0) {
         report_obstacle(d, manager.error);
         return DRIVER_DONE;
     }
-    if (!take_gate(d))
+    if (!reserve_and_serve_gate(d))
         return fail_for_errno("take control of");
     journal_follow(d, service.id);
-    report_obstacle(d, step(d));
+    report_obstacle(d, reconcile_timer(d));
     /* The lock changes even if the write has failed: a node that cannot report it, either, loses
      * its lease, and the job goes on elsewhere (node/lease/hearing.h). */
-    report_run(d, is_admitted(d) ? !seen.has_ended : seen.has_proposed);
+    report_run_lock(d, run_is_admitted(d) ? !seen.is_done : seen.has_proposed);
     report_times(d);
     if (manager.changed && seen.stuck_ms == 0)
         poll_in(0);
     /* A failure would kill a run, and in maintenance it would keep manual ones from beginning. */
-    if (!service_is_down(&timer) || timer.job != 0 || is_admitted(d) || driver_in_maintenance())
+    if (!service_is_down(&timer) || timer.job != 0 || run_is_admitted(d) || driver_in_maintenance())
         return DRIVER_DONE;
     return driver_fail(ERROR_SERVICE_NOT_ACTIVE,
                        "%s was stopped outside of the cluster, or has failed (result %s); to stop "
@@ -504,7 +505,7 @@ static enum driver_outcome timer_find(struct driver *d)
 
 static enum driver_outcome timer_wake(struct driver *d)
 {
-    manager_listen(&manager);
+    manager_dispatch(&manager);
     if (manager.changed || (seen.poll_ms != 0 && seen.poll_ms <= clock_boot_ms()))
         return timer_check(d, false);
     return DRIVER_DONE; /* The signals were about other units. */
@@ -520,28 +521,28 @@ static enum driver_outcome fail_call(struct driver *d, const char *verb)
 
 static enum driver_outcome timer_could_start(struct driver *d)
 {
-    if (refusal_of_machine() != DRIVER_DONE)
+    if (refusal_check_machine() != DRIVER_DONE)
         return DRIVER_NOT_HERE;
-    manager_allow(&manager, DRIVER_PATIENCE_MS / 2);
+    manager_set_timeout(&manager, DRIVER_PATIENCE_MS / 2);
     if (read_units(d) < 0)
         return DRIVER_DONE;
     enum driver_outcome outcome = refusal_check_timer(d, &manager, &timer, &service);
-    if (outcome == DRIVER_DONE && service_is_up(&timer) && !timer_gate_is_attended(d, service.id))
+    if (outcome == DRIVER_DONE && service_is_up(&timer) && !timer_gate_is_served(d, service.id))
         return driver_say(DRIVER_NOT_HERE, ERROR_ALREADY_EXISTS,
                           "%s is armed outside the cluster's control: run `systemctl stop %s`",
                           timer.id, shell_word(timer.id).text);
     if (outcome == DRIVER_DONE && value_is_true(d->question, "guards"))
-        gate_guard_standby(d, &manager, &service);
+        gate_install_on_standby(d, &manager, &service);
     return outcome == DRIVER_DONE ? unit_check_needs(d, &manager, &service) : outcome;
 }
 
 /* Finish the record of a former owner. A run that is in progress outside the cluster is adopted. */
-static bool take_record(struct driver *d)
+static bool take_over_record(struct driver *d)
 {
     for (struct run_record r; clock_boot_ms() < manager.deadline_ms; poll(NULL, 0, RETRY_MS)) {
         if (!record_read(d, &stored))
             continue;
-        bool differs = settle(d, &r);
+        bool differs = compute_idle_record(d, &r);
         if (!service_is_down(&service)) {
             r.running_us = now_us(CLOCK_REALTIME);
             r.run = d->run;
@@ -558,10 +559,10 @@ static enum driver_outcome timer_online(struct driver *d)
     uint32_t limit_ms = driver_number(d, "StartTimeout");
     struct hold undo = {.kind = HOLD_UNDO}; /* Has clean_up() stop the timer after a kill. */
 
-    if (refusal_of_machine() != DRIVER_DONE)
+    if (refusal_check_machine() != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     driver_progress(limit_ms, "systemd to arm %s", driver_text(d, "ServiceName"));
-    manager_allow(&manager, limit_ms);
+    manager_set_timeout(&manager, limit_ms);
     if (read_units(d) < 0)
         return fail_call(d, "load");
     enum driver_outcome outcome = refusal_check_timer(d, &manager, &timer, &service);
@@ -570,7 +571,7 @@ static enum driver_outcome timer_online(struct driver *d)
     if (outcome != DRIVER_DONE)
         return outcome;
     journal_begin(d);
-    if (!take_gate(d) || !holds_take(d->holds, &undo) ||
+    if (!reserve_and_serve_gate(d) || !holds_take(d->holds, &undo) ||
         !unit_cgroup_hold(d, &service, CGROUP_OF_UNIT))
         return fail_for_errno("take control of");
     if (!service_is_down(&service) && !gate_allow_commands(d, service.id))
@@ -581,24 +582,24 @@ static enum driver_outcome timer_online(struct driver *d)
         return driver_fail(ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                            "another file overrides zz-holdfast.conf: see `systemctl cat %s`",
                            shell_word(service.id).text);
-    if (!take_record(d))
+    if (!take_over_record(d))
         return fail_call(d, "store the last run of");
-    if (stored.record.running_us != 0 && (admit(d) != NULL || !gate_close(d, service.id)))
+    if (stored.record.running_us != 0 && (admit_run(d) != NULL || !gate_close(d, service.id)))
         return fail_for_errno("adopt");
-    if (arm(d) < 0)
+    if (arm_timer(d) < 0)
         return fail_call(d, "start");
     return timer_check(d, true);
 }
 
 /* Stop both units. The timer is harmless without the gate, so a silent systemd holds up nothing. */
-static int disarm(struct driver *d)
+static int disarm_timer(struct driver *d)
 {
     int rc = manager.unit[0] != '\0' ? 0 : read_units(d);
 
     if (manager.unit[0] != '\0') {
         rc = run_job(d, "StopUnit", driver_text(d, "ServiceName"));
         rc = rc == -ETIMEDOUT ? rc : run_job(d, "StopUnit", manager.unit);
-        timer_gate_leave(d, manager.unit);
+        timer_gate_stop_serving(d, manager.unit);
     }
     holds_drop(d->holds, HOLD_UNDO);
     return rc;
@@ -612,35 +613,35 @@ static enum driver_outcome timer_offline(struct driver *d)
     if (!holds_find(d->holds, HOLD_UNDO, NULL))
         return DRIVER_DONE; /* No start was attempted. */
     driver_progress(limit_ms, "systemd to stop %s", driver_text(d, "ServiceName"));
-    manager_allow(&manager, limit_ms);
+    manager_set_timeout(&manager, limit_ms);
     if (read_units(d) < 0)
         return driver_deviate(ERROR_PROCESS_ABORTED, "killed: %s", manager.error);
-    bool lasts = is_admitted(d) && !seen.has_ended && run_lasts();
+    bool lasts = run_is_admitted(d) && !seen.is_done && run_is_in_progress();
     if (lasts && driver_heeds_locks(d)) {
-        report_run(d, true);
+        report_run_lock(d, true);
         return driver_say(DRIVER_STAYS_ONLINE, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS,
                           "%s is running", service.id);
     }
     const char *end =
-        lasts ? "was stopped with the resource, and is not repeated" : describe_end(d);
-    if (disarm(d) == -ETIMEDOUT)
+        lasts ? "was stopped with the resource, and is not repeated" : describe_run_result(d);
+    if (disarm_timer(d) == -ETIMEDOUT)
         return driver_deviate(ERROR_PROCESS_ABORTED, "killed: %s has not stopped after StopTimeout",
                               service.id);
     journal_finish(d, 0);
     if (holds_lease_end_ms(d->holds) != 0 || !record_read(d, &stored))
         return DRIVER_DONE;
-    if (is_admitted(d))
+    if (run_is_admitted(d))
         finish_run(d, end);
-    else if (settle(d, &r))
-        store(d, &r);
+    else if (compute_idle_record(d, &r))
+        store_record(d, &r);
     return lasts ? driver_say(DRIVER_DONE, 0, "stopped %s during a run", service.id) : DRIVER_DONE;
 }
 
 static void timer_clean_up(struct driver *d)
 {
-    manager_allow(&manager, 1500); /* The guardian allows two seconds. */
+    manager_set_timeout(&manager, 1500); /* The guardian allows two seconds. */
     if (holds_find(d->holds, HOLD_UNDO, NULL))
-        disarm(d);
+        disarm_timer(d);
 }
 
 const struct driver_ops *timer_variant(struct driver *d)

@@ -2,13 +2,13 @@
  *
  * Invariant: a run begins only after the cluster has stored that it begins. Each start waits at the
  * gate (timer_gate.h), which opens once for each committed record (timer_record.h). So a successor
- * knows of every run, and gives its slots no second one (timer_rules.h). A node that is lost
- * between the two steps has a run on record that never began; it is reported as interrupted.
+ * knows of every run, and does not run the same calendar slot again (timer_rules.h). A node that is
+ * lost between the two steps has a run on record that never began; it is reported as interrupted.
  *
  * Invariant: two runs never overlap. On one node, systemd runs a service once at a time. Across
  * nodes, the guardian removes the permits and kills the service's cgroup at lease expiry (gate.h).
  *
- * The HOLD_PERMITs last from the admission until the run's end is stored. So a driver that finds
+ * The HOLD_PERMITs last from the admission until the run's result is stored. So a driver that finds
  * its own unfinished run on record, but no such hold, knows that the run never began. */
 #ifndef HOLDFAST_RESOURCES_SYSTEMD_TIMER_H
 #define HOLDFAST_RESOURCES_SYSTEMD_TIMER_H

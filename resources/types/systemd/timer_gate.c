@@ -28,9 +28,9 @@ static const char admit_text[] =
 
 static int fifo = -1; /* A process is the driver of one resource. */
 
-static const char *path_of(struct driver *d, const char *service, const char *ending)
+static const char *admission_path(struct driver *d, const char *service, const char *suffix)
 {
-    return arena_printf(&d->call, PERMITS "/%s.%s", service, ending);
+    return arena_printf(&d->call, PERMITS "/%s.%s", service, suffix);
 }
 
 const char *timer_gate_unit(struct driver *d, const char *service)
@@ -38,7 +38,7 @@ const char *timer_gate_unit(struct driver *d, const char *service)
     return arena_printf(&d->call, ADMIT "%s", service);
 }
 
-static bool install(struct driver *d, const char *unit, const char *text)
+static bool add_drop_in(struct driver *d, const char *unit, const char *text)
 {
     const char *dir = arena_printf(&d->call, RUNTIME_UNITS "/%s.d", unit);
 
@@ -46,7 +46,7 @@ static bool install(struct driver *d, const char *unit, const char *text)
            runtime_file_write(arena_printf(&d->call, "%s/" DROP_IN, dir), text, &d->call);
 }
 
-static bool is_loaded(const struct service *s)
+static bool timer_drop_in_is_loaded(const struct service *s)
 {
     for (const char **path = s->drop_in_paths; *path != NULL; path++)
         if (strstr(*path, "/" DROP_IN) != NULL)
@@ -62,25 +62,25 @@ int timer_gate_load(struct driver *d, struct manager *m, const char *timer, stru
         "[Service]\nExecCondition=-+/bin/rm -f " PERMITS "/%n.start\n";
     const char *timer_text = arena_printf(
         &d->call, "[Unit]\nAssertPathExists=%s\nBefore=%s\n[Timer]\nRemainAfterElapse=yes\n",
-        path_of(d, service->id, "fifo"), handover_unit(&d->call));
+        admission_path(d, service->id, "fifo"), handover_unit(&d->call));
     struct service loaded;
 
     if (!runtime_file_write(RUNTIME_UNITS "/" ADMIT ".service", admit_text, &d->call) ||
-        !install(d, service->id, service_text) || !install(d, timer, timer_text)) {
+        !add_drop_in(d, service->id, service_text) || !add_drop_in(d, timer, timer_text)) {
         snprintf(m->error, sizeof m->error, "cannot write a drop-in: %s", strerror(errno));
         return -EIO;
     }
     int rc = gate_load(d, m, service, GATE_OWN);
 
     rc = rc < 0 ? rc : service_read(m, timer, &d->call, &loaded);
-    if (rc < 0 || (is_loaded(service) && is_loaded(&loaded)))
+    if (rc < 0 || (timer_drop_in_is_loaded(service) && timer_drop_in_is_loaded(&loaded)))
         return rc;
-    return manager_order(m, "Reload", "");
+    return manager_invoke(m, "Reload", "");
 }
 
-bool timer_gate_attend(struct driver *d, const char *service)
+bool timer_gate_serve(struct driver *d, const char *service)
 {
-    const char *path = path_of(d, service, "fifo");
+    const char *path = admission_path(d, service, "fifo");
     struct stat found;
 
     /* The shell makes a regular file if the FIFO has just been removed. */
@@ -91,14 +91,14 @@ bool timer_gate_attend(struct driver *d, const char *service)
     return fifo >= 0;
 }
 
-bool timer_gate_is_attended(struct driver *d, const char *service)
+bool timer_gate_is_served(struct driver *d, const char *service)
 {
-    return access(path_of(d, service, "fifo"), F_OK) == 0;
+    return access(admission_path(d, service, "fifo"), F_OK) == 0;
 }
 
-void timer_gate_leave(struct driver *d, const char *service)
+void timer_gate_stop_serving(struct driver *d, const char *service)
 {
-    unlink(path_of(d, service, "fifo"));
+    unlink(admission_path(d, service, "fifo"));
 }
 
 bool timer_gate_admit(struct driver *d, const char *service)
@@ -106,16 +106,16 @@ bool timer_gate_admit(struct driver *d, const char *service)
     struct hold hold = {.kind = HOLD_PERMIT};
 
     hold.permit.forbids_suspension = true;
-    snprintf(hold.path, sizeof hold.path, "%s", path_of(d, service, "exec"));
+    snprintf(hold.path, sizeof hold.path, "%s", admission_path(d, service, "exec"));
     return holds_take(d->holds, &hold) && gate_open(d, service) && write(fifo, "\n", 1) == 1;
 }
 
 bool timer_gate_is_open(struct driver *d, const char *service)
 {
-    return access(path_of(d, service, "start"), F_OK) == 0;
+    return access(admission_path(d, service, "start"), F_OK) == 0;
 }
 
-void timer_gate_shut(struct driver *d)
+void timer_gate_remove_permits(struct driver *d)
 {
     struct hold hold;
 

@@ -11,15 +11,14 @@
 
 #include "resources/types/systemd/gate.h"
 
-/* Write all drop-ins, and have systemd load them. Reads `service` again. Returns as manager_call().
- */
+/* Write and load all drop-ins, and read `service` again. Returns as manager_call(). */
 int timer_gate_load(struct driver *d, struct manager *m, const char *timer,
                     struct service *service);
 /* Make starts wait for this process from now on. */
-bool timer_gate_attend(struct driver *d, const char *service);
+bool timer_gate_serve(struct driver *d, const char *service);
 /* Return whether a resource has the service on this node. */
-bool timer_gate_is_attended(struct driver *d, const char *service);
-void timer_gate_leave(struct driver *d, const char *service);
+bool timer_gate_is_served(struct driver *d, const char *service);
+void timer_gate_stop_serving(struct driver *d, const char *service);
 /* Get the name of the unit that a start waits for. */
 const char *timer_gate_unit(struct driver *d, const char *service);
 
@@ -28,6 +27,6 @@ bool timer_gate_admit(struct driver *d, const char *service);
 /* Return whether the admitted start has not begun yet. */
 bool timer_gate_is_open(struct driver *d, const char *service);
 /* Remove the permits. Their holds stay. */
-void timer_gate_shut(struct driver *d);
+void timer_gate_remove_permits(struct driver *d);
 
 #endif

@@ -11,8 +11,8 @@
 enum { CALL_MS = 2000 };
 
 /* Releases `params`. Returns NULL if the call has failed. */
-static const struct value *call(struct driver *d, struct stored_record *s, const char *method,
-                                struct message *params)
+static const struct value *ask_daemon(struct driver *d, struct stored_record *s, const char *method,
+                                      struct message *params)
 {
     const char *socket = getenv(DAEMON_SOCKET_VARIABLE);
     const struct daemon_request request = {.socket = socket != NULL ? socket : "",
@@ -33,7 +33,7 @@ static uint64_t number_after(const char *text, const char *key)
     return at != NULL ? strtoull(at + strlen(key), NULL, 10) : 0;
 }
 
-static void take(struct stored_record *s, const char *text, const char *writer)
+static void parse_record(struct stored_record *s, const char *text, const char *writer)
 {
     const char *trouble = strstr(text, "; ");
 
@@ -52,7 +52,7 @@ bool record_read(struct driver *d, struct stored_record *s)
 
     snprintf(s->name, sizeof s->name, LAST_RUN_ATTRIBUTE "%" PRIu64, d->id);
     message_begin_map(&params);
-    const struct value *view = call(d, s, "attribute.view", &params);
+    const struct value *view = ask_daemon(d, s, "attribute.view", &params);
     const struct value *all = value_get_array(value_get(view, "list"), "attributes");
 
     if (all == NULL)
@@ -60,10 +60,10 @@ bool record_read(struct driver *d, struct stored_record *s)
     s->incarnation = value_number(view, "incarnation");
     if (value_number(view, "index") < s->index)
         return true; /* The leader answers a write before this node has applied it. */
-    take(s, "", "");
+    parse_record(s, "", "");
     VALUE_EACH (a, all)
         if (strcmp(value_text(a, "name"), s->name) == 0 && value_text(a, "node")[0] == '\0')
-            take(s, value_text(a, "value"), value_text(a, "writer"));
+            parse_record(s, value_text(a, "value"), value_text(a, "writer"));
     return true;
 }
 
@@ -82,11 +82,11 @@ bool record_write(struct driver *d, struct stored_record *s, const struct run_re
     sink_kv_str(out, "writer", d->node);
     sink_kv_uint(out, "incarnation", s->incarnation);
     sink_kv_uint(out, "timeout_ms", CALL_MS);
-    const struct value *result = call(d, s, "attribute.set", &params);
+    const struct value *result = ask_daemon(d, s, "attribute.set", &params);
 
     if (result == NULL)
         return false;
     s->index = value_number(result, "index");
-    take(s, text, d->node);
+    parse_record(s, text, d->node);
     return true;
 }

@@ -1,8 +1,8 @@
 /* Decides whether a timer's trigger is a new run. Pure. Times are microseconds since 1970.
  *
  * Invariant: each slot of the calendar has at most one run, whatever the nodes' clocks say. A run
- * that begins at some time stands for all slots up to that time, and raises `until_us` to it. Only
- * a later slot gets another run. The slot is compared, and not the time of the trigger, which
+ * that begins at some time covers all slots up to that time, and raises `until_us` to it. Only a
+ * later slot gets another run. The slot is compared, and not the time of the trigger, which
  * RandomizedDelaySec= and AccuracySec= move differently on each node. */
 #ifndef HOLDFAST_RESOURCES_SYSTEMD_TIMER_RULES_H
 #define HOLDFAST_RESOURCES_SYSTEMD_TIMER_RULES_H
@@ -21,7 +21,7 @@ struct run_record {
 
 /* The timer's state in this node's systemd. */
 struct schedule {
-    uint64_t trigger_us;  /* When it last elapsed. */
+    uint64_t trigger_us;  /* When the timer last elapsed. */
     uint64_t slot_us;     /* The latest due time of OnCalendar= up to `trigger_us`; 0: none. */
     uint64_t interval_us; /* The shortest OnUnitActiveSec= or OnUnitInactiveSec=; 0: none. */
     uint64_t read_us;     /* Just before the service was read, which is before the timer was. */

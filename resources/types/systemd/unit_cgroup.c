@@ -29,7 +29,7 @@ static const char *root_slice(struct arena *a)
 }
 
 /* Get where version 2 is mounted, alone or beside version 1; NULL if it cannot kill. */
-static const char *mount_point(const char *root, struct arena *a)
+static const char *cgroup2_mount_point(const char *root, struct arena *a)
 {
     static const char *const places[] = {"/sys/fs/cgroup", "/sys/fs/cgroup/unified"};
 
@@ -41,7 +41,7 @@ static const char *mount_point(const char *root, struct arena *a)
 
 /* Append a unit's directory. systemd puts "_" before a name that might be one of the kernel's.
  * Version 252 compares the name up to its last dot, and 254 (`is_new`) up to its first. */
-static const char *below(const char *path, const char *unit, bool is_new, struct arena *a)
+static const char *append_unit(const char *path, const char *unit, bool is_new, struct arena *a)
 {
     static const char controllers[] = " cpu cpuacct cpuset io blkio memory devices pids "
                                       "bpf-firewall bpf-devices bpf-foreign bpf-socket-bind "
@@ -55,22 +55,23 @@ static const char *below(const char *path, const char *unit, bool is_new, struct
 }
 
 /* The slice a-b.slice lies in a.slice, and that in the root slice, -.slice. */
-static const char *predict(const char *root, const struct service *s, bool is_new, struct arena *a)
+static const char *predict_path(const char *root, const struct service *s, bool is_new,
+                                struct arena *a)
 {
     const char *path = root, *slice = s->slice;
 
     if (slice[0] != '\0' && slice[0] != '-') {
         for (const char *dash = strchr(slice, '-'); dash != NULL; dash = strchr(dash + 1, '-'))
-            path =
-                below(path, arena_printf(a, "%.*s.slice", (int)(dash - slice), slice), is_new, a);
-        path = below(path, slice, is_new, a);
+            path = append_unit(path, arena_printf(a, "%.*s.slice", (int)(dash - slice), slice),
+                               is_new, a);
+        path = append_unit(path, slice, is_new, a);
     }
-    return below(path, s->id, is_new, a);
+    return append_unit(path, s->id, is_new, a);
 }
 
-const char *unit_cgroup_top(struct arena *a)
+const char *unit_cgroup_root(struct arena *a)
 {
-    return mount_point(root_slice(a), a);
+    return cgroup2_mount_point(root_slice(a), a);
 }
 
 bool unit_cgroup_hold_path(struct driver *d, const char *path, enum cgroup_role role)
@@ -85,14 +86,14 @@ bool unit_cgroup_hold_path(struct driver *d, const char *path, enum cgroup_role 
 
 bool unit_cgroup_hold(struct driver *d, const struct service *s, enum cgroup_role role)
 {
-    const char *root = root_slice(&d->call), *top = mount_point(root, &d->call);
+    const char *root = root_slice(&d->call), *top = cgroup2_mount_point(root, &d->call);
     bool is_held = top != NULL;
 
     errno = ENOTSUP;
     /* The two predictions are nearly always the same path, which is held once. */
     for (unsigned is_new = 0; is_held && is_new <= 1; is_new++) {
-        const char *path =
-            s->control_group[0] != '\0' ? s->control_group : predict(root, s, is_new, &d->call);
+        const char *path = s->control_group[0] != '\0' ? s->control_group
+                                                       : predict_path(root, s, is_new, &d->call);
 
         is_held = unit_cgroup_hold_path(d, arena_printf(&d->call, "%s%s", top, path), role);
     }
@@ -107,7 +108,7 @@ bool unit_cgroup_next(struct driver *d, enum cgroup_role role, unsigned *cursor,
     return false;
 }
 
-const char *unit_cgroup_unit(const struct hold *hold)
+const char *unit_cgroup_unit_name(const struct hold *hold)
 {
     const char *name = strrchr(hold->path, '/') + 1;
 
@@ -127,7 +128,7 @@ bool unit_cgroup_covers(struct driver *d, const char *path)
     return false;
 }
 
-static bool is_empty(const char *cgroup, struct arena *a)
+static bool cgroup_has_no_process(const char *cgroup, struct arena *a)
 {
     const char *path = arena_printf(a, "%s/cgroup.events", cgroup);
     const char *populated = line_after(path, "populated ", a);
@@ -140,7 +141,7 @@ bool unit_cgroup_is_empty(struct driver *d)
     struct hold hold;
 
     for (unsigned at = 0; holds_next(d->holds, HOLD_CGROUP, &at, &hold);)
-        if (hold.cgroup.note != CGROUP_OF_COMPANION && !is_empty(hold.path, &d->call))
+        if (hold.cgroup.note != CGROUP_OF_COMPANION && !cgroup_has_no_process(hold.path, &d->call))
             return false;
     return true;
 }

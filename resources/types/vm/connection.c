@@ -9,7 +9,7 @@
 #include "resources/driver/driver.h"
 #include "resources/driver/threads.h"
 
-enum { KEEPALIVE_S = 2, KEEPALIVES_MISSED_MAX = 4, AGAIN_MS = 250, HANG_MS = 2000, LOOK_MS = 5000 };
+enum { KEEPALIVE_S = 2, KEEPALIVES_MISSED_MAX = 4, AGAIN_MS = 250, HANG_MS = 2000, POLL_MS = 5000 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
@@ -45,8 +45,8 @@ static void *run_events(void *unused)
     return unused;
 }
 
-/* Offer the connection to the other threads until it is lost. */
-static void offer(virConnectPtr connection)
+/* Share the connection with the other threads until it is lost. */
+static void share_connection(virConnectPtr connection)
 {
     /* libvirt takes the handlers of all events as one type. Compilers accept a cast between
      * function types only by way of this one. */
@@ -68,7 +68,7 @@ static void offer(virConnectPtr connection)
         alive = virConnectIsAlive(connection) == 1;
         pthread_mutex_lock(&lock);
         if (alive && !is_lost)
-            thread_wait(&changed, &lock, clock_boot_ms() + LOOK_MS);
+            thread_wait(&changed, &lock, clock_boot_ms() + POLL_MS);
     }
     current = NULL;
     pthread_mutex_unlock(&lock);
@@ -91,7 +91,7 @@ static void *keep_connected(void *unused)
         }
         if (again)
             driver_log("libvirtd answers again");
-        offer(connection);
+        share_connection(connection);
         virConnectClose(connection);
         driver_log("libvirtd has exited or hangs; that does not stop the guest");
         again = true;
@@ -137,13 +137,12 @@ virDomainPtr connection_get_guest(const char *uuid, uint32_t limit_ms)
     return domain;
 }
 
-/* Shared, under the lock, by connection_open_other() and its thread. The last of the two frees it.
- */
+/* Shared, under the lock, by connection_open_remote() and its thread. The last one frees it. */
 struct opening {
     char *uri;
     virConnectPtr connection;
     char error[CONNECTION_ERROR_BYTES];
-    bool has_ended, is_given_up;
+    bool is_done, is_abandoned;
 };
 
 static void opening_free(struct opening *o)
@@ -163,8 +162,8 @@ static void *open_other(void *argument)
     else
         snprintf(o->error, sizeof o->error, "%s", virGetLastErrorMessage());
     pthread_mutex_lock(&lock);
-    o->has_ended = true;
-    is_last = o->is_given_up;
+    o->is_done = true;
+    is_last = o->is_abandoned;
     pthread_cond_broadcast(&changed);
     pthread_mutex_unlock(&lock);
     if (is_last && o->connection != NULL)
@@ -174,32 +173,31 @@ static void *open_other(void *argument)
     return NULL;
 }
 
-virConnectPtr connection_open_other(const char *uri, uint32_t limit_ms,
-                                    char error[CONNECTION_ERROR_BYTES])
+virConnectPtr connection_open_remote(const char *uri, uint32_t limit_ms,
+                                     char error[CONNECTION_ERROR_BYTES])
 {
     struct opening *o = xcalloc(1, sizeof *o);
     uint64_t until_ms = clock_boot_ms() + limit_ms;
     virConnectPtr connection = NULL;
-    bool has_ended;
+    bool is_done;
 
     o->uri = xstrdup(uri);
     thread_start(open_other, o);
     pthread_mutex_lock(&lock);
-    while (!o->has_ended && thread_wait(&changed, &lock, until_ms))
+    while (!o->is_done && thread_wait(&changed, &lock, until_ms))
         continue;
-    has_ended = o->has_ended;
-    o->is_given_up = !has_ended;
+    is_done = o->is_done;
+    o->is_abandoned = !is_done;
     pthread_mutex_unlock(&lock);
-    snprintf(error, CONNECTION_ERROR_BYTES, "%s",
-             has_ended ? o->error : "libvirtd does not answer");
-    if (has_ended) {
+    snprintf(error, CONNECTION_ERROR_BYTES, "%s", is_done ? o->error : "libvirtd does not answer");
+    if (is_done) {
         connection = o->connection;
         opening_free(o);
     }
     return connection;
 }
 
-bool connection_describe(char text[CONNECTION_ERROR_BYTES])
+bool connection_explain(char text[CONNECTION_ERROR_BYTES])
 {
     bool refused;
 

@@ -27,9 +27,9 @@ virDomainPtr connection_get_guest(const char *uuid, uint32_t limit_ms);
 /* Open a connection to another node's libvirtd, waiting up to `limit_ms`. Calls on it fail when
  * that libvirtd falls silent, as on the node's own. The caller closes it. NULL, with the cause in
  * `error`, if there is none. Only after connection_start(). */
-virConnectPtr connection_open_other(const char *uri, uint32_t limit_ms,
-                                    char error[CONNECTION_ERROR_BYTES]);
+virConnectPtr connection_open_remote(const char *uri, uint32_t limit_ms,
+                                     char error[CONNECTION_ERROR_BYTES]);
 /* Describe why there is no connection. Returns true if libvirtd is not there, false if it hangs. */
-bool connection_describe(char text[CONNECTION_ERROR_BYTES]);
+bool connection_explain(char text[CONNECTION_ERROR_BYTES]);
 
 #endif

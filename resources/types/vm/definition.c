@@ -5,7 +5,7 @@
 
 #include "resources/types/vm/file.h"
 
-struct xml *definition_take(char *text, struct arena *a)
+struct xml *definition_parse(char *text, struct arena *a)
 {
     struct xml *tree = text != NULL ? xml_parse(text, a, NULL) : NULL;
 
@@ -20,9 +20,9 @@ struct xml *definition_read(const char *given, virDomainPtr domain, struct arena
     if (given[0] != '/')
         return virDomainIsPersistent(domain) != 1
                    ? NULL
-                   : definition_take(virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE |
-                                                                     VIR_DOMAIN_XML_SECURE),
-                                     a);
+                   : definition_parse(virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE |
+                                                                      VIR_DOMAIN_XML_SECURE),
+                                      a);
     text = file_read(given, a);
     return text != NULL ? xml_parse(text, a, NULL) : NULL;
 }
@@ -30,7 +30,7 @@ struct xml *definition_read(const char *given, virDomainPtr domain, struct arena
 /* For a guest that has just stopped, libvirt answers with the definition. */
 struct xml *definition_read_live(virDomainPtr domain, struct arena *a)
 {
-    struct xml *live = definition_take(virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_MIGRATABLE), a);
+    struct xml *live = definition_parse(virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_MIGRATABLE), a);
 
     return live != NULL && virDomainIsActive(domain) == 1 ? live : NULL;
 }

@@ -6,7 +6,7 @@
 #include "resources/types/vm/connection.h"
 
 /* Parse and free an answer of libvirt, which may be NULL. */
-struct xml *definition_take(char *text, struct arena *a);
+struct xml *definition_parse(char *text, struct arena *a);
 /* Get what the administrator has defined. `given` is the property Domain. */
 struct xml *definition_read(const char *given, virDomainPtr domain, struct arena *a);
 /* Get the running guest, without what holds only for this node or this process. */

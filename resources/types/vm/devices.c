@@ -13,7 +13,7 @@ static const char *const unkept[] = {"vcpu",  "memory", "hostdev", "filesystem",
 /* ---------------------------------------------------------------- one device */
 
 /* Get the name of a device within its guest; NULL if the record does not cover the device. */
-static const char *key_of(const struct xml *e)
+static const char *device_key(const struct xml *e)
 {
     const char *id = "";
 
@@ -27,7 +27,7 @@ static const char *key_of(const struct xml *e)
 }
 
 /* Get what is behind a device or a backing store; "" for NULL. */
-static const char *source_of(const struct xml *e)
+static const char *device_source(const struct xml *e)
 {
     static const char *const names[] = {"network", "bridge", "file", "dev", "dir", "name", NULL};
     const struct xml *source = xml_find(e, "source");
@@ -42,9 +42,9 @@ static const char *source_of(const struct xml *e)
     return NO_SOURCE;
 }
 
-static bool agree(const struct xml *a, const struct xml *b)
+static bool same_source(const struct xml *a, const struct xml *b)
 {
-    return strcmp(source_of(a), source_of(b)) == 0;
+    return strcmp(device_source(a), device_source(b)) == 0;
 }
 
 const char *devices_disk_path(const struct xml *disk)
@@ -52,39 +52,39 @@ const char *devices_disk_path(const struct xml *disk)
     return xml_get(xml_find(disk, "source"), xml_is(disk, "type", "block") ? "dev" : "file");
 }
 
-static struct xml *first_in(const struct xml *e, const char *path)
+static struct xml *first_child(const struct xml *e, const char *path)
 {
     const struct xml *list = xml_find(e, path);
 
     return list != NULL ? list->children : NULL;
 }
 
-static bool belongs_to(const struct xml *device, const struct xml *entry)
+static bool device_matches_entry(const struct xml *device, const struct xml *entry)
 {
-    const char *key = key_of(device);
+    const char *key = device_key(device);
 
     return key != NULL && strcasecmp(key, xml_get(entry, "key")) == 0;
 }
 
-static struct xml *device_in(const struct xml *domain, const struct xml *entry)
+static struct xml *find_device(const struct xml *domain, const struct xml *entry)
 {
-    struct xml *e = first_in(domain, "devices");
+    struct xml *e = first_child(domain, "devices");
 
-    while (e != NULL && !belongs_to(e, entry))
+    while (e != NULL && !device_matches_entry(e, entry))
         e = e->next;
     return e;
 }
 
-static struct xml *entry_of(const struct xml *record, const struct xml *device)
+static struct xml *find_entry(const struct xml *record, const struct xml *device)
 {
     struct xml *entry = xml_find(record, "device");
 
-    while (entry != NULL && !belongs_to(device, entry))
+    while (entry != NULL && !device_matches_entry(device, entry))
         entry = xml_next(entry);
     return entry;
 }
 
-static bool lists(const struct xml *entry, const char *name, const char *text)
+static bool entry_has(const struct xml *entry, const char *name, const char *text)
 {
     for (const struct xml *e = xml_find(entry, name); e != NULL; e = xml_next(e))
         if (strcmp(e->text, text) == 0)
@@ -92,37 +92,38 @@ static bool lists(const struct xml *entry, const char *name, const char *text)
     return false;
 }
 
-static void list(struct xml *entry, const char *name, const char *text)
+static void entry_add(struct xml *entry, const char *name, const char *text)
 {
-    if (!lists(entry, name, text))
+    if (!entry_has(entry, name, text))
         xml_add(entry, name)->text = text;
 }
 
 /* ------------------------------------------------------------------ applying */
 
-/* Like device_in(), but also finds a disk to which an edit has given a new target. */
-static struct xml *defined_in(const struct xml *domain, const struct xml *entry)
+/* Like find_device(), but also finds a disk to which an edit has given a new target. */
+static struct xml *find_defined(const struct xml *domain, const struct xml *entry)
 {
     const struct xml *now = xml_find(entry, "now/disk");
-    struct xml *e = device_in(domain, entry);
+    struct xml *e = find_device(domain, entry);
 
     if (e != NULL || now == NULL)
         return e;
     for (e = xml_find(domain, "devices/disk"); e != NULL; e = xml_next(e))
-        if (entry_of(entry->parent, e) == NULL &&
-            (agree(e, now) || lists(entry, "former", source_of(e))))
+        if (find_entry(entry->parent, e) == NULL &&
+            (same_source(e, now) || entry_has(entry, "former", device_source(e))))
             break;
     return e;
 }
 
 static bool is_out_of_date(const struct devices *d, const struct xml *entry)
 {
-    const struct xml *now = first_in(entry, "now"), *defined = defined_in(d->definition, entry);
+    const struct xml *now = first_child(entry, "now"),
+                     *defined = find_defined(d->definition, entry);
     const char *path = devices_disk_path(now);
     struct stat of_now, of_defined;
 
-    if (agree(now, defined) || !lists(entry, "former", source_of(defined)) ||
-        lists(entry, "known-in", d->place))
+    if (same_source(now, defined) || !entry_has(entry, "former", device_source(defined)) ||
+        entry_has(entry, "known-in", d->place))
         return false;
     /* A CD image that only the former node has must not prevent a failover. */
     if (access(path, F_OK) != 0)
@@ -136,15 +137,16 @@ static bool is_out_of_date(const struct devices *d, const struct xml *entry)
 /* Return whether a defined disk names a backing file that a block job has since merged away. */
 static bool has_old_chain(const struct xml *defined, const struct xml *entry)
 {
-    const struct xml *now = first_in(entry, "now");
+    const struct xml *now = first_child(entry, "now");
 
-    if (!agree(defined, now))
+    if (!same_source(defined, now))
         return false;
-    while (defined != NULL && agree(defined, now)) {
+    while (defined != NULL && same_source(defined, now)) {
         defined = xml_find(defined, "backingStore");
         now = xml_find(now, "backingStore");
     }
-    return xml_find(defined, "source") != NULL && lists(entry, "former", source_of(defined));
+    return xml_find(defined, "source") != NULL &&
+           entry_has(entry, "former", device_source(defined));
 }
 
 /* The other settings of the disk stay as they are defined. */
@@ -164,7 +166,7 @@ static void replace_source(struct xml *disk, const struct xml *now)
 }
 
 /* The device keeps its address, unless the definition has given that to another one since. */
-static void attach(struct xml *devices, const struct xml *now)
+static void attach_device(struct xml *devices, const struct xml *now)
 {
     struct xml *added = xml_copy(devices, now);
     const char *address = xml_print(xml_find(now, "address"));
@@ -175,16 +177,16 @@ static void attach(struct xml *devices, const struct xml *now)
             xml_remove_all(added, "address");
 }
 
-static const char *describe(const struct xml *entry)
+static const char *describe_change(const struct xml *entry)
 {
-    const struct xml *now = first_in(entry, "now");
+    const struct xml *now = first_child(entry, "now");
     const char *key = xml_get(entry, "key");
 
     if (now == NULL)
         return arena_printf(entry->arena, "%s is detached", key);
-    if (strcmp(now->name, "disk") != 0 && strcmp(source_of(now), NO_SOURCE) == 0)
+    if (strcmp(now->name, "disk") != 0 && strcmp(device_source(now), NO_SOURCE) == 0)
         return arena_printf(entry->arena, "%s is attached", key);
-    return arena_printf(entry->arena, "%s has %s", key, source_of(now));
+    return arena_printf(entry->arena, "%s has %s", key, device_source(now));
 }
 
 struct xml *devices_apply(const struct devices *d, const char **ret_changes)
@@ -194,8 +196,8 @@ struct xml *devices_apply(const struct devices *d, const char **ret_changes)
 
     for (const struct xml *entry = xml_find(d->record, "device"); entry != NULL;
          entry = xml_next(entry)) {
-        const struct xml *now = first_in(entry, "now");
-        struct xml *defined = defined_in(domain, entry);
+        const struct xml *now = first_child(entry, "now");
+        struct xml *defined = find_defined(domain, entry);
 
         if (has_old_chain(defined, entry)) /* libvirt then reads the chain from the images. */
             xml_remove_all(defined, "backingStore");
@@ -206,10 +208,10 @@ struct xml *devices_apply(const struct devices *d, const char **ret_changes)
         } else {
             xml_remove(defined);
             if (now != NULL)
-                attach(devices, now);
+                attach_device(devices, now);
         }
         changes = arena_printf(entry->arena, "%s%s%s", changes, changes[0] != '\0' ? ", " : "",
-                               describe(entry));
+                               describe_change(entry));
     }
     if (ret_changes != NULL)
         *ret_changes = changes;
@@ -220,9 +222,9 @@ struct xml *devices_apply(const struct devices *d, const char **ret_changes)
 
 static void add_entries(struct xml *record, const struct xml *live)
 {
-    for (const struct xml *e = first_in(live, "devices"); e != NULL; e = e->next)
-        if (key_of(e) != NULL && entry_of(record, e) == NULL)
-            xml_set(xml_add(record, "device"), "key", key_of(e));
+    for (const struct xml *e = first_child(live, "devices"); e != NULL; e = e->next)
+        if (device_key(e) != NULL && find_entry(record, e) == NULL)
+            xml_set(xml_add(record, "device"), "key", device_key(e));
 }
 
 /* Each start decides again which files libvirt is to leave alone: ownership.h. */
@@ -234,7 +236,7 @@ static void drop_labels(const struct xml *disk)
                 xml_remove(e);
 }
 
-static void set_now(struct xml *entry, const struct xml *device)
+static void set_current_device(struct xml *entry, const struct xml *device)
 {
     struct xml *now = xml_find(entry, "now");
 
@@ -246,11 +248,11 @@ static void set_now(struct xml *entry, const struct xml *device)
     /* This also covers snapshots that were made while nobody was watching. */
     for (const struct xml *e = xml_find(device, "backingStore"); xml_find(e, "source") != NULL;
          e = xml_find(e, "backingStore"))
-        list(entry, "former", source_of(e));
+        entry_add(entry, "former", device_source(e));
 }
 
 /* Return whether a difference between the entry and the guest is a change that must be kept. */
-static bool is_change(const struct devices *d, const struct xml *entry, bool is_boot)
+static bool is_change_to_keep(const struct devices *d, const struct xml *entry, bool is_boot)
 {
     if (is_boot) /* The definitions of the nodes may differ on purpose. */
         return xml_find(entry, "former") != NULL;
@@ -258,23 +260,23 @@ static bool is_change(const struct devices *d, const struct xml *entry, bool is_
         return true;
     /* The guest has booted unobserved. libvirt invents MAC addresses and controllers, not disks. */
     return strncmp(xml_get(entry, "key"), "disk ", 5) == 0 &&
-           device_in(d->definition, entry) == NULL;
+           find_device(d->definition, entry) == NULL;
 }
 
 /* Get how much a domain has of one of the `unkept` things. */
-static const char *amount(const struct xml *domain, const char *name, struct arena *a)
+static const char *amount_of(const struct xml *domain, const char *name, struct arena *a)
 {
     const struct xml *setting = xml_find(domain, name);
     unsigned count = 0;
 
     if (setting != NULL)
         return xml_is(setting, "current", "") ? setting->text : xml_get(setting, "current");
-    for (const struct xml *e = first_in(domain, "devices"); e != NULL; e = e->next)
+    for (const struct xml *e = first_child(domain, "devices"); e != NULL; e = e->next)
         count += strcmp(e->name, name) == 0;
     return arena_printf(a, "%u", count);
 }
 
-static void note_boot(const struct devices *d, const struct xml *live)
+static void record_boot(const struct devices *d, const struct xml *live)
 {
     struct xml *booted;
 
@@ -282,7 +284,7 @@ static void note_boot(const struct devices *d, const struct xml *live)
     booted = xml_add(d->record, "booted");
     xml_copy(booted, d->definition);
     for (const char *const *name = unkept; *name != NULL; name++)
-        xml_set(booted, *name, amount(live, *name, d->record->arena));
+        xml_set(booted, *name, amount_of(live, *name, d->record->arena));
 }
 
 void devices_observe(const struct devices *d, const struct xml *live, bool is_boot)
@@ -292,39 +294,39 @@ void devices_observe(const struct devices *d, const struct xml *live, bool is_bo
     add_entries(d->record, live);
     for (struct xml *entry = xml_find(d->record, "device"); entry != NULL;
          entry = xml_next(entry)) {
-        const struct xml *device = device_in(live, entry), *before = first_in(entry, "now");
+        const struct xml *device = find_device(live, entry), *before = first_child(entry, "now");
 
-        if (!agree(before, device)) {
-            if (is_change(d, entry, is_boot))
-                list(entry, "former", source_of(before));
+        if (!same_source(before, device)) {
+            if (is_change_to_keep(d, entry, is_boot))
+                entry_add(entry, "former", device_source(before));
             xml_remove_all(entry, "known-in");
         }
-        set_now(entry, device);
-        if (asked != NULL && !agree(device_in(d->definition, entry), device))
-            list(entry, "former", source_of(device_in(d->definition, entry)));
+        set_current_device(entry, device);
+        if (asked != NULL && !same_source(find_device(d->definition, entry), device))
+            entry_add(entry, "former", device_source(find_device(d->definition, entry)));
         /* libvirt decides some things at each boot, such as to leave out an optional disk. */
-        if ((asked != NULL && !agree(device_in(asked, entry), device)) ||
+        if ((asked != NULL && !same_source(find_device(asked, entry), device)) ||
             xml_find(device, "transient") != NULL)
             xml_remove_all(entry, "former");
-        if (d->definition != NULL && agree(device_in(d->definition, entry), device))
-            list(entry, "known-in", d->place);
+        if (d->definition != NULL && same_source(find_device(d->definition, entry), device))
+            entry_add(entry, "known-in", d->place);
         if (device == NULL && xml_find(entry, "former") == NULL)
             xml_remove(entry);
     }
     if (is_boot || xml_find(d->record, "booted") == NULL)
-        note_boot(d, live);
+        record_boot(d, live);
 }
 
 /* ----------------------------------------------------------------- comparing */
 
 bool devices_have_changed(const struct devices *d, bool is_from_file)
 {
-    const struct xml *domain = is_from_file ? d->definition : first_in(d->record, "booted");
+    const struct xml *domain = is_from_file ? d->definition : first_child(d->record, "booted");
 
     for (const struct xml *entry = xml_find(d->record, "device"); entry != NULL;
          entry = xml_next(entry))
         if (xml_find(entry, "former") != NULL &&
-            !agree(device_in(domain, entry), first_in(entry, "now")))
+            !same_source(find_device(domain, entry), first_child(entry, "now")))
             return true;
     return false;
 }
@@ -340,18 +342,18 @@ static const char *print_hardware(struct xml *domain)
 
 bool devices_has_pending_edit(const struct devices *d)
 {
-    struct xml *booted = xml_copy(NULL, first_in(d->record, "booted"));
+    struct xml *booted = xml_copy(NULL, first_child(d->record, "booted"));
     struct xml *defined = xml_copy(NULL, d->definition);
 
     if (booted == NULL || defined == NULL)
         return false;
     for (const struct xml *entry = xml_find(d->record, "device"); entry != NULL;
          entry = xml_next(entry)) {
-        struct xml *old = device_in(booted, entry), *edited = device_in(defined, entry);
+        struct xml *old = find_device(booted, entry), *edited = find_device(defined, entry);
 
         /* An edit that only catches up with the running guest is in force already. */
-        if (!agree(old, edited) &&
-            (agree(edited, first_in(entry, "now")) || is_out_of_date(d, entry))) {
+        if (!same_source(old, edited) &&
+            (same_source(edited, first_child(entry, "now")) || is_out_of_date(d, entry))) {
             xml_remove(old);
             xml_remove(edited);
         }
@@ -365,8 +367,8 @@ const char *devices_unkept_change(const struct devices *d, const struct xml *liv
     struct arena *a = d->record->arena;
 
     for (const char *const *name = unkept; booted != NULL && *name != NULL; name++)
-        if (!xml_is(booted, *name, amount(live, *name, a)) &&
-            strcmp(amount(booted->children, *name, a), amount(d->definition, *name, a)) == 0)
+        if (!xml_is(booted, *name, amount_of(live, *name, a)) &&
+            strcmp(amount_of(booted->children, *name, a), amount_of(d->definition, *name, a)) == 0)
             return *name;
     return NULL;
 }
@@ -381,8 +383,8 @@ const char *devices_dropped_overlay(const struct devices *d)
 
         for (const struct xml *e = xml_find(now, "backingStore"); xml_find(e, "source") != NULL;
              e = xml_find(e, "backingStore"))
-            if (agree(e, defined_in(next, entry)) && xml_find(now, "transient") == NULL)
-                return source_of(now);
+            if (same_source(e, find_defined(next, entry)) && xml_find(now, "transient") == NULL)
+                return device_source(now);
     }
     return NULL;
 }

@@ -22,7 +22,7 @@ struct devices {
     struct xml *record;
     const struct xml *definition; /* NULL: it cannot be read now. */
     const char *place;            /* Distinguishes this definition from those of other nodes. */
-    bool has_gap;                 /* The guest has run since, and that run is not in the record. */
+    bool has_gap;                 /* The guest has had a later run that is not in the record. */
 };
 
 /* Get a copy of the definition, with the changes that it lacks. `ret_changes`, unless NULL, gets a
@@ -30,8 +30,7 @@ struct devices {
 struct xml *devices_apply(const struct devices *d, const char **ret_changes);
 /* Update the record from the XML of the running guest. `is_boot`: the guest has not yet run. */
 void devices_observe(const struct devices *d, const struct xml *live, bool is_boot);
-/* Return whether a device is not as it was defined at the boot, nor as an XML file defines it now.
- */
+/* Return whether a device differs from the definition at the boot, or in the XML file now. */
 bool devices_have_changed(const struct devices *d, bool is_from_file);
 /* Return whether the definition has edits that only the next boot will put into force. */
 bool devices_has_pending_edit(const struct devices *d);

@@ -8,13 +8,13 @@
 
 /* Return whether `copy` has found the guest that carries `ticket`, and libvirt is done with what a
  * former driver has asked of it. */
-static bool find_copy(struct guest *copy, uint64_t ticket, char error[CONNECTION_ERROR_BYTES])
+static bool find_migrated(struct guest *copy, uint64_t ticket, char error[CONNECTION_ERROR_BYTES])
 {
     struct transfer await = {.kind = TRANSFER_AWAIT,
                              .limit_ms = driver_number(copy->driver, "TransferTimeout")};
 
     driver_progress(CONNECTION_WAIT_MS + CONNECTION_CALL_MS, "libvirtd at %s", copy->uri);
-    copy->connection = connection_open_other(copy->uri, CONNECTION_WAIT_MS, error);
+    copy->connection = connection_open_remote(copy->uri, CONNECTION_WAIT_MS, error);
     if (copy->connection == NULL)
         return false;
     await.domain = copy->domain = virDomainLookupByName(copy->connection, copy->name);
@@ -25,8 +25,8 @@ static bool find_copy(struct guest *copy, uint64_t ticket, char error[CONNECTION
 }
 
 /* Fails only if the copy is still there afterwards. */
-static enum driver_outcome save_copy(struct guest *copy, const char *saving,
-                                     char error[CONNECTION_ERROR_BYTES])
+static enum driver_outcome save_migrated_guest(struct guest *copy, const char *saving,
+                                               char error[CONNECTION_ERROR_BYTES])
 {
     const struct transfer save = {.kind = TRANSFER_SAVE,
                                   .domain = copy->domain,
@@ -50,7 +50,7 @@ static enum driver_outcome save_copy(struct guest *copy, const char *saving,
 
 /* A complete `saving` file beside a `moved` one is the guest's last state, whichever driver has
  * asked for it: the copy has not run since the migration. */
-enum driver_outcome fetch_migrated(struct resumption *r)
+enum driver_outcome fetch_migrated_guest(struct resumption *r)
 {
     const struct state *s = r->source;
     struct state_file *files = r->files.newest;
@@ -61,15 +61,15 @@ enum driver_outcome fetch_migrated(struct resumption *r)
 
     if (files[STATE_SAVED].path != NULL || files[STATE_MOVED].path == NULL)
         return DRIVER_DONE;
-    copy.uri = state_note(s, files[STATE_MOVED].path);
-    /* COMPAT(level 3): a driver of that release has not noted the target. */
+    copy.uri = state_read_note(s, files[STATE_MOVED].path);
+    /* COMPAT(level 3): a driver of that release has not recorded the target. */
     if (copy.uri[0] == '\0')
         return DRIVER_DONE;
-    if (find_copy(&copy, files[STATE_MOVED].ticket, error)) {
+    if (find_migrated(&copy, files[STATE_MOVED].ticket, error)) {
         saving = state_path(s, STATE_SAVING, 0);
-        outcome = save_copy(&copy, saving, error);
+        outcome = save_migrated_guest(&copy, saving, error);
     }
-    guest_end_call(&copy);
+    guest_release_handles(&copy);
     if (outcome != DRIVER_DONE)
         return outcome;
     if (saving == NULL || !state_is_complete(saving)) {

@@ -10,6 +10,6 @@
 /* Turn the `moved` file of `r`, if it has no `saved` one, into a `saved` file. If the copy is gone
  * or its node does not answer, set the `loss` of `r` instead. Fails if the copy is there and cannot
  * be saved: the group may still come online on its node. */
-enum driver_outcome fetch_migrated(struct resumption *r);
+enum driver_outcome fetch_migrated_guest(struct resumption *r);
 
 #endif

@@ -16,12 +16,12 @@ const char *firmware_key(enum firmware_part part)
     return part == FIRMWARE_TPM ? KEPT_TPM : KEPT_NVRAM;
 }
 
-const char *firmware_words(enum firmware_part part)
+const char *firmware_label(enum firmware_part part)
 {
     return part == FIRMWARE_TPM ? "TPM state" : "UEFI variables";
 }
 
-static struct xml *emulator_of(const struct xml *domain)
+static struct xml *tpm_emulator(const struct xml *domain)
 {
     for (const struct xml *tpm = xml_find(domain, "devices/tpm"); tpm != NULL; tpm = xml_next(tpm))
         if (xml_is(xml_find(tpm, "backend"), "type", "emulator"))
@@ -30,7 +30,7 @@ static struct xml *emulator_of(const struct xml *domain)
 }
 
 /* Get the domain's UUID as libvirt spells it. */
-static const char *uuid_of(const struct xml *domain)
+static const char *canonical_uuid(const struct xml *domain)
 {
     char *uuid = arena_alloc(domain->arena, GUEST_UUID_BYTES);
     size_t len = 0;
@@ -46,7 +46,7 @@ static const char *uuid_of(const struct xml *domain)
 
 static const char *tpm_path(const struct xml *domain)
 {
-    const struct xml *emulator = emulator_of(domain), *source = xml_find(emulator, "source");
+    const struct xml *emulator = tpm_emulator(domain), *source = xml_find(emulator, "source");
     bool is_old = xml_is(emulator, "version", "1.2");
     const char *file = is_old ? TPM_1_FILE : TPM_2_FILE;
 
@@ -56,7 +56,7 @@ static const char *tpm_path(const struct xml *domain)
         return xml_get(source, "path");
     if (source != NULL)
         return arena_printf(domain->arena, "%s/%s", xml_get(source, "path"), file);
-    return arena_printf(domain->arena, "/var/lib/libvirt/swtpm/%s/%s/%s", uuid_of(domain),
+    return arena_printf(domain->arena, "/var/lib/libvirt/swtpm/%s/%s/%s", canonical_uuid(domain),
                         is_old ? "tpm1.2" : "tpm2", file);
 }
 
@@ -72,7 +72,7 @@ const char *firmware_path(const struct xml *domain, enum firmware_part part)
 void firmware_make_persistent(struct xml *domain, const struct xml *record)
 {
     const char *last = basename(xml_get(record, KEPT_TPM));
-    struct xml *emulator = emulator_of(domain);
+    struct xml *emulator = tpm_emulator(domain);
 
     if (emulator == NULL)
         return;
@@ -85,20 +85,20 @@ void firmware_make_persistent(struct xml *domain, const struct xml *record)
 
 /* ------------------------------------------------------------------- copying */
 
-static const char *stamp_of(const char *path, struct arena *a)
+static const char *stamp_path(const char *path, struct arena *a)
 {
     return arena_printf(a, "%s.holdfast", path);
 }
 
-static bool is_stamped(const char *path, const char *kept, struct arena *a)
+static bool stamp_names_run(const char *path, const char *kept, struct arena *a)
 {
-    const char *stamp = file_read(stamp_of(path, a), a);
+    const char *stamp = file_read(stamp_path(path, a), a);
 
     return stamp != NULL && strcmp(stamp, basename(kept)) == 0;
 }
 
 /* A link or a block device is the administrator's own way to shared storage. */
-static bool is_special(const char *path)
+static bool is_not_regular_file(const char *path)
 {
     struct stat s;
 
@@ -107,10 +107,10 @@ static bool is_special(const char *path)
 
 bool firmware_store(enum firmware_part part, const char *path, const char *kept, struct arena *a)
 {
-    if (is_special(path))
+    if (is_not_regular_file(path))
         return true;
     return access(kept, F_OK) == 0 &&
-           (is_stamped(path, kept, a) || file_write(stamp_of(path, a), basename(kept))) &&
+           (stamp_names_run(path, kept, a) || file_write(stamp_path(path, a), basename(kept))) &&
            file_copy(path, arena_printf(a, "%s/%s", kept, firmware_key(part)));
 }
 
@@ -132,10 +132,10 @@ bool firmware_restore(enum firmware_part part, const char *path, const struct ke
     const char *replaced = arena_printf(a, "%s.replaced", path);
     bool exists = access(path, F_OK) == 0;
 
-    if (is_special(path) || (exists && kept->has_gap))
+    if (is_not_regular_file(path) || (exists && kept->has_gap))
         return true;
-    if (is_stamped(path, kept->path, a)) {
-        file_copy(path, copy); /* This start may be cut short after it has outdated the stamp. */
+    if (stamp_names_run(path, kept->path, a)) {
+        file_copy(path, copy); /* A start may be interrupted after it has outdated the stamp. */
         return true;
     }
     if (access(copy, F_OK) != 0)

@@ -15,7 +15,7 @@ enum firmware_part { FIRMWARE_TPM, FIRMWARE_NVRAM, FIRMWARE_PARTS };
 
 /* Get the name of the part's copy, and of the record's attribute that has its last path. */
 const char *firmware_key(enum firmware_part part);
-const char *firmware_words(enum firmware_part part);
+const char *firmware_label(enum firmware_part part);
 /* Get the part's file as libvirtd sees it; "" if the domain has none, or does not say where. */
 const char *firmware_path(const struct xml *domain, enum firmware_part part);
 /* Make the TPM outlive the guest's process. A missing version is taken from `record`. */

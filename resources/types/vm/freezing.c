@@ -44,7 +44,7 @@ static bool is_block_device(const char *path)
  * it do not reach other nodes. */
 static struct suspendability rate_disk(virConnectPtr connection, const struct xml *disk)
 {
-    const char *path = xml_is(disk, "type", "volume") ? ownership_image(connection, disk)
+    const char *path = xml_is(disk, "type", "volume") ? ownership_image_path(connection, disk)
                                                       : devices_disk_path(disk);
     bool is_shared = is_on_shared_storage(path, disk->arena);
 
@@ -76,7 +76,7 @@ static struct suspendability rate_device(virConnectPtr connection, const struct 
     return (struct suspendability){SUSPEND_BY_DEFAULT, NULL};
 }
 
-struct suspendability freezing_rate(virConnectPtr connection, const struct xml *live)
+struct suspendability freezing_rate_devices(virConnectPtr connection, const struct xml *live)
 {
     const struct xml *devices = xml_find(live, "devices");
     struct suspendability lowest = {SUSPEND_BY_DEFAULT, NULL};
@@ -113,7 +113,7 @@ static const char *cgroup_of_guest(const char *own, struct arena *a)
 /* A libvirtd without cgroup_controllers leaves its guests in its own cgroup. Empty cgroups of
  * killed guests are removed here; if that hits another driver's new one, its next check makes it
  * again. */
-static const char *move_below(const char *own, pid_t pid, struct arena *a)
+static const char *move_to_own_cgroup(const char *own, pid_t pid, struct arena *a)
 {
     const char *path = arena_printf(a, "%s" OWN_CGROUP "%d", own, (int)pid);
     glob_t former;
@@ -128,7 +128,7 @@ static const char *move_below(const char *own, pid_t pid, struct arena *a)
     return NULL;
 }
 
-static const char *provide_cgroup(pid_t pid, struct arena *a)
+static const char *ensure_guest_cgroup(pid_t pid, struct arena *a)
 {
     char *top = cgroup_mount_point(), *below = cgroup_path_of(pid);
     const char *path = NULL;
@@ -137,7 +137,7 @@ static const char *provide_cgroup(pid_t pid, struct arena *a)
         const char *own = arena_printf(a, "%s%s", top, strcmp(below, "/") != 0 ? below : "");
 
         if ((path = cgroup_of_guest(own, a)) == NULL)
-            path = move_below(own, pid, a);
+            path = move_to_own_cgroup(own, pid, a);
     }
     free(top);
     free(below);
@@ -153,7 +153,7 @@ static bool hold_cgroup(const struct guest *g)
     if (holds_find(d->holds, HOLD_CGROUP, &hold) && !cgroup_lacks(hold.path, pid))
         return true;
     holds_drop(d->holds, HOLD_CGROUP);
-    const char *path = provide_cgroup(pid, &d->call);
+    const char *path = ensure_guest_cgroup(pid, &d->call);
     memset(&hold, 0, sizeof hold);
     hold.kind = HOLD_CGROUP;
     /* Without cgroup.kill, the guardian could wait forever for the cgroup to become empty. */
@@ -170,7 +170,7 @@ void freezing_report(const struct guest *g, struct suspendability devices)
         driver_report_suspendable(devices.rating, devices.why);
 }
 
-void freezing_release(const struct guest *g)
+void freezing_release_cgroup(const struct guest *g)
 {
     struct hold hold;
 

@@ -7,10 +7,10 @@
 #include "resources/types/vm/guest.h"
 
 /* Rate the devices of a running guest. The text is static. Any thread; blocks if storage hangs. */
-struct suspendability freezing_rate(virConnectPtr connection, const struct xml *live);
+struct suspendability freezing_rate_devices(virConnectPtr connection, const struct xml *live);
 /* Hold a cgroup that has the guest and no other service, and report the rating. */
 void freezing_report(const struct guest *g, struct suspendability devices);
 /* Release the cgroup of a guest that has exited. */
-void freezing_release(const struct guest *g);
+void freezing_release_cgroup(const struct guest *g);
 
 #endif

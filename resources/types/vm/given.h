@@ -1,4 +1,4 @@
-/* The values of a guest's properties, and the `fault` of each: see struct type_property. Pure. */
+/* Validates the properties of a guest: see `fault` in struct type_property. Pure. */
 #ifndef HOLDFAST_RESOURCES_TYPES_VM_GIVEN_H
 #define HOLDFAST_RESOURCES_TYPES_VM_GIVEN_H
 
@@ -6,7 +6,7 @@
 
 const char *given_domain_fault(const char *text, struct arena *a);
 const char *given_local_uri_fault(const char *text, struct arena *a);
-/* For MigrationUri and MigrationDataUri. */
+/* Validate MigrationUri or MigrationDataUri. */
 const char *given_migration_uri_fault(const char *text, struct arena *a);
 
 /* The numbers of OfflineAction and of the instruction "Virtual Machine". Programs written for

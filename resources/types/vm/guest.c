@@ -19,7 +19,7 @@
 
 enum { WAKE_MS = 5000, WAKE_STEP_MS = 20, UUID_DIGITS = 32 };
 
-const char *guest_expand(const char *pattern, const char *node, const char *host, struct arena *a)
+const char *guest_fill_uri(const char *pattern, const char *node, const char *host, struct arena *a)
 {
     const char *done = "", *brace;
 
@@ -36,7 +36,7 @@ const char *guest_expand(const char *pattern, const char *node, const char *host
     return arena_printf(a, "%s%s", done, pattern);
 }
 
-static void watch(struct guest *g)
+static void watch_held_guest(struct guest *g)
 {
     struct driver *d = g->driver;
     bool heartbeat = driver_number(d, "CheckHeartbeat") != 0;
@@ -49,7 +49,7 @@ static void watch(struct guest *g)
 
 void guest_init(struct guest *g, struct driver *d)
 {
-    const char *uri = guest_expand(driver_text(d, "Uri"), d->node, "", &d->arena);
+    const char *uri = guest_fill_uri(driver_text(d, "Uri"), d->node, "", &d->arena);
     bool is_local = given_local_uri_fault(uri, &d->arena) == NULL;
     struct hold hold;
 
@@ -59,7 +59,7 @@ void guest_init(struct guest *g, struct driver *d)
         return;
     driver_watch(watch_start(g->uri));
     if (holds_find(d->holds, HOLD_PROCESS, &hold) && qemu_open(&hold, &g->qemu)) {
-        watch(g);
+        watch_held_guest(g);
         guest_claim(g);
     }
 }
@@ -71,7 +71,7 @@ bool guest_claim(struct guest *g)
     return g->is_claimed;
 }
 
-void guest_end_call(struct guest *g)
+void guest_release_handles(struct guest *g)
 {
     if (g->domain != NULL)
         virDomainFree(g->domain);
@@ -81,7 +81,7 @@ void guest_end_call(struct guest *g)
     g->connection = NULL;
 }
 
-enum driver_outcome guest_hold(struct guest *g, struct qemu *q)
+enum driver_outcome guest_hold_process(struct guest *g, struct qemu *q)
 {
     if (!holds_take(g->driver->holds, &q->hold)) {
         int error = errno;
@@ -91,7 +91,7 @@ enum driver_outcome guest_hold(struct guest *g, struct qemu *q)
                            strerror(error));
     }
     g->qemu = *q;
-    watch(g);
+    watch_held_guest(g);
     return DRIVER_DONE;
 }
 
@@ -107,7 +107,7 @@ struct state guest_state_dir(const struct guest *g, const struct value *properti
 
 /* ------------------------------------------------------------------ its name */
 
-static enum driver_outcome read_xml(struct guest *g, const char *path)
+static enum driver_outcome read_name_from_xml(struct guest *g, const char *path)
 {
     const char *text = file_read(path, &g->driver->call), *error = NULL, *name;
 
@@ -143,7 +143,7 @@ enum driver_outcome guest_identify(struct guest *g)
     if (g->name != NULL)
         return DRIVER_DONE;
     if (given[0] == '/')
-        return read_xml(g, given);
+        return read_name_from_xml(g, given);
     if (given_domain_fault(given, &d->call) != NULL)
         return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                           "Domain must be a name, a UUID or an absolute path, not %s", given);
@@ -158,11 +158,11 @@ enum driver_outcome guest_identify(struct guest *g)
 
 bool guest_look_up(struct guest *g, char error[CONNECTION_ERROR_BYTES])
 {
-    guest_end_call(g);
+    guest_release_handles(g);
     driver_progress(CONNECTION_WAIT_MS + CONNECTION_CALL_MS, "libvirtd at %s", g->uri);
     g->connection = connection_get(CONNECTION_WAIT_MS);
     if (g->connection == NULL) {
-        connection_describe(error);
+        connection_explain(error);
         return false;
     }
     if (g->name != NULL)

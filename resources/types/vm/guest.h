@@ -22,21 +22,21 @@ struct guest {
     bool has_answered;
     bool is_claimed;
     bool may_transfer; /* A save or migration that libvirt runs now may be the cluster's own. */
-    /* Owned, and given back at the end of each call; NULL: none. */
+    /* Owned, and released at the end of each call; NULL: none. */
     virConnectPtr connection;
     virDomainPtr domain;
 };
 
 /* Prepare the guest, and begin to connect to libvirtd. Opens the process that a former driver
- * holds, if it still runs. Once in a process. */
+ * holds, if it still runs. Call it once per process. */
 void guest_init(struct guest *g, struct driver *d);
-void guest_end_call(struct guest *g);
-/* Keep other resources of this node from the guest, whose name is known. Returns as claim_take().
- */
+void guest_release_handles(struct guest *g);
+/* Claim the guest against other resources of this node. Needs its name. Returns as claim_take(). */
 bool guest_claim(struct guest *g);
 
 /* Get a URI with {node} and {host} replaced. */
-const char *guest_expand(const char *pattern, const char *node, const char *host, struct arena *a);
+const char *guest_fill_uri(const char *pattern, const char *node, const char *host,
+                           struct arena *a);
 /* Learn the name from the property Domain. Asks libvirtd only if that is a UUID. */
 enum driver_outcome guest_identify(struct guest *g);
 /* Set `connection`, and `domain` if libvirt knows the guest. Returns false, with the cause in
@@ -45,7 +45,7 @@ bool guest_look_up(struct guest *g, char error[CONNECTION_ERROR_BYTES]);
 /* Get the guest's state as virDomainGetState() has it: VIR_DOMAIN_SHUTOFF if libvirt does not know
  * the guest, VIR_DOMAIN_NOSTATE if the state is unknown. `ret_reason` may be NULL. */
 int guest_state(const struct guest *g, int *ret_reason);
-/* Say that libvirt does not know the guest. */
+/* Fail because libvirt does not know the guest. */
 enum driver_outcome guest_fail_undefined(const struct guest *g);
 /* Wake the guest if it has suspended itself to memory. libvirt can neither save, migrate nor shut
  * down a guest that sleeps. */
@@ -54,7 +54,7 @@ void guest_wake(const struct guest *g);
  * container. Any thread. */
 const char *guest_libvirt_root(const char *uri, struct arena *a);
 /* Hold the open process `q`, which is taken, and watch the guest. */
-enum driver_outcome guest_hold(struct guest *g, struct qemu *q);
+enum driver_outcome guest_hold_process(struct guest *g, struct qemu *q);
 /* Get the guest's part of StatePath as `properties` have it; its directory is "" if none is set. */
 struct state guest_state_dir(const struct guest *g, const struct value *properties);
 
@@ -83,10 +83,10 @@ enum driver_outcome guest_stop(struct guest *g);
 
 /* The topics of the driver's notices: driver_report_notice(). */
 enum topic {
-    TOPIC_STANDSTILL, /* Why the guest, its start or its stop does not go on. */
-    TOPIC_RISK,       /* State that a failover or the next boot would lose. */
-    TOPIC_PENDING,    /* The definition has an edit that the guest lacks. */
-    TOPIC_CHANGES,    /* The guest has changes that the definition lacks. */
+    TOPIC_STALLED, /* Why the guest, its start or its stop is stalled. */
+    TOPIC_RISK,    /* State that a failover or the next boot would lose. */
+    TOPIC_PENDING, /* The definition has an edit that the guest lacks. */
+    TOPIC_CHANGES, /* The guest has changes that the definition lacks. */
 };
 
 #endif

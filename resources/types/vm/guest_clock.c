@@ -25,8 +25,8 @@ static bool has_own_time(virDomainPtr domain)
     return has;
 }
 
-/* Return whether nothing is left to do. */
-static bool attempt(virDomainPtr domain)
+/* Set the guest's clock if it is behind. Returns false if that should be retried. */
+static bool try_to_set_clock(virDomainPtr domain)
 {
     time_t asked = time(NULL);
     unsigned nanoseconds;
@@ -45,23 +45,23 @@ static bool attempt(virDomainPtr domain)
     return true;
 }
 
-static void correct(virDomainPtr domain)
+static void set_clock_with_retries(virDomainPtr domain)
 {
     if (has_own_time(domain))
         return;
     for (unsigned i = 0; i < ATTEMPTS; i++, poll(NULL, 0, AGAIN_MS))
-        if (attempt(domain))
+        if (try_to_set_clock(domain))
             return;
     driver_log("cannot set the guest's clock: %s", virGetLastErrorMessage());
 }
 
-static void *run(void *domain)
+static void *clock_thread(void *domain)
 {
     unsigned served;
 
     do {
         served = atomic_load(&requests);
-        correct(domain);
+        set_clock_with_retries(domain);
     } while (atomic_fetch_sub(&requests, served) != served);
     virDomainFree(domain);
     return NULL;
@@ -72,5 +72,5 @@ void guest_clock_correct(virDomainPtr domain)
     if (atomic_fetch_add(&requests, 1) != 0)
         return;
     virDomainRef(domain);
-    thread_start(run, domain);
+    thread_start(clock_thread, domain);
 }

@@ -30,8 +30,8 @@ static bool has_same_source(const struct xml *defined, const struct xml *last)
 
 /* Get an unused address of the last run, with the source of `like` unless that is NULL; NULL: none.
  * An address that an administrator has removed from the definition does not count. */
-static const char *spare_mac(const struct xml *domain, const struct xml *record,
-                             const struct xml *like)
+static const char *find_unused_mac(const struct xml *domain, const struct xml *record,
+                                   const struct xml *like)
 {
     for (const struct xml *e = xml_find(record, "device"); e != NULL; e = xml_next(e)) {
         const struct xml *last = xml_find(e, "now/interface");
@@ -46,7 +46,7 @@ static const char *spare_mac(const struct xml *domain, const struct xml *record,
 static void restore_macs(struct xml *domain, const struct xml *record, bool by_source)
 {
     for (struct xml *e = xml_find(domain, "devices/interface"); e != NULL; e = xml_next(e)) {
-        const char *address = spare_mac(domain, record, by_source ? e : NULL);
+        const char *address = find_unused_mac(domain, record, by_source ? e : NULL);
         struct xml *mac = xml_find(e, "mac");
 
         if (address != NULL && mac_of(e)[0] == '\0')
@@ -55,7 +55,7 @@ static void restore_macs(struct xml *domain, const struct xml *record, bool by_s
 }
 
 /* libvirt also takes the UUID from the SMBIOS data, and refuses two that differ. */
-static const char *uuid_for(const struct xml *domain, const struct xml *record)
+static const char *choose_uuid(const struct xml *domain, const struct xml *record)
 {
     for (const struct xml *info = xml_find(domain, "sysinfo"); info != NULL; info = xml_next(info))
         for (const struct xml *e = xml_find(info, "system/entry"); e != NULL; e = xml_next(e))
@@ -67,7 +67,7 @@ static const char *uuid_for(const struct xml *domain, const struct xml *record)
 void identity_restore(struct xml *domain, const struct xml *record)
 {
     if (xml_find(domain, "uuid") == NULL && !xml_is(record, "uuid", ""))
-        xml_add(domain, "uuid")->text = uuid_for(domain, record);
+        xml_add(domain, "uuid")->text = choose_uuid(domain, record);
     restore_macs(domain, record, true);
     restore_macs(domain, record, false); /* An edit may have changed the network. */
 }

@@ -13,7 +13,7 @@ enum { POLL_MS = 100 };
 
 struct job_kind {
     const char *name; /* In the status file. */
-    const char *words;
+    const char *label;
     bool is_transfer; /* Holdfast starts such jobs, too. */
     bool is_endless;  /* The job may last until somebody aborts it. */
 };
@@ -62,7 +62,7 @@ static const struct job_kind *guest_job(const struct xml *status)
 }
 
 /* Get `job` or the first of its later siblings that is of a known kind; NULL: none. */
-static const struct xml *disk_job_from(const struct xml *job)
+static const struct xml *next_known_disk_job(const struct xml *job)
 {
     while (job != NULL && find_kind(disk_jobs, xml_get(job, "type")) == NULL)
         job = xml_next(job);
@@ -71,7 +71,7 @@ static const struct xml *disk_job_from(const struct xml *job)
 
 static const struct xml *first_disk_job(const struct xml *status)
 {
-    return disk_job_from(xml_find(status, "blockjobs/blockjob"));
+    return next_known_disk_job(xml_find(status, "blockjobs/blockjob"));
 }
 
 static const char *disk_of(const struct xml *job)
@@ -85,7 +85,7 @@ const char *jobs_file(const struct guest *g)
 }
 
 /* inotify would be quicker, but a machine allows only 128 instances, and may have more guests. */
-static void *keep_polling(void *file)
+static void *poll_status_thread(void *file)
 {
     for (uint64_t known = 0;; poll(NULL, 0, POLL_MS)) {
         uint64_t version = file_version(file);
@@ -97,19 +97,19 @@ static void *keep_polling(void *file)
     return NULL;
 }
 
-static void follow_changes(const struct guest *g)
+static void watch_status_file(const struct guest *g)
 {
     eventfd_t count;
 
     if (changed_fd < 0) {
         changed_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
         driver_watch(changed_fd);
-        thread_start(keep_polling, xstrdup(jobs_file(g)));
+        thread_start(poll_status_thread, xstrdup(jobs_file(g)));
     }
     eventfd_read(changed_fd, &count);
 }
 
-static const char *find_reason(struct guest *g)
+static const char *describe_locking_job(struct guest *g)
 {
     struct arena *a = &g->driver->call;
     const struct xml *status = read_status(jobs_file(g), a), *on_disk = first_disk_job(status);
@@ -118,11 +118,11 @@ static const char *find_reason(struct guest *g)
 
     g->may_transfer &= kind != NULL && kind->is_transfer;
     if (kind != NULL && !g->may_transfer) {
-        job = arena_printf(a, "libvirt is running %s of the guest", kind->words);
+        job = arena_printf(a, "libvirt is running %s of the guest", kind->label);
         command = arena_printf(a, "`virsh domjobabort %s`", shell_operand(name).text);
     } else if (on_disk != NULL) {
         kind = find_kind(disk_jobs, xml_get(on_disk, "type"));
-        job = arena_printf(a, "libvirt is running %s of the guest's disk %s", kind->words,
+        job = arena_printf(a, "libvirt is running %s of the guest's disk %s", kind->label,
                            disk_of(on_disk));
         command = arena_printf(a, "`virsh blockjob --abort %s`",
                                shell_operands(name, disk_of(on_disk)).text);
@@ -132,13 +132,13 @@ static const char *find_reason(struct guest *g)
     return kind->is_endless ? arena_printf(a, "%s (%s ends it)", job, command) : job;
 }
 
-const char *jobs_report(struct guest *g)
+const char *jobs_report_lock(struct guest *g)
 {
     const char *reason = NULL;
 
     if (!qemu_has_ended(&g->qemu, 0)) {
-        follow_changes(g);
-        reason = find_reason(g);
+        watch_status_file(g);
+        reason = describe_locking_job(g);
     }
     driver_report_locked(reason);
     return reason;
@@ -155,7 +155,7 @@ bool jobs_abort(virDomainPtr domain, const char *file)
     if (guest_job(status) != NULL)
         virDomainAbortJob(domain);
     else
-        for (; job != NULL; job = disk_job_from(xml_next(job)))
+        for (; job != NULL; job = next_known_disk_job(xml_next(job)))
             virDomainBlockJobAbort(domain, disk_of(job), VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC);
     arena_release(&a);
     return has_jobs;

@@ -10,7 +10,7 @@
 
 /* Lock or unlock the held guest, and have wake() called when its jobs may have changed. Returns the
  * lock's reason, which lives as long as the call; NULL: it is not locked. Main thread only. */
-const char *jobs_report(struct guest *g);
+const char *jobs_report_lock(struct guest *g);
 /* Get the path of the guest's status file. It lives as long as the call. Main thread only. */
 const char *jobs_file(const struct guest *g);
 /* Ask libvirt to abort the jobs in that file. Returns whether there were any. Some jobs ignore the

@@ -17,7 +17,7 @@
 
 enum {
     STEP_MS = 100,  /* A step only calls stat(), unless something has changed. */
-    LOOK_MS = 5000, /* A poll asks libvirtd. */
+    POLL_MS = 5000, /* A poll asks libvirtd. */
     RETRY_MS = 1000,
     CATCH_UP_MS = 5000,
     FINISH_MS = 30000,
@@ -37,19 +37,19 @@ struct findings {
     struct suspendability suspendable;
 };
 
-/* Belongs to the thread. */
-static struct keeper {
+/* The state of the recording thread, which no other thread touches. */
+static struct recorder {
     const char *uri, *given, *state_path, *node, *kept;
     struct qemu qemu;
     struct ownership owner;
-    bool has_looked, has_directory;
+    bool has_polled, has_directory;
     struct findings found;
-    uint64_t look_ms, status_version;
+    uint64_t poll_ms, status_version;
     uint64_t stored[FIRMWARE_PARTS], retry_ms[FIRMWARE_PARTS]; /* `stored`: file_version() */
     /* A write may leave the file's time as it is, so each version is copied in two steps. */
     bool is_settled[FIRMWARE_PARTS];
     int store_error[FIRMWARE_PARTS];
-} keeper;
+} recorder;
 
 struct report {
     char failure[DRIVER_TEXT_BYTES], risk[DRIVER_TEXT_BYTES], changes[DRIVER_TEXT_BYTES];
@@ -76,7 +76,7 @@ static bool is_on_nfs(const char *path)
     return statfs(path, &fs) == 0 && fs.f_type == NFS_SUPER_MAGIC;
 }
 
-static void find_images(struct keeper *k, virConnectPtr connection, const struct xml *live)
+static void find_images(struct recorder *k, virConnectPtr connection, const struct xml *live)
 {
     struct findings *f = &k->found;
     const struct xml *first = xml_find(live, "devices/disk");
@@ -87,10 +87,10 @@ static void find_images(struct keeper *k, virConnectPtr connection, const struct
     f->images = arena_alloc(&f->arena, (count + 2) * sizeof *f->images);
     count = 0;
     for (const struct xml *disk = first; disk != NULL; disk = xml_next(disk)) {
-        const char *path = arena_printf(&f->arena, "%s", ownership_image(connection, disk));
+        const char *path = arena_printf(&f->arena, "%s", ownership_image_path(connection, disk));
 
         f->images[count++] = path;
-        if (k->owner.user != 0 && !ownership_is_fixed(disk) && is_on_nfs(path))
+        if (k->owner.user != 0 && !ownership_relabel_is_off(disk) && is_on_nfs(path))
             f->risk = arena_printf(&f->arena,
                                    "after a failover, libvirt on this node could relabel %s and "
                                    "cause disk errors in the guest; restart the resource",
@@ -99,7 +99,7 @@ static void find_images(struct keeper *k, virConnectPtr connection, const struct
     f->images[count] = f->firmware[FIRMWARE_NVRAM];
 }
 
-static void find_firmware(struct keeper *k, const struct xml *live, struct xml *record)
+static void find_firmware(struct recorder *k, const struct xml *live, struct xml *record)
 {
     struct findings *f = &k->found;
     const char *root = guest_libvirt_root(k->uri, &f->arena);
@@ -116,11 +116,12 @@ static void find_firmware(struct keeper *k, const struct xml *live, struct xml *
             f->risk = arena_printf(&f->arena,
                                    "the guest's %s cannot be transferred to another node; set "
                                    "StatePath, and restart the resource",
-                                   firmware_words(part));
+                                   firmware_label(part));
     }
 }
 
-static void compare(struct keeper *k, const struct devices *devices, const struct xml *live)
+static void compare_devices(struct recorder *k, const struct devices *devices,
+                            const struct xml *live)
 {
     struct findings *f = &k->found;
     const char *unkept = devices_unkept_change(devices, live), *changes;
@@ -147,26 +148,26 @@ static void compare(struct keeper *k, const struct devices *devices, const struc
                                unkept);
 }
 
-static void examine(struct keeper *k, virDomainPtr domain, const struct xml *live)
+static void record_running_guest(struct recorder *k, virDomainPtr domain, const struct xml *live)
 {
     struct arena *a = live->arena;
     struct devices devices = {.definition = definition_read(k->given, domain, a),
                               .place = definition_place(k->given, k->state_path, k->node)};
     const char *before, *after;
 
-    if (!k->has_looked)
-        k->owner = ownership_of(virDomainGetConnect(domain), live);
+    if (!k->has_polled)
+        k->owner = ownership_of_domain(virDomainGetConnect(domain), live);
     if (virConnectIsAlive(virDomainGetConnect(domain)) != 1)
         return;
-    k->has_looked = true;
+    k->has_polled = true;
     /* Only once: if the directory goes away, a later owner may have renamed it. */
-    k->has_directory = k->has_directory || kept_move(NULL, k->kept, a);
+    k->has_directory = k->has_directory || kept_dir_move(NULL, k->kept, a);
     arena_release(&k->found.arena);
     k->found = (struct findings){.risk = ""};
-    devices.record = kept_read_record(k->kept, a);
+    devices.record = kept_dir_read_record(k->kept, a);
     if (devices.record == NULL) {
         k->found.record_error = errno;
-        devices.record = kept_read_record(NULL, a);
+        devices.record = kept_dir_read_record(NULL, a);
     }
     before = xml_print(devices.record);
     devices_observe(&devices, live, false);
@@ -177,25 +178,26 @@ static void examine(struct keeper *k, virDomainPtr domain, const struct xml *liv
         !file_write(arena_printf(a, "%s/" KEPT_RECORD, k->kept), after))
         k->found.record_error = errno;
     find_images(k, virDomainGetConnect(domain), live);
-    compare(k, &devices, live);
-    k->found.suspendable = freezing_rate(virDomainGetConnect(domain), live);
+    compare_devices(k, &devices, live);
+    k->found.suspendable = freezing_rate_devices(virDomainGetConnect(domain), live);
 }
 
-static void look(struct keeper *k, struct arena *a)
+static void poll_libvirt(struct recorder *k, struct arena *a)
 {
-    virDomainPtr domain = connection_get_guest(k->qemu.uuid, k->has_looked ? 0 : RETRY_MS);
+    virDomainPtr domain = connection_get_guest(k->qemu.uuid, k->has_polled ? 0 : RETRY_MS);
     const struct xml *live = domain != NULL ? definition_read_live(domain, a) : NULL;
 
     if (live != NULL && !qemu_has_ended(&k->qemu, 0))
-        examine(k, domain, live);
+        record_running_guest(k, domain, live);
     if (domain != NULL)
         virDomainFree(domain);
-    k->look_ms = clock_boot_ms() + (live != NULL ? LOOK_MS : RETRY_MS);
+    k->poll_ms = clock_boot_ms() + (live != NULL ? POLL_MS : RETRY_MS);
 }
 
 /* --------------------------------------------------------------------- steps */
 
-static void store(struct keeper *k, enum firmware_part part, bool is_asked, struct arena *a)
+static void store_firmware(struct recorder *k, enum firmware_part part, bool is_asked,
+                           struct arena *a)
 {
     const char *path = k->found.firmware[part];
     uint64_t version = path != NULL ? file_version(path) : 0;
@@ -216,7 +218,7 @@ static void store(struct keeper *k, enum firmware_part part, bool is_asked, stru
     }
 }
 
-static void describe(const struct keeper *k, struct report *r)
+static void fill_report(const struct recorder *k, struct report *r)
 {
     const struct findings *f = &k->found;
 
@@ -235,30 +237,30 @@ static void describe(const struct keeper *k, struct report *r)
         r->has_firmware |= f->firmware[part] != NULL;
         if (k->store_error[part] != 0)
             snprintf(r->failure, sizeof r->failure, "cannot copy the guest's %s to %s: %s",
-                     firmware_words(part), k->kept, strerror(k->store_error[part]));
+                     firmware_label(part), k->kept, strerror(k->store_error[part]));
     }
 }
 
-static void step(struct keeper *k, bool is_asked, struct report *r, struct arena *a)
+static void run_recorder_step(struct recorder *k, bool is_asked, struct report *r, struct arena *a)
 {
-    uint64_t version = k->has_looked ? file_version(k->found.status_file) : 0;
+    uint64_t version = k->has_polled ? file_version(k->found.status_file) : 0;
     bool runs = !qemu_has_ended(&k->qemu, 0);
 
-    if (runs && (is_asked || version != k->status_version || clock_boot_ms() >= k->look_ms))
-        look(k, a);
+    if (runs && (is_asked || version != k->status_version || clock_boot_ms() >= k->poll_ms))
+        poll_libvirt(k, a);
     k->status_version = version;
-    if (!k->has_looked)
+    if (!k->has_polled)
         return;
     for (enum firmware_part part = 0; part < FIRMWARE_PARTS; part++)
-        store(k, part, is_asked, a);
+        store_firmware(k, part, is_asked, a);
     for (const char **image = k->found.images; runs && *image != NULL; image++)
-        ownership_grant(&k->owner, *image);
-    describe(k, r);
+        ownership_grant_write(&k->owner, *image);
+    fill_report(k, r);
 }
 
-static void *keep(void *argument)
+static void *recorder_thread(void *argument)
 {
-    struct keeper *k = argument;
+    struct recorder *k = argument;
 
     pthread_mutex_lock(&lock);
     for (;;) {
@@ -269,9 +271,9 @@ static void *keep(void *argument)
         struct arena a = {0};
 
         pthread_mutex_unlock(&lock);
-        if (to != NULL && strcmp(to, k->kept) != 0 && kept_move(k->kept, to, &a))
+        if (to != NULL && strcmp(to, k->kept) != 0 && kept_dir_move(k->kept, to, &a))
             k->kept = to;
-        step(k, is_asked, &r, &a);
+        run_recorder_step(k, is_asked, &r, &a);
         arena_release(&a);
         pthread_mutex_lock(&lock);
         if (memcmp(&r, &report, sizeof r) != 0)
@@ -287,23 +289,23 @@ static void *keep(void *argument)
 
 /* ------------------------------------------------------- for the main thread */
 
-void keeper_start(const struct guest *g)
+void recorder_start(const struct guest *g)
 {
     struct driver *d = g->driver;
 
     if (report_fd >= 0 || g->qemu.fd < 0)
         return;
-    keeper = (struct keeper){
+    recorder = (struct recorder){
         .uri = g->uri,
         .given = type_get_text(d->type, d->properties, "Domain", &d->arena),
         .state_path = type_get_text(d->type, d->properties, "StatePath", &d->arena),
         .node = d->node,
-        .kept = arena_printf(&d->arena, "%s", kept_path(g, d->properties)),
+        .kept = arena_printf(&d->arena, "%s", kept_dir_path(g, d->properties)),
         .qemu = g->qemu,
     };
     report_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     driver_watch(report_fd);
-    thread_start(keep, &keeper);
+    thread_start(recorder_thread, &recorder);
 }
 
 static struct report last_report(void)
@@ -316,7 +318,7 @@ static struct report last_report(void)
     return r;
 }
 
-void keeper_report(const struct guest *g)
+void recorder_report_notices(const struct guest *g)
 {
     eventfd_t count;
     struct report r;
@@ -346,8 +348,8 @@ void keeper_report(const struct guest *g)
         driver_drop_notice(TOPIC_PENDING);
 }
 
-/* Return whether a step has begun and ended within the limit. */
-static bool await_step(const struct driver *d, uint32_t limit_ms, const char *to)
+/* Return whether a step has begun and finished within the limit. */
+static bool request_step_and_wait(const struct driver *d, uint32_t limit_ms, const char *to)
 {
     uint32_t part_ms = driver_time_left_ms(d) / BUDGET_PARTS;
     uint64_t until_ms = clock_boot_ms() + (part_ms < limit_ms ? part_ms : limit_ms);
@@ -365,13 +367,13 @@ static bool await_step(const struct driver *d, uint32_t limit_ms, const char *to
     return is_done;
 }
 
-void keeper_catch_up(const struct guest *g)
+void recorder_wait_until_current(const struct guest *g)
 {
     if (report_fd >= 0)
-        await_step(g->driver, CATCH_UP_MS, NULL);
+        request_step_and_wait(g->driver, CATCH_UP_MS, NULL);
 }
 
-const char *keeper_finish(const struct guest *g)
+const char *recorder_finish(const struct guest *g)
 {
     struct driver *d = g->driver;
     struct report r = last_report();
@@ -379,9 +381,9 @@ const char *keeper_finish(const struct guest *g)
 
     if (!r.is_valid)
         return NULL;
-    to = arena_printf(&d->arena, "%s", kept_path(g, d->newest));
-    if ((r.has_firmware || strcmp(to, kept_path(g, d->properties)) != 0) &&
-        !await_step(d, r.has_firmware ? FINISH_MS : CATCH_UP_MS, to) && r.has_firmware)
+    to = arena_printf(&d->arena, "%s", kept_dir_path(g, d->newest));
+    if ((r.has_firmware || strcmp(to, kept_dir_path(g, d->properties)) != 0) &&
+        !request_step_and_wait(d, r.has_firmware ? FINISH_MS : CATCH_UP_MS, to) && r.has_firmware)
         return "the guest's TPM state or UEFI variables were not copied in time";
     r = last_report();
     return r.failure[0] != '\0' ? arena_printf(&d->call, "%s", r.failure) : NULL;

@@ -6,15 +6,15 @@
 
 #include "resources/types/vm/guest.h"
 
-/* Begin with the held guest. Later calls do nothing. wake() is called when there are new notices.
- */
-void keeper_start(const struct guest *g);
+/* Start the thread that records the held guest. Later calls do nothing. wake() is called when there
+ * are new notices. */
+void recorder_start(const struct guest *g);
 /* Send the notices, and report whether the guest may be suspended. */
-void keeper_report(const struct guest *g);
+void recorder_report_notices(const struct guest *g);
 /* Wait, for a limited time, until the running guest's devices are recorded. */
-void keeper_catch_up(const struct guest *g);
+void recorder_wait_until_current(const struct guest *g);
 /* Store the last state of a guest that has stopped, in the newest StatePath. Returns NULL, or why
  * the next boot may lack something. */
-const char *keeper_finish(const struct guest *g);
+const char *recorder_finish(const struct guest *g);
 
 #endif

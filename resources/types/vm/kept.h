@@ -22,13 +22,13 @@ struct kept {
 };
 
 /* Find the newest directory of the guest. Changes nothing. */
-struct kept kept_find(const struct resumption *r);
+struct kept kept_dir_find(const struct resumption *r);
 /* Get the path of this run's directory, with StatePath as `properties` have it. */
-const char *kept_path(const struct guest *g, const struct value *properties);
+const char *kept_dir_path(const struct guest *g, const struct value *properties);
 /* Move the directory, also to another file system. If `from` is NULL, make an empty one. */
-bool kept_move(const char *from, const char *to, struct arena *a);
+bool kept_dir_move(const char *from, const char *to, struct arena *a);
 /* Read the record in the directory `path`, which may be NULL. A missing record is an empty one.
  * Returns NULL on failure. Any thread. */
-struct xml *kept_read_record(const char *path, struct arena *a);
+struct xml *kept_dir_read_record(const char *path, struct arena *a);
 
 #endif

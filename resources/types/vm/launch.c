@@ -23,7 +23,7 @@ static const char *resource_id(struct driver *d)
 }
 
 /* A resource may be deleted and created again, and each node may give the guest another UUID. */
-static bool is_foreign(struct driver *d, const struct devices *devices)
+static bool record_is_of_other_guest(struct driver *d, const struct devices *devices)
 {
     const char *uuid = xml_text(xml_find(devices->definition, "uuid"));
 
@@ -32,31 +32,31 @@ static bool is_foreign(struct driver *d, const struct devices *devices)
            strcasecmp(xml_get(devices->record, "uuid"), uuid) != 0;
 }
 
-struct launch launch_read(const struct resumption *r)
+struct launch launch_read_definition(const struct resumption *r)
 {
     struct driver *d = r->guest->driver;
     const char *given = driver_text(d, "Domain");
-    struct launch l = {.guest = r->guest, .kept = kept_find(r)};
+    struct launch l = {.guest = r->guest, .kept = kept_dir_find(r)};
 
     l.devices.definition = definition_read(given, r->guest->domain, &d->call);
     l.devices.place = definition_place(given, driver_text(d, "StatePath"), d->node);
     l.devices.has_gap = l.kept.has_gap;
-    l.devices.record = kept_read_record(l.kept.path, &d->call);
+    l.devices.record = kept_dir_read_record(l.kept.path, &d->call);
     if (l.devices.record == NULL) {
         l.unread = arena_printf(&d->call, "cannot read %s/" KEPT_RECORD ": %s", l.kept.path,
                                 strerror(errno));
-    } else if (is_foreign(d, &l.devices)) {
+    } else if (record_is_of_other_guest(d, &l.devices)) {
         l.foreign = l.kept.path;
         l.kept.path = NULL;
     }
     if (l.unread != NULL || l.foreign != NULL)
-        l.devices.record = kept_read_record(NULL, &d->call);
+        l.devices.record = kept_dir_read_record(NULL, &d->call);
     return l;
 }
 
 /* Get where the copy of a part belongs; "" if the guest is no longer to have it. */
-static const char *destination(const struct launch *l, const struct xml *domain,
-                               enum firmware_part part)
+static const char *firmware_destination(const struct launch *l, const struct xml *domain,
+                                        enum firmware_part part)
 {
     const char *path = firmware_path(domain, part);
     const char *last = xml_get(l->devices.record, firmware_key(part));
@@ -73,24 +73,23 @@ static enum driver_outcome restore_firmware(const struct launch *l, const struct
     struct arena *a = &l->guest->driver->call;
 
     for (enum firmware_part part = 0; l->kept.path != NULL && part < FIRMWARE_PARTS; part++) {
-        const char *path = destination(l, domain, part);
+        const char *path = firmware_destination(l, domain, part);
         const char *seen = arena_printf(a, "%s%s", guest_libvirt_root(l->guest->uri, a), path);
 
         if (path[0] == '\0')
             continue;
         if (!firmware_restore(part, seen, &l->kept, a))
             return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
-                              "cannot copy the guest's %s from %s to %s: %s", firmware_words(part),
+                              "cannot copy the guest's %s from %s to %s: %s", firmware_label(part),
                               l->kept.path, path, strerror(errno));
         if (part == FIRMWARE_NVRAM)
-            ownership_grant(owner, seen);
+            ownership_grant_write(owner, seen);
     }
     return DRIVER_DONE;
 }
 
 /* A file server keeps the locks of a dead node for a while. A saved guest has left no locks: there
- * a lock means that something else is writing the disks, and a wait would not make the state fit.
- */
+ * a lock means that something else is writing the disks, and waiting would not help. */
 static enum transfer_result run_when_unlocked(const struct transfer *t,
                                               char error[CONNECTION_ERROR_BYTES])
 {
@@ -101,7 +100,7 @@ static enum transfer_result run_when_unlocked(const struct transfer *t,
         return result;
     driver_log("waiting for the lock on a disk of the guest: %s", error);
     driver_report_notice(
-        TOPIC_STANDSTILL, NOTICE_WARNING,
+        TOPIC_STALLED, NOTICE_WARNING,
         "waiting for the lock on a disk of the guest; another process uses the disk, "
         "or the file server still keeps the lock of a dead node");
     while (result == TRANSFER_LOCKED && clock_boot_ms() + LOCK_RETRY_MS < until_ms) {
@@ -109,7 +108,7 @@ static enum transfer_result run_when_unlocked(const struct transfer *t,
         poll(NULL, 0, LOCK_RETRY_MS);
         result = transfer_run(t, error);
     }
-    driver_drop_notice(TOPIC_STANDSTILL);
+    driver_drop_notice(TOPIC_STALLED);
     return result;
 }
 
@@ -138,10 +137,11 @@ static enum driver_outcome fail_to_create(const struct launch *l, enum transfer_
     return DRIVER_FAILED;
 }
 
-static enum driver_outcome create(const struct launch *l, struct xml *domain, const char *saved)
+static enum driver_outcome create_guest(const struct launch *l, struct xml *domain,
+                                        const char *saved)
 {
     const struct guest *g = l->guest;
-    const struct ownership owner = ownership_of(g->connection, domain);
+    const struct ownership owner = ownership_of_domain(g->connection, domain);
     const char *original = xml_print(domain), *unfixed;
     struct transfer t = {.kind = saved != NULL ? TRANSFER_RESTORE : TRANSFER_CREATE,
                          .connection = g->connection,
@@ -154,7 +154,7 @@ static enum driver_outcome create(const struct launch *l, struct xml *domain, co
     if (restore_firmware(l, domain, &owner) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     unfixed = xml_print(domain);
-    ownership_fix(g->connection, &owner, domain);
+    ownership_pin_images(g->connection, &owner, domain);
     t.xml = xml_print(domain);
     if (saved != NULL && strcmp(t.xml, original) == 0)
         t.xml = NULL;
@@ -170,7 +170,7 @@ static enum driver_outcome create(const struct launch *l, struct xml *domain, co
     return result == TRANSFER_DONE ? DRIVER_DONE : fail_to_create(l, result, saved, error);
 }
 
-enum driver_outcome launch_paused(const struct launch *l, const char *saved)
+enum driver_outcome launch_guest_paused(const struct launch *l, const char *saved)
 {
     const struct guest *g = l->guest;
     const char *changes;
@@ -178,10 +178,10 @@ enum driver_outcome launch_paused(const struct launch *l, const char *saved)
 
     driver_progress(CONNECTION_CALL_MS, "libvirt, and the files of the guest");
     if (saved != NULL) {
-        domain = definition_take(
+        domain = definition_parse(
             virDomainSaveImageGetXMLDesc(g->connection, saved, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE),
             &g->driver->call);
-        return domain != NULL ? create(l, domain, saved)
+        return domain != NULL ? create_guest(l, domain, saved)
                               : fail_to_create(l, TRANSFER_FAILED, saved, virGetLastErrorMessage());
     }
     if (l->unread != NULL)
@@ -197,11 +197,11 @@ enum driver_outcome launch_paused(const struct launch *l, const char *saved)
         driver_log("booting with device changes that are not in the guest's definition: %s",
                    changes);
     identity_restore(domain, l->devices.record);
-    return create(l, domain, NULL);
+    return create_guest(l, domain, NULL);
 }
 
-/* If this fails, keeper.h tries again, and warns. */
-static void record(const struct launch *l, const char *path, bool is_boot)
+/* Write the record of the guest's devices. If that fails, recorder.h tries again, and warns. */
+static void record_devices(const struct launch *l, const char *path, bool is_boot)
 {
     struct guest *g = l->guest;
     struct arena *a = &g->driver->call;
@@ -216,19 +216,19 @@ static void record(const struct launch *l, const char *path, bool is_boot)
     file_write(arena_printf(a, "%s/" KEPT_RECORD, path), xml_print(l->devices.record));
 }
 
-enum driver_outcome launch_adopt(struct launch *l, bool is_boot)
+enum driver_outcome launch_take_over_kept_dir(struct launch *l, bool is_boot)
 {
     struct driver *d = l->guest->driver;
-    const char *path = kept_path(l->guest, d->properties);
+    const char *path = kept_dir_path(l->guest, d->properties);
 
     driver_progress(CONNECTION_CALL_MS, "the directory %s", path);
     if (l->foreign != NULL)
         rename(l->foreign, arena_printf(&d->call, "%s-aside", l->foreign));
-    if (!kept_move(l->kept.path, path, &d->call) && l->kept.path != NULL)
+    if (!kept_dir_move(l->kept.path, path, &d->call) && l->kept.path != NULL)
         return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
                           "cannot move %s to %s: %s; make it writable", l->kept.path, path,
                           strerror(errno));
     l->kept.path = path;
-    record(l, path, is_boot);
+    record_devices(l, path, is_boot);
     return DRIVER_DONE;
 }

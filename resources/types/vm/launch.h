@@ -15,10 +15,10 @@ struct launch {
 };
 
 /* Read the definition and the record of a guest that has been looked up. Changes nothing. */
-struct launch launch_read(const struct resumption *r);
+struct launch launch_read_definition(const struct resumption *r);
 /* Boot the guest, or restore it from the state `saved` unless that is NULL. */
-enum driver_outcome launch_paused(const struct launch *l, const char *saved);
-/* Make the directory of kept.h this run's. `is_boot`: the paused guest has just been booted. */
-enum driver_outcome launch_adopt(struct launch *l, bool is_boot);
+enum driver_outcome launch_guest_paused(const struct launch *l, const char *saved);
+/* Rename the directory of kept.h for this run. `is_boot`: the paused guest has just been booted. */
+enum driver_outcome launch_take_over_kept_dir(struct launch *l, bool is_boot);
 
 #endif

@@ -9,7 +9,7 @@
 #include "resources/driver/driver.h"
 #include "resources/types/vm/definition.h"
 
-static struct xml *label_in(const struct xml *e)
+static struct xml *find_dac_label(const struct xml *e)
 {
     struct xml *label = xml_find(e, "seclabel");
 
@@ -20,7 +20,7 @@ static struct xml *label_in(const struct xml *e)
 
 static const char *default_label(virConnectPtr connection, struct arena *a)
 {
-    const struct xml *host = definition_take(virConnectGetCapabilities(connection), a);
+    const struct xml *host = definition_parse(virConnectGetCapabilities(connection), a);
 
     for (const struct xml *e = xml_find(host, "host/secmodel"); e != NULL; e = xml_next(e))
         if (strcmp(xml_text(xml_find(e, "model")), "dac") == 0)
@@ -29,9 +29,9 @@ static const char *default_label(virConnectPtr connection, struct arena *a)
 }
 
 /* A label is USER:GROUP, each a name or a number. */
-struct ownership ownership_of(virConnectPtr connection, const struct xml *domain)
+struct ownership ownership_of_domain(virConnectPtr connection, const struct xml *domain)
 {
-    const struct xml *own = label_in(domain);
+    const struct xml *own = find_dac_label(domain);
     struct passwd account, *found = NULL;
     const char *label, *colon;
     char buffer[4096];
@@ -66,7 +66,7 @@ static const char *volume_path(virConnectPtr connection, const struct xml *sourc
     return path;
 }
 
-const char *ownership_image(virConnectPtr connection, const struct xml *disk)
+const char *ownership_image_path(virConnectPtr connection, const struct xml *disk)
 {
     const struct xml *source = xml_find(disk, "source");
 
@@ -77,19 +77,19 @@ const char *ownership_image(virConnectPtr connection, const struct xml *disk)
                                           : xml_get(source, "file");
 }
 
-bool ownership_is_fixed(const struct xml *disk)
+bool ownership_relabel_is_off(const struct xml *disk)
 {
-    return xml_is(label_in(xml_find(disk, "source")), "relabel", "no");
+    return xml_is(find_dac_label(xml_find(disk, "source")), "relabel", "no");
 }
 
-bool ownership_grant(const struct ownership *o, const char *path)
+bool ownership_grant_write(const struct ownership *o, const char *path)
 {
     /* Not stat(): to get the file's times, NFS first writes all of its dirty pages. */
-    const unsigned wanted = STATX_TYPE | STATX_MODE | STATX_UID | STATX_GID;
+    const unsigned mask = STATX_TYPE | STATX_MODE | STATX_UID | STATX_GID;
     struct statx x;
     struct stat s;
 
-    if (o->user == 0 || statx(AT_FDCWD, path, 0, wanted, &x) != 0 || !S_ISREG(x.stx_mode))
+    if (o->user == 0 || statx(AT_FDCWD, path, 0, mask, &x) != 0 || !S_ISREG(x.stx_mode))
         return false;
     if (x.stx_uid == o->user || (x.stx_mode & (x.stx_gid == o->group ? S_IWGRP : S_IWOTH)) != 0)
         return true;
@@ -101,13 +101,13 @@ bool ownership_grant(const struct ownership *o, const char *path)
     return true;
 }
 
-void ownership_fix(virConnectPtr connection, const struct ownership *o, struct xml *domain)
+void ownership_pin_images(virConnectPtr connection, const struct ownership *o, struct xml *domain)
 {
     for (struct xml *disk = xml_find(domain, "devices/disk"); disk != NULL; disk = xml_next(disk)) {
-        struct xml *source = xml_find(disk, "source"), *label = label_in(source);
+        struct xml *source = xml_find(disk, "source"), *label = find_dac_label(source);
 
-        if ((label != NULL && !ownership_is_fixed(disk)) ||
-            !ownership_grant(o, ownership_image(connection, disk)) || label != NULL)
+        if ((label != NULL && !ownership_relabel_is_off(disk)) ||
+            !ownership_grant_write(o, ownership_image_path(connection, disk)) || label != NULL)
             continue;
         label = xml_add(source, "seclabel");
         xml_set(label, "model", "dac");

@@ -18,14 +18,14 @@ struct ownership {
 };
 
 /* Get the user to whom libvirt would give the domain's files. */
-struct ownership ownership_of(virConnectPtr connection, const struct xml *domain);
+struct ownership ownership_of_domain(virConnectPtr connection, const struct xml *domain);
 /* Get the file that the guest writes for a <disk>; "" if there is none. */
-const char *ownership_image(virConnectPtr connection, const struct xml *disk);
+const char *ownership_image_path(virConnectPtr connection, const struct xml *disk);
 /* Return whether libvirt leaves the owner of the disk's file alone. */
-bool ownership_is_fixed(const struct xml *disk);
+bool ownership_relabel_is_off(const struct xml *disk);
 /* Make sure that the user can write the file, and return whether that is so. */
-bool ownership_grant(const struct ownership *o, const char *path);
-/* Grant the domain's images, and change the domain so that libvirt leaves them alone. */
-void ownership_fix(virConnectPtr connection, const struct ownership *o, struct xml *domain);
+bool ownership_grant_write(const struct ownership *o, const char *path);
+/* Give the images to the user, and change the domain so that libvirt leaves them alone. */
+void ownership_pin_images(virConnectPtr connection, const struct ownership *o, struct xml *domain);
 
 #endif

@@ -29,9 +29,10 @@ static const char *note_line(const struct state *s, const char *note, enum note_
 
 /* Return whether this resource has made the `ran` among `files`. Another cluster may use the same
  * directory and the same id, so one of the two names must match as well. */
-static bool is_own(const struct driver *d, const struct state *s, const struct state_files *files)
+static bool is_own_run(const struct driver *d, const struct state *s,
+                       const struct state_files *files)
 {
-    const char *note = state_note(s, files->newest[STATE_RAN].path);
+    const char *note = state_read_note(s, files->newest[STATE_RAN].path);
 
     return strtoull(note_line(s, note, NOTE_ID), NULL, 10) == d->id &&
            (strcmp(note_line(s, note, NOTE_GROUP), d->group) == 0 ||
@@ -39,12 +40,12 @@ static bool is_own(const struct driver *d, const struct state *s, const struct s
 }
 
 /* Get the run of this resource that has made the `ran` among `files`; 0: it is not known. */
-static uint64_t run_of(const struct driver *d, const struct state *s,
-                       const struct state_files *files)
+static uint64_t recorded_run(const struct driver *d, const struct state *s,
+                             const struct state_files *files)
 {
-    const char *note = state_note(s, files->newest[STATE_RAN].path);
+    const char *note = state_read_note(s, files->newest[STATE_RAN].path);
 
-    return is_own(d, s, files) ? strtoull(note_line(s, note, NOTE_RUN), NULL, 10) : 0;
+    return is_own_run(d, s, files) ? strtoull(note_line(s, note, NOTE_RUN), NULL, 10) : 0;
 }
 
 /* Return whether the guest has run since it left `files`: at that time this directory could not be
@@ -52,14 +53,14 @@ static uint64_t run_of(const struct driver *d, const struct state *s,
 static bool is_superseded(const struct driver *d, const struct state *s,
                           const struct state_files *files)
 {
-    uint64_t run = run_of(d, s, files);
+    uint64_t run = recorded_run(d, s, files);
 
     return run != 0 && run < d->last_run;
 }
 
 /* -------------------------------------------------------------------- finding */
 
-static const struct state_file *resumable(const struct state_files *files)
+static const struct state_file *resumable_file(const struct state_files *files)
 {
     if (files->newest[STATE_SAVED].path != NULL)
         return &files->newest[STATE_SAVED];
@@ -67,7 +68,7 @@ static const struct state_file *resumable(const struct state_files *files)
 }
 
 /* Get why a guest with these files cannot be resumed although it was to be; NULL: it was not. */
-static const char *loss_in(const struct state *s, const struct state_files *files, uint64_t ran)
+static const char *memory_loss(const struct state *s, const struct state_files *files, uint64_t ran)
 {
     static const struct {
         enum state_kind kind;
@@ -81,7 +82,7 @@ static const char *loss_in(const struct state *s, const struct state_files *file
         {STATE_ASIDE, "the guest's state was set aside when Domain was changed to another guest"},
     };
     const struct state_file *of = files->newest;
-    const char *note = state_note(s, of[STATE_STOPPING].path);
+    const char *note = state_read_note(s, of[STATE_STOPPING].path);
 
     if (of[STATE_STOPPING].token >= ran && note[0] != '\0')
         return note;
@@ -99,9 +100,9 @@ static bool is_same_dir(const char *a, const char *b)
            (stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev && x.st_ino == y.st_ino);
 }
 
-/* The working state of resumption_find(). */
+/* The working state of resumption_find_state(). */
 struct search {
-    struct state_files files[RESUMPTION_DIRS_MAX];    /* For each of resumption.directories. */
+    struct state_files files[RESUMPTION_DIRS_MAX];    /* For each of resumption.dirs. */
     uint64_t ran;                                     /* The highest token of a `ran`; 0: none. */
     const char *former;                               /* A former StatePath; NULL: none. */
     const char *unread;                               /* Why one cannot be read; NULL: all can. */
@@ -109,12 +110,12 @@ struct search {
     bool has_last_run; /* There is a `ran` that may be from the last run of the guest. */
 };
 
-static bool read_dir(struct resumption *r, struct search *search, const struct state *s)
+static bool read_state_dir(struct resumption *r, struct search *search, const struct state *s)
 {
     struct state_files *files = &search->files[r->dir_count];
 
     driver_progress(CONNECTION_CALL_MS, "the directory %s", s->dir);
-    if (!state_read(s, files))
+    if (!state_read_files(s, files))
         return false;
     if (files->newest[STATE_RAN].token > search->ran)
         search->ran = files->newest[STATE_RAN].token;
@@ -136,7 +137,7 @@ static void read_former_dirs(struct resumption *r, struct search *search, struct
             search->is_new = false;
         } else if (s.dir[0] == '/') {
             search->former = s.dir;
-            if (!read_dir(r, search, &s))
+            if (!read_state_dir(r, search, &s))
                 search->unread =
                     arena_printf(s.arena, "cannot read the guest's former StatePath %s: %s", s.dir,
                                  strerror(errno));
@@ -144,13 +145,14 @@ static void read_former_dirs(struct resumption *r, struct search *search, struct
     }
 }
 
-/* Take what the directory at `position` says. Rule 3 of state.h holds across the directories. */
-static enum driver_outcome consider(struct resumption *r, struct search *search, unsigned position)
+/* Evaluate the directory at `position`. Rule 3 of state.h holds across the directories. */
+static enum driver_outcome evaluate_dir(struct resumption *r, struct search *search,
+                                        unsigned position)
 {
     const struct state *s = &r->dirs[position];
     const struct state_files *files = &search->files[position];
-    const struct state_file *ran = &files->newest[STATE_RAN], *state = resumable(files);
-    const char *noted = note_line(s, state_note(s, ran->path), NOTE_LOSS);
+    const struct state_file *ran = &files->newest[STATE_RAN], *state = resumable_file(files);
+    const char *noted = note_line(s, state_read_note(s, ran->path), NOTE_LOSS);
 
     if (files->later != NULL)
         return driver_fail(ERROR_INVALID_STATE,
@@ -167,8 +169,8 @@ static enum driver_outcome consider(struct resumption *r, struct search *search,
     }
     r->is_under_way |= files->newest[STATE_RESUMING].token == s->token;
     if (r->loss == NULL)
-        r->loss = loss_in(s, files, search->ran);
-    if (ran->token == search->ran && is_own(r->guest->driver, s, files)) {
+        r->loss = memory_loss(s, files, search->ran);
+    if (ran->token == search->ran && is_own_run(r->guest->driver, s, files)) {
         r->is_known = true;
         if (ran->token == s->token && noted[0] != '\0')
             r->noted_loss = noted;
@@ -177,20 +179,20 @@ static enum driver_outcome consider(struct resumption *r, struct search *search,
 }
 
 /* Evaluate what was found after a change of StatePath. */
-static enum driver_outcome evaluate_change(struct resumption *r, const struct search *search,
-                                           const struct state *present)
+static enum driver_outcome evaluate_path_change(struct resumption *r, const struct search *search,
+                                                const struct state *present)
 {
     /* Without the number of its run, is_superseded() could not check the state. */
     bool is_doubtful = search->is_new && r->source != NULL && r->source->dir == present->dir &&
-                       run_of(r->guest->driver, r->source, &r->files) == 0;
+                       recorded_run(r->guest->driver, r->source, &r->files) == 0;
 
     for (unsigned i = 0; is_doubtful && &r->dirs[i] != r->source; i++)
-        if (search->files[i].newest[STATE_RAN].token >= resumable(&r->files)->token)
+        if (search->files[i].newest[STATE_RAN].token >= resumable_file(&r->files)->token)
             return driver_say(
                 DRIVER_NOWHERE, ERROR_INVALID_STATE,
                 "%s may be older than the guest's last run with StatePath %s; remove it to cold "
                 "boot the guest, or, if it is the newest saved state, remove %s",
-                resumable(&r->files)->path, r->dirs[i].dir,
+                resumable_file(&r->files)->path, r->dirs[i].dir,
                 search->files[i].newest[STATE_RAN].path);
     if (r->source != NULL || r->loss != NULL)
         return DRIVER_DONE;
@@ -219,7 +221,7 @@ static bool had_other_guest(const struct resumption *r)
         driver_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
         for (state_other_guests(&s, &other); other != NULL; other = other->next) {
             s.guest = other->name;
-            if (state_read(&s, &files) && is_own(r->guest->driver, &s, &files))
+            if (state_read_files(&s, &files) && is_own_run(r->guest->driver, &s, &files))
                 return true;
         }
     }
@@ -228,7 +230,7 @@ static bool had_other_guest(const struct resumption *r)
 
 /* Each run with a StatePath leaves a `ran`. If this node does not see that file, it would not see a
  * saved state either. */
-static void miss_last_run(struct resumption *r)
+static void report_missing_last_run(struct resumption *r)
 {
     struct driver *d = r->guest->driver;
     const struct value *paths = d->state_paths;
@@ -241,7 +243,7 @@ static void miss_last_run(struct resumption *r)
                                paths->items[0].str);
 }
 
-enum driver_outcome resumption_find(struct guest *g, struct resumption *ret)
+enum driver_outcome resumption_find_state(struct guest *g, struct resumption *ret)
 {
     const struct state present = guest_state_dir(g, g->driver->properties);
     enum driver_outcome outcome = DRIVER_DONE;
@@ -252,24 +254,24 @@ enum driver_outcome resumption_find(struct guest *g, struct resumption *ret)
         return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                           "StatePath must be an absolute path, not %s", present.dir);
     read_former_dirs(ret, &search, present);
-    if (present.dir[0] != '\0' && !read_dir(ret, &search, &present))
+    if (present.dir[0] != '\0' && !read_state_dir(ret, &search, &present))
         return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
                           "cannot read StatePath %s: %s; the guest may have a saved state there: "
                           "mount or create the directory",
                           present.dir, strerror(errno));
     for (unsigned i = 0; outcome == DRIVER_DONE && i < ret->dir_count; i++)
-        outcome = consider(ret, &search, i);
+        outcome = evaluate_dir(ret, &search, i);
     if (outcome == DRIVER_DONE && search.former != NULL)
-        outcome = evaluate_change(ret, &search, &present);
+        outcome = evaluate_path_change(ret, &search, &present);
     if (outcome == DRIVER_DONE && ret->source == NULL && ret->loss == NULL && !search.has_last_run)
-        miss_last_run(ret);
+        report_missing_last_run(ret);
     ret->ran_token = search.ran;
     return outcome;
 }
 
-/* ------------------------------------------------------------------ using up */
+/* ----------------------------------------------------------------- consuming */
 
-static enum driver_outcome fail_to_note(const struct state *s)
+static enum driver_outcome fail_to_record_run(const struct state *s)
 {
     return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
                       "cannot record in StatePath %s that the guest runs: %s; make it writable",
@@ -282,12 +284,12 @@ static bool set_guest_aside(const struct driver *d, struct state s, const char *
     const struct state_file *state;
     struct state_files files;
 
-    if (!state_read(&s, &files))
+    if (!state_read_files(&s, &files))
         return false;
-    if (!is_own(d, &s, &files))
+    if (!is_own_run(d, &s, &files))
         return true;
-    state = resumable(&files);
-    if (state != NULL || loss_in(&s, &files, 0) != NULL)
+    state = resumable_file(&files);
+    if (state != NULL || memory_loss(&s, &files, 0) != NULL)
         *loss = arena_printf(
             s.arena, "the property Domain no longer names guest %s, which was to be resumed",
             s.guest);
@@ -299,7 +301,7 @@ static bool set_guest_aside(const struct driver *d, struct state s, const char *
     if (files.newest[STATE_SAVED].path != NULL)
         *loss = arena_printf(s.arena, "%s; its state is set aside as %s", *loss,
                              state_path(&s, STATE_ASIDE, 0));
-    return state_set_note(files.newest[STATE_RAN].path, "");
+    return state_write_note(files.newest[STATE_RAN].path, "");
 }
 
 enum driver_outcome resumption_set_aside(const struct resumption *r, const char **ret_loss)
@@ -312,11 +314,11 @@ enum driver_outcome resumption_set_aside(const struct resumption *r, const char 
 
         driver_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
         if (!state_other_guests(&s, &other))
-            return fail_to_note(&s);
+            return fail_to_record_run(&s);
         for (; other != NULL; other = other->next) {
             s.guest = other->name;
             if (!set_guest_aside(r->guest->driver, s, &loss))
-                return fail_to_note(&s);
+                return fail_to_record_run(&s);
         }
     }
     *ret_loss = loss;
@@ -324,7 +326,7 @@ enum driver_outcome resumption_set_aside(const struct resumption *r, const char 
 }
 
 /* The present directory comes first: if it cannot be written, a state in a former one is kept. */
-enum driver_outcome resumption_use_up(const struct resumption *r, const char *loss)
+enum driver_outcome resumption_consume(const struct resumption *r, const char *loss)
 {
     const char *present = driver_text(r->guest->driver, "StatePath");
 
@@ -332,10 +334,11 @@ enum driver_outcome resumption_use_up(const struct resumption *r, const char *lo
         const struct state *s = &r->dirs[i];
 
         driver_progress(CONNECTION_CALL_MS, "the directory %s", s->dir);
-        if (state_use_up(s, resumption_note(r->guest, loss)) && state_unmark(s, STATE_STOPPING))
+        if (state_consume(s, resumption_note(r->guest, loss)) &&
+            state_clear_marker(s, STATE_STOPPING))
             continue;
         if (s == r->source || strcmp(s->dir, present) == 0)
-            return fail_to_note(s);
+            return fail_to_record_run(s);
         driver_log("cannot clean up the former StatePath %s: %s", s->dir, strerror(errno));
     }
     return DRIVER_DONE;
@@ -343,15 +346,15 @@ enum driver_outcome resumption_use_up(const struct resumption *r, const char *lo
 
 /* A former StatePath may be read-only. The start must then fail before it makes a `ran` in the
  * present one, or the state would no longer count. */
-enum driver_outcome resumption_begin(const struct resumption *r)
+enum driver_outcome resumption_set_marker(const struct resumption *r)
 {
-    if (r->source != NULL && !state_mark(r->source, STATE_RESUMING))
-        return fail_to_note(r->source);
+    if (r->source != NULL && !state_set_marker(r->source, STATE_RESUMING))
+        return fail_to_record_run(r->source);
     return DRIVER_DONE;
 }
 
-void resumption_end(const struct resumption *r)
+void resumption_clear_marker(const struct resumption *r)
 {
     for (unsigned i = 0; i < r->dir_count; i++)
-        state_unmark(&r->dirs[i], STATE_RESUMING);
+        state_clear_marker(&r->dirs[i], STATE_RESUMING);
 }

@@ -20,23 +20,23 @@ struct resumption {
     struct state_files files;   /* The files of `source`. */
     /* Why the guest's memory is lost unless `source` brings it back; NULL: none was to be kept. */
     const char *loss;
-    const char *noted_loss; /* Last argument of resumption_use_up() in this stay on the node. */
+    const char *noted_loss; /* Last argument of resumption_consume() under this owner. */
     bool is_under_way;      /* This owner has made a `resuming`. */
     bool is_known;          /* This resource is the last one that has run the guest. */
 };
 
 /* Read the directories. Changes nothing. */
-enum driver_outcome resumption_find(struct guest *g, struct resumption *ret);
+enum driver_outcome resumption_find_state(struct guest *g, struct resumption *ret);
 /* Keep the states of this resource's former guests from being resumed: they may have the same disks
  * as this guest. `*ret_loss` then says what was set aside, or is NULL. */
 enum driver_outcome resumption_set_aside(const struct resumption *r, const char **ret_loss);
-/* Note in all directories that the guest runs. `loss` is what the start reports, or NULL; a driver
- * that repeats the call finds it as `noted_loss`. */
-enum driver_outcome resumption_use_up(const struct resumption *r, const char *loss);
-/* Mark the time in which only the held guest has its memory: from before resumption_use_up() until
- * the guest runs. If the guest is killed meanwhile, the next start reports the loss. */
-enum driver_outcome resumption_begin(const struct resumption *r);
-void resumption_end(const struct resumption *r);
+/* Record in all directories that the guest runs. `loss` is what the start reports, or NULL; a
+ * driver that repeats the call finds it as `noted_loss`. */
+enum driver_outcome resumption_consume(const struct resumption *r, const char *loss);
+/* Keep a `resuming` file while only the held guest has its memory: from before resumption_consume()
+ * until the guest runs. If the guest is killed meanwhile, the next start reports the loss. */
+enum driver_outcome resumption_set_marker(const struct resumption *r);
+void resumption_clear_marker(const struct resumption *r);
 /* Get the note for a `ran` of this resource; `loss` may be NULL. */
 const char *resumption_note(const struct guest *g, const char *loss);
 

@@ -69,7 +69,7 @@ static bool lacks_device(const struct guest *g, const struct xml *domain)
     return xml_is(domain, "type", "kvm") && lacks_file(d, "the device", "/dev/kvm", F_OK);
 }
 
-static enum driver_outcome note_silence(const struct driver *d, const char *error)
+static enum driver_outcome report_no_answer(const struct driver *d, const char *error)
 {
     if (!standby_is_thorough(d->question))
         return DRIVER_DONE;
@@ -99,11 +99,11 @@ static enum driver_outcome check_definition(struct guest *g)
     if (guest_identify(g) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     if (!guest_look_up(g, error))
-        return note_silence(g->driver, error);
+        return report_no_answer(g->driver, error);
     if (g->domain == NULL && !g->is_from_file)
         return driver_may_be_provided(g->driver, NULL) ? DRIVER_DONE : guest_fail_undefined(g);
     from.dirs[0] = guest_state_dir(g, g->driver->properties);
-    l = launch_read(&from);
+    l = launch_read_definition(&from);
     const struct xml *domain = devices_apply(&l.devices, NULL);
     return lacks_device(g, domain) ? DRIVER_NOT_HERE : check_watchdogs(g->driver, domain);
 }
@@ -119,10 +119,10 @@ enum driver_outcome guest_could_start(struct guest *g)
     if (lacks_file(d, "StatePath", driver_text(d, "StatePath"), W_OK))
         return DRIVER_NOT_HERE;
     g->connection = connection_get(CONNECT_MS);
-    if (g->connection == NULL && connection_describe(error) && !driver_may_be_provided(d, NULL))
+    if (g->connection == NULL && connection_explain(error) && !driver_may_be_provided(d, NULL))
         return driver_say(DRIVER_NOT_HERE, ERROR_SERVICE_NOT_ACTIVE, "%s; start libvirtd", error);
     if (g->connection == NULL)
-        return note_silence(d, error);
+        return report_no_answer(d, error);
     if (given[0] == '/' && access(given, F_OK) != 0 && driver_may_be_provided(d, given))
         return DRIVER_DONE;
     return check_definition(g);

@@ -2,7 +2,7 @@
  * A boot in place of a resumption is reported with a code.
  *
  * libvirtd finishes a start even if the driver is killed meanwhile. So a HOLD_UNDO stands from
- * before the request until the paused guest is held and its saved state is used up. Otherwise a
+ * before the request until the paused guest is held and its saved state is consumed. Otherwise a
  * forgotten paused guest would keep its memory and the locks on its disks. */
 #include <dlfcn.h>
 #include <errno.h>
@@ -16,7 +16,7 @@
 #include "resources/types/vm/launch.h"
 #include "resources/types/vm/watch.h"
 
-#define UNDO_WORDS ": the start of guest " /* In the hold's path, before the guest's name. */
+#define UNDO_PREFIX ": the start of guest " /* In the hold's path, before the guest's name. */
 
 enum { NOTICE_MS = 5000, NOTICE_STEP_MS = 20, UNDO_LIMIT_MS = 60000, UNDO_QUIET_MS = 500 };
 enum { UNDO_OWN_START, UNDO_MANUAL_START }; /* The note of the HOLD_UNDO. */
@@ -37,7 +37,7 @@ static enum driver_outcome fail_in_libvirt(const char *doing)
                        virGetLastErrorMessage());
 }
 
-static enum driver_outcome fail_to_see(const struct guest *g)
+static enum driver_outcome fail_process_not_visible(const struct guest *g)
 {
     return driver_say(DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
                       "cannot find the process of guest %s, so Holdfast could not kill it in time; "
@@ -71,29 +71,29 @@ static enum qemu_found find_process(const struct guest *g, struct qemu *ret)
 }
 
 /* Return whether the guest is gone. */
-static bool destroy(const struct guest *g)
+static bool destroy_guest(const struct guest *g)
 {
     return guest_state(g, NULL) == VIR_DOMAIN_SHUTOFF || virDomainDestroy(g->domain) == 0 ||
            guest_state(g, NULL) == VIR_DOMAIN_SHUTOFF;
 }
 
-static enum driver_outcome take_over(struct start *s, bool is_running)
+static enum driver_outcome take_over_guest(struct start *s, bool is_running)
 {
     struct qemu q;
     enum qemu_found found = find_process(s->guest, &q);
     enum driver_outcome outcome;
 
     if (found != QEMU_FOUND)
-        return found == QEMU_NONE ? DRIVER_DONE : fail_to_see(s->guest);
+        return found == QEMU_NONE ? DRIVER_DONE : fail_process_not_visible(s->guest);
     s->how = is_running ? "taken over: the guest was running already" : "migrated live";
-    /* A running guest has made each saved state old. If that cannot be noted, the guest is refused
-     * and keeps running; with a hold it would be killed. */
+    /* A running guest makes each saved state stale. If that cannot be recorded, the guest is
+     * refused and keeps running; with a hold it would be killed. */
     s->is_taken_over = is_running;
-    outcome = is_running ? launch_adopt(&s->launch, false) : DRIVER_DONE;
+    outcome = is_running ? launch_take_over_kept_dir(&s->launch, false) : DRIVER_DONE;
     if (outcome == DRIVER_DONE && is_running)
-        outcome = resumption_use_up(&s->from, NULL);
+        outcome = resumption_consume(&s->from, NULL);
     if (outcome == DRIVER_DONE)
-        return guest_hold(s->guest, &q);
+        return guest_hold_process(s->guest, &q);
     qemu_close(&q);
     return outcome;
 }
@@ -106,7 +106,7 @@ static bool is_migrated_copy(const struct start *s)
 }
 
 /* Hold or destroy a guest that libvirt has already. */
-static enum driver_outcome meet(struct start *s)
+static enum driver_outcome handle_existing_guest(struct start *s)
 {
     struct guest *g = s->guest;
     int state = guest_state(g, NULL);
@@ -116,15 +116,15 @@ static enum driver_outcome meet(struct start *s)
     if (state == VIR_DOMAIN_NOSTATE)
         return fail_in_libvirt("report the state of");
     if (state != VIR_DOMAIN_PAUSED && state != VIR_DOMAIN_CRASHED)
-        return take_over(s, true);
+        return take_over_guest(s, true);
     if (is_migrated_copy(s))
-        return take_over(s, false);
+        return take_over_guest(s, false);
     /* If this resource has run or begun to start the guest, the copy is a leftover of that. */
     if (state == VIR_DOMAIN_PAUSED && s->from.loss == NULL && !s->from.is_known &&
         !holds_find(g->driver->holds, HOLD_UNDO, NULL))
         s->from.loss = "the guest was found paused, with possibly stale memory";
     driver_log("destroying a paused instance of the guest: its memory may be stale");
-    return destroy(g) ? DRIVER_DONE : fail_in_libvirt("destroy a paused instance of");
+    return destroy_guest(g) ? DRIVER_DONE : fail_in_libvirt("destroy a paused instance of");
 }
 
 /* ---------------------------------------------------------------- a new guest */
@@ -140,17 +140,17 @@ static enum driver_outcome create_paused(struct start *s)
 
     if (g->domain != NULL && virDomainHasManagedSaveImage(g->domain, 0) == 1)
         s->from.loss = "libvirt's managed save image may have been older than the guest's disks";
-    snprintf(undo.path, sizeof undo.path, UNDO_WORDS "%s", g->name);
+    snprintf(undo.path, sizeof undo.path, UNDO_PREFIX "%s", g->name);
     if (!holds_take(d->holds, &undo))
         return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
                            strerror(errno));
-    outcome = launch_paused(&s->launch, saved);
+    outcome = launch_guest_paused(&s->launch, saved);
     if (outcome != DRIVER_DONE)
         return outcome;
     s->how = saved != NULL ? "resumed from its saved state" : "booted";
     if (qemu_find(g->uri, g->name, &q) != QEMU_FOUND)
-        return fail_to_see(g);
-    return guest_hold(g, &q);
+        return fail_process_not_visible(g);
+    return guest_hold_process(g, &q);
 }
 
 /* Newer versions of libvirt have a second flag, for the next boot of the node only. */
@@ -165,7 +165,7 @@ static void clear_autostart_once(const struct guest *g)
 }
 
 /* Keep libvirt from autostarting the guest, or running it from a state of its own. */
-static void claim(const struct guest *g)
+static void disable_libvirt_autostart(const struct guest *g)
 {
     int autostart = 0;
 
@@ -179,9 +179,8 @@ static void claim(const struct guest *g)
         driver_log("removed libvirt's managed save image: it may be older than the guest's disks");
 }
 
-/* Get the answer for a held guest that lacks the memory that it was to resume; NULL: it does not.
- */
-static const char *loss_of(const struct start *s)
+/* Describe why the held guest lacks the memory that it was to resume; NULL: it has it. */
+static const char *describe_memory_loss(const struct start *s)
 {
     const struct resumption *from = &s->from;
 
@@ -196,7 +195,7 @@ static const char *loss_of(const struct start *s)
 }
 
 /* Return whether the held guest has been booted, and has not run yet. */
-static bool is_boot(const struct start *s)
+static bool is_fresh_boot(const struct start *s)
 {
     return holds_find(s->guest->driver->holds, HOLD_UNDO, NULL) &&
            s->from.files.newest[STATE_SAVED].path == NULL &&
@@ -204,23 +203,23 @@ static bool is_boot(const struct start *s)
 }
 
 /* Let the held guest run. */
-static enum driver_outcome release(struct start *s)
+static enum driver_outcome resume_held_guest(struct start *s)
 {
     struct guest *g = s->guest;
-    const char *loss = loss_of(s), *aside = NULL;
+    const char *loss = describe_memory_loss(s), *aside = NULL;
     enum driver_outcome outcome = resumption_set_aside(&s->from, &aside);
     char error[CONNECTION_ERROR_BYTES];
-    bool boots = is_boot(s);
+    bool boots = is_fresh_boot(s);
     int state;
 
     if (outcome == DRIVER_DONE && loss == NULL)
-        outcome = resumption_begin(&s->from);
+        outcome = resumption_set_marker(&s->from);
     if (outcome == DRIVER_DONE && !s->is_taken_over)
-        outcome = launch_adopt(&s->launch, boots);
+        outcome = launch_take_over_kept_dir(&s->launch, boots);
     if (aside != NULL)
         loss = arena_printf(&g->driver->call, "%s; %s", loss != NULL ? loss : s->how, aside);
     if (outcome == DRIVER_DONE)
-        outcome = resumption_use_up(&s->from, loss);
+        outcome = resumption_consume(&s->from, loss);
     if (outcome != DRIVER_DONE)
         return outcome;
     holds_drop(g->driver->holds, HOLD_UNDO);
@@ -233,18 +232,18 @@ static enum driver_outcome release(struct start *s)
     if (state == VIR_DOMAIN_NOSTATE ||
         (state == VIR_DOMAIN_PAUSED && virDomainResume(g->domain) != 0))
         return fail_in_libvirt("resume");
-    watch_released(!boots && !s->is_taken_over);
-    resumption_end(&s->from);
-    claim(g);
-    keeper_start(g);
-    keeper_catch_up(g);
-    keeper_report(g);
+    watch_note_guest_runs(!boots && !s->is_taken_over);
+    resumption_clear_marker(&s->from);
+    disable_libvirt_autostart(g);
+    recorder_start(g);
+    recorder_wait_until_current(g);
+    recorder_report_notices(g);
     if (loss != NULL)
         return driver_deviate(ERROR_RESOURCE_FAILED, "%s", loss);
     return driver_say(DRIVER_DONE, 0, "%s", s->how);
 }
 
-static enum driver_outcome start(struct start *s)
+static enum driver_outcome start_or_take_over(struct start *s)
 {
     struct guest *g = s->guest;
     char error[CONNECTION_ERROR_BYTES];
@@ -256,16 +255,16 @@ static enum driver_outcome start(struct start *s)
         return guest_fail_undefined(g);
     s->may_run_unheld = guest_state(g, NULL) != VIR_DOMAIN_PAUSED;
     s->is_repeated = g->qemu.fd >= 0;
-    outcome = resumption_find(g, &s->from);
+    outcome = resumption_find_state(g, &s->from);
     if (outcome == DRIVER_DONE)
-        s->launch = launch_read(&s->from);
+        s->launch = launch_read_definition(&s->from);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
-        outcome = meet(s);
+        outcome = handle_existing_guest(s);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
-        outcome = fetch_migrated(&s->from);
+        outcome = fetch_migrated_guest(&s->from);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
         outcome = create_paused(s);
-    return outcome == DRIVER_DONE ? release(s) : outcome;
+    return outcome == DRIVER_DONE ? resume_held_guest(s) : outcome;
 }
 
 enum driver_outcome guest_start(struct guest *g)
@@ -285,7 +284,7 @@ enum driver_outcome guest_start(struct guest *g)
     if (outcome == DRIVER_DONE && !guest_claim(g))
         outcome = fail_to_claim(g);
     if (outcome == DRIVER_DONE)
-        outcome = start(&s);
+        outcome = start_or_take_over(&s);
     if (outcome == DRIVER_DONE || g->name == NULL || !holds_are_empty(d->holds) ||
         !s.may_run_unheld || qemu_find(g->uri, g->name, &q) == QEMU_NONE)
         return outcome;
@@ -302,7 +301,7 @@ void guest_expect_restart(struct guest *g)
         return;
     undo.undo.limit_ms = UNDO_LIMIT_MS;
     undo.undo.note = UNDO_MANUAL_START;
-    snprintf(undo.path, sizeof undo.path, UNDO_WORDS "%s", g->name);
+    snprintf(undo.path, sizeof undo.path, UNDO_PREFIX "%s", g->name);
     holds_take(g->driver->holds, &undo);
 }
 
@@ -326,11 +325,11 @@ bool guest_find_restarted(struct guest *g)
         return false;
     qemu_close(&q);
     if (!guest_claim(g) || !guest_look_up(g, error) || guest_state(g, NULL) != VIR_DOMAIN_RUNNING ||
-        resumption_find(g, &s.from) != DRIVER_DONE)
+        resumption_find_state(g, &s.from) != DRIVER_DONE)
         return false;
-    s.launch = launch_read(&s.from);
-    if (launch_adopt(&s.launch, true) != DRIVER_DONE || take_over(&s, true) != DRIVER_DONE ||
-        g->qemu.fd < 0)
+    s.launch = launch_read_definition(&s.from);
+    if (launch_take_over_kept_dir(&s.launch, true) != DRIVER_DONE ||
+        take_over_guest(&s, true) != DRIVER_DONE || g->qemu.fd < 0)
         return false;
     if (had_one)
         holds_drop_one(g->driver->holds, &old);
@@ -343,7 +342,7 @@ bool guest_complete_resumption(struct guest *g)
     struct resumption from;
 
     return g->qemu.fd >= 0 && holds_lease_end_ms(g->driver->holds) == 0 &&
-           resumption_find(g, &from) == DRIVER_DONE && from.is_under_way &&
+           resumption_find_state(g, &from) == DRIVER_DONE && from.is_under_way &&
            guest_start(g) == DRIVER_DONE;
 }
 
@@ -355,23 +354,23 @@ static bool undo_in_libvirt(struct guest *g)
     char error[CONNECTION_ERROR_BYTES];
 
     if (!guest_look_up(g, error))
-        return g->connection == NULL && connection_describe(error);
+        return g->connection == NULL && connection_explain(error);
     /* A start may first examine qemu for seconds, unseen. This call waits for that. */
     free(virConnectGetCapabilities(g->connection));
-    if (!guest_look_up(g, error) || !destroy(g))
+    if (!guest_look_up(g, error) || !destroy_guest(g))
         return false;
     poll(NULL, 0, UNDO_QUIET_MS);
     return guest_look_up(g, error) && guest_state(g, NULL) == VIR_DOMAIN_SHUTOFF;
 }
 
 /* Return whether the guest has no process any more. */
-static bool undo_process(const struct guest *g)
+static bool kill_guest_process(const struct guest *g)
 {
     struct qemu q;
-    bool ended = qemu_find(g->uri, g->name, &q) != QEMU_FOUND || qemu_turn_off(&q);
+    bool is_gone = qemu_find(g->uri, g->name, &q) != QEMU_FOUND || qemu_turn_off(&q);
 
     qemu_close(&q);
-    return ended;
+    return is_gone;
 }
 
 void guest_undo_start(struct guest *g)
@@ -381,16 +380,16 @@ void guest_undo_start(struct guest *g)
 
     if (!holds_find(d->holds, HOLD_UNDO, &undo))
         return;
-    g->name = arena_printf(&d->arena, "%s", undo.path + strlen(UNDO_WORDS));
+    g->name = arena_printf(&d->arena, "%s", undo.path + strlen(UNDO_PREFIX));
     if (undo.undo.note == UNDO_MANUAL_START) {
         bool is_foreign = !guest_claim(g) && errno == EWOULDBLOCK; /* Another resource has it. */
 
-        if (is_foreign || undo_process(g))
+        if (is_foreign || kill_guest_process(g))
             holds_drop(d->holds, HOLD_UNDO);
         return;
     }
-    undo_process(g); /* Free the disks now, even if libvirtd hangs. */
-    if (undo_in_libvirt(g) && undo_process(g))
+    kill_guest_process(g); /* Free the disks now, even if libvirtd hangs. */
+    if (undo_in_libvirt(g) && kill_guest_process(g))
         holds_drop(d->holds, HOLD_UNDO);
     else
         driver_log("libvirtd may still be starting guest %s in a paused state; restart libvirtd if "

@@ -26,7 +26,7 @@ struct entry {
 };
 
 /* Read the name of a file; false if it is none of this guest's. */
-static bool parse(const struct state *s, const char *name, struct entry *ret)
+static bool parse_file_name(const struct state *s, const char *name, struct entry *ret)
 {
     size_t len = strlen(s->guest);
     char *at;
@@ -47,7 +47,7 @@ static bool parse(const struct state *s, const char *name, struct entry *ret)
     return ret->kind < STATE_KINDS && *at == '\0';
 }
 
-static bool list(const struct state *s, struct entry **ret)
+static bool list_state_files(const struct state *s, struct entry **ret)
 {
     DIR *dir = opendir(s->dir);
     struct entry *first = NULL, parsed;
@@ -57,7 +57,7 @@ static bool list(const struct state *s, struct entry **ret)
     if (dir == NULL)
         return false;
     while (errno = 0, (found = readdir(dir)) != NULL) {
-        if (!parse(s, found->d_name, &parsed))
+        if (!parse_file_name(s, found->d_name, &parsed))
             continue;
         parsed.file.path = arena_printf(s->arena, "%s/%s", s->dir, found->d_name);
         parsed.next = first;
@@ -72,7 +72,7 @@ static bool list(const struct state *s, struct entry **ret)
 }
 
 /* Make an empty file, unless it is there. */
-static bool mark(const char *path)
+static bool create_marker(const char *path)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 
@@ -84,12 +84,12 @@ static bool remove_file(const char *path)
     return unlink(path) == 0 || errno == ENOENT;
 }
 
-bool state_read(const struct state *s, struct state_files *ret)
+bool state_read_files(const struct state *s, struct state_files *ret)
 {
     struct entry *entries;
     uint64_t ran = 0;
 
-    if (!list(s, &entries))
+    if (!list_state_files(s, &entries))
         return false;
     *ret = (struct state_files){0};
     for (const struct entry *e = entries; e != NULL; e = e->next) {
@@ -142,21 +142,21 @@ bool state_other_guests(const struct state *s, const struct state_guest **ret)
     return error == 0;
 }
 
-/* The mark comes before the list: of two owners that do this at once, the earlier one sees the
- * later one's mark, or the later one removes what the earlier one has made. */
-bool state_use_up(const struct state *s, const char *note)
+/* The `ran` is made before the files are listed: of two owners that do this at once, the earlier
+ * one sees the later one's `ran`, or the later one removes what the earlier one has made. */
+bool state_consume(const struct state *s, const char *note)
 {
     const char *ran = state_path(s, STATE_RAN, 0);
     struct entry *entries;
 
-    if (!mark(ran) || !file_sync(s->dir) || !list(s, &entries))
+    if (!create_marker(ran) || !file_sync(s->dir) || !list_state_files(s, &entries))
         return false;
     for (const struct entry *e = entries; e != NULL; e = e->next) {
         errno = ESTALE;
         if (e->file.token > s->token)
             return false;
     }
-    state_set_note(ran, note);
+    state_write_note(ran, note);
     for (const struct entry *e = entries; e != NULL; e = e->next) {
         bool stays =
             e->file.token == s->token &&
@@ -168,12 +168,12 @@ bool state_use_up(const struct state *s, const char *note)
     return file_sync(s->dir);
 }
 
-bool state_mark(const struct state *s, enum state_kind kind)
+bool state_set_marker(const struct state *s, enum state_kind kind)
 {
-    return mark(state_path(s, kind, 0)) && file_sync(s->dir);
+    return create_marker(state_path(s, kind, 0)) && file_sync(s->dir);
 }
 
-bool state_unmark(const struct state *s, enum state_kind kind)
+bool state_clear_marker(const struct state *s, enum state_kind kind)
 {
     return remove_file(state_path(s, kind, 0));
 }
@@ -185,7 +185,7 @@ const char *state_path(const struct state *s, enum state_kind kind, uint64_t tic
                         ticket != 0 ? arena_printf(s->arena, "-%" PRIu64, ticket) : "");
 }
 
-bool state_set_note(const char *path, const char *note)
+bool state_write_note(const char *path, const char *note)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
     bool written = fd >= 0 && dprintf(fd, "%s", note) >= 0;
@@ -193,7 +193,7 @@ bool state_set_note(const char *path, const char *note)
     return fd >= 0 && close(fd) == 0 && written;
 }
 
-const char *state_note(const struct state *s, const char *path)
+const char *state_read_note(const struct state *s, const char *path)
 {
     int fd = path != NULL ? open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;
     char note[NOTE_BYTES_MAX];
@@ -220,11 +220,11 @@ bool state_commit(const struct state *s, const char *from, const char *to)
     return file_sync(from) && rename(from, to) == 0 && file_sync(s->dir);
 }
 
-bool state_abandon(const struct state *s)
+bool state_remove_unfinished(const struct state *s)
 {
     struct entry *entries;
 
-    if (!list(s, &entries))
+    if (!list_state_files(s, &entries))
         return false;
     for (const struct entry *e = entries; e != NULL; e = e->next) {
         if (e->file.token == s->token && (e->kind == STATE_SAVING || e->kind == STATE_MOVING) &&

@@ -4,7 +4,7 @@
  *   ran             the guest may have run under this token; its note: resumption.c
  *   stopping        the guest is to keep its memory through a stop that has begun; if it has not,
  *                   the note may say why
- *   resuming        a start has the guest's memory, and is using up the files that it came from
+ *   resuming        a start has the guest's memory, and is consuming the files that it came from
  *   saving          a state that libvirt is writing; never resumed
  *   saved           a complete state
  *   moving-TICKET   a live migration has begun; the note is the URI of its target
@@ -62,27 +62,27 @@ struct state_guest {
     const struct state_guest *next;
 };
 
-bool state_read(const struct state *s, struct state_files *ret);
+bool state_read_files(const struct state *s, struct state_files *ret);
 /* List the other guests that have a `ran` in the directory. */
 bool state_other_guests(const struct state *s, const struct state_guest **ret);
 /* Carry out rule 2, but keep this owner's `stopping` and `resuming`. The `ran` gets `note` if the
  * disk has space. Fails with ESTALE if there is a file of a later owner. */
-bool state_use_up(const struct state *s, const char *note);
+bool state_consume(const struct state *s, const char *note);
 /* Make this owner's `stopping` or `resuming`, durably, or remove it. */
-bool state_mark(const struct state *s, enum state_kind kind);
-bool state_unmark(const struct state *s, enum state_kind kind);
+bool state_set_marker(const struct state *s, enum state_kind kind);
+bool state_clear_marker(const struct state *s, enum state_kind kind);
 
 /* Get the path of this owner's file of a kind. `ticket` is 0 for kinds that have none. */
 const char *state_path(const struct state *s, enum state_kind kind, uint64_t ticket);
 /* Make the file if it is missing, and let `note` be its contents. */
-bool state_set_note(const char *path, const char *note);
+bool state_write_note(const char *path, const char *note);
 /* Get the note of a file; "" if it has none or cannot be read, or if `path` is NULL. */
-const char *state_note(const struct state *s, const char *path);
+const char *state_read_note(const struct state *s, const char *path);
 /* Return whether libvirt has written the whole state at `path`. */
 bool state_is_complete(const char *path);
 /* Give the file `from` the name `to`, once its contents are durable, and make the name durable. */
 bool state_commit(const struct state *s, const char *from, const char *to);
 /* Remove this owner's `saving` and `moving` files. */
-bool state_abandon(const struct state *s);
+bool state_remove_unfinished(const struct state *s);
 
 #endif

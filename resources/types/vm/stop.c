@@ -1,5 +1,5 @@
-/* Takes the guest offline in one of the five ways of actions.h. If that way fails, the guest keeps
- * running; where the stop is unavoidable, the gentlest way that is left follows.
+/* Takes the guest offline by one of the five actions of given.h. If that action fails, the guest
+ * keeps running; where the stop is unavoidable, the gentlest remaining action follows.
  *
  * A save or migration goes on in libvirtd when the driver is replaced or the connection is lost. So
  * each is evaluated by what it has left: the guest's process, and the files in StatePath. */
@@ -37,26 +37,27 @@ enum {
 
 struct stop {
     struct guest *guest;
-    struct state state; /* The directory is "" until open_dir() has found one. */
+    struct state state; /* The directory is "" until create_stopping_marker() has found one. */
     const char *how;    /* After DRIVER_DONE: how the guest has stopped. */
-    /* After DRIVER_STAYS_ONLINE: why the way has failed, and what the operator can do. */
+    /* After DRIVER_STAYS_ONLINE: why the action has failed, and what the operator can do. */
     uint32_t code;
     const char *why, *remedy;
-    /* Of clear_jobs(): */
+    /* Of abort_locking_jobs(): */
     const struct transfer *next; /* Borrowed while it runs. */
     const char *job;             /* The lock's reason, if the job has outlasted it; else NULL. */
     uint64_t job_since_ms;       /* When that job was first to be aborted. */
 };
 
-#define words(s, ...) arena_printf(&(s)->guest->driver->call, __VA_ARGS__)
+#define textf(s, ...) arena_printf(&(s)->guest->driver->call, __VA_ARGS__)
 
-static enum driver_outcome done(struct stop *s, const char *how)
+static enum driver_outcome stopped_as(struct stop *s, const char *how)
 {
     s->how = how;
     return DRIVER_DONE;
 }
 
-static enum driver_outcome stays(struct stop *s, uint32_t code, const char *why, const char *remedy)
+static enum driver_outcome fail_stop(struct stop *s, uint32_t code, const char *why,
+                                     const char *remedy)
 {
     s->code = code;
     s->why = why;
@@ -69,27 +70,27 @@ static uint32_t newest_number(const struct guest *g, const char *name)
     return type_get_dword(g->driver->type, g->driver->newest, name);
 }
 
-static enum driver_outcome turn_off(struct stop *s)
+static enum driver_outcome turn_guest_off(struct stop *s)
 {
     driver_progress(EXIT_MS, "qemu to exit");
     qemu_turn_off(&s->guest->qemu); /* If it is still there, the guardian waits for it. */
-    return done(s, "turned off");
+    return stopped_as(s, "turned off");
 }
 
 /* ---------------------------------------------------------------------- locks */
 
 static bool is_refused_by_lock(struct stop *s)
 {
-    const char *reason = jobs_report(s->guest);
+    const char *reason = jobs_report_lock(s->guest);
 
     if (reason == NULL || !driver_heeds_locks(s->guest->driver))
         return false;
-    stays(s, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, reason, NULL);
+    fail_stop(s, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, reason, NULL);
     return true;
 }
 
 /* Some jobs cannot be aborted and take hours, and libvirt does not always say so. */
-static const char *clear_interruption(const void *stop)
+static const char *job_abort_interruption(const void *stop)
 {
     const struct stop *s = stop;
     const struct driver *d = s->guest->driver;
@@ -103,16 +104,16 @@ static const char *clear_interruption(const void *stop)
 
 /* Abort the jobs that lock the guest, if the stop ignores locks: libvirt would wait for them, or
  * refuse `next`. Waits up to `limit_ms`. Returns whether `next` can begin. */
-static bool clear_jobs(struct stop *s, const struct transfer *next, uint32_t limit_ms,
-                       char error[CONNECTION_ERROR_BYTES])
+static bool abort_locking_jobs(struct stop *s, const struct transfer *next, uint32_t limit_ms,
+                               char error[CONNECTION_ERROR_BYTES])
 {
     struct guest *g = s->guest;
-    const char *job = driver_ignores_locks(g->driver) ? jobs_report(g) : NULL;
+    const char *job = driver_ignores_locks(g->driver) ? jobs_report_lock(g) : NULL;
     const struct transfer t = {.kind = TRANSFER_CLEAR,
                                .domain = g->domain,
                                .text = jobs_file(g),
                                .limit_ms = limit_ms,
-                               .interruption = clear_interruption,
+                               .interruption = job_abort_interruption,
                                .data = s};
 
     if (job != NULL && (s->job == NULL || strcmp(job, s->job) != 0)) {
@@ -149,7 +150,7 @@ static uint32_t ms_until(uint64_t until_ms, uint32_t most_ms)
 }
 
 /* libvirt asks the guest agent, or else presses the power button. The agent gets the request beside
- * any job, and the button is pressed when the job ends. Returns false if it is no use to go on. */
+ * any job, and the button is pressed after the job. Returns false if it is useless to retry. */
 static bool ask_to_shut_down(struct stop *s, uint64_t until_ms, char error[CONNECTION_ERROR_BYTES])
 {
     struct guest *g = s->guest;
@@ -161,7 +162,7 @@ static bool ask_to_shut_down(struct stop *s, uint64_t until_ms, char error[CONNE
     if (g->domain == NULL)
         return true;
     /* Waking or resuming the guest would wait for any job that still runs. */
-    if (clear_jobs(s, &t, ms_until(until_ms, 2 * CLEAR_FOR_SHUTDOWN_MS) / 2, error)) {
+    if (abort_locking_jobs(s, &t, ms_until(until_ms, 2 * CLEAR_FOR_SHUTDOWN_MS) / 2, error)) {
         guest_wake(g);
         if (guest_state(g, NULL) == VIR_DOMAIN_PAUSED)
             virDomainResume(g->domain);
@@ -171,8 +172,7 @@ static bool ask_to_shut_down(struct stop *s, uint64_t until_ms, char error[CONNE
     return transfer_run(&t, error) != TRANSFER_FAILED || s->job != NULL;
 }
 
-/* Wait up to `wait_ms` for the guest to stop. Returns false if the TerminateBudget runs out first.
- */
+/* Wait up to `wait_ms` for the guest to stop. False if the TerminateBudget runs out first. */
 static bool wait_for_shutdown(const struct guest *g, uint32_t wait_ms)
 {
     uint64_t until_ms = clock_boot_ms() + wait_ms;
@@ -186,16 +186,16 @@ static bool wait_for_shutdown(const struct guest *g, uint32_t wait_ms)
 
 static enum driver_outcome evaluate_shutdown(struct stop *s)
 {
-    enum ending ending = watch_ending();
+    enum stop_reason stop_reason = watch_stop_reason();
 
-    if (ending == ENDING_SHUT_DOWN || ending == ENDING_UNKNOWN)
-        return done(s, "shut down");
+    if (stop_reason == STOPPED_SHUT_DOWN || stop_reason == STOPPED_UNKNOWN)
+        return stopped_as(s, "shut down");
     return driver_fail(
         ERROR_PROCESS_ABORTED,
         "the guest stopped before it had shut down cleanly; see libvirt's log of the guest");
 }
 
-static enum driver_outcome shut_down(struct stop *s)
+static enum driver_outcome shut_guest_down(struct stop *s)
 {
     struct guest *g = s->guest;
     uint32_t limit_ms = newest_number(g, "StopTimeout");
@@ -214,18 +214,18 @@ static enum driver_outcome shut_down(struct stop *s)
     if (qemu_has_ended(&g->qemu, 0))
         return evaluate_shutdown(s);
     if (!asked)
-        return stays(s, ERROR_RESOURCE_FAILED,
-                     words(s, "cannot ask the guest to shut down: %s", error),
-                     "the guest keeps running: check libvirtd, or use shut-down-force");
-    if (s->job != NULL && jobs_report(g) != NULL)
-        return stays(s, ERROR_TIMEOUT,
-                     words(s,
-                           "the guest has not shut down in time: %s, and has not aborted that job",
-                           s->job),
-                     "the guest keeps running: wait for the job, or use shut-down-force");
-    return stays(
+        return fail_stop(s, ERROR_RESOURCE_FAILED,
+                         textf(s, "cannot ask the guest to shut down: %s", error),
+                         "the guest keeps running: check libvirtd, or use shut-down-force");
+    if (s->job != NULL && jobs_report_lock(g) != NULL)
+        return fail_stop(
+            s, ERROR_TIMEOUT,
+            textf(s, "the guest has not shut down in time: %s, and has not aborted that job",
+                  s->job),
+            "the guest keeps running: wait for the job, or use shut-down-force");
+    return fail_stop(
         s, ERROR_TIMEOUT,
-        has_time ? words(s, "the guest has not shut down within %" PRIu32 " ms, its StopTimeout",
+        has_time ? textf(s, "the guest has not shut down within %" PRIu32 " ms, its StopTimeout",
                          limit_ms)
                  : "the guest has not shut down within its TerminateBudget",
         "the guest keeps running: raise StopTimeout, or use shut-down-force");
@@ -233,12 +233,12 @@ static enum driver_outcome shut_down(struct stop *s)
 
 static enum driver_outcome shut_down_by_force(struct stop *s)
 {
-    enum driver_outcome outcome = shut_down(s);
+    enum driver_outcome outcome = shut_guest_down(s);
 
     if (outcome != DRIVER_STAYS_ONLINE)
         return outcome;
-    turn_off(s);
-    return done(s, words(s, "turned off: %s", s->why));
+    turn_guest_off(s);
+    return stopped_as(s, textf(s, "turned off: %s", s->why));
 }
 
 /* --------------------------------------------------------- save and migration */
@@ -274,17 +274,17 @@ static bool await_jobs(struct stop *s, const struct transfer *t, char error[CONN
     await.kind = TRANSFER_AWAIT;
     await.driver = g->driver;
     /* During the first wait, a job may begin, or the stop may become unavoidable. */
-    for (int tries = 0; tries < 2 && clear_jobs(s, t, t->limit_ms, error); tries++) {
+    for (int tries = 0; tries < 2 && abort_locking_jobs(s, t, t->limit_ms, error); tries++) {
         if (transfer_run(&await, error) == TRANSFER_DONE)
             return true;
-        if (!driver_ignores_locks(g->driver) || jobs_report(g) == NULL)
+        if (!driver_ignores_locks(g->driver) || jobs_report_lock(g) == NULL)
             break;
     }
     return false;
 }
 
 /* Returns whether `t` can begin, and sets its domain. */
-static bool prepare(struct stop *s, struct transfer *t, char error[CONNECTION_ERROR_BYTES])
+static bool prepare_transfer(struct stop *s, struct transfer *t, char error[CONNECTION_ERROR_BYTES])
 {
     struct guest *g = s->guest;
     struct state_files files;
@@ -306,17 +306,17 @@ static bool prepare(struct stop *s, struct transfer *t, char error[CONNECTION_ER
     guest_wake(g);
     g->may_transfer = true;
     /* The stop may have interrupted the start that was to resume a migrated guest. */
-    if (state_read(&s->state, &files) && files.newest[STATE_MOVED].path != NULL)
+    if (state_read_files(&s->state, &files) && files.newest[STATE_MOVED].path != NULL)
         guest_activate_disks(g);
     /* StatePath may have been changed to a directory with old files. */
-    if (state_use_up(&s->state, resumption_note(g, NULL)))
+    if (state_consume(&s->state, resumption_note(g, NULL)))
         return true;
     snprintf(error, CONNECTION_ERROR_BYTES, "%s: %s", s->state.dir, strerror(errno));
     return false;
 }
 
 /* Rename the file of a transfer that has terminated the guest's process; see rule 1 of state.h. */
-static enum driver_outcome commit(const struct state *s, const char *from, const char *to)
+static enum driver_outcome commit_state(const struct state *s, const char *from, const char *to)
 {
     driver_progress(STATE_SYNC_MS, "the disk of %s", s->dir);
     if (state_commit(s, from, to))
@@ -327,35 +327,35 @@ static enum driver_outcome commit(const struct state *s, const char *from, const
 }
 
 /* Return whether the directory has less space than the guest has memory. */
-static bool lacks_room(const struct guest *g, const char *dir, uint64_t *ret_free_kib)
+static bool lacks_space_for_memory(const struct guest *g, const char *dir, uint64_t *ret_free_kib)
 {
-    struct statvfs room;
+    struct statvfs space;
 
-    if (g->domain == NULL || statvfs(dir, &room) != 0)
+    if (g->domain == NULL || statvfs(dir, &space) != 0)
         return false;
-    *ret_free_kib = (uint64_t)room.f_bavail * room.f_frsize / 1024;
+    *ret_free_kib = (uint64_t)space.f_bavail * space.f_frsize / 1024;
     return *ret_free_kib < virDomainGetMaxMemory(g->domain);
 }
 
-static enum driver_outcome stay_unsaved(struct stop *s, const char *error)
+static enum driver_outcome fail_save(struct stop *s, const char *error)
 {
     uint64_t free_kib;
 
-    /* First: a later driver could take the file for the guest's last state. */
-    state_abandon(&s->state);
-    watch_resume(true);
-    if (lacks_room(s->guest, s->state.dir, &free_kib))
-        return stays(
+    /* Remove the file first: a later driver could mistake it for the guest's last state. */
+    state_remove_unfinished(&s->state);
+    watch_request_resume(true);
+    if (lacks_space_for_memory(s->guest, s->state.dir, &free_kib))
+        return fail_stop(
             s, ERROR_DISK_FULL,
-            words(s, "cannot save the guest: %s has only %" PRIu64 " KiB free", s->state.dir,
+            textf(s, "cannot save the guest: %s has only %" PRIu64 " KiB free", s->state.dir,
                   free_kib),
-            words(s, "the guest keeps running: free disk space, or use shut-down (libvirt: %s)",
+            textf(s, "the guest keeps running: free disk space, or use shut-down (libvirt: %s)",
                   error));
-    return stays(s, ERROR_RESOURCE_FAILED, words(s, "cannot save the guest: %s", error),
-                 "the guest keeps running: fix the cause, or use shut-down or turn-off");
+    return fail_stop(s, ERROR_RESOURCE_FAILED, textf(s, "cannot save the guest: %s", error),
+                     "the guest keeps running: fix the cause, or use shut-down or turn-off");
 }
 
-static enum driver_outcome save(struct stop *s)
+static enum driver_outcome save_guest(struct stop *s)
 {
     struct guest *g = s->guest;
     const char *saving = state_path(&s->state, STATE_SAVING, 0);
@@ -366,7 +366,7 @@ static enum driver_outcome save(struct stop *s)
                          .interruption = save_interruption,
                          .data = g->driver};
     char error[CONNECTION_ERROR_BYTES];
-    bool has_begun = prepare(s, &t, error);
+    bool has_begun = prepare_transfer(s, &t, error);
 
     if (has_begun) {
         /* libvirt would pause the guest, too. But a libvirtd that restarts then resumes it, even
@@ -377,27 +377,27 @@ static enum driver_outcome save(struct stop *s)
             qemu_has_ended(&g->qemu, EXIT_MS);
     }
     if (!qemu_has_ended(&g->qemu, 0))
-        return stay_unsaved(s, error);
+        return fail_save(s, error);
     if (access(saved, F_OK) != 0) { /* Otherwise a former driver has done all. */
         /* The guest may have run on after the save of an earlier call. */
         if ((g->has_answered && !has_begun) || !state_is_complete(saving))
             return driver_fail(ERROR_RESOURCE_FAILED,
                                "the guest stopped before it was saved, and will cold boot: %s",
                                error);
-        if (commit(&s->state, saving, saved) != DRIVER_DONE)
+        if (commit_state(&s->state, saving, saved) != DRIVER_DONE)
             return DRIVER_FAILED;
     }
-    state_unmark(&s->state, STATE_STOPPING);
-    return done(s, words(s, "saved to %s", saved));
+    state_clear_marker(&s->state, STATE_STOPPING);
+    return stopped_as(s, textf(s, "saved to %s", saved));
 }
 
 static const char *destination_uri(const struct guest *g, const char *property)
 {
     struct driver *d = g->driver;
 
-    return guest_expand(type_get_text(d->type, d->newest, property, &d->call), d->destination,
-                        d->destination_host != NULL ? d->destination_host : d->destination,
-                        &d->call);
+    return guest_fill_uri(type_get_text(d->type, d->newest, property, &d->call), d->destination,
+                          d->destination_host != NULL ? d->destination_host : d->destination,
+                          &d->call);
 }
 
 /* The other node would open such a disk, and could write to it, before it has the guard. */
@@ -430,9 +430,9 @@ static enum transfer_result send_guest(struct stop *s, char error[CONNECTION_ERR
                          .data = g->driver};
     enum transfer_result result = TRANSFER_FAILED;
 
-    if (!prepare(s, &t, error) || has_guarded_disk(g, error))
+    if (!prepare_transfer(s, &t, error) || has_guarded_disk(g, error))
         return TRANSFER_FAILED;
-    if (!state_set_note(state_path(&s->state, STATE_MOVING, ticket), t.text))
+    if (!state_write_note(state_path(&s->state, STATE_MOVING, ticket), t.text))
         snprintf(error, CONNECTION_ERROR_BYTES, "%s: %s", s->state.dir, strerror(errno));
     else if (!guest_set_ticket(g, ticket))
         snprintf(error, CONNECTION_ERROR_BYTES, "%s", virGetLastErrorMessage());
@@ -445,35 +445,35 @@ static enum transfer_result send_guest(struct stop *s, char error[CONNECTION_ERR
 
 /* Ask libvirt whether the process has exited because of a migration. After a failed one the guest
  * runs on here, and a copy on the other node is old. */
-static bool has_left(struct guest *g)
+static bool has_migrated_away(struct guest *g)
 {
     char error[CONNECTION_ERROR_BYTES];
     int reason;
 
-    return watch_ending() == ENDING_MIGRATED ||
+    return watch_stop_reason() == STOPPED_MIGRATED ||
            (guest_look_up(g, error) && guest_state(g, &reason) == VIR_DOMAIN_SHUTOFF &&
             reason == VIR_DOMAIN_SHUTOFF_MIGRATED);
 }
 
-static enum driver_outcome stay_unmigrated(struct stop *s, enum transfer_result result,
-                                           const char *error)
+static enum driver_outcome fail_migration(struct stop *s, enum transfer_result result,
+                                          const char *error)
 {
     const struct driver *d = s->guest->driver;
 
     /* If libvirt may yet complete the migration, the file reports the loss to the next start. */
     if (result == TRANSFER_FAILED)
-        state_abandon(&s->state);
+        state_remove_unfinished(&s->state);
     if (driver_stop_is_withdrawn())
-        return stays(s, ERROR_CANCELLED,
-                     words(s, "the live migration to %s was aborted", d->destination),
-                     "the guest keeps running");
-    return stays(s, ERROR_RESOURCE_FAILED,
-                 words(s, "cannot migrate the guest to %s: %s", d->destination, error),
-                 "the guest keeps running: check MigrationUri and libvirt there, or move with "
-                 "--set vm=save");
+        return fail_stop(s, ERROR_CANCELLED,
+                         textf(s, "the live migration to %s was aborted", d->destination),
+                         "the guest keeps running");
+    return fail_stop(s, ERROR_RESOURCE_FAILED,
+                     textf(s, "cannot migrate the guest to %s: %s", d->destination, error),
+                     "the guest keeps running: check MigrationUri and libvirt there, or move with "
+                     "--set vm=save");
 }
 
-static enum driver_outcome migrate(struct stop *s)
+static enum driver_outcome migrate_guest(struct stop *s)
 {
     struct guest *g = s->guest;
     char error[CONNECTION_ERROR_BYTES];
@@ -485,22 +485,22 @@ static enum driver_outcome migrate(struct stop *s)
     if (sent)
         qemu_turn_off(&g->qemu);
     if (!sent && !qemu_has_ended(&g->qemu, 0))
-        return stay_unmigrated(s, result, error);
-    state_read(&s->state, &files);
+        return fail_migration(s, result, error);
+    state_read_files(&s->state, &files);
     if (files.newest[STATE_MOVED].path == NULL) { /* Otherwise a former driver has done all. */
         if (moving->path == NULL && !sent)        /* A former driver may have saved it instead. */
-            return stays(s, ERROR_RESOURCE_FAILED, "its live migration was abandoned",
-                         "the guest has stopped");
-        if (moving->path == NULL || !(sent || has_left(g)))
+            return fail_stop(s, ERROR_RESOURCE_FAILED, "its live migration was abandoned",
+                             "the guest has stopped");
+        if (moving->path == NULL || !(sent || has_migrated_away(g)))
             return driver_fail(ERROR_RESOURCE_FAILED,
                                "the guest stopped before it had migrated, and will cold boot: %s",
                                sent ? "StatePath cannot be read" : error);
-        if (commit(&s->state, moving->path, state_path(&s->state, STATE_MOVED, moving->ticket)) !=
-            DRIVER_DONE)
+        if (commit_state(&s->state, moving->path,
+                         state_path(&s->state, STATE_MOVED, moving->ticket)) != DRIVER_DONE)
             return DRIVER_FAILED;
     }
-    state_unmark(&s->state, STATE_STOPPING);
-    return done(s, words(s, "migrated live to %s", g->driver->destination));
+    state_clear_marker(&s->state, STATE_STOPPING);
+    return stopped_as(s, textf(s, "migrated live to %s", g->driver->destination));
 }
 
 /* ---------------------------------------------------------------- the choice */
@@ -510,71 +510,74 @@ static bool is_instructed(const struct driver *d)
     return d->instruction != NULL && d->instruction->type == VALUE_UINT;
 }
 
-static const char *newest_dir(struct driver *d)
+static const char *newest_state_path(struct driver *d)
 {
     return type_get_text(d->type, d->newest, "StatePath", &d->call);
 }
 
-/* Note in StatePath that the guest is to keep its memory, so that the next start knows it if this
- * stop is cut short. If that fails, so will the transfer, which reports why. */
-static bool open_dir(struct stop *s)
+/* Record in StatePath that the guest is to keep its memory, so that the next start knows it if this
+ * stop is interrupted. If that fails, so will the transfer, which reports why. */
+static bool create_stopping_marker(struct stop *s)
 {
     if (guest_identify(s->guest) != DRIVER_DONE) /* Only a guest that has stopped is not known. */
         return false;
     s->state = guest_state_dir(s->guest, s->guest->driver->newest);
     driver_progress(CONNECTION_CALL_MS, "the directory %s", s->state.dir);
-    state_mark(&s->state, STATE_STOPPING);
+    state_set_marker(&s->state, STATE_STOPPING);
     return true;
 }
 
-static enum driver_outcome take(struct stop *s, enum action way)
+static enum driver_outcome stop_by_action(struct stop *s, enum action way)
 {
     struct driver *d = s->guest->driver;
 
     if (way == ACTION_TURN_OFF)
-        return turn_off(s);
+        return turn_guest_off(s);
     if (way == ACTION_SHUT_DOWN)
-        return shut_down(s);
+        return shut_guest_down(s);
     if (way == ACTION_SHUT_DOWN_FORCE)
         return shut_down_by_force(s);
     if (way == ACTION_MIGRATE && d->destination == NULL)
-        return stays(s, ERROR_INVALID_PARAMETER,
-                     words(s, "live-migrate applies only to a move, and the group %s is not moving",
-                           d->group),
-                     d->is_inherited ? "the guest keeps running instead of being turned off: set "
-                                       "its StatePath, or its OfflineAction to shut-down"
-                                     : "the guest keeps running: use save");
-    /* A state on this node's own disk would grow old unseen while the guest runs elsewhere. */
-    if (newest_dir(d)[0] != '/')
-        return stays(s, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                     words(s, "cannot %s the guest without StatePath",
-                           way == ACTION_SAVE ? "save" : "migrate"),
-                     "the guest keeps running: set StatePath to a directory that all nodes share, "
-                     "or use shut-down");
-    if (!open_dir(s))
+        return fail_stop(
+            s, ERROR_INVALID_PARAMETER,
+            textf(s, "live-migrate applies only to a move, and the group %s is not moving",
+                  d->group),
+            d->is_inherited ? "the guest keeps running instead of being turned off: set "
+                              "its StatePath, or its OfflineAction to shut-down"
+                            : "the guest keeps running: use save");
+    /* A state on this node's own disk would become stale unnoticed while the guest runs
+     * elsewhere. */
+    if (newest_state_path(d)[0] != '/')
+        return fail_stop(
+            s, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+            textf(s, "cannot %s the guest without StatePath",
+                  way == ACTION_SAVE ? "save" : "migrate"),
+            "the guest keeps running: set StatePath to a directory that all nodes share, "
+            "or use shut-down");
+    if (!create_stopping_marker(s))
         return DRIVER_FAILED;
-    return way == ACTION_SAVE ? save(s) : migrate(s);
+    return way == ACTION_SAVE ? save_guest(s) : migrate_guest(s);
 }
 
-/* The ways that one call has tried. */
+/* The actions that one call has tried. */
 struct attempts {
-    unsigned ways; /* A bit for each enum action. */
+    unsigned tried; /* A bit for each enum action. */
     enum action last;
     uint32_t code;        /* Of the first failure; 0: none has failed. */
     const char *failures; /* Why they have failed, each after a "; ". */
 };
 
-static enum driver_outcome attempt(struct stop *s, struct attempts *a, enum action way)
+static enum driver_outcome try_action(struct stop *s, struct attempts *a, enum action way)
 {
-    enum driver_outcome outcome = take(s, way);
+    enum driver_outcome outcome = stop_by_action(s, way);
 
-    a->ways |= 1U << way;
+    a->tried |= 1U << way;
     a->last = way;
     if (outcome != DRIVER_STAYS_ONLINE)
         return outcome;
     driver_log("%s", s->why);
     a->code = a->code != 0 ? a->code : s->code;
-    a->failures = words(s, "%s; %s", a->failures, s->why);
+    a->failures = textf(s, "%s; %s", a->failures, s->why);
     return outcome;
 }
 
@@ -583,12 +586,12 @@ static enum driver_outcome attempt_offline_action(struct stop *s, struct attempt
     enum action way = (enum action)newest_number(s->guest, "OfflineAction");
     enum driver_outcome outcome;
 
-    if (way != ACTION_SAVE || newest_dir(s->guest->driver)[0] == '/')
-        return attempt(s, a, way);
-    outcome = attempt(s, a, ACTION_SHUT_DOWN_FORCE);
+    if (way != ACTION_SAVE || newest_state_path(s->guest->driver)[0] == '/')
+        return try_action(s, a, way);
+    outcome = try_action(s, a, ACTION_SHUT_DOWN_FORCE);
     a->code = a->code != 0 ? a->code : s->code; /* Force was not requested. */
     return outcome == DRIVER_DONE
-               ? done(s, words(s, "%s; set StatePath to have its memory saved", s->how))
+               ? stopped_as(s, textf(s, "%s; set StatePath to have its memory saved", s->how))
                : outcome;
 }
 
@@ -596,16 +599,16 @@ static enum driver_outcome attempt_offline_action(struct stop *s, struct attempt
  * guests to keep their memory, so this one is saved if possible, and is not simply turned off. */
 static enum driver_outcome attempt_without_destination(struct stop *s, struct attempts *a)
 {
-    if (newest_dir(s->guest->driver)[0] == '/')
-        return attempt(s, a, ACTION_SAVE);
+    if (newest_state_path(s->guest->driver)[0] == '/')
+        return try_action(s, a, ACTION_SAVE);
     if (newest_number(s->guest, "OfflineAction") != ACTION_TURN_OFF)
         return attempt_offline_action(s, a);
-    return attempt(s, a, ACTION_MIGRATE); /* That is refused. */
+    return try_action(s, a, ACTION_MIGRATE); /* That is refused. */
 }
 
-/* Take the way that the call or the properties have chosen. LiveMigration is a wish, not an order:
- * if the migration fails, OfflineAction applies, and a save is as good. */
-static enum driver_outcome attempt_chosen(struct stop *s, struct attempts *a)
+/* Try the action that the call or the properties have chosen. LiveMigration is a preference, not an
+ * order: if the migration fails, OfflineAction applies, and a save is as good. */
+static enum driver_outcome try_chosen_action(struct stop *s, struct attempts *a)
 {
     const struct driver *d = s->guest->driver;
     enum driver_outcome outcome;
@@ -614,39 +617,39 @@ static enum driver_outcome attempt_chosen(struct stop *s, struct attempts *a)
         d->destination == NULL)
         return attempt_without_destination(s, a);
     if (is_instructed(d))
-        return attempt(s, a,
-                       d->instruction->uint <= ACTION_MIGRATE ? (enum action)d->instruction->uint
-                                                              : ACTION_SAVE);
+        return try_action(s, a,
+                          d->instruction->uint <= ACTION_MIGRATE ? (enum action)d->instruction->uint
+                                                                 : ACTION_SAVE);
     if (d->destination == NULL || newest_number(s->guest, "LiveMigration") == 0)
         return attempt_offline_action(s, a);
-    outcome = attempt(s, a, ACTION_MIGRATE);
+    outcome = try_action(s, a, ACTION_MIGRATE);
     /* libvirt begins a job that has waited for the migration as soon as that has failed. */
     if (outcome != DRIVER_STAYS_ONLINE || driver_stop_is_withdrawn() || is_refused_by_lock(s))
         return outcome;
-    a->failures = words(s, "; its live migration to %s has failed: %s", d->destination, s->why);
+    a->failures = textf(s, "; its live migration to %s has failed: %s", d->destination, s->why);
     outcome = attempt_offline_action(s, a);
     if (outcome == DRIVER_DONE && a->last == ACTION_SAVE)
         a->code = 0;
     return outcome;
 }
 
-/* Take the ways that are left, from the gentlest on, until one has stopped the guest. */
-static enum driver_outcome attempt_others(struct stop *s, struct attempts *a)
+/* Try the remaining actions, the gentlest first, until one has stopped the guest. */
+static enum driver_outcome try_other_actions(struct stop *s, struct attempts *a)
 {
     enum driver_outcome outcome = DRIVER_STAYS_ONLINE;
     struct driver *d = s->guest->driver;
 
-    if ((a->ways & 1U << ACTION_SAVE) == 0 && newest_dir(d)[0] == '/' &&
+    if ((a->tried & 1U << ACTION_SAVE) == 0 && newest_state_path(d)[0] == '/' &&
         save_interruption(d) == NULL)
-        outcome = attempt(s, a, ACTION_SAVE);
-    if (outcome == DRIVER_STAYS_ONLINE && (a->ways & 1U << ACTION_SHUT_DOWN) == 0)
-        outcome = attempt(s, a, ACTION_SHUT_DOWN);
-    return outcome == DRIVER_STAYS_ONLINE ? attempt(s, a, ACTION_TURN_OFF) : outcome;
+        outcome = try_action(s, a, ACTION_SAVE);
+    if (outcome == DRIVER_STAYS_ONLINE && (a->tried & 1U << ACTION_SHUT_DOWN) == 0)
+        outcome = try_action(s, a, ACTION_SHUT_DOWN);
+    return outcome == DRIVER_STAYS_ONLINE ? try_action(s, a, ACTION_TURN_OFF) : outcome;
 }
 
 /* A directory that became StatePath while the guest ran may have an old state, which the next start
  * must not find. */
-static void use_up_new_dir(const struct stop *s)
+static void consume_state_in_new_dir(const struct stop *s)
 {
     struct guest *g = s->guest;
     const struct state state = guest_state_dir(g, g->driver->newest);
@@ -655,23 +658,23 @@ static void use_up_new_dir(const struct stop *s)
         strcmp(state.dir, driver_text(g->driver, "StatePath")) == 0)
         return;
     driver_progress(CONNECTION_CALL_MS, "the directory %s", state.dir);
-    if (!state_use_up(&state, resumption_note(g, NULL)))
+    if (!state_consume(&state, resumption_note(g, NULL)))
         driver_log("cannot record in StatePath %s that the guest has run: %s", state.dir,
                    strerror(errno));
 }
 
-static enum driver_outcome answer_done(const struct stop *s, const struct attempts *a)
+static enum driver_outcome report_stopped(const struct stop *s, const struct attempts *a)
 {
-    const char *text = words(s, "%s%s%s", s->how,
+    const char *text = textf(s, "%s%s%s", s->how,
                              a->code != 0 && a->failures[0] != '\0' ? " instead" : "", a->failures);
-    const char *unkept = keeper_finish(s->guest); /* A saved or migrated guest has it all. */
+    const char *unkept = recorder_finish(s->guest); /* A saved or migrated guest has it all. */
 
     if (a->last != ACTION_SAVE && a->last != ACTION_MIGRATE) {
-        /* The cluster may never hear this answer, so the next start repeats it. */
+        /* The cluster may never receive this answer, so the next start repeats it. */
         if (s->state.dir[0] != '\0')
-            state_set_note(state_path(&s->state, STATE_STOPPING, 0),
-                           words(s, "at its last stop the guest was %s", text));
-        use_up_new_dir(s);
+            state_write_note(state_path(&s->state, STATE_STOPPING, 0),
+                             textf(s, "at its last stop the guest was %s", text));
+        consume_state_in_new_dir(s);
         if (unkept != NULL)
             return driver_deviate(ERROR_RESOURCE_FAILED, "the guest was %s; %s", text, unkept);
     }
@@ -679,10 +682,10 @@ static enum driver_outcome answer_done(const struct stop *s, const struct attemp
                         : driver_say(DRIVER_DONE, 0, "%s", text);
 }
 
-static enum driver_outcome answer_stays(const struct stop *s)
+static enum driver_outcome report_still_online(const struct stop *s)
 {
     if (s->state.dir[0] != '\0')
-        state_unmark(&s->state, STATE_STOPPING);
+        state_clear_marker(&s->state, STATE_STOPPING);
     if (s->remedy == NULL) /* The text becomes the reason of the lock. */
         return driver_say(DRIVER_STAYS_ONLINE, s->code, "%s", s->why);
     return driver_say(DRIVER_STAYS_ONLINE, s->code, "%s; %s", s->why, s->remedy);
@@ -701,20 +704,20 @@ enum driver_outcome guest_stop(struct guest *g)
         guest_find_restarted(g);
     if (holds_find(d->holds, HOLD_UNDO, NULL) && !guest_restart_is_expected(g) &&
         !guest_complete_resumption(g)) {
-        turn_off(&s);
+        turn_guest_off(&s);
         return driver_say(DRIVER_DONE, 0, "the guest was stopped before its start had completed");
     }
-    keeper_start(g);
-    keeper_catch_up(g);
+    recorder_start(g);
+    recorder_wait_until_current(g);
     g->may_transfer |= !g->has_answered; /* A former driver may have begun this stop. */
     if (is_refused_by_lock(&s))
-        return answer_stays(&s);
-    watch_resume(false);
+        return report_still_online(&s);
+    watch_request_resume(false);
     /* The guardian drops the hold. Until then it shows a later driver that there was a guest. */
-    outcome = attempt_chosen(&s, &a);
+    outcome = try_chosen_action(&s, &a);
     if (outcome == DRIVER_STAYS_ONLINE && (driver_must_stop(d) || qemu_has_ended(&g->qemu, 0)))
-        outcome = attempt_others(&s, &a);
+        outcome = try_other_actions(&s, &a);
     if (outcome == DRIVER_DONE)
-        return answer_done(&s, &a);
-    return outcome == DRIVER_STAYS_ONLINE ? answer_stays(&s) : outcome;
+        return report_stopped(&s, &a);
+    return outcome == DRIVER_STAYS_ONLINE ? report_still_online(&s) : outcome;
 }

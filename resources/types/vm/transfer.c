@@ -18,16 +18,16 @@ struct running {
     struct arena arena;
     /* Under the lock: */
     unsigned users;
-    bool has_ended, is_given_up;
+    bool is_done, is_abandoned;
     bool is_aborted; /* The guest runs here, and the job can no longer succeed. */
     const char *other_job; /* The awaited job, if no driver has begun it; else NULL. */
-    /* Final once `has_ended` is set: */
+    /* Final once `is_done` is set: */
     enum transfer_result result;
     char error[CONNECTION_ERROR_BYTES];
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static pthread_cond_t ended = PTHREAD_COND_INITIALIZER;
+static pthread_cond_t finished = PTHREAD_COND_INITIALIZER;
 
 static struct running *running_new(const struct transfer *t)
 {
@@ -66,7 +66,7 @@ static void running_release(struct running *r)
 }
 
 /* libvirtd itself talks to the other node, so the migration outlives a driver that is replaced. */
-static int migrate(const struct transfer *t)
+static int migrate_live(const struct transfer *t)
 {
     return virDomainMigrateToURI2(t->domain, t->text, t->data_uri, NULL,
                                   VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER | VIR_MIGRATE_PAUSED |
@@ -89,12 +89,12 @@ static const char *name_other_job(int operation)
     }
 }
 
-static int await(struct running *r)
+static int wait_for_libvirt_job(struct running *r)
 {
     for (;; poll(NULL, 0, AWAIT_STEP_MS)) {
         int type, count = 0, operation = VIR_DOMAIN_JOB_OPERATION_UNKNOWN;
         virTypedParameterPtr facts = NULL;
-        bool is_given_up;
+        bool is_abandoned;
 
         if (virDomainGetJobStats(r->transfer.domain, &type, &facts, &count, 0) != 0)
             return -1;
@@ -102,28 +102,28 @@ static int await(struct running *r)
         virTypedParamsFree(facts, count);
         pthread_mutex_lock(&lock);
         r->other_job = name_other_job(operation);
-        is_given_up = r->is_given_up;
+        is_abandoned = r->is_abandoned;
         pthread_mutex_unlock(&lock);
-        if (type == VIR_DOMAIN_JOB_NONE || is_given_up)
+        if (type == VIR_DOMAIN_JOB_NONE || is_abandoned)
             return 0;
     }
 }
 
 /* Wait for `ms`, and return whether the transfer goes on and is still waited for. */
-static bool goes_on(const struct running *r, uint32_t ms)
+static bool runs_after(const struct running *r, uint32_t ms)
 {
     uint64_t until_ms = clock_boot_ms() + ms;
     bool result;
 
     pthread_mutex_lock(&lock);
-    while (!r->has_ended && !r->is_given_up && thread_wait(&ended, &lock, until_ms))
+    while (!r->is_done && !r->is_abandoned && thread_wait(&finished, &lock, until_ms))
         continue;
-    result = !r->has_ended && !r->is_given_up;
+    result = !r->is_done && !r->is_abandoned;
     pthread_mutex_unlock(&lock);
     return result;
 }
 
-static int call(struct running *r)
+static int call_libvirt(struct running *r)
 {
     const struct transfer *t = &r->transfer;
     virDomainPtr created;
@@ -137,11 +137,11 @@ static int call(struct running *r)
     case TRANSFER_SAVE:
         return virDomainSave(t->domain, t->text);
     case TRANSFER_MIGRATE:
-        return migrate(t);
+        return migrate_live(t);
     case TRANSFER_AWAIT:
-        return await(r);
+        return wait_for_libvirt_job(r);
     case TRANSFER_CLEAR:
-        while (jobs_abort(t->domain, t->text) && goes_on(r, STEP_MS))
+        while (jobs_abort(t->domain, t->text) && runs_after(r, STEP_MS))
             continue;
         return 0;
     case TRANSFER_SHUT_DOWN:
@@ -150,17 +150,17 @@ static int call(struct running *r)
     return -1;
 }
 
-static void announce(bool *flag)
+static void set_flag_and_signal(bool *flag)
 {
     pthread_mutex_lock(&lock);
     *flag = true;
-    pthread_cond_broadcast(&ended);
+    pthread_cond_broadcast(&finished);
     pthread_mutex_unlock(&lock);
 }
 
 /* Get the part of libvirt's last error that is about a lock; NULL: none. qemu's errors have no
  * code, and are not translated. */
-static const char *lock_in_error(void)
+static const char *find_lock_error(void)
 {
     static const char *const signs[] = {"Failed to get \"", "Failed to get shared \"",
                                         "Failed to lock byte", "Lockspace resource", NULL};
@@ -171,12 +171,12 @@ static const char *lock_in_error(void)
     return found;
 }
 
-static void *run(void *argument)
+static void *transfer_thread(void *argument)
 {
     struct running *r = argument;
 
-    if (call(r) != 0) {
-        const char *locked = r->transfer.domain == NULL ? lock_in_error() : NULL;
+    if (call_libvirt(r) != 0) {
+        const char *locked = r->transfer.domain == NULL ? find_lock_error() : NULL;
 
         snprintf(r->error, sizeof r->error, "%s",
                  locked != NULL ? locked : virGetLastErrorMessage());
@@ -184,7 +184,7 @@ static void *run(void *argument)
         if (virConnectIsAlive(r->transfer.connection) != 1)
             r->result = TRANSFER_UNKNOWN;
     }
-    announce(&r->has_ended);
+    set_flag_and_signal(&r->is_done);
     running_release(r);
     return NULL;
 }
@@ -192,17 +192,17 @@ static void *run(void *argument)
 /* libvirt refuses an abort until the job has begun. It accepts one that is too late, when a
  * migration has paused the guest for its last step. And the job of an aborted migration lasts for
  * as long as the other node hangs. So a guest that runs after the abort is the proof of success. */
-static void *run_abort(void *argument)
+static void *abort_thread(void *argument)
 {
     struct running *r = argument;
     virDomainPtr domain = r->transfer.domain;
     int state;
 
-    while (virDomainAbortJob(domain) != 0 && goes_on(r, STEP_MS))
+    while (virDomainAbortJob(domain) != 0 && runs_after(r, STEP_MS))
         continue;
-    while (goes_on(r, SETTLE_MS)) { /* A busy libvirt takes longer to resume a paused guest. */
+    while (runs_after(r, SETTLE_MS)) { /* A busy libvirt takes longer to resume a paused guest. */
         if (virDomainGetState(domain, &state, NULL, 0) == 0 && state == VIR_DOMAIN_RUNNING) {
-            announce(&r->is_aborted);
+            set_flag_and_signal(&r->is_aborted);
             break;
         }
     }
@@ -210,14 +210,14 @@ static void *run_abort(void *argument)
     return NULL;
 }
 
-static const char *interruption(const struct transfer *t)
+static const char *interruption_reason(const struct transfer *t)
 {
     return t->interruption != NULL ? t->interruption(t->data) : NULL;
 }
 
 /* Wait, with the lock taken, until the transfer has finished or is aborted. Returns NULL then, and
  * otherwise why the wait is over. */
-static const char *wait_for(const struct running *r, uint64_t until_ms, bool may_interrupt)
+static const char *await_result(const struct running *r, uint64_t until_ms, bool may_interrupt)
 {
     static const char *const doing[] = {
         [TRANSFER_SHUT_DOWN] = "shut down",     [TRANSFER_CREATE] = "start",
@@ -227,8 +227,8 @@ static const char *wait_for(const struct running *r, uint64_t until_ms, bool may
     };
     uint64_t progress_ms = 0;
 
-    while (!r->has_ended && !r->is_aborted) {
-        const char *why = may_interrupt ? interruption(&r->transfer) : NULL;
+    while (!r->is_done && !r->is_aborted) {
+        const char *why = may_interrupt ? interruption_reason(&r->transfer) : NULL;
         uint64_t now_ms = clock_boot_ms();
 
         if (why == NULL && r->other_job != NULL && driver_ignores_locks(r->transfer.driver))
@@ -237,11 +237,11 @@ static const char *wait_for(const struct running *r, uint64_t until_ms, bool may
             return why != NULL ? why : "libvirt has not finished within TransferTimeout";
         if (now_ms >= progress_ms) {
             if (r->other_job != NULL)
-                driver_report_notice(TOPIC_STANDSTILL, NOTICE_INFO, "waiting for %s", r->other_job);
+                driver_report_notice(TOPIC_STALLED, NOTICE_INFO, "waiting for %s", r->other_job);
             driver_progress(PROGRESS_MS, "libvirt to %s the guest", doing[r->transfer.kind]);
             progress_ms = now_ms + PROGRESS_MS;
         }
-        thread_wait(&ended, &lock, now_ms + STEP_MS < until_ms ? now_ms + STEP_MS : until_ms);
+        thread_wait(&finished, &lock, now_ms + STEP_MS < until_ms ? now_ms + STEP_MS : until_ms);
     }
     return NULL;
 }
@@ -253,7 +253,7 @@ static bool must_abort(const struct running *r)
     const struct transfer *t = &r->transfer;
 
     if (t->kind == TRANSFER_AWAIT)
-        return interruption(t) != NULL && r->other_job == NULL;
+        return interruption_reason(t) != NULL && r->other_job == NULL;
     return t->kind == TRANSFER_SAVE || t->kind == TRANSFER_MIGRATE;
 }
 
@@ -264,27 +264,28 @@ enum transfer_result transfer_run(const struct transfer *t, char error[CONNECTIO
     enum transfer_result result = TRANSFER_UNKNOWN;
     const char *why;
 
-    thread_start(run, r);
+    thread_start(transfer_thread, r);
     pthread_mutex_lock(&lock);
-    why = wait_for(r, until_ms, true);
+    why = await_result(r, until_ms, true);
     if (why != NULL && must_abort(r)) {
         uint64_t abort_ms = clock_boot_ms() + ABORT_MS;
 
         r->users++;
-        thread_start(run_abort, r);
+        thread_start(abort_thread, r);
         /* A migration that is past its point of no return still gets its whole time. */
-        wait_for(r, t->kind != TRANSFER_SAVE && until_ms > abort_ms ? until_ms : abort_ms, false);
+        await_result(r, t->kind != TRANSFER_SAVE && until_ms > abort_ms ? until_ms : abort_ms,
+                     false);
     }
-    r->is_given_up = true;
+    r->is_abandoned = true;
     if (why != NULL && r->other_job != NULL)
         why = arena_printf(&r->arena, "%s; it has waited for %s", why, r->other_job);
-    if (r->has_ended || r->is_aborted)
-        result = r->has_ended ? r->result : TRANSFER_FAILED;
-    snprintf(error, CONNECTION_ERROR_BYTES, "%s", why != NULL ? why : r->has_ended ? r->error : "");
+    if (r->is_done || r->is_aborted)
+        result = r->is_done ? r->result : TRANSFER_FAILED;
+    snprintf(error, CONNECTION_ERROR_BYTES, "%s", why != NULL ? why : r->is_done ? r->error : "");
     pthread_mutex_unlock(&lock);
     running_release(r);
     if (t->kind == TRANSFER_AWAIT)
-        driver_drop_notice(TOPIC_STANDSTILL);
+        driver_drop_notice(TOPIC_STALLED);
     driver_progress(CONNECTION_CALL_MS, "libvirt");
     return result;
 }

@@ -24,8 +24,8 @@ struct transfer {
     virDomainPtr domain;
     const char *text, *data_uri, *xml;
     uint32_t limit_ms; /* Then a save or migration is aborted, and any other transfer given up. */
-    /* Is asked ten times a second. Returns NULL, or why the save or migration that runs or is
-     * awaited must be aborted now. May be NULL. */
+    /* Called ten times a second. Returns NULL, or why the save or migration that runs or is awaited
+     * must be aborted now. May be NULL. */
     const char *(*interruption)(const void *data);
     const void *data;
     /* For TRANSFER_AWAIT: it does not wait for somebody else's job if this stop ignores locks. */

@@ -12,7 +12,7 @@
 #include "resources/types/vm/connection.h"
 #include "resources/types/vm/guest_clock.h"
 
-enum { LOOK_MS = 5000, LOOK_SOON_MS = 500, PING_S = 5, ENDING_WAIT_MS = 3000 };
+enum { POLL_MS = 5000, POLL_SOON_MS = 500, PING_S = 5, STOP_EVENT_WAIT_MS = 3000 };
 enum { AGENT_COMMAND_TIMEOUT = 112 }; /* An error code that the headers of libvirt 9 lack. */
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -22,32 +22,32 @@ static int health_fd;
 static struct watched {
     char uuid[GUEST_UUID_BYTES]; /* "": no guest yet. */
     uint32_t heartbeat_ms;
-    bool look_now, resume_wanted;
-    bool has_stopped; /* `ending` is libvirt's last word. */
-    enum ending ending;
+    bool poll_now, should_resume;
+    bool has_stopped; /* `stop_reason` is final. */
+    enum stop_reason stop_reason;
     enum health health;
-    enum standstill standstill;
+    enum pause_state pause_state;
     bool is_clock_behind;
 } watched;
 
 /* -------------------------------------------------------------------- events */
 
 /* `before` is what the earlier events reported: a shutdown alone does not say who wanted it. */
-static enum ending ending_of_stop(int detail, enum ending before)
+static enum stop_reason stop_reason_of_event(int detail, enum stop_reason before)
 {
     switch (detail) {
     case VIR_DOMAIN_EVENT_STOPPED_SHUTDOWN:
-        return before != ENDING_UNKNOWN ? before : ENDING_SHUT_DOWN;
+        return before != STOPPED_UNKNOWN ? before : STOPPED_SHUT_DOWN;
     case VIR_DOMAIN_EVENT_STOPPED_DESTROYED:
-        return ENDING_DESTROYED;
+        return STOPPED_DESTROYED;
     case VIR_DOMAIN_EVENT_STOPPED_CRASHED:
-        return ENDING_PANICKED;
+        return STOPPED_PANICKED;
     case VIR_DOMAIN_EVENT_STOPPED_MIGRATED:
-        return ENDING_MIGRATED;
+        return STOPPED_MIGRATED;
     case VIR_DOMAIN_EVENT_STOPPED_SAVED:
-        return ENDING_SAVED;
+        return STOPPED_SAVED;
     default:
-        return ENDING_DIED;
+        return STOPPED_DIED;
     }
 }
 
@@ -63,17 +63,17 @@ static int on_event(virConnectPtr connection, virDomainPtr domain, int event, in
     if (strcmp(uuid, watched.uuid) == 0) {
         if (event == VIR_DOMAIN_EVENT_STARTED || event == VIR_DOMAIN_EVENT_RESUMED) {
             watched.has_stopped = false;
-            watched.ending = ENDING_UNKNOWN;
+            watched.stop_reason = STOPPED_UNKNOWN;
         } else if (event == VIR_DOMAIN_EVENT_STOPPED && !watched.has_stopped) {
             watched.has_stopped = true;
-            watched.ending = ending_of_stop(detail, watched.ending);
-        } else if (event == VIR_DOMAIN_EVENT_SHUTDOWN && watched.ending == ENDING_UNKNOWN) {
-            watched.ending =
-                detail == VIR_DOMAIN_EVENT_SHUTDOWN_HOST ? ENDING_SIGNALLED : ENDING_SHUT_DOWN;
+            watched.stop_reason = stop_reason_of_event(detail, watched.stop_reason);
+        } else if (event == VIR_DOMAIN_EVENT_SHUTDOWN && watched.stop_reason == STOPPED_UNKNOWN) {
+            watched.stop_reason =
+                detail == VIR_DOMAIN_EVENT_SHUTDOWN_HOST ? STOPPED_SIGNALLED : STOPPED_SHUT_DOWN;
         }
         watched.is_clock_behind |=
             event == VIR_DOMAIN_EVENT_SUSPENDED || event == VIR_DOMAIN_EVENT_PMSUSPENDED;
-        watched.look_now = true;
+        watched.poll_now = true;
         pthread_cond_broadcast(&changed);
     }
     pthread_mutex_unlock(&lock);
@@ -82,14 +82,14 @@ static int on_event(virConnectPtr connection, virDomainPtr domain, int event, in
 
 /* --------------------------------------------------------------------- polls */
 
-/* Since when the guest has been seen in each bad way, without a break; 0: it is not. A libvirtd
- * that does not answer is a break: it says nothing about the guest. */
+/* Since when each symptom has lasted without a break; 0: it is absent. A libvirtd that does not
+ * answer is a break: it says nothing about the guest. */
 struct since {
     uint64_t silent_ms, panicked_ms;
 };
 
-static enum health ping(virDomainPtr domain, uint32_t heartbeat_ms, uint64_t silent_ms,
-                        struct since *ret)
+static enum health ping_agent(virDomainPtr domain, uint32_t heartbeat_ms, uint64_t silent_ms,
+                              struct since *ret)
 {
     char *answer = virDomainQemuAgentCommand(domain, "{\"execute\":\"guest-ping\"}", PING_S, 0);
     int error = virGetLastErrorCode();
@@ -105,7 +105,7 @@ static enum health ping(virDomainPtr domain, uint32_t heartbeat_ms, uint64_t sil
     return clock_boot_ms() - silent_ms >= heartbeat_ms ? HEALTH_SILENT : HEALTH_UNKNOWN;
 }
 
-static enum health examine(virDomainPtr domain, uint32_t heartbeat_ms, struct since *since)
+static enum health check_health(virDomainPtr domain, uint32_t heartbeat_ms, struct since *since)
 {
     const struct since before = *since;
     uint64_t now_ms = clock_boot_ms();
@@ -121,28 +121,29 @@ static enum health examine(virDomainPtr domain, uint32_t heartbeat_ms, struct si
     if (state == VIR_DOMAIN_CRASHED && virDomainGetJobInfo(domain, &job) == 0 &&
         job.type == VIR_DOMAIN_JOB_NONE) {
         since->panicked_ms = before.panicked_ms != 0 ? before.panicked_ms : now_ms;
-        return now_ms - since->panicked_ms >= LOOK_SOON_MS ? HEALTH_PANICKED : HEALTH_UNKNOWN;
+        return now_ms - since->panicked_ms >= POLL_SOON_MS ? HEALTH_PANICKED : HEALTH_UNKNOWN;
     }
     if (state != VIR_DOMAIN_RUNNING)
         return HEALTH_UNKNOWN;
     if (heartbeat_ms == 0)
         return HEALTH_WELL;
-    return ping(domain, heartbeat_ms, before.silent_ms != 0 ? before.silent_ms : now_ms, since);
+    return ping_agent(domain, heartbeat_ms, before.silent_ms != 0 ? before.silent_ms : now_ms,
+                      since);
 }
 
-/* libvirt's own pauses, as for a snapshot, end without help. */
-static enum standstill standstill_of(int state, int reason)
+/* libvirt's own pauses, as for a snapshot, end automatically. */
+static enum pause_state pause_state_of(int state, int reason)
 {
     if (state == VIR_DOMAIN_PAUSED &&
         (reason == VIR_DOMAIN_PAUSED_USER || reason == VIR_DOMAIN_PAUSED_WATCHDOG ||
          reason == VIR_DOMAIN_PAUSED_FROM_SNAPSHOT || reason == VIR_DOMAIN_PAUSED_UNKNOWN))
-        return STANDSTILL_PAUSED;
+        return PAUSE_MANUAL;
     if (state == VIR_DOMAIN_PAUSED)
-        return STANDSTILL_OTHER;
-    return state == VIR_DOMAIN_PMSUSPENDED ? STANDSTILL_ASLEEP : STANDSTILL_NONE;
+        return PAUSE_BY_LIBVIRT;
+    return state == VIR_DOMAIN_PMSUSPENDED ? PAUSE_ASLEEP : PAUSE_NONE;
 }
 
-static void look_for_standstill(virDomainPtr domain)
+static void update_pause_state(virDomainPtr domain)
 {
     bool sets_clock = false;
     int state, reason;
@@ -150,10 +151,10 @@ static void look_for_standstill(virDomainPtr domain)
     if (domain == NULL || virDomainGetState(domain, &state, &reason, 0) != 0)
         return;
     pthread_mutex_lock(&lock);
-    if (!watched.look_now) { /* Otherwise the state may be out of date already. */
-        if (watched.standstill != standstill_of(state, reason))
+    if (!watched.poll_now) { /* Otherwise the state may be out of date already. */
+        if (watched.pause_state != pause_state_of(state, reason))
             eventfd_write(health_fd, 1);
-        watched.standstill = standstill_of(state, reason);
+        watched.pause_state = pause_state_of(state, reason);
         sets_clock = watched.is_clock_behind && state == VIR_DOMAIN_RUNNING;
         watched.is_clock_behind &= !sets_clock;
     }
@@ -162,21 +163,21 @@ static void look_for_standstill(virDomainPtr domain)
         guest_clock_correct(domain);
 }
 
-static void look(const struct watched *w, struct since *since)
+static void poll_guest(const struct watched *w, struct since *since)
 {
-    virDomainPtr domain = connection_get_guest(w->uuid, LOOK_MS);
+    virDomainPtr domain = connection_get_guest(w->uuid, POLL_MS);
     bool resumed = false;
     enum health health;
     int state;
 
-    if (w->resume_wanted && domain != NULL && virDomainGetState(domain, &state, NULL, 0) == 0)
+    if (w->should_resume && domain != NULL && virDomainGetState(domain, &state, NULL, 0) == 0)
         resumed = state != VIR_DOMAIN_PAUSED || virDomainResume(domain) == 0;
-    look_for_standstill(domain);
-    health = examine(domain, w->heartbeat_ms, since);
+    update_pause_state(domain);
+    health = check_health(domain, w->heartbeat_ms, since);
     if (domain != NULL)
         virDomainFree(domain);
     pthread_mutex_lock(&lock);
-    watched.resume_wanted &= !resumed;
+    watched.should_resume &= !resumed;
     if (health != HEALTH_UNKNOWN && health != watched.health) {
         watched.health = health;
         eventfd_write(health_fd, 1);
@@ -184,31 +185,31 @@ static void look(const struct watched *w, struct since *since)
     pthread_mutex_unlock(&lock);
 }
 
-static uint32_t pause_ms(const struct since *since)
+static uint32_t interval_ms(const struct since *since)
 {
-    if (watched.resume_wanted || since->panicked_ms != 0)
-        return LOOK_SOON_MS;
-    if (watched.heartbeat_ms != 0 && watched.heartbeat_ms / 4 < LOOK_MS)
-        return watched.heartbeat_ms / 4 > LOOK_SOON_MS ? watched.heartbeat_ms / 4 : LOOK_SOON_MS;
-    return LOOK_MS;
+    if (watched.should_resume || since->panicked_ms != 0)
+        return POLL_SOON_MS;
+    if (watched.heartbeat_ms != 0 && watched.heartbeat_ms / 4 < POLL_MS)
+        return watched.heartbeat_ms / 4 > POLL_SOON_MS ? watched.heartbeat_ms / 4 : POLL_SOON_MS;
+    return POLL_MS;
 }
 
-static void *keep_looking(void *unused)
+static void *watch_thread(void *unused)
 {
     struct since since = {0};
 
     for (;;) {
-        uint64_t looked_ms = clock_boot_ms();
+        uint64_t polled_ms = clock_boot_ms();
         struct watched copy;
 
         pthread_mutex_lock(&lock);
-        while (!watched.look_now && thread_wait(&changed, &lock, looked_ms + pause_ms(&since)))
+        while (!watched.poll_now && thread_wait(&changed, &lock, polled_ms + interval_ms(&since)))
             continue;
-        watched.look_now = false;
+        watched.poll_now = false;
         copy = watched;
         pthread_mutex_unlock(&lock);
         if (copy.uuid[0] != '\0')
-            look(&copy, &since);
+            poll_guest(&copy, &since);
     }
     return unused;
 }
@@ -219,14 +220,14 @@ int watch_start(const char *uri)
 {
     health_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     connection_start(uri, on_event);
-    thread_start(keep_looking, NULL);
+    thread_start(watch_thread, NULL);
     return health_fd;
 }
 
 void watch_guest(const char *uuid, uint32_t heartbeat_ms)
 {
     pthread_mutex_lock(&lock);
-    watched = (struct watched){.heartbeat_ms = heartbeat_ms, .look_now = true};
+    watched = (struct watched){.heartbeat_ms = heartbeat_ms, .poll_now = true};
     snprintf(watched.uuid, sizeof watched.uuid, "%s", uuid);
     pthread_cond_broadcast(&changed);
     pthread_mutex_unlock(&lock);
@@ -244,45 +245,45 @@ enum health watch_health(void)
     return health;
 }
 
-enum standstill watch_standstill(void)
+enum pause_state watch_pause_state(void)
 {
-    enum standstill standstill;
+    enum pause_state pause_state;
 
     pthread_mutex_lock(&lock);
-    standstill = watched.resume_wanted ? STANDSTILL_UNKNOWN : watched.standstill;
+    pause_state = watched.should_resume ? PAUSE_UNKNOWN : watched.pause_state;
     pthread_mutex_unlock(&lock);
-    return standstill;
+    return pause_state;
 }
 
-void watch_released(bool has_stood_still)
+void watch_note_guest_runs(bool has_stood_still)
 {
     pthread_mutex_lock(&lock);
-    watched.standstill = STANDSTILL_UNKNOWN;
+    watched.pause_state = PAUSE_UNKNOWN;
     watched.is_clock_behind = has_stood_still;
-    watched.look_now = true;
+    watched.poll_now = true;
     pthread_cond_broadcast(&changed);
     pthread_mutex_unlock(&lock);
 }
 
-enum ending watch_ending(void)
+enum stop_reason watch_stop_reason(void)
 {
-    uint64_t until_ms = clock_boot_ms() + ENDING_WAIT_MS;
-    enum ending ending;
+    uint64_t until_ms = clock_boot_ms() + STOP_EVENT_WAIT_MS;
+    enum stop_reason stop_reason;
 
     pthread_mutex_lock(&lock);
     while (watched.uuid[0] != '\0' && !watched.has_stopped &&
            thread_wait(&changed, &lock, until_ms))
         continue;
-    ending = watched.ending;
+    stop_reason = watched.stop_reason;
     pthread_mutex_unlock(&lock);
-    return ending;
+    return stop_reason;
 }
 
-void watch_resume(bool wanted)
+void watch_request_resume(bool should_resume)
 {
     pthread_mutex_lock(&lock);
-    watched.resume_wanted = wanted;
-    watched.look_now |= wanted;
+    watched.should_resume = should_resume;
+    watched.poll_now |= should_resume;
     pthread_cond_broadcast(&changed);
     pthread_mutex_unlock(&lock);
 }

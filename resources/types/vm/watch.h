@@ -12,41 +12,41 @@ enum health {
     HEALTH_WELL,
     HEALTH_SILENT,   /* The guest agent has not answered for too long. */
     HEALTH_NO_DISK,  /* qemu has paused the guest after an error of a disk. */
-    HEALTH_PANICKED, /* The guest stands still after a panic, and libvirt keeps it for people. */
+    HEALTH_PANICKED, /* The guest stands still after a panic, and libvirt keeps it for debugging. */
 };
 
 /* Why a guest that has not failed does not run. */
-enum standstill {
-    STANDSTILL_UNKNOWN,
-    STANDSTILL_NONE,
-    STANDSTILL_PAUSED,
-    STANDSTILL_ASLEEP,
-    STANDSTILL_OTHER, /* libvirt has paused it for a job, or after an error of a disk. */
+enum pause_state {
+    PAUSE_UNKNOWN,
+    PAUSE_NONE,
+    PAUSE_MANUAL,
+    PAUSE_ASLEEP,
+    PAUSE_BY_LIBVIRT, /* libvirt has paused it for a job, or after an error of a disk. */
 };
 
-enum ending {
-    ENDING_UNKNOWN,
-    ENDING_SHUT_DOWN, /* The guest has powered itself off. */
-    ENDING_SIGNALLED, /* qemu has obeyed a signal such as SIGTERM. */
-    ENDING_DESTROYED,
-    ENDING_PANICKED,
-    ENDING_DIED, /* qemu has ended without a word to libvirt. */
-    ENDING_SAVED,
-    ENDING_MIGRATED,
+enum stop_reason {
+    STOPPED_UNKNOWN,
+    STOPPED_SHUT_DOWN, /* The guest has powered itself off. */
+    STOPPED_SIGNALLED, /* qemu has obeyed a signal such as SIGTERM. */
+    STOPPED_DESTROYED,
+    STOPPED_PANICKED,
+    STOPPED_DIED, /* qemu has exited without notifying libvirt. */
+    STOPPED_SAVED,
+    STOPPED_MIGRATED,
 };
 
 /* Connect to the libvirtd at `uri`, which is borrowed forever. Returns a descriptor that is
- * readable when the health or the standstill has changed. Once in a process. */
+ * readable when the health or the pause state has changed. Call it once per process. */
 int watch_start(const char *uri);
 /* Watch this guest from now on. `heartbeat_ms`: how long its agent may be silent; 0: forever. */
 void watch_guest(const char *uuid, uint32_t heartbeat_ms);
 enum health watch_health(void);
-enum standstill watch_standstill(void);
+enum pause_state watch_pause_state(void);
 /* Note that the start has let the guest run. `has_stood_still`: its clock must be corrected. */
-void watch_released(bool has_stood_still);
+void watch_note_guest_runs(bool has_stood_still);
 /* Get why the guest's process has exited. Waits a moment for libvirt to say it. */
-enum ending watch_ending(void);
+enum stop_reason watch_stop_reason(void);
 /* Have the paused guest resumed as soon as libvirtd answers, or no longer. It must be held. */
-void watch_resume(bool wanted);
+void watch_request_resume(bool should_resume);
 
 #endif

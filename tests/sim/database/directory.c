@@ -11,7 +11,7 @@ enum { MAJOR = 15 };
 
 /* ------------------------------------------------------------ the directory */
 
-void directory_follow_server(struct instance *in)
+void directory_refresh_state(struct instance *in)
 {
     in->database.timeline = MAX(in->database.timeline, world.current->data.timeline);
     in->database.is_standby = world.current->data.is_standby;
@@ -25,11 +25,11 @@ const char *directory_inspect(struct instance *in)
     if (!node_has_data(world.current))
         return NULL;
     in->database = (struct database){.system = d->system, .major = MAJOR, .lineage = d->lineage};
-    directory_follow_server(in);
+    directory_refresh_state(in);
     return NULL;
 }
 
-const char *directory_check(struct instance *in)
+const char *directory_check_identity(struct instance *in)
 {
     const struct record *r = &in->view.record;
 
@@ -38,7 +38,7 @@ const char *directory_check(struct instance *in)
     return "the directory holds another database";
 }
 
-bool directory_ends_before(struct instance *in, uint64_t position)
+bool directory_wal_ends_before(struct instance *in, uint64_t position)
 {
     (void)in;
     return (uint64_t)world.current->data.length * RECORD_BYTES < position;
@@ -46,20 +46,20 @@ bool directory_ends_before(struct instance *in, uint64_t position)
 
 static bool *mark_of(const char *mark)
 {
-    if (strcmp(mark, MARK_REWINDING) == 0)
+    if (strcmp(mark, MARKER_REWINDING) == 0)
         return &world.current->is_marked_rewinding;
-    if (strcmp(mark, MARK_STARTING) != 0)
+    if (strcmp(mark, MARKER_STARTING) != 0)
         fail("tests/sim/database/directory.c lacks the mark %s", mark);
     return &world.current->is_marked_starting;
 }
 
-bool directory_has_mark(struct instance *in, const char *mark)
+bool directory_has_marker(struct instance *in, const char *mark)
 {
     (void)in;
     return *mark_of(mark);
 }
 
-const char *directory_set_mark(struct instance *in, const char *mark, bool is_set)
+const char *directory_set_marker(struct instance *in, const char *mark, bool is_set)
 {
     (void)in;
     process_hesitate();
@@ -72,7 +72,7 @@ const char *directory_make_standby(struct instance *in)
     process_hesitate();
     in->database.is_standby = world.current->data.is_standby = true;
     world.current->data.is_damaged = false;
-    return directory_set_mark(in, MARK_STARTING, false);
+    return directory_set_marker(in, MARKER_STARTING, false);
 }
 
 const char *directory_set_lineage(struct instance *in, uint64_t lineage)
@@ -82,7 +82,7 @@ const char *directory_set_lineage(struct instance *in, uint64_t lineage)
     return NULL;
 }
 
-const char *directory_install(struct instance *in, bool as_standby)
+const char *directory_install_new(struct instance *in, bool as_standby)
 {
     struct node *n = world.current;
 
@@ -93,14 +93,14 @@ const char *directory_install(struct instance *in, bool as_standby)
         world.records[n->data.wal[i]].is_set_aside = true;
     n->data = n->new_data;
     n->data.is_standby = as_standby;
-    directory_set_mark(in, MARK_REWINDING, false);
+    directory_set_marker(in, MARKER_REWINDING, false);
     return directory_inspect(in);
 }
 
 /* ---------------------------------------------------------------- the tools */
 
-const char *const *words_join(struct instance *in, const char *const *first,
-                              const char *const *second)
+const char *const *argv_join(struct instance *in, const char *const *first,
+                             const char *const *second)
 {
     (void)in;
     (void)second; /* Those are only options. */
@@ -146,7 +146,7 @@ static bool finish(struct node *n)
     return true;
 }
 
-bool tool_has_ended(struct instance *in, struct tool *t, uint32_t wait_ms, struct tool_result *ret)
+bool tool_exited(struct instance *in, struct tool *t, uint32_t wait_ms, struct tool_result *ret)
 {
     (void)in;
     (void)wait_ms;
@@ -164,7 +164,7 @@ struct tool_result tool_run(struct instance *in, const char *const *argv, uint32
     struct tool t;
 
     tool_start(in, &t, argv);
-    while (!tool_has_ended(in, &t, limit_ms, &result))
+    while (!tool_exited(in, &t, limit_ms, &result))
         process_sleep(TICK_MS);
     return result;
 }
@@ -178,12 +178,12 @@ void tool_kill(struct tool *t)
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 
-const char *tool_complaint(struct instance *in, const char *output)
+const char *tool_error_line(struct instance *in, const char *output)
 {
     return "the primary cannot be reached";
 }
 
-const char *directory_locate(struct instance *in, bool creates)
+const char *directory_init_paths(struct instance *in, bool creates)
 {
     in->data = "data";
     return NULL;
@@ -200,7 +200,7 @@ const char *directory_undo_half_promotion(struct instance *in)
     return NULL;
 }
 
-const char *directory_control(struct instance *in)
+const char *directory_control_data(struct instance *in)
 {
     return "";
 }
@@ -235,7 +235,7 @@ const char *const *directory_new_options(struct instance *in)
     return NULL;
 }
 
-const char *directory_replaced(struct instance *in)
+const char *directory_describe_replaced(struct instance *in)
 {
     return NULL;
 }

@@ -261,12 +261,12 @@ uint64_t holds_lease_end_ms(int fd)
 
 void holds_note_program(int fd, pid_t group) {}
 
-bool account_enter(struct instance *in)
+bool account_switch_to_user(struct instance *in)
 {
     return true;
 }
 
-void account_raise(bool is_raised) {}
+void account_become_root(bool is_raised) {}
 
 const char *driver_text(struct driver *d, const char *name)
 {
@@ -302,9 +302,9 @@ void driver_report_unproved(void) {}
 
 void upkeep_run(struct instance *in, bool is_urgent) {}
 
-const char *upkeep_lock(struct instance *in)
+const char *upkeep_lock_for_backup(struct instance *in)
 {
     return NULL;
 }
 
-void upkeep_forget(struct instance *in) {}
+void upkeep_clear_notices(struct instance *in) {}

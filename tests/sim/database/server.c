@@ -173,13 +173,13 @@ bool sql_is_true(const struct session *s, int row, const char *column)
 
 const struct limit settings_limits[LIMIT_COUNT];
 
-const char *settings_of_standby(struct instance *in, const char *conninfo)
+const char *settings_standby_conf(struct instance *in, const char *conninfo)
 {
     return instance_text(in, "timeline %" PRIu64 " '%s' 'ANY 1 ()'",
                          conninfo[0] != '\0' ? in->view.record.timeline : 0, conninfo);
 }
 
-const char *settings_of_primary(struct instance *in, struct standbys setting)
+const char *settings_primary_conf(struct instance *in, struct standbys setting)
 {
     return instance_text(in, "'%s'", setting_format(&in->view, setting, &in->arena));
 }
@@ -313,7 +313,7 @@ const char *server_diagnose_exit(struct instance *in)
     return "it has no log";
 }
 
-bool server_has_left_nothing(struct instance *in)
+bool server_has_exited_cleanly(struct instance *in)
 {
     return true;
 }
@@ -346,7 +346,7 @@ uint64_t server_idle_ms(struct instance *in)
     return 0;
 }
 
-void server_expect_work(void) {}
+void server_reset_idle_time(void) {}
 
 char *PQencryptPasswordConn(PGconn *conn, const char *passwd, const char *user,
                             const char *algorithm)

@@ -61,8 +61,8 @@ Test(postgresql, an_evicted_standby_still_counts_as_missing)
     view.copies[0].report = report_parse("role=detached timeline=1 system=7 fenced=9 position=64");
     cr_assert(record_parse(&view, text, &arena));
     cr_assert_str_eq(record_format(&view, &view.record, &arena), text);
-    cr_assert(rules_title(&view) == TITLE_NONE && !rules_compare(&view).is_enough);
-    cr_assert_str_eq(copies_format(&view, rules_awaited(&view), "", &arena), "b,gone");
+    cr_assert(rules_eligibility(&view) == ELIGIBLE_NOT && !rules_compare(&view).is_enough);
+    cr_assert_str_eq(copies_format(&view, rules_awaited_copies(&view), "", &arena), "b,gone");
 }
 
 Test(postgresql, a_full_view_has_no_room_for_an_evicted_node)
@@ -172,12 +172,12 @@ Test(postgresql, the_last_primary_is_preferred_unless_it_has_failed_or_was_resto
     view.self = 1;
     cr_assert(record_parse(&view, RECORD, &arena));
     view.copies[1].report = report_parse("role=stopped timeline=3 system=77 lineage=5");
-    cr_assert_eq(rules_title(&view), TITLE_LAST_PRIMARY);
+    cr_assert_eq(rules_eligibility(&view), ELIGIBLE_LAST_PRIMARY);
     cr_assert_gt(rules_score(&view, FITNESS_GOOD), 1000);
     cr_assert_eq(rules_score(&view, FITNESS_FAILED), 1);
     cr_assert_eq(rules_score(&view, FITNESS_BEHIND), 0);
     view.copies[1].report.timeline = 2;
-    cr_assert_eq(rules_title(&view), TITLE_NONE);
+    cr_assert_eq(rules_eligibility(&view), ELIGIBLE_NOT);
 }
 
 /* ------------------------------------------------------------ given values */
