@@ -234,7 +234,7 @@ static const char *plan_routes(struct driver *d, struct route_list *next)
         (foreign.count >= ROUTE_TABLE_FULL || next->count == ROUTES_MAX))
         return "the node has too many routes for Routes and Source: use a routing daemon";
     if (route_plan_is_needed(&facts) && next->count == 0 && !knows_peers)
-        return "Routes and Source wait for holdfastd to name the nodes: check that it runs";
+        return "Routes and Source wait for the list of nodes from holdfastd: check that it runs";
     if (unrouted < 0 && trouble == NULL && bypass.table != 0)
         return arena_printf(&d->call,
                             "Source does not apply to a routing daemon's route to %s/%u: add that "

@@ -389,7 +389,7 @@ static void report_found_promoted(struct driver *d)
     const struct attribute_change found = {.key = key, .value = "1"};
 
     if (cluster_view_commit(&found, &d->call, &why) != 0)
-        driver_log("the cluster may not know that this copy was promoted by hand: %s. Mark the "
+        driver_log("the cluster may not know that this copy was promoted manually: %s. Mark the "
                    "last primary as outdated",
                    why);
     cluster_view_commit(&(struct attribute_change){.key = key}, &d->call, &why);

@@ -74,7 +74,7 @@ const char *directory_init_paths(struct instance *in, bool creates)
     in->work = arena_printf(&in->d->arena, "%s.holdfast", in->data);
     if (stat(data_parent(in), &parent) != 0 || eaccess(data_parent(in), W_OK) != 0)
         return instance_text(in,
-                             "%s cannot write to %s, which must have room for clones beside the "
+                             "%s cannot write to %s, which must have space for clones beside the "
                              "data directory: run `install -d -o %s %s`",
                              in->user, data_parent(in), shell_word(in->user).text,
                              shell_path(data_parent(in)).text);

@@ -243,7 +243,7 @@ static void ensure_replication_user(struct instance *in)
     if (verifier == NULL)
         return;
     primary.admitted_ms = clock_boot_ms();
-    driver_log("setting the password and the rights of the role " REPLICATION_USER);
+    driver_log("setting the password and the privileges of the role " REPLICATION_USER);
     server_query(in, instance_text(in, "%s'%s'", create_user_query, verifier));
     PQfreemem(verifier);
     cluster_write_password(in, password);
@@ -270,7 +270,7 @@ static void report_replication_state(struct instance *in, const struct facts *f)
     in->report.waiting = elapsed_ms(primary.served_ms) > WAITING_MS;
     if (f->setting.quorum == 0 && elapsed_ms(primary.had_standby_ms) > GRACE_MS)
         driver_report_notice(TOPIC_REPLICATION, NOTICE_WARNING,
-                             "no standby is in step, so new commits are only on this node's disk: "
+                             "no standby is in sync, so new commits are only on this node's disk: "
                              "bring a standby back");
     else
         driver_drop_notice(TOPIC_REPLICATION);

@@ -56,7 +56,7 @@ static enum driver_outcome check_server_health(struct instance *in, enum fitness
     else if (silence_ms > SILENCE_SHOWN_MS)
         text = "the server does not answer, or cannot write; it is killed after HangTimeout";
     else if (fitness == FITNESS_DISK_FULL)
-        text = instance_text(in, "the disk of %s or of its WAL is full: make room", in->data);
+        text = instance_text(in, "the disk of %s or of its WAL is full: free some space", in->data);
     else if (server_is_known() && server_refusal() != NULL)
         text = instance_text(in, "Holdfast cannot manage the server, which refuses it: %s",
                              server_refusal());

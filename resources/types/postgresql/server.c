@@ -178,7 +178,7 @@ const char *server_diagnose_exit(struct instance *in)
                              "disable --now postgresql`, or set Port",
                              driver_number(in->d, "Port"));
     if (strstr(tail, "No space left on device") != NULL)
-        return instance_text(in, "the disk of %s or of its WAL is full: make room", in->data);
+        return instance_text(in, "the disk of %s or of its WAL is full: free some space", in->data);
     if (strstr(tail, "FATAL:") == NULL && strstr(tail, "PANIC:") == NULL)
         return "its log has no error, so it was probably killed or shut down";
     if (server.is_untried)

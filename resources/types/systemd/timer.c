@@ -302,7 +302,7 @@ static const char *begin_run(struct driver *d)
         return manager.error;
     if (gate.job != 0 && strcmp(timer.sub_state, "running") == 0 &&
         !schedule_trigger_is_new(&schedule, &r)) {
-        driver_log("%s is not started: its last run stands for this one", service.id);
+        driver_log("%s is not started: its last run already covers this trigger", service.id);
         if (manager_invoke(&manager, "CancelJob", "u", service.job) == 0)
             stop_admission_unit(d);
         return NULL;

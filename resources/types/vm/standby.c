@@ -85,7 +85,7 @@ static enum driver_outcome check_watchdogs(const struct driver *d, const struct 
             !xml_is(e, "action", "none"))
             return driver_fail(
                 ERROR_TIMEOUT, STANDBY_CAVEAT
-                "the guest's watchdog counts on during a suspension, and may fire "
+                "the guest's watchdog keeps counting during a suspension, and may fire "
                 "when the guest resumes: keep its timeout above twice SuspendTimeout");
     return DRIVER_DONE;
 }

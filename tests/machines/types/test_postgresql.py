@@ -490,7 +490,7 @@ def test_a_full_disk_moves_the_role():
         primary.sh("cat /dev/zero >/mnt/wal/ballast || :")
         wait_for(lambda: db.primary() is not primary, "the role moves", PATIENCE_S)
         db.goes_on()
-        db.says(primary, "is full: make room")
+        db.says(primary, "is full: free some space")
         primary.sh("rm /mnt/wal/ballast")
         db.whole()
 
