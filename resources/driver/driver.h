@@ -137,6 +137,9 @@ enum driver_outcome driver_release_as_is(struct driver *d);
 enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 #define driver_fail(code, ...) driver_say(DRIVER_FAILED, code, __VA_ARGS__)
+/* Fail because a hold could not be taken. `error` is an errno, and is evaluated twice. */
+#define driver_fail_to_hold(error) \
+    driver_fail(error_from_errno(error), "cannot write cleanup record: %s", strerror(error))
 /* Finish online() or offline() with success, but not as requested: the resource runs but has lost
  * state that it was to resume, or it has stopped in another way than the chosen one. The operation
  * fails with `code`, which is not 0. The text says what happened instead, and why. A monitor of

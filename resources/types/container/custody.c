@@ -17,11 +17,6 @@
 enum { ENGINE_SIGRTMIN = 34, ENGINE_SIGRTMAX = 64 };
 enum { CLEAN_UP_MS = 30000 };
 
-static enum driver_outcome fail_to_record_hold(void)
-{
-    return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s", strerror(errno));
-}
-
 /* Copy `text` into the arena, and free it. */
 static const char *move_to_arena(char *text, struct arena *a)
 {
@@ -55,10 +50,10 @@ enum driver_outcome container_create_permit(struct driver *d)
     int fd;
 
     if (path == NULL || !take_path_hold(d, HOLD_PERMIT, path))
-        return fail_to_record_hold();
+        return driver_fail_to_hold(errno);
     fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd < 0)
-        return fail_to_record_hold();
+        return driver_fail_to_hold(errno);
     close(fd);
     return DRIVER_DONE;
 }
@@ -179,8 +174,8 @@ enum driver_outcome container_hold_before_start(struct driver *d, const json_t *
     if (top == NULL && !has_own_pid_namespace(container))
         return refuse_without_cgroup();
     if (top != NULL && !engine_is_podman(d) && !hold_docker_cgroups(d, top, container))
-        return fail_to_record_hold();
-    return holds_take(d->holds, &undo) ? DRIVER_DONE : fail_to_record_hold();
+        return driver_fail_to_hold(errno);
+    return holds_take(d->holds, &undo) ? DRIVER_DONE : driver_fail_to_hold(errno);
 }
 
 /* ----------------------------------------------------------- after the start */
@@ -222,7 +217,7 @@ enum driver_outcome container_hold_pid(struct driver *d, const json_t *container
             DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
             "Holdfast is not permitted to kill the container's process; run Holdfast as root");
     if (!holds_take(d->holds, &process) || !save_facts(d, container))
-        return fail_to_record_hold();
+        return driver_fail_to_hold(errno);
     cgroup = move_to_arena(cgroup_path_of(pid), &d->call);
     /* A cgroup that is not named after the container may have other processes, too. */
     if (top != NULL && cgroup != NULL && strstr(cgroup, id) != NULL &&
@@ -231,7 +226,7 @@ enum driver_outcome container_hold_pid(struct driver *d, const json_t *container
 
         if (!take_path_hold(d, HOLD_CGROUP,
                             arena_printf(&d->call, "%s%.*s", top, (int)(end - cgroup), cgroup)))
-            return fail_to_record_hold();
+            return driver_fail_to_hold(errno);
     } else if (!has_own_pid_namespace(container)) {
         return refuse_without_cgroup();
     }

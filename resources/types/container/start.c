@@ -196,8 +196,7 @@ enum driver_outcome start_container(struct driver *d)
     json_t *spec = NULL;
 
     if (permit == NULL)
-        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
-                           strerror(errno));
+        return driver_fail_to_hold(errno);
     outcome = spec_make(d, permit, &spec);
     if (outcome == DRIVER_DONE)
         outcome = engine_check(d);

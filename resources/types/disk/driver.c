@@ -100,8 +100,7 @@ static enum driver_outcome record_disk(struct driver *d)
     hold.undo.note = d->guard == DISK_GUARD_WAIT || d->guard == DISK_GUARD_WATCHDOG;
     snprintf(hold.path, sizeof hold.path, "%s", sysfs_dir(d));
     if (!holds_take(d->holds, &hold))
-        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
-                           strerror(errno));
+        return driver_fail_to_hold(errno);
     if (has_former && strcmp(former.path, hold.path) != 0)
         holds_drop_one(d->holds, &former);
     return d->guard == DISK_GUARD_RESERVATION ? claim_disk(d, disk_key(d->disk.key_tag, d->token))

@@ -210,7 +210,7 @@ static enum driver_outcome take_hold(struct driver *d, const struct source *s, c
 
     if (outcome != DRIVER_DONE || holds_take(d->holds, &hold))
         return outcome;
-    return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s", strerror(errno));
+    return driver_fail_to_hold(errno);
 }
 
 /* Return whether the device of `hold` is free, or becomes so within `ms`. */
@@ -253,8 +253,7 @@ static enum driver_outcome mount_device(struct driver *d, const struct source *s
     if (outcome != DRIVER_DONE)
         return outcome;
     if (!holds_take(d->holds, &bare))
-        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
-                           strerror(errno));
+        return driver_fail_to_hold(errno);
     outcome = fencing_forbids_writes(d) ? mount_write_protected(d, s, point)
                                         : mounting_mount(d, s, point);
     if (outcome != DRIVER_DONE)

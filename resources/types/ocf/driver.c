@@ -601,8 +601,7 @@ static enum driver_outcome manage_promoted_copy(struct driver *d, struct action_
     bool is_granted = result_running(*found) ? d->copy.keeps_role : d->copy.recovers;
 
     if (!take_undo_hold(d) || !holds_take_role(d->holds, 0, is_granted))
-        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
-                           strerror(errno));
+        return driver_fail_to_hold(errno);
     if (result_running(*found)) {
         enum driver_outcome outcome = demote_if_not_granted(*found);
 
@@ -725,8 +724,7 @@ static enum driver_outcome ocf_online(struct driver *d)
     if (outcome != DRIVER_DONE)
         return outcome;
     if (!take_undo_hold(d))
-        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
-                           strerror(errno));
+        return driver_fail_to_hold(errno);
     outcome = tools_apply_ban(d, start_in_role(d, found));
     has_started = outcome == DRIVER_DONE;
     if (d->copy.instance != NULL && resource.metadata.has[ACTION_NOTIFY])

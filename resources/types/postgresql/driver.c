@@ -174,8 +174,7 @@ static enum driver_outcome postgresql_online(struct driver *d)
     if (outcome != DRIVER_DONE)
         return outcome;
     if (!holds_take(d->holds, &undo))
-        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
-                           strerror(errno));
+        return driver_fail_to_hold(errno);
     while (!read_cluster() && elapsed_ms(begin_ms) < FIRST_VIEW_MS)
         poll(NULL, 0, POLL_MS);
     /* A server that cannot start should fail the start, and an election should know the score. */

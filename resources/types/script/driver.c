@@ -134,8 +134,7 @@ static enum driver_outcome script_online(struct driver *d)
     undo.undo.limit_ms = limit_ms < UINT32_MAX ? (uint32_t)limit_ms : UINT32_MAX;
     undo.undo.note = (uint32_t)r.status;
     if (!holds_find(d->holds, HOLD_UNDO, NULL) && !holds_take(d->holds, &undo))
-        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
-                           strerror(errno));
+        return driver_fail_to_hold(errno);
     if (runs)
         return driver_say(DRIVER_DONE, 0,
                           "taken over: the script's is-alive found the service already running");

@@ -340,8 +340,7 @@ static enum driver_outcome take_holds_and_open_gate(struct driver *d, struct ser
     /* The reload may have brought another slice. */
     if (!unit_cgroup_hold(d, s, CGROUP_OF_UNIT) ||
         (service_needs_undo(s) && !holds_take(d->holds, &undo)))
-        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
-                           strerror(errno));
+        return driver_fail_to_hold(errno);
     return DRIVER_DONE;
 }
 
@@ -391,8 +390,7 @@ static enum driver_outcome start_unit(struct driver *d, struct service *s)
     if (!service_is_up(s))
         return fail_start(d, s);
     if (!unit_cgroup_hold(d, s, CGROUP_OF_UNIT))
-        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
-                           strerror(errno));
+        return driver_fail_to_hold(errno);
     manager.has_exited &= manager.changed; /* An exit before the last poll was a former run's. */
     return DRIVER_DONE;
 }

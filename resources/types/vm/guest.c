@@ -87,8 +87,7 @@ enum driver_outcome guest_hold_process(struct guest *g, struct qemu *q)
         int error = errno;
 
         qemu_close(q);
-        return driver_fail(error_from_errno(error), "cannot write cleanup record: %s",
-                           strerror(error));
+        return driver_fail_to_hold(error);
     }
     g->qemu = *q;
     watch_held_guest(g);

@@ -142,8 +142,7 @@ static enum driver_outcome create_paused(struct start *s)
         s->from.loss = "libvirt's managed save image may have been older than the guest's disks";
     snprintf(undo.path, sizeof undo.path, UNDO_PREFIX "%s", g->name);
     if (!holds_take(d->holds, &undo))
-        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
-                           strerror(errno));
+        return driver_fail_to_hold(errno);
     outcome = launch_guest_paused(&s->launch, saved);
     if (outcome != DRIVER_DONE)
         return outcome;
