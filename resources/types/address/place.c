@@ -51,7 +51,7 @@ static bool is_held_ip(const struct assigned *one, const struct hold *hold)
 
 /* Return whether `one` is another, lasting address whose subnet contains the held one, on the held
  * one's interface if that is known. */
-static bool is_subnet_of(const struct assigned *one, const struct hold *hold)
+static bool covers_ip(const struct assigned *one, const struct hold *hold)
 {
     return one->lasting && !is_held_ip(one, hold) && assigned_contains(one, hold->address.bytes) &&
            (hold->address.interface == 0 || one->interface == hold->address.interface);
@@ -77,8 +77,7 @@ bool place_is_on_any_interface(const struct assigned_list *list, const struct ho
 static bool node_has_route(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
-        if (is_subnet_of(&list->all[i], hold) &&
-            list->all[i].prefix_len <= hold->address.prefix_len)
+        if (covers_ip(&list->all[i], hold) && list->all[i].prefix_len <= hold->address.prefix_len)
             return true;
     return false;
 }
@@ -86,8 +85,7 @@ static bool node_has_route(const struct assigned_list *list, const struct hold *
 static bool node_has_same_subnet(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
-        if (is_subnet_of(&list->all[i], hold) &&
-            list->all[i].prefix_len == hold->address.prefix_len)
+        if (covers_ip(&list->all[i], hold) && list->all[i].prefix_len == hold->address.prefix_len)
             return true;
     return false;
 }
@@ -106,7 +104,7 @@ bool place_needs_readd(const struct assigned_list *list, const struct hold *hold
         found->secondary)
         return false;
     for (size_t i = 0; i < list->count; i++)
-        if (is_subnet_of(&list->all[i], hold) && list->all[i].secondary &&
+        if (covers_ip(&list->all[i], hold) && list->all[i].secondary &&
             list->all[i].prefix_len == found->prefix_len)
             return true;
     return found->with_route != place_needs_subnet_route(list, hold);
@@ -131,7 +129,7 @@ static bool is_node_address(const struct assigned_list *list, const struct assig
     for (size_t i = 0; i < list->count; i++) {
         const struct assigned *one = &list->all[i];
 
-        if (is_subnet_of(one, hold) && one->interface == found->interface && !one->secondary &&
+        if (covers_ip(one, hold) && one->interface == found->interface && !one->secondary &&
             one->made_cs < found->made_cs)
             return false;
     }
@@ -144,7 +142,7 @@ static const struct assigned *find_subnet(const struct assigned_list *list, cons
     const struct assigned *best = NULL;
 
     for (size_t i = 0; i < list->count; i++)
-        if (is_subnet_of(&list->all[i], hold) &&
+        if (covers_ip(&list->all[i], hold) &&
             (best == NULL || list->all[i].prefix_len > best->prefix_len))
             best = &list->all[i];
     return best;

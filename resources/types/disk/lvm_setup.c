@@ -12,8 +12,7 @@
 enum { PV_NAME, PV_GROUP, PV_SIZE, DEVICE_SIZE };
 
 /* Get the row of `node`; NULL if LVM does not list it. Sets `*status` as in struct lvm_report. */
-static const struct lvm_row *find_pv_row(struct driver *d, const char *node, bool foreign,
-                                         int *status)
+static const struct lvm_row *find_pv(struct driver *d, const char *node, bool foreign, int *status)
 {
     struct lvm_report all = lvm_report(d, "pvs", "pv_name,vg_name,pv_size,dev_size", foreign, NULL);
 
@@ -48,9 +47,8 @@ static enum driver_outcome check_volume(struct driver *d, const char *node, bool
 {
     bool thorough = standby_is_thorough(d->question);
     int status;
-    const struct lvm_row *own = find_pv_row(d, node, false, &status);
-    const struct lvm_row *r =
-        own == NULL && status == 0 ? find_pv_row(d, node, true, &status) : own;
+    const struct lvm_row *own = find_pv(d, node, false, &status);
+    const struct lvm_row *r = own == NULL && status == 0 ? find_pv(d, node, true, &status) : own;
 
     if (r != NULL && is_encrypted &&
         strtoull(r->fields[PV_SIZE], NULL, 10) > strtoull(r->fields[DEVICE_SIZE], NULL, 10))

@@ -61,8 +61,7 @@ static enum driver_outcome claim_name(struct driver *d, const char *name, const 
                       driver_text(d, property), property);
 }
 
-static enum driver_outcome claim_dir_and_device(struct driver *d, const char *point,
-                                                uint64_t device)
+static enum driver_outcome claim_mount(struct driver *d, const char *point, uint64_t device)
 {
     enum driver_outcome outcome =
         claim_name(d, arena_printf(&d->call, CLAIM_MOUNT, point), "Directory");
@@ -111,7 +110,7 @@ static enum driver_outcome filesystem_find(struct driver *d)
     if ((hold.mount.flags & HOLD_MOUNT_VACANT) != 0)
         return driver_fail(ERROR_RESOURCE_FAILED, "%s is not mounted at %s",
                            driver_text(d, "Device"), hold.path);
-    enum driver_outcome outcome = claim_dir_and_device(d, hold.path, hold.mount.device);
+    enum driver_outcome outcome = claim_mount(d, hold.path, hold.mount.device);
     if (outcome == DRIVER_DONE)
         outcome = holder_check(d, hold.mount.device, true);
     return outcome == DRIVER_DONE ? watch_mount_table(d) : outcome;
@@ -394,7 +393,7 @@ static enum driver_outcome mount_or_take_over(struct driver *d)
         return driver_fail(error_from_errno(errno), "cannot list the mounts: %s", strerror(errno));
     outcome = source_find(d, &mounts, &s);
     if (outcome == DRIVER_DONE)
-        outcome = claim_dir_and_device(d, point, s.device);
+        outcome = claim_mount(d, point, s.device);
     if (outcome == DRIVER_DONE)
         outcome = check_other_mounts(d, &mounts, &s, point);
     if (outcome == DRIVER_DONE) {

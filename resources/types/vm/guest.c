@@ -19,7 +19,7 @@
 
 enum { WAKE_MS = 5000, WAKE_STEP_MS = 20, UUID_DIGITS = 32 };
 
-const char *guest_fill_uri(const char *pattern, const char *node, const char *host, struct arena *a)
+const char *guest_uri_for(const char *pattern, const char *node, const char *host, struct arena *a)
 {
     const char *done = "", *brace;
 
@@ -49,7 +49,7 @@ static void watch_held_guest(struct guest *g)
 
 void guest_init(struct guest *g, struct driver *d)
 {
-    const char *uri = guest_fill_uri(driver_text(d, "Uri"), d->node, "", &d->arena);
+    const char *uri = guest_uri_for(driver_text(d, "Uri"), d->node, "", &d->arena);
     bool is_local = given_local_uri_fault(uri, &d->arena) == NULL;
     struct hold hold;
 

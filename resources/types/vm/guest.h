@@ -35,8 +35,7 @@ void guest_release_handles(struct guest *g);
 bool guest_claim(struct guest *g);
 
 /* Get a URI with {node} and {host} replaced. */
-const char *guest_fill_uri(const char *pattern, const char *node, const char *host,
-                           struct arena *a);
+const char *guest_uri_for(const char *pattern, const char *node, const char *host, struct arena *a);
 /* Learn the name from the property Domain. Asks libvirtd only if that is a UUID. */
 enum driver_outcome guest_identify(struct guest *g);
 /* Set `connection`, and `domain` if libvirt knows the guest. Returns false, with the cause in

@@ -395,9 +395,9 @@ static const char *destination_uri(const struct guest *g, const char *property)
 {
     struct driver *d = g->driver;
 
-    return guest_fill_uri(type_get_text(d->type, d->newest, property, &d->call), d->destination,
-                          d->destination_host != NULL ? d->destination_host : d->destination,
-                          &d->call);
+    return guest_uri_for(type_get_text(d->type, d->newest, property, &d->call), d->destination,
+                         d->destination_host != NULL ? d->destination_host : d->destination,
+                         &d->call);
 }
 
 /* The other node would open such a disk, and could write to it, before it has the guard. */
