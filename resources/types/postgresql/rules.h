@@ -84,11 +84,11 @@ struct standbys rules_desired_standbys(const struct view *v, enum replication mo
                                        struct standbys setting, uint64_t fit);
 /* Get the server's synchronous_standby_names for the desired standbys. */
 struct standbys rules_server_setting(struct standbys desired);
-/* Get the standbys to record before the server goes from `setting` to that for `wanted`. Write them
+/* Get the standbys to record before the server goes from `setting` to that of `desired`. Write them
  * even if they are recorded already: that defeats an earlier write which is still on its way. */
 struct standbys rules_weakened(struct standbys recorded, struct standbys setting,
                                struct standbys desired);
-/* Return whether `wanted` may be recorded. `caught_up` are the standbys that have flushed all that
+/* Return whether `desired` may be recorded. `caught_up` are the standbys that have flushed all that
  * the primary had when its setting took effect. */
 bool rules_is_confirmed(struct standbys desired, uint64_t streaming, uint64_t caught_up);
 bool standbys_equal(struct standbys a, struct standbys b);
