@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "groupmgr/groupmgr.h"
+#include "groupmgr/management.h"
 #include "groupmgr/state/level.h"
 #include "tests/sim/attributes.h"
 #include "tests/sim/dependencies.h"
@@ -409,6 +410,31 @@ static void plan_counting(struct schedule *to, uint64_t seed, const struct profi
     }
 }
 
+static void ask_for_management(struct schedule *to, uint64_t at, enum management mode)
+{
+    if (at < DURATION_MS)
+        schedule_add(to, at, "call c%u cluster-maintenance flags=%u", OPERATOR,
+                     MAINTENANCE_FOR_MANAGEMENT + (unsigned)mode);
+}
+
+/* A release is refused while a node is down or a group is busy, so the operator repeats it. The
+ * first one comes before the faults. */
+static void plan_releases(struct schedule *to, uint64_t seed, uint64_t at)
+{
+    struct rng r;
+
+    rng_seed(&r, seed, 142);
+    while (feature_is_in(FEATURE_RELEASED, seed) && at < DURATION_MS) {
+        for (unsigned tries = 0; tries < 5; tries++, at += rng_range(&r, 100, 1500))
+            ask_for_management(to, at, MANAGEMENT_RELEASED);
+        at += rng_range(&r, 500, 12000);
+        ask_for_management(to, at, MANAGEMENT_ADOPTING);
+        at += rng_range(&r, 100, 5000);
+        ask_for_management(to, at, MANAGEMENT_MANAGED);
+        at += rng_range(&r, 2000, 10000);
+    }
+}
+
 /* All nodes go and come back, so that the next leader finds much in its log. Meanwhile clients call
  * and read through every node, and one follows slowly. */
 static void plan_backlogs(struct schedule *to, uint64_t seed, const struct profile *s, uint64_t at)
@@ -786,6 +812,7 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
     plan_switches(to, seed, s, ready);
     plan_lacks(to, seed, s, faults_at);
     plan_counting(to, seed, s, ready);
+    plan_releases(to, seed, ready);
     plan_backlogs(to, seed, s, faults_at);
     plan_moments(to, seed, s, faults_at);
     plan_silent_leaders(to, seed, s);

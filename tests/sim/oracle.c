@@ -20,6 +20,7 @@
  * - instruction, memory: instructions arrive, and no VM silently loses its memory.
  * - wanted, owner, stays, leaving: resources start only when and where allowed; refused stops
  *   and node shutdowns are genuine.
+ * - released: while the services are released, nothing starts and no lost node is fenced.
  * - check, alive: `cluster_check()` holds, and no daemon gives up unless its disk fails.
  * - led: a healthy majority elects a leader within 8 s.
  * - rest, retried, wish: everything settles within 180 s of the last fault, and all desired
@@ -31,6 +32,7 @@
  * simulated operator then recovers the cluster. */
 #include "tests/sim/oracle.h"
 #include "groupmgr/check.h"
+#include "groupmgr/management.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/sets.h"
 #include "tests/sim/attributes.h"
@@ -264,6 +266,17 @@ static void judge_maintenance(const struct cluster *c, const struct command *cmd
         fail("[%" PRIu64 "] %s fails over in maintenance", e->index, e->name);
 }
 
+static void judge_released(const struct cluster *c, const struct command *cmd,
+                           const struct event *e)
+{
+    if (!cluster_is_released(c) || cmd->kind == COMMAND_CLUSTER_MAINTENANCE)
+        return;
+    if (e->object == OBJECT_RESOURCE && e->to == RESOURCE_ONLINE_PENDING && e->from != e->to)
+        fail("[%" PRIu64 "] %s starts although the services are released", e->index, e->name);
+    if (e->cause == CAUSE_FENCING_BEGUN && cmd->kind == COMMAND_NODE_DOWN)
+        fail("[%" PRIu64 "] %s is fenced although the services are released", e->index, e->name);
+}
+
 static void judge_resource(const struct cluster *c, const struct event *e)
 {
     const struct resource *r = cluster_resource(c, e->id);
@@ -414,6 +427,7 @@ static void judge(const struct cluster *c, const struct command *cmd, const stru
             forget_told(e->id);
         if (e->object == OBJECT_GROUP && e->code == ERROR_CANCELLED)
             note_undone_set(cluster_group(c, e->id));
+        judge_released(c, cmd, e);
         if (e->object == OBJECT_RESOURCE) {
             judge_resource(c, e);
             judge_maintenance(c, cmd, e);

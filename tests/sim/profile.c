@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "groupmgr/groupmgr.h"
+#include "groupmgr/management.h"
 #include "groupmgr/state/level.h"
 #include "tests/sim/keys.h"
 
@@ -18,6 +19,7 @@
  * - `dual`: two networks, of which one is often away; the checks make no allowance for that.
  * - `promoted`, `head-start`: primaries with changing scores, failed promotes, slow demotes and
  *   take-overs; most faults beginning later.
+ * - `released`: the services are released to another manager, which stops them, and adopted again.
  * - `locks`, `set-calls`: the episodes of stack_episodes.h, always with a head start.
  *
  * A feature that the product does not stand yet has `on` false: then only `--with NAME` puts it
@@ -59,6 +61,7 @@ static struct {
     [FEATURE_LOCKS] = {"locks", 200, true},
     [FEATURE_SET_CALLS] = {"set-calls", 200, true},
     [FEATURE_HICCUPS] = {"hiccups", 120, true},
+    [FEATURE_RELEASED] = {"released", 100, true},
 };
 
 int feature_find(const char *name)
@@ -102,6 +105,8 @@ bool feature_is_in(int feature, uint64_t seed)
         return s.dual != 0;
     case FEATURE_PROMOTED:
         return s.level >= PROMOTION_LEVEL && s.typed == 0;
+    case FEATURE_RELEASED:
+        return s.level >= MANAGEMENT_LEVEL;
     case FEATURE_ATTRIBUTES:
         return s.level >= ATTRIBUTES_LEVEL;
     case FEATURE_DEPENDENCIES:

@@ -38,6 +38,7 @@ enum feature {
     FEATURE_HEAD_START,
     FEATURE_LOCKS,
     FEATURE_SET_CALLS,
+    FEATURE_RELEASED,
     FEATURES
 };
 
