@@ -128,6 +128,10 @@ static void start_if_quorum_survives(void *data)
     struct consensus_server server;
     unsigned voters = 0;
 
+    if (a->closing) { /* Raft and the executor are closed. */
+        refuse_test(test, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
+        return;
+    }
     for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
         voters += server.role == CONSENSUS_VOTER;
     if (test->surviving_voters > voters / 2)
