@@ -1,5 +1,6 @@
 #include "groupmgr/rules/transfer.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -216,7 +217,7 @@ void group_change_owner(struct cluster *c, struct group_record *g, struct node_r
 
     INVARIANT(g->group.set == NULL && !group_is_set(&g->group));
     INVARIANT(!owner->node.witness || c->level < ABLE_NODES_LEVEL);
-    INVARIANT(!group_runs(g) && !group_may_still_run(g));
+    assert(!group_runs(g) && !group_may_still_run(g)); /* Better to stop than to run twice. */
     snprintf(text, sizeof text, "owner was %s", g->owner->node.name);
     group_book(g, owner);
     timer_set(c, &g->rescue, 0); /* The group no longer waits for its old owner. */
