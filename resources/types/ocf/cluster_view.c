@@ -162,11 +162,6 @@ struct cluster_view cluster_view_get(enum view_extent extent, struct arena *a)
     return view_from_cache(extent, a);
 }
 
-const char *cluster_view_text(const struct value *item, const char *field)
-{
-    return value_text(item, field);
-}
-
 const char *cluster_view_attribute(const struct cluster_view *v, struct attribute_key key)
 {
     /* A written value follows the configured one that it hides. */

@@ -39,8 +39,6 @@ struct cluster_view cluster_view_get(enum view_extent extent, struct arena *a);
 void cluster_view_prepare(struct arena *a);
 /* Get when the lease of this run has expired, by clock_boot_ms(); 0: it has not. */
 uint64_t cluster_view_lease_end_ms(void);
-/* Get a text of an item of the view; "" if it has none. */
-const char *cluster_view_text(const struct value *item, const char *field);
 
 struct attribute_key {
     const char *node; /* NULL: the cluster. */

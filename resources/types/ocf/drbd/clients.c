@@ -27,7 +27,7 @@ static uint16_t port_of(const struct tcp_socket *s)
     return ntohs(s->kernel.id.idiag_sport);
 }
 
-static void take_socket(const struct tcp_socket *s, void *data)
+static void collect_server_socket(const struct tcp_socket *s, void *data)
 {
     if (port_of(s) == PORT_NFS || port_of(s) == PORT_ISCSI || port_of(s) == PORT_NVME)
         bytes_append(data, s, sizeof *s);
@@ -93,8 +93,8 @@ static bool is_local(const struct tcp_socket *s)
 }
 
 /* A listed rule is made again, because a former driver may have died before making it. */
-static int block(const char *path, const struct bytes *sockets, const struct tcp_socket *connection,
-                 struct bytes *list)
+static int block_client(const char *path, const struct bytes *sockets,
+                        const struct tcp_socket *connection, struct bytes *list)
 {
     struct blocked b = {connection->local, connection->peer, .port = port_of(connection)};
     const struct tcp_socket *s;
@@ -120,7 +120,7 @@ static int block(const char *path, const struct bytes *sockets, const struct tcp
 int drbd_clients_block(const char *path)
 {
     struct bytes sockets = BYTES_INIT, list = BYTES_INIT;
-    int error = tcp_sockets_walk(true, take_socket, &sockets);
+    int error = tcp_sockets_walk(true, collect_server_socket, &sockets);
     const struct tcp_socket *s;
 
     file_load(path, 0, FILE_BYTES_MAX, &list);
@@ -128,7 +128,7 @@ int drbd_clients_block(const char *path)
         if (s->is_listener)
             continue;
         if (is_local(s))
-            error = block(path, &sockets, s, &list);
+            error = block_client(path, &sockets, s, &list);
         /* The rule suffices on a kernel that cannot reset connections. */
         tcp_sockets_reset(s, 1, UINT64_MAX);
     }
@@ -164,7 +164,7 @@ const char *drbd_clients_unblock(const char *path, struct arena *a)
         bytes_release(&list);
         return NULL;
     }
-    bool is_known = tcp_sockets_walk(true, take_socket, &sockets) == 0;
+    bool is_known = tcp_sockets_walk(true, collect_server_socket, &sockets) == 0;
     for (size_t i = 0; (b = blocked_at(&list, i)) != NULL; i++) {
         char client[INET6_ADDRSTRLEN], local[INET6_ADDRSTRLEN];
 

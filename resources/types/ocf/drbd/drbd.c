@@ -68,7 +68,7 @@ enum driver_outcome drbd_register(const struct instance *in)
                        strerror(errno));
 }
 
-static struct program_result run(const struct instance *in, const char *const *argv)
+static struct program_result run_with_drbd_env(const struct instance *in, const char *const *argv)
 {
     struct arena *a = &in->d->call;
     const char *const environment[] = {
@@ -86,12 +86,12 @@ static struct program_result run(const struct instance *in, const char *const *a
 
 static int run_script(const struct instance *in, const char *script)
 {
-    return run(in, (const char *const[]){"/bin/sh", "-c", script, NULL}).status;
+    return run_with_drbd_env(in, (const char *const[]){"/bin/sh", "-c", script, NULL}).status;
 }
 
 static struct program_result run_command(const struct instance *in, const char *command)
 {
-    return run(in, (const char *const[]){"/proc/self/exe", command, NULL});
+    return run_with_drbd_env(in, (const char *const[]){"/proc/self/exe", command, NULL});
 }
 
 /* `causes` is an extended regular expression. */
@@ -249,8 +249,7 @@ static uint64_t longest_budget_ms(struct driver *d)
     for (uint32_t i = 0; i < v.resources->len; i++) {
         const struct value *r = &v.resources->items[i];
 
-        if (name_equal(cluster_view_text(r, "node"), d->node) &&
-            value_number(r, "budget_ms") > longest_ms)
+        if (name_equal(value_text(r, "node"), d->node) && value_number(r, "budget_ms") > longest_ms)
             longest_ms = value_number(r, "budget_ms");
     }
     return longest_ms;

@@ -28,20 +28,20 @@ struct handler {
     struct drbd_state state; /* Without connections before read_state(). */
 };
 
-static void say(int priority, const char *text)
+static void log_to_syslog(int priority, const char *text)
 {
     syslog(priority, "%s: %s", tool_variable("DRBD_RESOURCE"), text);
 }
 
 /* The functions that return a text return NULL, or why they have failed. */
-static const char *refresh(struct handler *h)
+static const char *refresh_view(struct handler *h)
 {
     h->view = cluster_view_get(VIEW_WITH_RESOURCES, &h->arena);
     return h->view.kind == VIEW_CURRENT ? NULL
                                         : "this node has lost its lease, or its copy is offline";
 }
 
-static const char *begin(struct handler *h)
+static const char *handler_init(struct handler *h)
 {
     const char *path = drbd_registration(tool_variable("DRBD_RESOURCE"), &h->arena);
     const char *text = path != NULL ? file_read(path, &h->arena) : NULL;
@@ -58,7 +58,7 @@ static const char *begin(struct handler *h)
     text = tool_variable("HOLDFAST_RESOURCE");
     h->resource = arena_strndup(&h->arena, text, strcspn(text, "@"));
     h->attribute = arena_printf(&h->arena, "outdated-%s", h->resource);
-    return refresh(h);
+    return refresh_view(h);
 }
 
 static struct attribute_key key_of(const struct handler *h, const char *node)
@@ -66,7 +66,7 @@ static struct attribute_key key_of(const struct handler *h, const char *node)
     return (struct attribute_key){.node = node, .name = h->attribute, .lasting = true};
 }
 
-static const char *outdated(const struct handler *h, const char *node)
+static const char *outdated_value(const struct handler *h, const char *node)
 {
     return cluster_view_attribute(&h->view, key_of(h, node));
 }
@@ -77,14 +77,15 @@ static const char *next_peer(const struct handler *h, uint32_t *at)
     while (*at < h->view.resources->len) {
         const struct value *r = &h->view.resources->items[(*at)++];
 
-        if (name_equal(cluster_view_text(r, "name"), h->resource) &&
-            !name_equal(cluster_view_text(r, "node"), tool_node()))
-            return cluster_view_text(r, "node");
+        if (name_equal(value_text(r, "name"), h->resource) &&
+            !name_equal(value_text(r, "node"), tool_node()))
+            return value_text(r, "node");
     }
     return NULL;
 }
 
-static const char *commit(struct handler *h, const char *node, struct attribute_change change)
+static const char *commit_outdated(struct handler *h, const char *node,
+                                   struct attribute_change change)
 {
     const char *why = NULL;
 
@@ -171,7 +172,7 @@ static bool has_newly_lost_disk(const struct handler *h, const char *node)
 
     for (unsigned at = 0; (c = next_connection(h, node, &at)) != NULL;)
         if (c->has_lost_disk)
-            return outdated(h, node) == NULL;
+            return outdated_value(h, node) == NULL;
     return false;
 }
 
@@ -196,19 +197,19 @@ static bool has_current_data(const struct handler *h)
     const char *peer;
 
     for (uint32_t at = 0; h->state.is_diskless && (peer = next_peer(h, &at)) != NULL;)
-        if (has_replica(h, peer) && is_current(h, peer) && outdated(h, peer) == NULL)
+        if (has_replica(h, peer) && is_current(h, peer) && outdated_value(h, peer) == NULL)
             return true;
     return !h->state.is_diskless;
 }
 
-static const char *fence(struct handler *h,
-                         bool (*is_chosen)(const struct handler *h, const char *node))
+static const char *fence_peers(struct handler *h,
+                               bool (*is_chosen)(const struct handler *h, const char *node))
 {
     const char *value = arena_printf(&h->arena, VALUE_PREFIX "%s (%" PRIu64 ".%d)", tool_node(),
                                      h->view.index, (int)getpid());
     const char *peer;
 
-    if (outdated(h, tool_node()) != NULL)
+    if (outdated_value(h, tool_node()) != NULL)
         return "this node's own data is outdated";
     if (next_peer(h, &(uint32_t){0}) == NULL)
         return "no other node is a possible owner. Add the peer with `holdfast resource owners`, "
@@ -218,12 +219,13 @@ static const char *fence(struct handler *h,
     for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;) {
         if (!is_chosen(h, peer))
             continue;
-        const char *why = commit(h, peer, (struct attribute_change){.value = value});
+        const char *why = commit_outdated(h, peer, (struct attribute_change){.value = value});
         if (why != NULL)
             return why;
-        say(LOG_WARNING,
-            arena_printf(&h->arena, "%s is outdated, and will not be promoted before a resync",
-                         peer));
+        log_to_syslog(LOG_WARNING,
+                      arena_printf(&h->arena,
+                                   "%s is outdated, and will not be promoted before a resync",
+                                   peer));
     }
     return NULL;
 }
@@ -231,28 +233,28 @@ static const char *fence(struct handler *h,
 int drbd_fence_peer(void)
 {
     struct handler h = {0};
-    const char *why = begin(&h);
+    const char *why = handler_init(&h);
 
     /* DRBD 8.4 names no peer, so its state would add nothing. Its promotion waits for this handler,
      * and may hold the lock of drbdsetup's requests meanwhile. */
     if (why == NULL && getenv("DRBD_PEER_NODE_ID") != NULL)
         read_state(&h);
     if (why == NULL)
-        why = fence(&h, is_lost);
+        why = fence_peers(&h, is_lost);
     int status = why == NULL ? PEER_IS_OUTDATED : 1;
     if (why != NULL)
-        say(LOG_ERR, arena_printf(&h.arena, "cannot fence the peer: %s", why));
+        log_to_syslog(LOG_ERR, arena_printf(&h.arena, "cannot fence the peer: %s", why));
     arena_release(&h.arena);
     return status;
 }
 
 /* Report `why` unless it is NULL, and return the exit status. */
-static int finish(struct handler *h, const char *why)
+static int handler_exit(struct handler *h, const char *why)
 {
     int status = why != NULL;
 
     if (why != NULL)
-        say(LOG_ERR, why);
+        log_to_syslog(LOG_ERR, why);
     arena_release(&h->arena);
     return status;
 }
@@ -260,37 +262,37 @@ static int finish(struct handler *h, const char *why)
 int drbd_fence_stale_peers(void)
 {
     struct handler h = {0};
-    const char *why = begin(&h);
+    const char *why = handler_init(&h);
     uint32_t at = 0;
 
     if (why == NULL && next_peer(&h, &at) != NULL && next_peer(&h, &at) != NULL) {
         read_state(&h);
-        why = fence(&h, is_behind);
+        why = fence_peers(&h, is_behind);
     }
-    return finish(&h, why);
+    return handler_exit(&h, why);
 }
 
 int drbd_fence_failed_disks(void)
 {
     struct handler h = {0};
-    const char *why = begin(&h);
+    const char *why = handler_init(&h);
 
     if (why == NULL) {
         read_state(&h);
-        why = fence(&h, has_newly_lost_disk);
+        why = fence_peers(&h, has_newly_lost_disk);
     }
-    return finish(&h, why);
+    return handler_exit(&h, why);
 }
 
 /* -------------------------------------------------------------------- unfencing */
 
 static bool is_fenced(const struct handler *h, const char *node)
 {
-    return strncmp(either(outdated(h, node), ""), VALUE_PREFIX, strlen(VALUE_PREFIX)) == 0;
+    return strncmp(either(outdated_value(h, node), ""), VALUE_PREFIX, strlen(VALUE_PREFIX)) == 0;
 }
 
 /* The lock lasts until this process and its children have exited. */
-static bool lock(struct handler *h, int how)
+static bool lock_registration(struct handler *h, int how)
 {
     const char *path = drbd_registration(tool_variable("DRBD_RESOURCE"), &h->arena);
     int fd = path != NULL ? open(path, O_RDONLY) : -1;
@@ -307,24 +309,24 @@ static bool has_rival(const struct handler *h)
         const struct drbd_connection *c = own_connection(h, peer);
         bool is_idle_tiebreaker = c != NULL && !c->has_disk && c->is_connected && !c->is_primary;
 
-        if (outdated(h, peer) == NULL && !is_idle_tiebreaker)
+        if (outdated_value(h, peer) == NULL && !is_idle_tiebreaker)
             return true;
     }
     return false;
 }
 
-static bool has_work(const struct handler *h)
+static bool has_fenced_peer(const struct handler *h)
 {
     const char *peer;
 
     for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;)
         if (is_fenced(h, peer))
-            return outdated(h, tool_node()) == NULL;
+            return outdated_value(h, tool_node()) == NULL;
     return false;
 }
 
 /* The caller holds the lock. */
-static int unfence(struct handler *h)
+static int unfence_peers(struct handler *h)
 {
     const char *peer;
     int status = 0;
@@ -334,12 +336,12 @@ static int unfence(struct handler *h)
         if (h->state.connections[i].is_primary && has_rival(h))
             return 0; /* The primary unfences, and warns. */
     for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;) {
-        const struct attribute_change removal = {.if_value = outdated(h, peer)};
+        const struct attribute_change removal = {.if_value = outdated_value(h, peer)};
 
         if (!is_fenced(h, peer))
             continue;
-        if (!has_rival(h) && is_current(h, peer) && commit(h, peer, removal) == NULL)
-            say(LOG_NOTICE, arena_printf(&h->arena, "%s is up to date again", peer));
+        if (!has_rival(h) && is_current(h, peer) && commit_outdated(h, peer, removal) == NULL)
+            log_to_syslog(LOG_NOTICE, arena_printf(&h->arena, "%s is up to date again", peer));
         else
             status = DRBD_STILL_OUTDATED;
     }
@@ -352,12 +354,12 @@ int drbd_unfence_peer(void)
     int status = 0;
 
     alarm(UNFENCE_S);
-    const char *why = begin(&h);
+    const char *why = handler_init(&h);
     if (why != NULL) {
-        say(LOG_WARNING, arena_printf(&h.arena, "cannot unfence the peer: %s", why));
+        log_to_syslog(LOG_WARNING, arena_printf(&h.arena, "cannot unfence the peer: %s", why));
         status = 1;
-    } else if (has_work(&h)) {
-        status = lock(&h, LOCK_SH | LOCK_NB) ? unfence(&h) : DRBD_STILL_OUTDATED;
+    } else if (has_fenced_peer(&h)) {
+        status = lock_registration(&h, LOCK_SH | LOCK_NB) ? unfence_peers(&h) : DRBD_STILL_OUTDATED;
     }
     arena_release(&h.arena);
     return status;
@@ -367,27 +369,27 @@ int drbd_unfence_peer(void)
 
 /* resume-io also ends the freeze for a peer that is lost in this instant. So every replica is
  * fenced first, and those that are still current afterwards are unfenced. */
-static const char *resume(struct handler *h)
+static const char *fence_and_resume(struct handler *h)
 {
-    if (!lock(h, LOCK_EX))
+    if (!lock_registration(h, LOCK_EX))
         return "cannot lock the file for DRBD's handlers";
     read_state(h);
-    const char *why = fence(h, has_replica);
+    const char *why = fence_peers(h, has_replica);
     if (why != NULL)
         return why;
     /* NOLINTNEXTLINE(cert-env33-c): a constant. */
     if (system(DRBDADM "resume-io \"$DRBD_RESOURCE\"") != 0)
         return "`drbdadm resume-io` has failed";
-    say(LOG_WARNING, "fenced the peer, and resumed the frozen writes");
-    if (refresh(h) == NULL && has_work(h))
-        unfence(h);
+    log_to_syslog(LOG_WARNING, "fenced the peer, and resumed the frozen writes");
+    if (refresh_view(h) == NULL && has_fenced_peer(h))
+        unfence_peers(h);
     return NULL;
 }
 
 int drbd_resume(void)
 {
     struct handler h = {0};
-    const char *why = begin(&h);
+    const char *why = handler_init(&h);
 
-    return finish(&h, why != NULL ? why : resume(&h));
+    return handler_exit(&h, why != NULL ? why : fence_and_resume(&h));
 }

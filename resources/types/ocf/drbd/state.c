@@ -20,7 +20,7 @@ static bool field_is(const char *line, const char *key, const char *value, struc
     return strcmp(field(line, key, a), value) == 0;
 }
 
-static bool is_about(const char *line, const char *object, struct arena *a)
+static bool line_is_about(const char *line, const char *object, struct arena *a)
 {
     const char *head = arena_printf(a, "exists %s ", object);
 
@@ -45,13 +45,13 @@ static void read_volume(struct drbd_state *s, const char *line, struct arena *a)
 /* A connection is listed before its volumes. */
 static void read_line(struct drbd_state *s, const char *line, struct arena *a)
 {
-    if (is_about(line, "resource", a))
+    if (line_is_about(line, "resource", a))
         s->is_primary = field_is(line, "role", "Primary", a);
-    else if (is_about(line, "device", a))
+    else if (line_is_about(line, "device", a))
         s->is_diskless |= field_is(line, "disk", "Diskless", a);
-    else if (is_about(line, "peer-device", a))
+    else if (line_is_about(line, "peer-device", a))
         read_volume(s, line, a);
-    else if (is_about(line, "connection", a) && s->count < DRBD_CONNECTIONS_MAX)
+    else if (line_is_about(line, "connection", a) && s->count < DRBD_CONNECTIONS_MAX)
         s->connections[s->count++] =
             (struct drbd_connection){.id = field(line, "peer-node-id", a),
                                      .name = field(line, "conn-name", a),
